@@ -36,7 +36,6 @@ export interface ProberParts {
   readonly log: (line: string) => void;
 }
 
-/** What is known of one attended program. */
 export interface ProberView {
   readonly target: string;
   readonly activation: string;

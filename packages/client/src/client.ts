@@ -70,7 +70,7 @@ function methodsOver(socket: DaemonAddress) {
     uploadArtifact: (target: string, content: AsyncIterable<Uint8Array>, bytes: number): Answered<'uploadArtifact'> =>
       upload(socket, pathOf('uploadArtifact', target, { bytes }), content),
     pushes: call('listPushes'),
-    /** Sends a Git pack with what the daemon lacks of a commit, which `plan` and `up` then take as their `ref`. */
+    /** Sends a Git pack with the objects that the daemon lacks. `plan` and `up` then take the commit as `ref`. */
     push: (
       target: string,
       of: { commit: string; preview?: boolean },
@@ -81,7 +81,7 @@ function methodsOver(socket: DaemonAddress) {
     /** `plan` and `rollbackPlan`, for a target that may be a static release. */
     anyPlan: (...asked: Parameters<typeof anyPlan>) => anyPlan(...asked),
     anyRollbackPlan,
-    /** What a rollback can go to. Each release is verified, which takes as long as reading it. */
+    /** Lists the releases available for a rollback. Slow, because the daemon verifies each one. */
     releases: call('listReleases'),
     /** The builds that a target uses, and all that are retired or revoked. */
     lives: call('listLives'),
@@ -106,7 +106,7 @@ function methodsOver(socket: DaemonAddress) {
     /** Lines as they are written, until `signal` aborts or the log ends. */
     followLogs: (target: string, { lines, signal }: { lines?: number; signal: AbortSignal }) =>
       streamLines(requestOf(socket, 'followLog', { of: target, query: { lines }, signal })),
-    /** Lines with their process and time. One `LogEnd` follows those that were there. */
+    /** Lines with their process and time. One `LogEnd` marks the end of the existing lines. */
     readLogs: (target: string, query: LogQuery, signal: AbortSignal) =>
       stream('readLogs', { of: target, query, signal }),
     /** The requests that the target's route has answered. */
@@ -116,27 +116,27 @@ function methodsOver(socket: DaemonAddress) {
     events: (request: Omit<FollowRequest, 'socket'>) => follow({ ...request, socket }),
     /** Runs a command, which ends when its events are no longer read. They stop short of `ended` if the daemon dies. */
     exec: (body: CallRequest<'exec'>) => stream('exec', { body }),
-    /** Answers once the command has taken the input; send the next piece only then. */
+    /** Resolves once the command has read the input. Send the next chunk only then. */
     execInput: call('sendExecInput'),
     inspect: call('inspect'),
-    /** Re-checks what is admitted from its bytes; with `source`, from the commit on. Takes as long as reading them. */
+    /** Hashes the admitted release again. With `source`, the check starts at its commit. May be slow. */
     verify: (target: string, { source }: { source: boolean }) => ask('verify', { of: target, query: { source } }),
-    /** Those that are open, and with `all` those that are over. */
+    /** Lists the open incidents. `all` includes the closed ones. */
     incidents: (query: { subject?: string; all?: boolean } = {}) => ask('listIncidents', { query }),
-    /** Of a target, of `profile:NAME` or of all. It reads the sources of those that do not run. */
+    /** The dependency graph of a target, `profile:NAME` or the fleet. Reads the sources of stopped targets. */
     graph: (subject?: string) => ask('getGraph', { query: { subject } }),
     jobs: call('listJobs'),
-    /** Answers once the run is recorded; `jobs` shows what comes of it. */
+    /** Resolves once the run is recorded. `jobs` shows its result. */
     runJob: call('runJob'),
-    /** What is obtained by ACME, for one target or for all. */
+    /** Lists the ACME certificates of one target or of all. */
     certificates: (target?: string) =>
       target === undefined ? ask('listCertificates', {}) : ask('listTargetCertificates', { of: target }),
-    /** Answers once the order is under way; `certificates` shows what comes of it. */
+    /** Resolves once the order has begun. `certificates` shows its result. */
     renewCertificate: (name: string) => ask('renewCertificate', { body: { name } }),
     doctor: call('getDoctor'),
     keys: call('listKeys'),
     createKey: (target: string) => ask('createKey', { body: { target } }),
-    /** Makes the service signer that the target's next deployment brings into service. */
+    /** Creates the signing key that the target's next deployment will use. */
     rotateKey: (target: string, reason?: string) => ask('rotateKey', { body: { target, reason } }),
     variables: call('listVariables'),
     /** Edits `[environment]` of the binding, and deploys nothing. */
@@ -151,9 +151,9 @@ function methodsOver(socket: DaemonAddress) {
     /** Submits a signed release authorization, a DSSE envelope. */
     authorize: (target: string, envelope: CallRequest<'authorize'>['envelope']) =>
       ask('authorize', { body: { target, envelope } }),
-    /** Takes a backup. It answers once the file was read back whole. */
+    /** Takes a backup. Resolves once the file is verified. */
     backup: call('backUp'),
-    /** One action of `idunn adopt`. It answers when the action has ended. */
+    /** Runs one action of `idunn adopt` to its end. */
     adopt: call('adopt') as <R extends AdoptionRequest>(request: R) => Promise<Answer<AdoptionResults[R['action']]>>,
     backups: call('listBackups'),
     /** Checks a file as a restore of the target would. */
@@ -162,23 +162,23 @@ function methodsOver(socket: DaemonAddress) {
     offsite: call('getOffsite'),
     /** Tests a bucket, and writes `[offsite]`. */
     initOffsite: call('initOffsite'),
-    /** Backs up every target and the fleet. It answers once all is in the bucket. */
+    /** Backs up every target and the fleet. Resolves once everything is in the bucket. */
     backUpOffsite: call('backUpOffsite'),
-    /** A build that is sealed in the fleet or was taken in. */
+    /** A build that is sealed in the fleet or was imported. */
     build: call('getBuild'),
     exportBuild: call('exportBuild'),
     takeBuild: (target: string, directory: string) => ask('takeBuild', { body: { target, directory } }),
     /** Packs, pushes or pulls while its events are read. The last is the package or a refusal, if the daemon lives. */
     transferPackage: (body: CallRequest<'transferPackage'>) => stream('transferPackage', { body }),
-    /** What a removal of the target would leave. It changes nothing. */
+    /** Previews what removing the target would leave behind. */
     removal: (target: string, query: { deleteState: boolean }) => ask('previewRemoval', { of: target, query }),
     /** Ends the observer, the helpers and the daemon of a fleet whose targets are all down. */
     endFleet: call('endFleet'),
-    /** Enters an upgrade, or a backup of the fleet, in the history. */
+    /** Records an upgrade, or a backup of the fleet, in the history. */
     recordMaintenance: call('recordMaintenance'),
     /** The region, read from the bucket and the routers now. `status` has it as it was last read. */
     region: call('getRegion'),
-    /** One action on the region. A move is answered once it is asked for; `region` shows what comes of it. */
+    /** Runs one action on the region. A move resolves once it is requested, and `region` shows its result. */
     askRegion: call('askRegion') as <R extends RegionRequest>(
       request: R,
     ) => Promise<Answer<RegionResults[R['action']]>>,
@@ -190,7 +190,7 @@ function methodsOver(socket: DaemonAddress) {
     page: call('getPage'),
     pageLink: call('makeLink'),
     sessions: call('listSessions'),
-    /** Answers those that it has ended. */
+    /** Returns the sessions that were ended. */
     endSessions: call('endSessions'),
     /** Prometheus text. */
     metrics: () => askText(requestOf(socket, 'getMetrics', {})),

@@ -3,7 +3,7 @@ import { runEnd, short } from './words.ts';
 
 /** One thing that happened, summarized from all the history entries about it. */
 export interface Happening {
-  /** When it began. */
+  /** The start time. */
   readonly at: string;
   readonly subject: string;
   readonly what: string;

@@ -43,7 +43,6 @@ export const observerStore = ({ state }: Directories): string => join(state, 'ob
 export const observerSockets = ({ runtime }: Directories): string => join(runtime, 'observer');
 export const presenceSocket = (directories: Directories): string => join(observerSockets(directories), 'presence.sock');
 
-/** The record kinds that the store holds beside the engine's. */
 export const DAEMON_KINDS = [
   AUTHORIZATION_KIND,
   BOOTSTRAP_KIND,

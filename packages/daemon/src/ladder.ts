@@ -6,12 +6,11 @@ import { ownInstallation } from '@idunn/kernel/helper';
 import type { DirectoryOwner, Fleet } from '@idunn/release';
 import { ladderAnswer, problem } from '@idunn/schemas';
 
-/** Timeout for the command that observes the rungs. */
+/** Timeout for the command that observes the environments. */
 const LOOK_LIMIT_MS = 20_000;
 const OUTPUT_LIMIT_BYTES = 4 * 2 ** 20;
 const ENTRIES = { clone: 'packages/cli/bin/idunn.mjs', bundle: 'idunn.js', package: 'dist/idunn.js' } as const;
 
-/** What one run of the command printed. */
 export type Printed = { readonly out: string; readonly err: string } | 'late';
 
 /**
@@ -28,7 +27,7 @@ export async function readLadder(
   const words = ['ladder', 'graph', '--json', '--trusted-only', '--ladder', file];
   if (places !== null) words.push('--places', places);
   const observed = await run([...words, '--observe']);
-  // One hung rung must not hide the whole ladder. On timeout, rerun without `--observe`, which shows every rung as
+  // One hung environment must not hide the whole ladder. On timeout, rerun without `--observe`, which shows each one as
   // unknown.
   const printed = observed === 'late' ? await run(words) : observed;
   const late = `idunn ladder graph --observe did not end within ${LOOK_LIMIT_MS / 1_000} s.`;

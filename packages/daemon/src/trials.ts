@@ -11,7 +11,7 @@ const MANAGERS: readonly ManagerContract['driver'][] = ['systemd', 'container', 
 /** A driver other than the built-in ones. */
 export interface DriverUse {
   readonly driver: string;
-  /** What it does for a target, as in "haproxy carries shop". */
+  /** The verb for the driver's role, as in "haproxy carries shop". */
   readonly verb: string;
   readonly trial: () => Promise<DriverTrial> | undefined;
 }

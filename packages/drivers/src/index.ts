@@ -1,5 +1,3 @@
-/** The front door: one folder for each outside system. */
-
 export * from './build/bubblewrap/index.ts';
 export { createContainerRunner } from './build/container-runner/runner.ts';
 export * from './build/git/index.ts';

@@ -32,7 +32,7 @@ export interface Store {
   readonly kind: 'sqlite' | 'files';
   /** Relative to the state's directory. */
   readonly path: string;
-  /** Where it appears in the app's directory. */
+  /** Where the store appears in the app's directory. */
   readonly mount?: string;
 }
 
@@ -60,7 +60,7 @@ export const protocolOf = (health: ProposedHealth): 'http' | 'tcp' =>
 export interface Variable {
   readonly name: string;
   readonly value: ProposedArgument;
-  /** Why it is set, for the comment next to it. */
+  /** Why the variable is set, for the comment next to it. */
   readonly why: string;
   /** The binding refers to the stored secret of this name instead of holding the value. */
   readonly isSecret?: boolean;
@@ -81,7 +81,7 @@ export interface Packaged {
 /** `[service]` of a recipe. */
 export interface ProposedService extends Packaged {
   readonly artifact: string;
-  /** Its working directory in the artifact. Defaults to the top. */
+  /** The working directory in the artifact. Defaults to the top. */
   readonly cwd?: string;
   /** The interpreter's own options. */
   readonly interpreterArgs?: readonly string[];
@@ -111,7 +111,7 @@ export interface ProposedLaunch {
   readonly service: ProposedService;
   readonly args: readonly ProposedArgument[];
   readonly variables: readonly Variable[];
-  /** What shows that it runs as several processes; `null`: nothing does. */
+  /** The evidence that the app runs as several processes, or `null`. */
   readonly several: string | null;
   /** The program that a package provides, if the repository itself has none. */
   readonly brought: string | null;
@@ -169,7 +169,7 @@ export interface Wishes {
   readonly embedded: boolean;
   /** The path prefixes that the route strips. */
   readonly stripped?: readonly string[];
-  /** The host names under which it is served. */
+  /** The host names under which the app is served. */
   readonly domains?: readonly string[];
   /** A running service is being adopted, and gets no migration. */
   readonly asItIs?: boolean;

@@ -36,7 +36,7 @@ function proposeByStack(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
   return site === null ? service : answered({ ...site, target: wishes.target ?? targetName(nameOf(facts), facts) });
 }
 
-/** What the recipe and the binding should say of a service. Pure; every guess comes with its reason. */
+/** Proposes a service's recipe and binding. Pure. Every guess comes with its reason. */
 export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const found = findStart(facts, wishes.start);
   if (!found.ok) return found;

@@ -56,7 +56,7 @@ export interface Caller extends Omit<MachineLink, 'roundTrip'> {
   greeting(): Greeting | null;
 }
 
-/** The agent's end: what carries out the calls. */
+/** The agent's side of the connection, which carries out the calls. */
 export interface Callee {
   /** `signal` is aborted when the caller's is, never by a lost connection. A throw reaches the caller as an error. */
   answer(call: PortCall, deps: CallDeps): Promise<Json>;
@@ -70,7 +70,7 @@ export interface JoinInvitation {
   /** A digest of the code. It is enough to join, so it is never shown. */
   readonly secret: string;
   readonly made: Moment;
-  /** The public key that joined with it. */
+  /** The public key that joined with this invitation. */
   readonly usedBy: string | null;
 }
 

@@ -41,7 +41,7 @@ export interface MachineHub {
   caller(name: string): Caller;
   /** Call it after each change of the machine's entry that the hub did not make. */
   changed(name: string): void;
-  /** When the machine was last heard, on the monotonic clock. `null` if this hub has never heard it. */
+  /** When the machine last responded, on the monotonic clock. `null` if it never responded to this hub. */
   heardAtMs(name: string): number | null;
   readonly dropped: Readonly<Record<DropReason, number>>;
   /** Pending calls throw `MachineSilent`. The agents still execute them. */

@@ -30,7 +30,7 @@ const proofOf = (secret: string, challenge: HubChallenge, join: Omit<JoinFrame, 
 
 const isSameProof = (one: string, other: string): boolean => timingSafeEqual(Buffer.from(one), Buffer.from(other));
 
-/** The hub's side. The enrolment is durable before the answer. */
+/** Handles an agent's request to join. The enrolment is durable before the reply. */
 export async function answerJoin(
   { book, clock }: { readonly book: MachineRegistry; readonly clock: Clock },
   challenge: HubChallenge,
@@ -58,7 +58,7 @@ export async function answerJoin(
 
 export interface JoinHubOptions {
   readonly dial: DialHub;
-  /** As a person typed it. */
+  /** The join code as the operator typed it. */
   readonly code: string;
   /** The key must already be on disk, so that an interrupted join can be repeated. */
   readonly key: SigningKey;
@@ -67,7 +67,7 @@ export interface JoinHubOptions {
   readonly ids: Ids;
 }
 
-/** The agent's side. */
+/** Asks the daemon to enrol this agent. */
 export async function joinHub(options: JoinHubOptions): Promise<Outcome<JoinedHub>> {
   const secret = secretOf(options.code);
   if (secret === null) return refused(refusalOf('join-code-mistyped'));

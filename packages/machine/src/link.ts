@@ -14,7 +14,7 @@ export interface LinkDeps {
   readonly book: MachineRegistry;
   readonly welcome: () => Welcome;
   readonly log: (line: string) => void;
-  /** The monotonic clock without the hub's stalls. */
+  /** A monotonic clock that excludes the time during which the daemon was stalled. */
   readonly listenedMs: () => number;
   /** The sum of those stalls. */
   readonly stalledMs: () => number;

@@ -32,7 +32,7 @@ export interface Responder {
   /** `agent-removed` or `agent-replaced`; `null` after `close`. */
   readonly ended: Promise<Refusal | null>;
   readonly dropped: Readonly<Record<DropReason, number>>;
-  /** Running calls go on. */
+  /** Calls in progress continue. */
   close(): void;
 }
 

@@ -65,7 +65,7 @@ export interface ObserverPorts {
   readonly ledger: ObserverLedger;
   readonly trails: Trails;
   readonly voice: Voice;
-  /** Pushes lines on every link, those of one call together. */
+  /** Sends the lines to every connected daemon, in one batch. */
   tell(...lines: readonly SignedLine[]): void;
   log(text: string): void;
   /**
@@ -140,7 +140,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     return ledger.anchor(expected.target)?.keys.find(({ keyId }) => keyId === expected.signer);
   }
 
-  /** A replaced activation may become current again, so keep its last presence and its trail. */
+  /** A replaced activation may become current again, so keep its last presence and its sequence. */
   function drop(heard: Heard, signerIsGone: boolean): void {
     heard.staleTimer?.();
     byKey.delete(heard.key);
@@ -150,7 +150,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     else if (heard.newest !== null) parked.set(heard.activation, heard.newest);
   }
 
-  /** Deletes the trails of activations that can never be current again. */
+  /** Deletes the stored sequences of activations that can never be current again. */
   function forget(key: IncarnationKey, livingBefore: readonly string[]): void {
     const living = livingActivations(ledger.incarnation(key));
     for (const activation of livingBefore) {
@@ -160,7 +160,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     }
   }
 
-  /** Correlates one incarnation anew, and pushes what changed. */
+  /** Compares one incarnation's Expected and Present again, and sends any change to the daemon. */
   function settle(heard: Heard): void {
     const correlated = correlationOf(heard);
     const { present, disagreements, obstacles } = correlated;

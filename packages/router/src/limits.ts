@@ -14,7 +14,7 @@ export const LIMITS = {
   release: { first: 1_024, batch: 128, everyMs: 50 },
   /** The longest time that a share lasts without a renewal. */
   shareTermMs: 120_000,
-  /** Distinct clients of one side of a share are counted up to this. */
+  /** The limit on distinct clients counted for each side of a rollout. */
   countedClients: 10_000,
   /** The longest drain that may be asked for. */
   drainMs: 86_400_000,
@@ -32,7 +32,7 @@ export const LIMITS = {
 
   /** How much of one request's body is kept so that the request can be sent once more. */
   keptBodyBytes: 262_144,
-  /** What a held request may occupy beside its header: the stream buffer that fills before reading pauses. */
+  /** The bytes that a held request may buffer, apart from its head, before reading pauses. */
   bufferedBodyBytes: 65_536,
   /** How long a request that was rejected before effect waits for an unannounced switch. */
   rejectedWaitMs: 250,
@@ -100,7 +100,7 @@ export const LIMITS = {
   peerLineBytes: 4_194_304,
   /** The limit on forwarding hops: from an edge to the old home, and from there to the new one. */
   passes: 2,
-  /** A client's head, and what the first router has added. */
+  /** The limit for a client's head plus the headers that the first router added. */
   passedHeaderBytes: 65_536,
   /** Between two attempts to serve a route of the region that cannot listen or lacks its certificate. */
   edgeRetryMs: { first: 1_000, longest: 15_000 },

@@ -35,7 +35,7 @@ export const authorizations = z.object({
    */
   current: digest.nullable(),
   refusal: refusal.omit({ detail: true }).nullable(),
-  /** The newest word of each key, the one that was accepted last first. */
+  /** The newest authorization of each key, most recently accepted first. */
   authorizations: z.array(authorization),
 });
 

@@ -24,7 +24,7 @@ export const releases = z.object({
       actor: z.string().nullable(),
       reason: z.string().nullable(),
       transaction: z.string(),
-      /** Why a rollback to it would be refused now. */
+      /** Why a rollback to this release would be refused now. */
       refusal: refusal.nullable(),
     }),
   ),

@@ -62,7 +62,7 @@ export const staged = z.object({
       at: instant,
     }),
   ),
-  /** Why it is `aborting` or `aborted`. */
+  /** Why the rollout is `aborting` or `aborted`. */
   refusal: refusal.nullable(),
   since: instant,
 });

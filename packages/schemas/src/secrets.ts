@@ -52,7 +52,7 @@ export const secretChanges = z.object({
       change: z.enum(['created', 'changed', 'unchanged', 'removed']),
       version: z.int(),
       bound: z.boolean(),
-      /** The admitted release reads it when it starts. */
+      /** The admitted release reads the secret when it starts. */
       inUse: z.boolean(),
       /** The admitted targets that receive the secret as a credential. Omitted if there are none. */
       dependents: z.exactOptional(z.array(z.string())),

@@ -18,7 +18,7 @@ export const sessions = z.object({
   sessions: z.array(
     session.omit({ schema: true }).extend({
       id: z.string(),
-      /** `link`: nobody has logged in with it yet. */
+      /** `link`: the login link has not been used yet. */
       state: z.enum(['link', 'open']),
       origin: z.string(),
       createdAt: instant,

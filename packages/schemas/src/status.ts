@@ -157,11 +157,11 @@ export const targetStatus = z.object({
   incarnations: z.array(incarnation),
   /** Omitted if there is one replica and the binding asks for no more. `bound` is the count in the deployed binding. */
   replicas: z.exactOptional(z.object({ wanted: z.int(), bound: z.int(), each: z.array(replica) })),
-  /** `null` where the target has no state under a lease. */
+  /** `null` if the target has no state under a lease. */
   lease: z
     .object({ epoch: z.int(), activation: z.string().nullable(), state: z.enum(['held', 'revoked', 'none']) })
     .nullable(),
-  /** `null` where the target has no route. */
+  /** `null` if the target has no route. */
   route: z
     .object({
       endpoint: z.string(),

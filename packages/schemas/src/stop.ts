@@ -6,7 +6,7 @@ const kind = z.enum(['freeze', 'hold']);
 const state = z.enum(['engaged', 'clear']);
 
 /**
- * Engages or clears one of the fleet's own stops. A steward's freeze is stored in the steward's file and has no API
+ * Engages or clears the operator's freeze or hold. A steward's freeze is stored in the steward's file and has no API
  * route.
  */
 export const stopRequest = z

@@ -18,7 +18,7 @@ export const migrationAnswer = z.object({
 
 /** The old version stops before the new one starts, and requests wait meanwhile. */
 export const expectedPause = z.object({
-  /** From the rehearsal; `null` where none ran. */
+  /** From the rehearsal; `null` if none ran. */
   expectedMs: z.number().nullable(),
   /** How long a request may wait. */
   holdMs: z.number(),
@@ -65,7 +65,7 @@ export const transactionAnswer = z.object({
   id: z.string(),
   kind: z.string(),
   target: z.string(),
-  /** Of a transaction of a further replica. */
+  /** Set if the transaction belongs to a replica other than the first. */
   replica: z.exactOptional(z.int()),
   actor: z.string(),
   tenant: z.string(),

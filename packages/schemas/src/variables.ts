@@ -21,7 +21,7 @@ export const changeVariablesRequest = z.strictObject({
     .refine((all) => new Set(all.map((one) => one.name)).size === all.length, 'a name is given twice'),
   /** Stores the values as secrets. A variable that is already a secret stays one even without this flag. */
   secret: z.boolean().optional(),
-  /** Also changes a variable that holds a slot. */
+  /** Also changes a variable whose value contains a placeholder. */
   force: z.boolean().optional(),
   /** The caller will deploy the response's `ref`. The request is then refused while another command is running. */
   deploys: z.boolean().optional(),

@@ -5,7 +5,7 @@ import { Account, LoginGate } from './login/login-gate.tsx';
 import { Shell } from './shell/shell.tsx';
 import { restoreTheme } from './shell/theme-switch.tsx';
 
-// The first look into the browser's storage waits for another process, so it gets a task of its own.
+// The first access to the browser's storage waits for another process, so it gets a task of its own.
 await nextTask();
 restoreTheme();
 createRoot(document.getElementById('root') ?? document.body).render(

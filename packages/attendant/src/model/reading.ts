@@ -1,4 +1,3 @@
-/** What one probe found. */
 export interface ProbeResult {
   readonly good: boolean;
   /** A description of the request and its result: `GET /health answered 503`. */

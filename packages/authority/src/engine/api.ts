@@ -97,7 +97,7 @@ export type EngineEvent = TransactionEvent | IncidentEvent;
 export type TransactionEvent = {
   readonly at: string;
   readonly target: string;
-  /** Of a transaction of a further replica. */
+  /** Set if the transaction belongs to a replica other than the first. */
   readonly replica?: number;
   readonly transaction: string;
 } & (

@@ -17,7 +17,7 @@ import type { TargetMachines } from './machines/target-machines.ts';
 import type { StateQuestions } from './state/state-questions.ts';
 import type { TrustQuestions } from './trust/trust-questions.ts';
 
-/** What every actor shares. */
+/** The dependencies that all actors share. */
 export interface EngineCore {
   readonly ports: FleetPorts;
   readonly journal: Journal;
@@ -31,9 +31,9 @@ export interface EngineCore {
   readonly decideContinuity: typeof decideContinuity;
   /** Reads other targets for a transaction; `null` if it needs nothing from them. */
   readonly graph?: { evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null };
-  /** Without it, every build is admitted and has no record. */
+  /** If omitted, every build is admitted and has no record. */
   readonly releases?: { readonly registry: ReleaseRegistry; readonly forcedStops: ForcedStops };
-  /** Without it, every target is on the engine's own machine. */
+  /** If omitted, every target is on the engine's own machine. */
   readonly machines?: TargetMachines;
   /** If absent, trust rules are not checked. */
   readonly trust?: TrustQuestions;
@@ -67,6 +67,6 @@ export interface ReaderContext {
   readonly options: EngineOptions;
   readonly journal: Journal;
   readonly linkDown: () => boolean;
-  /** What the observer has not judged since its link came up. */
+  /** The incarnations that the observer has not judged since it connected. */
   readonly standing: () => Promise<readonly VerdictStatus[]>;
 }

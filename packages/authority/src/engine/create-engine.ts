@@ -224,7 +224,7 @@ export function createEngine(
   }
 
   async function takeBack(command: Withdrawal): Promise<Outcome<OperationReceipt>> {
-    // As of a command: it may have been taken, of whichever target.
+    // The write may have committed despite the fault, for any target. So every actor reloads its records.
     const lost = (fault: unknown): never => {
       for (const actor of actors.values()) actor.invalidate();
       throw fault;

@@ -64,7 +64,6 @@ export const kindOf = ({ request }: TransactionRecord): TransactionView['kind'] 
 export const aboutOf = (name: string): { readonly target: string; readonly replica?: number } =>
   isFurther(name) ? { target: targetOf(name), replica: replicaIn(name) } : { target: name };
 
-/** One transaction as people see it. */
 export function transactionView(
   tx: TransactionRecord,
   waiting: { readonly wait: Wait; readonly since: Moment } | null,

@@ -3,7 +3,7 @@ import type { GraphNode } from '@idunn/readiness';
 /** A release of another target that may have a process. */
 export interface NeighbourRelease {
   readonly node: GraphNode;
-  /** `starts`: its transaction is at the start gate. `runs`: it is on duty, or past that gate. */
+  /** `starts`: its transaction is at the start gate. `runs`: it has a current replica, or is past that gate. */
   readonly stage: 'starts' | 'runs' | 'leaves';
 }
 

@@ -30,17 +30,17 @@ export interface MachinePorts {
   readonly channel: ChannelPort;
   readonly lease: LeasePort;
   readonly route: RoutePort;
-  /** Without it, `idunn restore` is refused. */
+  /** If omitted, `idunn restore` is refused. */
   readonly restore?: RestorePort;
   /** Omitted if the drivers keep nothing of a target once its activations are retired. */
   readonly removal?: RemovalPort;
-  /** Without it, a plan that has jobs is refused. */
+  /** If omitted, a plan that has jobs is refused. */
   readonly jobs?: JobPort;
-  /** Without it, a static release is refused. */
+  /** If omitted, a static release is refused. */
   readonly site?: SitePort;
-  /** Without it, a deployment that needs a migration is refused. */
+  /** If omitted, a deployment that needs a migration is refused. */
   readonly migration?: MigrationPort;
-  /** Without it, contract documents that differ cannot be compared. */
+  /** If omitted, contract documents that differ cannot be compared. */
   readonly contracts?: ContractPort;
   /** Left out where the lease driver keeps no file of a state open. */
   readonly upkeep?: { closeState(target: string, state: StateContract): Promise<null> };
@@ -74,11 +74,11 @@ export interface FleetPorts {
   readonly probe?: ((probe: ExternalProbe) => Promise<string | null>) | undefined;
   /** Returns a fleet directory whose disk is full, or `null`. Without this function, no disk is checked. */
   readonly fullDisk?: (() => Promise<string | null>) | undefined;
-  /** Without it, no target has a policy. */
+  /** If omitted, no target has a policy. */
   readonly policies?: PolicyPort | undefined;
-  /** Without it, a policy's `[trust]` is ignored. */
+  /** If omitted, a policy's `[trust]` is ignored. */
   readonly trust?: TrustPort | undefined;
-  /** The region. Without it, a plan that has `region` is refused. */
+  /** The region. If omitted, a plan that has `region` is refused. */
   readonly home?: HomePort | undefined;
   /**
    * The observer for this target: the link to the observer program, or the daemon's bootstrap correlation for the
@@ -86,7 +86,7 @@ export interface FleetPorts {
    */
   observerFor(target: string): ObserverPort;
   readonly replicas?: ReplicaPort;
-  /** Without it, restoring records from before a revocation loses that revocation. */
+  /** If omitted, restoring records from before a revocation loses that revocation. */
   readonly revocations?: RevocationPort | undefined;
   /** The links to the fleet's helpers. Losing one opens an incident. Omitted links are not monitored. */
   readonly links?: Readonly<Partial<Record<Helper, LinkPort>>>;

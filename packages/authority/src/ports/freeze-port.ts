@@ -3,13 +3,13 @@ import type { Steward } from '@idunn/release';
 import type { Stop, StopKind } from '../stops/record.ts';
 
 export interface Freeze {
-  /** Who set the stop. A steward's name comes from the binding, never from the record itself. */
+  /** Who set the freeze or hold. A steward's name comes from the binding, never from the record itself. */
   readonly by: string;
   readonly reason: string;
   readonly since: string;
   /** Digest of the record's exact bytes. */
   readonly record: Digest;
-  /** The command that clears it. */
+  /** The command that clears the freeze or hold. */
   readonly clearedBy: string;
   /** Other stops that are also engaged. */
   readonly also?: readonly Freeze[];
@@ -17,21 +17,21 @@ export interface Freeze {
   readonly unreadable?: readonly string[];
 }
 
-/** Identifies a stop: for one target or the whole fleet, and set by the fleet or by its steward. */
+/** Identifies a freeze or hold: of one target or the whole fleet, and set by the operator or a steward. */
 export interface StopName {
   readonly kind: StopKind;
   /** `WHOLE_FLEET` for all targets. */
   readonly target: string;
-  /** The steward's login as the binding names it. `null` for the fleet's own stop. */
+  /** The steward's login as the binding names it. `null` for the operator's own freeze or hold. */
   readonly steward: string | null;
 }
 
 /** The current content of a stop's file, engaged or clear. */
 export interface StandingStop extends StopName {
-  /** Who controls the stop, according to the file's owner: the steward or the fleet's user. */
+  /** Who controls the freeze or hold, according to the file's owner: the steward or the fleet's user. */
   readonly holder: string;
   readonly stop: Evidence<Stop>;
-  /** The command that clears or replaces it. */
+  /** The command that clears or replaces the freeze or hold. */
   readonly clearedBy: string;
 }
 

@@ -4,11 +4,11 @@ import type { Digest, Outcome } from '@idunn/kernel';
 export type HomeStanding =
   /** No claim is known. A plan with `region` gets its first claim from `announce`. Other plans need none. */
   | { readonly kind: 'unclaimed' }
-  /** The claim names this run, and the data in place is the claim's. Epochs start at `stamp` × 1,000,000. */
+  /** The claim names this boot, and the data in place is the claim's. Epochs start at `stamp` × 1,000,000. */
   | { readonly kind: 'here'; readonly stamp: number }
-  /** The claim names this run, and the service is about to arrive or to leave. Only `arrive` may start it. */
+  /** The claim names this boot, and the service is about to arrive or to leave. Only `arrive` may start it. */
   | { readonly kind: 'moving'; readonly stamp: number }
-  /** `machine: null`: the claim is open. */
+  /** `machine: null`: no machine holds the claim. */
   | { readonly kind: 'elsewhere'; readonly machine: string | null }
   /** The target has a claim, or may have one, that this boot has not read (I10). */
   | { readonly kind: 'unknown'; readonly because: string };

@@ -42,7 +42,7 @@ export interface MigrationBackup {
 export interface MigrationEnd {
   readonly outcome: 'succeeded' | 'failed' | 'interrupted';
   readonly tookMs: number;
-  /** How it ended, with the last lines of its output. */
+  /** How the migration ended, with the last lines of its output. */
   readonly detail: string;
   /** Warnings about the databases after a successful run. */
   readonly warnings?: readonly string[];

@@ -6,7 +6,7 @@ import type { Requester } from '../records/requester.ts';
  * driver may read them to find the rest. Every call is safe to repeat.
  */
 export interface RemovalPort {
-  /** Activation directories, logs, releases, caches, keys, stops and stored secrets. */
+  /** Activation directories, logs, releases, caches, keys, freezes, holds and stored secrets. */
   removeFiles(target: string, by: Requester): Promise<Outcome<'erased'>>;
   /** The stores of its state, with their lease rows and the owner claim. */
   removeState(target: string): Promise<Outcome<'erased'>>;

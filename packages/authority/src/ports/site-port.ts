@@ -5,7 +5,7 @@ import type { StaticPlan } from '@idunn/release';
 export interface SiteRelease {
   readonly id: string;
   readonly plan: StaticPlan;
-  /** The sealed release whose artifact it holds. */
+  /** The sealed release whose artifact the site serves. */
   readonly release: Digest;
 }
 

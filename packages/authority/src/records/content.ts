@@ -17,7 +17,7 @@ export const planRecordSchema = z
   })
   .refine(({ digest, plan }) => digestJson(plan) === digest, 'the plan is not the one that its digest names');
 
-/** A sealed release as it is expected to run under its plan; the key is the digest of what is published (I2, I4). */
+/** A sealed release as it is expected to run under its plan. Its key is the digest of Expected (I2, I4). */
 export const incarnationRecordSchema = z
   .strictObject({
     schema: z.literal('idunn.incarnation/v1'),

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { incarnationSchema, momentSchema, nameSchema, refusalSchema } from './fields.ts';
 
-/** How many charged attempts are remembered. This is enough to detect too many within an hour. */
+/** How many counted restarts are remembered. This is enough to detect too many within an hour. */
 export const CHARGED_LIMIT = 6;
 /**
  * How many activations are remembered that restarts issued or replaced. If the observer still shows one as current,
@@ -23,7 +23,7 @@ export type CompanionEnd = z.infer<typeof companionEndSchema>;
 export const continuitySchema = z.strictObject({
   schema: z.literal('idunn.continuity/v1'),
   target: nameSchema,
-  /** Charged attempts since the last long run. */
+  /** Restarts that count towards the back-off, since the last long run. */
   streak: z.int().nonnegative(),
   /** The activation whose run was already assessed. A long run resets the streak once, when it is found dead. */
   assessed: nameSchema.nullable(),
@@ -50,7 +50,7 @@ export const continuitySchema = z.strictObject({
       leaving: z.exactOptional(z.literal(true)),
     })
     .nullable(),
-  /** Valid only while this activation is on duty. */
+  /** Valid only while this activation is current. */
   companions: z.exactOptional(z.strictObject({ activation: nameSchema, ends: z.array(companionEndSchema).readonly() })),
 });
 export type ContinuityRecord = z.infer<typeof continuitySchema>;

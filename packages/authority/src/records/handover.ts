@@ -17,7 +17,7 @@ export type LeaseMove = z.infer<typeof moveSchema>;
  */
 export const handoverSchema = z.strictObject({
   direction: z.enum(['forward', 'back']),
-  /** Names the `relinquish`, so that it can be withdrawn after a crash. */
+  /** The id of the request that the incumbent stop writing, so that Idunn can withdraw it after a crash. */
   requestId: nameSchema,
   successor: z.strictObject({ subject: deployableSchema, launch: launchSchema }),
   /** Launches of the successor that ended inside this handover. */

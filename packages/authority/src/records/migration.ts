@@ -8,7 +8,7 @@ export const cutSchema = z.strictObject({
   transaction: nameSchema,
   from: nameSchema,
   to: nameSchema,
-  /** Holds the state as it was at the fence. */
+  /** The backup of the state as it was at the fence. */
   backup: pathSchema,
   /** The plan that was serving at the fence, and so can open the backup. */
   plan: digestSchema.nullable(),

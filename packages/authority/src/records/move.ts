@@ -14,7 +14,7 @@ export const arriveRequestSchema = z.strictObject({
   kind: z.literal('arrive'),
   ...arrivalShape,
   subject: deployableSchema,
-  /** Counted from the intake. */
+  /** Counted from when the engine accepted the move. */
   withinMs: z.number().nonnegative(),
 });
 export type ArriveRequest = z.infer<typeof arriveRequestSchema>;

@@ -9,7 +9,7 @@ export const releaseSchema = z.strictObject({
   state: z.enum(['admitted', 'retired', 'revoked']),
   source: z.strictObject({ commit: nameSchema, tree: nameSchema, recipe: digestSchema }),
   package: digestSchema.exactOptional(),
-  /** The target that had it first. */
+  /** The first target for which the build was sealed. */
   sealedFor: nameSchema,
   /** Who set its state, and when. */
   ...requesterShape,

@@ -23,7 +23,7 @@ export const handleSchema = z.discriminatedUnion('driver', [
   z.strictObject({ ...handleFields, driver: z.literal('opaque'), identity: opaqueIdentitySchema }),
 ]);
 
-/** What is deployed: a sealed release under its plan. */
+/** A sealed release with its plan. */
 export const deployableSchema = z.strictObject({
   incarnation: incarnationSchema,
   plan: digestSchema,

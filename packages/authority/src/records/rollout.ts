@@ -32,7 +32,7 @@ const decisionSchema = z.strictObject({
   window: count,
   /** Absent if no counts were available. */
   counts: z.exactOptional(z.strictObject({ candidate: countsSchema, incumbent: countsSchema })),
-  /** The operator and the operation; absent where Idunn decided. */
+  /** The operator who decided. Absent, like the operation, if Idunn decided. */
   by: z.exactOptional(nameSchema),
   operation: z.exactOptional(nameSchema),
   at: momentSchema,
@@ -70,7 +70,7 @@ export const rolloutSchema = z.strictObject({
   window: count,
   /** Windows of this stage that ended without a verdict. */
   undecided: count,
-  /** Present while it is paused. `stalled`: Idunn paused it, and an incident is open. */
+  /** Set while the rollout is paused. `stalled` means that Idunn paused it, and opened an incident. */
   pause: z.exactOptional(z.strictObject({ because: z.string().max(4_096), stalled: z.boolean() })),
   /**
    * An operator's `advance` that has not passed its checks yet. `to` is a stage, or the last stage plus one for the

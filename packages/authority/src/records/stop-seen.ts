@@ -6,7 +6,7 @@ export const stopSeenSchema = z.strictObject({
   schema: z.literal('idunn.stop-seen/v1'),
   kind: z.enum(['freeze', 'hold']),
   target: nameSchema,
-  /** The steward's login as the binding names it. `null` for the fleet's own stop. */
+  /** The steward's login as the binding names it. `null` for the operator's own freeze or hold. */
   steward: nameSchema.nullable(),
   state: z.enum(['engaged', 'clear', 'unreadable']),
   /** The digest of the record's exact bytes, and its sequence number. Both are `null` for an unreadable record. */

@@ -39,7 +39,7 @@ const admissionSchema = z.strictObject({
   ...deployableSchema.shape,
   transaction: nameSchema,
   admittedAt: momentSchema,
-  /** The schema that it writes; absent without state. */
+  /** The state schema that the release writes. Absent if it has no state. */
   stateSchema: z.exactOptional(nameSchema),
 });
 export type Admission = z.infer<typeof admissionSchema>;
@@ -51,9 +51,9 @@ const knownStateSchema = z.strictObject({
    * claim.
    */
   id: nameSchema.nullable().exactOptional(),
-  /** A region delivered it under this stamp, while the service was down. */
+  /** A region delivered the state under this stamp, while the service was down. */
   stamp: epochSchema.exactOptional(),
-  /** Its owner claim has reached at least this epoch. A claim with a lower epoch belongs to an earlier copy. */
+  /** The state's owner claim has reached at least this epoch. A claim with a lower epoch belongs to an earlier copy. */
   epoch: epochSchema.exactOptional(),
   /** Who gave up the previous state with `--new-state`. */
   begun: z.exactOptional(z.strictObject({ transaction: nameSchema, ...requesterShape, at: momentSchema })),
@@ -72,7 +72,7 @@ export const targetSchema = z.strictObject({
    * roll back.
    */
   stranded: replicaSchema.nullable(),
-  /** Present from `idunn down` until a replica is on duty again. */
+  /** Set from `idunn down` until the target has a current replica again. */
   down: downSchema.exactOptional(),
   /**
    * The transaction that has locked the target: a deployment from its handover intent on, or a restart from its
@@ -85,7 +85,7 @@ export const targetSchema = z.strictObject({
    * A deployment that is ready to take the target from a restart. A restart that has not proven its route yields to it.
    */
   awaitedBy: nameSchema.nullable(),
-  /** The newest leave or arrival, while it is in the queue. */
+  /** The newest transaction that moves the service from or to this machine, while it is queued. */
   move: nameSchema.exactOptional(),
   arrival: arrivalSchema.exactOptional(),
   /** When the last restore ended that had stopped every process. */
@@ -105,7 +105,7 @@ export const targetSchema = z.strictObject({
    * any.
    */
   explicitWaits: z.exactOptional(z.array(nameSchema).max(8).readonly()),
-  /** A restart was refused because the release's files had changed. Valid while this activation is on duty. */
+  /** A restart was refused because the release's files had changed. Valid while this activation is current. */
   altered: z.strictObject({ activation: nameSchema, detail: z.string() }).exactOptional(),
   /** What an automatic restart did with added files. It keeps an incident open until the next command begins. */
   addedFiles: z.exactOptional(z.string()),
@@ -141,10 +141,10 @@ export const desiredSchema = z.strictObject({
 });
 export type DesiredRecord = z.infer<typeof desiredSchema>;
 
-/** The replica that continuity keeps alive: a stranded lease holder, else the admitted one. */
+/** The current replica, which Idunn keeps running: a stranded lease holder, or else the admitted replica. */
 export const onDuty = ({ stranded, admitted }: TargetRecord): Replica | null => stranded ?? admitted;
 
-/** The release on duty, or the one that was on duty when the target was taken down. */
+/** The current release, or the one that was current when the target was taken down. */
 export const lastServed = (target: TargetRecord): Deployable | null => onDuty(target) ?? target.down?.last ?? null;
 
 /** The flips of a static release, newest first. Empty if the target has since served as a service. */

@@ -42,7 +42,7 @@ export type ExpectedPause = z.infer<typeof pauseSchema>;
 /** A deployment. Each state carries exactly what is known in it. */
 export const deployStateSchema = z.discriminatedUnion('phase', [
   z.strictObject({ ...phase('queued') }),
-  /** `plan`: a restore has chosen whose state it replaces. */
+  /** `plan` is set once a restore has chosen the plan whose state it replaces. */
   z.strictObject({ ...phase('planned'), plan: digestSchema.exactOptional() }),
   z.strictObject({ ...phase('materialized'), plan: digestSchema }),
   z.strictObject({ ...phase('sealed'), plan: digestSchema, subject: deployableSchema.nullable() }),
@@ -65,7 +65,7 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
     ...phase('draining'),
     admitted: replicaSchema,
     leaving: z.array(replicaSchema).max(8).readonly(),
-    /** Present where further replicas have yet to follow. */
+    /** The first replica's outcome, held back until the other replicas have been updated. */
     outcome: heldOutcomeSchema.exactOptional(),
   }),
   /** The further replicas follow the first. `all`: each gets a new process, regardless of what it runs. */
@@ -119,7 +119,7 @@ export type DeployState = z.infer<typeof deployStateSchema>;
 export type StateOf<P extends DeployState['phase']> = Extract<DeployState, { phase: P }>;
 
 export const WARNING_LIMIT = 8;
-/** What the operator should know although nothing failed. */
+/** Warnings for the operator. None of them fails the transaction. */
 export const warningsSchema = z.array(z.string().max(16_384)).max(WARNING_LIMIT).readonly();
 
 export const resultSchema = z.strictObject({
@@ -176,7 +176,7 @@ export const transactionSchema = z.strictObject({
     .strictObject({ kind: z.enum(['cancel', 'expire']), operation: nameSchema, ...requesterShape, at: momentSchema })
     .nullable(),
   intakeAt: momentSchema,
-  /** When it left the queue; `null` before. */
+  /** When the transaction left the queue; `null` before. */
   begunAt: momentSchema.nullable(),
   state: deployStateSchema,
   /** Absent unless the deployment changes the state. */
@@ -241,13 +241,13 @@ export const newTransaction = (
 export type TransactionRecord = z.infer<typeof transactionSchema>;
 export type ResultRecord = z.infer<typeof resultSchema>;
 
-/** It has a rollout, so its candidate may have had a share. */
+/** Whether the deployment has a rollout, so that its candidate may have received traffic. */
 export const isShared = ({ staging }: TransactionRecord): boolean => staging === 'stages' || staging === 'promoting';
 
 /** True if its rollout has not reached the promotion and is not being aborted. */
 export const isInStages = ({ staging, state }: TransactionRecord): boolean =>
   staging === 'stages' && state.phase !== 'aborting';
 
-/** A restart of what last ran before this boot. */
+/** Whether the transaction restarts a service after a reboot. */
 export const isAfterBoot = ({ request }: Pick<TransactionRecord, 'request'>): boolean =>
   request.kind === 'continuity' && request.cause === 'rebooted';

@@ -5,11 +5,11 @@ import type { Freeze, FreezePort } from '../ports/freeze-port.ts';
 import { readStop, type StopFile } from './read.ts';
 import { type StopKind, WHOLE_FLEET } from './record.ts';
 
-/** Where a fleet keeps its own stops: `freezes/` and `holds/` in its state directory, a file for each target. */
+/** A target's file in `freezes/` or `holds/` of the fleet's state directory. */
 export const stopFile = (state: string, kind: StopKind, target: string): string =>
   join(state, `${kind}s`, `${target}.json`);
 
-/** The command that clears a stop of the fleet's own, or its steward's. */
+/** The command that clears a freeze or hold. */
 export const clearedBy = (kind: StopKind, target: string, steward: Steward | null = null): string => {
   if (steward !== null) return `as ${steward.user}: idunn ${kind} clear --store ${steward.store} --target-id ${target}`;
   return `idunn ${kind} clear ${target === WHOLE_FLEET ? '--fleet' : target}`;
@@ -19,7 +19,6 @@ export const clearedBy = (kind: StopKind, target: string, steward: Steward | nul
 export const unreadableStop = (because: string, clear: string): string => `${because}; replace it with: ${clear}`;
 
 export interface StopPlaces {
-  /** The fleet's state directory. */
   readonly state: string;
   /** The owner of the fleet's own stop files: the user that the daemon runs as. */
   readonly uid: number;
@@ -27,7 +26,7 @@ export interface StopPlaces {
   readonly uidOf: (login: string) => Promise<Evidence<number>>;
 }
 
-/** Reads every stop on a target afresh each time: its own, the whole fleet's and its steward's. */
+/** Reads a target's freezes and holds on every call: its own, the whole fleet's and its steward's. */
 export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
   const own = (kind: StopKind, target: string): StopFile => ({
     file: stopFile(state, kind, target),

@@ -2,7 +2,7 @@ import type { Digest, Outcome } from '@idunn/kernel';
 import { digestBytes, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
 
-/** What an operator or a steward can stop: deployments, or restarts. */
+/** A freeze blocks deployments. A hold blocks automatic restarts. */
 export type StopKind = 'freeze' | 'hold';
 
 /** Maximum size of a stop file. People and small programs write stops, so a larger file counts as unreadable. */

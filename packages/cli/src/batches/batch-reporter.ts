@@ -13,7 +13,6 @@ import { type Style, styleOf } from '../render/style.ts';
 import { fit, pad, table } from '../render/table.ts';
 import { batchHead, closingSentence, isWell, renderOrder, targetRow } from './render.ts';
 
-/** Shows one batch while it runs. */
 export interface BatchReporter {
   show(batch: BatchAnswer): void;
   /** Handles an event. Returns whether the target's transaction has its outcome. */
@@ -127,7 +126,7 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
 
 const failedIn = ({ outcome }: TransactionProgress): number => outcome?.requests.failed ?? 0;
 
-/** What a target's row has no room for: a failure, failed requests, or a warning. */
+/** The lines that do not fit in a target's row: a failure, failed requests, or a warning. */
 function closingLines(one: BatchTarget, progress: TransactionProgress | undefined, kind: ReportKind, style: Style) {
   if (!progress?.outcome) return isWell(one) ? [] : [`${one.target}:`, ...why(one.refusal, style)];
   const isClean = isWell(one) && failedIn(progress) === 0 && !('warnings' in progress.outcome);

@@ -142,7 +142,6 @@ function stageCells(progress: TransactionProgress | undefined, nowMs: number, st
   return [pad(stage.name, STAGE_WIDTH), `${span(Math.max(0, nowMs - stage.atMs)).padEnd(5)} ${detail ?? ''}`];
 }
 
-/** A batch as `status` shows it. */
 export const renderBatch = (batch: BatchAnswer, nowMs: number, style: Style): string[] => [
   batchHead(batch, nowMs, style),
   style.dim(`  asked by ${batch.actor} ${ago(batch.acceptedAt, nowMs)}${batch.reason ? `: ${batch.reason}` : ''}`),

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-/** What a shell may offer after one command. */
+/** The shell completions for one command. */
 export interface CommandWords {
   readonly name: string;
   readonly description: string;

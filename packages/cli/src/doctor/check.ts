@@ -13,7 +13,7 @@ export const bad = (check: string, detail: string, remedy: string): DoctorCheck 
   detail,
   remedy,
 });
-/** What could not be read is neither good nor bad (I10). */
+/** A check that could not be made is neither good nor bad (I10). */
 export const unknown = (check: string, because: string): DoctorCheck => ({
   check,
   verdict: 'unknown',

@@ -18,7 +18,7 @@ export async function repositoryFromBundles(
 ): Promise<Answer<unknown>> {
   const draft = `${path}.idunn-partial`;
   const isBare = path.endsWith('.git');
-  // The daemon reads it as another user.
+  // The daemon reads these files as another user.
   const umask = process.umask(0o022);
   try {
     await mkdir(dirname(path), { recursive: true });

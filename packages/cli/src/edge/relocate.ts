@@ -8,7 +8,7 @@ import { libc, PathTrust, pin } from '@idunn/kernel/ownership';
 
 const [AT_FDCWD, RENAME_EXCHANGE] = [-100, 2];
 
-/** What one run did. A run after a finished one does nothing. */
+/** The result of moving a fleet's directory. Repeating a finished move does nothing. */
 export interface FleetRelocation {
   readonly from: string;
   readonly to: string;
@@ -37,7 +37,7 @@ export async function relocateFleet(from: string, to: string): Promise<Answer<Fl
     if (!moved.ok) return moved;
   }
   if (!(await exists(join(to, FLEET_FILE)))) return noFleetIn(from);
-  // The operator has moved it to another file system.
+  // The operator has moved the fleet to another file system.
   if (isThere === null) {
     // Otherwise another user's link could control where root creates the new link.
     if ((await readlink(above.path)) !== dirname(from)) return noFleetIn(from);

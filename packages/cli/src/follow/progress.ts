@@ -53,7 +53,6 @@ export const noProgress = (target: string, transaction: string): TransactionProg
 
 export type Reported = Followed | { readonly kind: 'rollout'; readonly rollout: StagedStatus };
 
-/** Shows one transaction while it runs. */
 export interface Reporter {
   told(followed: Reported): void;
   /** The latest known progress. */

@@ -14,7 +14,6 @@ import { failedRequestLines } from './requests.ts';
 export const seconds = (ms: number): string =>
   ms < 59_950 ? `${(Math.max(ms, 100) / 1_000).toFixed(1)} s` : duration(Math.max(ms, 60_000));
 
-/** As Git abbreviates it. */
 export const shortCommit = (revision: string): string => revision.slice(0, 7);
 
 const { note: NOTE } = SENTENCES;
@@ -88,7 +87,7 @@ function headline({ stageHistory, request = 'up' }: TransactionProgress, event: 
   }
 }
 
-/** What the clients noticed. */
+/** Reports the requests that were held or failed during the deployment. */
 function requestLines(event: OutcomeEvent, style: Style): string[] {
   const { held, failed, longestHoldMs, measured } = event.requests;
   if (measured === false) return [];

@@ -123,7 +123,7 @@ export interface ProposalPlace {
   readonly createsUsers: boolean;
   /** What to do about files that differ from the proposal. `show` also refuses. Defaults to `refuse`. */
   readonly again?: 'overwrite' | 'show' | 'refuse';
-  /** Its stores are copied in later. */
+  /** The service is being adopted from a systemd unit, and its data is copied in later. */
   readonly isAdopted?: boolean;
   /** The owner for the files in the work tree, if that is not the user who writes them. */
   readonly owner?: { readonly uid: number; readonly gid: number };

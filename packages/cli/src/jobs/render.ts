@@ -22,7 +22,7 @@ export const jobLine = (job: JobStatus, nowMs: number, style: Style): string =>
 
 export const endedText = (run: Parameters<typeof runEnd>[0]): string => printable(runEnd(run));
 
-/** Whether its last run went wrong. */
+/** Whether the job's last run failed. */
 export const hasFailed = ({ recent: [last] }: JobStatus): boolean =>
   last?.outcome === 'failed' || last?.outcome === 'timed-out';
 

@@ -2,7 +2,6 @@ import { canonicalJson, type Outcome, ok, refusal, refused } from '@idunn/kernel
 import { type Discard, requiresConfirmation, type Slot } from '@idunn/ladder';
 import type { LadderContext } from './context.ts';
 
-/** What would be lost, in a sentence. */
 export function discardSentence(discard: Discard, to: string): string {
   switch (discard.kind) {
     case 'nothing':

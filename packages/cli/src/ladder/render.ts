@@ -4,7 +4,8 @@ import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
 /**
- * The human-readable graph: one rung per line, lowest first, with its observed state. Each state has a sign and a word.
+ * The human-readable graph: one environment per line, lowest first, with its observed state. Each state has a sign and
+ * a word.
  */
 export function graphLines({ nodes, notes }: Topology, style: Style): readonly string[] {
   const signs = signsOf(style);

@@ -13,7 +13,7 @@ export function browserOf(environment: Pick<Environment, 'variable' | 'root' | '
   const given = (name: string): string | null => environment.variable(name) || null;
   // Only on Linux can Idunn tell which user's browser requested the link.
   if (!environment.isLinux) return null;
-  // Under sudo it would be root's browser.
+  // Under sudo this would open root's browser.
   if (environment.root && given('SUDO_USER') !== null) return null;
   const hasDesktop = (given('DISPLAY') ?? given('WAYLAND_DISPLAY')) !== null && given('SSH_CONNECTION') === null;
   return given('BROWSER') ?? (hasDesktop ? 'xdg-open' : null);

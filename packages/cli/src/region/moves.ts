@@ -16,7 +16,7 @@ export interface RegionMoveOptions extends CommonOptions, FollowOptions {
 
 const LOOK_MS = 250;
 /**
- * Time to wait for the next beat. The old home's next beat brings the figures of a cut, and may clear a reason to stay.
+ * Time to wait for the next beat. The old home's next beat reports how long requests were held, and may unblock a move.
  */
 const SETTLE_MS = 6_000;
 /** How long to retry an unreachable daemon. */

@@ -11,7 +11,7 @@ export interface SshPublicKey {
 /** A line of `authorized_keys` that Idunn wrote. */
 export interface RestrictedKey extends Restriction {
   readonly fleet: string;
-  /** As `ssh-keygen -l` prints it. */
+  /** In the format of `ssh-keygen -l`. */
   readonly fingerprint: string;
 }
 

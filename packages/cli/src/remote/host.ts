@@ -1,4 +1,3 @@
-/** A server, as `--host` names it. */
 export interface SshHost {
   readonly url: string;
   readonly user: string | null;

@@ -3,13 +3,13 @@ import { SECRET_NAME } from '@idunn/kernel/text';
 
 const LINES_SHOWN = 10;
 const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
-/** What a shell, Compose, Coolify, 1Password, dotenvx or SOPS would replace. */
+/** References that a shell, Compose, Coolify, 1Password, dotenvx or SOPS would expand. */
 const REFERENCE = /\$\{|\$\(|^\$[A-Za-z_]\w*$|^\{\{.+\}\}$|^op:\/\/|^encrypted:|^ENC\[/;
-/** What only some tools would replace: Next.js and Vite do, and Node's dotenv does not. */
+/** References that only some tools would expand: Next.js and Vite do, and Node's dotenv does not. */
 const EMBEDDED = /\$\w|`[^`]+`/;
 
 export interface ImportedSecret extends EnvEntry {
-  /** The name under which it is stored. */
+  /** The name under which the value is stored. */
   readonly secret: string;
 }
 

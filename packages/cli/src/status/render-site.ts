@@ -5,7 +5,7 @@ import { ago, duration, short } from '../render/words.ts';
 
 type Site = NonNullable<TargetStatus['static']>;
 
-/** The outcome of a transaction of a static release; `null` where the usual sentence fits. */
+/** The outcome of a transaction of a static release; `null` if the usual sentence fits. */
 export function siteHeadline(event: OutcomeEvent, style: Style, request?: string): string | null {
   const { outcome, target: name, static: flip } = event;
   if (flip === undefined) return null;

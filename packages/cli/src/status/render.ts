@@ -81,7 +81,7 @@ const incidentText = (
   style: Style,
 ): string => {
   const what = `${printable(detail)} (${ago(since, nowMs)})`;
-  // A region trouble's detail already begins with its own code and ends with the remedy.
+  // The detail of `region-trouble` already begins with its own code and ends with the remedy.
   return code === 'region-trouble' ? what : `${style.bad(code)}  ${what}; what to do: ${remedy}`;
 };
 

@@ -8,7 +8,7 @@ export interface StopDocument {
   readonly kind: StopKind;
   readonly target: string | null;
   readonly file: string;
-  /** The command that clears it, run by the owner of its directory. */
+  /** The command that clears the freeze or hold. The owner of its directory must run it. */
   readonly clearedBy: string;
   readonly state: StopRecord['state'] | 'absent' | 'unreadable';
   readonly by: string | null;

@@ -36,7 +36,7 @@ export type Verb = 'engage' | 'clear' | 'status';
 interface Found {
   readonly about: StopFile;
   readonly own: boolean;
-  /** The command that clears it, run by its owner. */
+  /** The command that clears the freeze or hold, run by its owner. */
   readonly clearedBy: string;
 }
 

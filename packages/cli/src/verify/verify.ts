@@ -7,7 +7,7 @@ export interface VerifyOptions extends CommonOptions {
   readonly source?: boolean;
 }
 
-/** `idunn verify TARGET`: checks what is admitted again, from its bytes. Only all of them ok is exit code 0. */
+/** `idunn verify TARGET`: hashes the admitted release again. Exits with 0 only if every check passes. */
 export async function verify(environment: Environment, target: string, options: VerifyOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);

@@ -7,7 +7,7 @@ import { checkTrusted, relocationRemedy } from './trust.ts';
 export const FLEET_FILE = 'fleet.toml';
 export const POINTER_FILE = '.idunn.toml';
 
-/** Where a fleet was found, and what named it. */
+/** A fleet's directory, and the option or default that chose it. */
 export interface Located {
   readonly directory: string;
   /** For display: `--fleet`, `IDUNN_FLEET`, the pointer's path, and so on. */

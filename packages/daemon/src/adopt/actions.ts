@@ -6,7 +6,7 @@ import type { AdoptionDeps } from './deps.ts';
 import { packForRestore, planAhead, rehearseMove } from './move-in.ts';
 import { releaseRoute, returnState } from './move-out.ts';
 
-/** Does one action of `idunn adopt`. None of them changes who runs or writes: the command asks the engine for that. */
+/** Runs one action of `idunn adopt`. None changes which process runs or writes, which is the engine's job. */
 export async function act(
   deps: AdoptionDeps,
   request: AdoptionRequest,

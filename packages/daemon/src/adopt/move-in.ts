@@ -8,9 +8,9 @@ import { BackupKeeper } from '../backups/keeper.ts';
 import { backupSettings } from '../backups/settings.ts';
 import type { AdoptionDeps, RequestOf } from './deps.ts';
 
-/** While nobody serves, the target is planned for the backup, the restore and the deployment. */
+/** An adoption plans the target three times during its downtime: for the backup, the restore and the deployment. */
 const PLANS = 3;
-/** Programs that start then and not in a rehearsal: for the lease rows, the launcher, and the attendant. */
+/** Helpers that start in an adoption but not in its rehearsal: for the lease rows, the launcher and the attendant. */
 const HELPERS = 3;
 
 type StatefulPlan = Plan & { readonly state: StateContract };
@@ -33,7 +33,7 @@ export async function planAhead(
   });
 }
 
-/** Builds the release, then does on a copy all that the move will do, and times it. The unit serves meanwhile. */
+/** Builds the release, then times the whole adoption on a copy. The systemd unit keeps serving. */
 export async function rehearseMove(
   deps: AdoptionDeps,
   request: RequestOf<'rehearse'>,
@@ -54,7 +54,7 @@ export async function rehearseMove(
     const why = whyUnfit(plan.value, root ?? state.root, store) ?? (await adoption.whyNoWayBack(store));
     if (why !== null) return refused(why);
   }
-  // A restore goes by the release that served last, if there is one.
+  // A restore uses the release that served last, if there is one.
   const restored = (await new BackupKeeper(context, drivers).servedPlan(target))?.state;
   if (restored !== undefined && restored?.root !== state.root) {
     const remedy = `Run idunn remove ${target}, which keeps its state and its binding, and adopt again.`;
@@ -73,7 +73,7 @@ export async function rehearseMove(
   return ok({ bytes, dataMs, ownMs: PLANS * planMs + HELPERS * helperMs, startMs });
 }
 
-/** Writes the originals into the target's backup directory, where they stay as the state at the adoption. */
+/** Backs up the adopted unit's data into the target's backup directory, where the backup is kept. */
 export async function packForRestore(
   deps: AdoptionDeps,
   request: RequestOf<'pack'>,

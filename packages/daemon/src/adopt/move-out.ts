@@ -5,7 +5,7 @@ import type { StateContract } from '@idunn/release';
 import { BackupKeeper } from '../backups/keeper.ts';
 import type { AdoptionDeps, RequestOf } from './deps.ts';
 
-/** Gives the unit the writes that were made under Idunn. */
+/** Copies the data back to the original systemd unit, with the writes made under Idunn. */
 export async function returnState(
   { context, drivers, engine }: AdoptionDeps,
   request: RequestOf<'return'>,
@@ -30,7 +30,7 @@ export async function returnState(
   return returned.ok ? ok({ keptIn: returned.value }) : returned;
 }
 
-/** How the state differs from the one that was adopted, in words; `null` if it does not. */
+/** Describes how the state differs from the one that was adopted. `null` if it does not. */
 function changeOf({ root, stateSchema, stores }: RequestOf<'return'>, now: StateContract | null): string | null {
   if (now === null) return null;
   if (now.root !== root) return `it has moved from ${root} to ${now.root}`;
@@ -39,7 +39,7 @@ function changeOf({ root, stateSchema, stores }: RequestOf<'return'>, now: State
   return added === undefined ? null : `the store ${added.id} is new`;
 }
 
-/** A target that is down keeps its address. The unit needs it back; the next deployment takes it anew. */
+/** Frees the address for the original systemd unit, because a target that is down still listens on it. */
 export async function releaseRoute(
   { context, drivers }: AdoptionDeps,
   { target, route }: RequestOf<'release'>,

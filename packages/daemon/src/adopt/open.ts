@@ -8,7 +8,7 @@ import { holdLock, type Outcome, ok, refusal, refused, type Timers } from '@idun
 /** How soon the death of `idunn adopt` is noticed, in milliseconds. */
 const SWEEP_MS = 2_000;
 
-/** What the daemon needs of the record that `idunn adopt` keeps. */
+/** The fields that the daemon reads from the record of `idunn adopt`. */
 interface Recorded {
   readonly id: string;
   readonly phase: string;
@@ -29,7 +29,7 @@ export class OpenAdoptions {
   readonly #timers: Pick<Timers, 'after'>;
   readonly #engine: Pick<EngineApi, 'reportAdoption'>;
   #interrupted: ReadonlyMap<string, Recorded> = new Map();
-  /** Each step is taken up once: a command that dies there again needs a person. */
+  /** Each step is resumed only once. If it dies again, an operator must act. */
   readonly #takenUp = new Set<string>();
   #isTakingUp = false;
   #cancelTimer: (() => void) | null = null;
@@ -41,23 +41,23 @@ export class OpenAdoptions {
   }
 
   /**
-   * In the middle of a move the target's data may not be the unit's, so only the move starts it. A removal would end
-   * the way back and leave the unit barred.
+   * During an adoption the target's data may differ from the systemd unit's, so only the adoption starts the target.
+   * Removing the target would prevent an undo and leave the unit unable to start.
    */
   admit({ kind, target, operationId = '' }: { kind: string; target: string; operationId?: string }): Outcome<null> {
     const open = this.#read(target);
     if (open === null || kind === 'down' || operationId.includes(open.id)) return ok(null);
-    // A way back that is stuck has left the target's data whole.
+    // An undo that is stuck has left the target's data intact.
     const isFree = open.phase === 'adopted' || open.phase === 'finish' || (open.phase === 'return' && kind === 'up');
     if (isFree && kind !== 'remove') return ok(null);
     const reason = `${target} has an open adoption of ${open.unit.name}, at: ${open.phase}.`;
     return refused(refusal('adopt-target-busy', reason, { remedy: nextOf(open) }));
   }
 
-  /** From now on, runs `idunn adopt` again for a move that a kill or a reboot has interrupted. */
+  /** Starts the periodic check that resumes an `idunn adopt` interrupted by a kill or a reboot. */
   sweep(): void {
     this.stop();
-    // A fleet that never adopted anything is not swept.
+    // A fleet that never adopted anything needs no timer.
     if (!existsSync(this.#directory)) return;
     this.#cancelTimer = this.#timers.after(SWEEP_MS, () => this.sweep());
     this.look();
@@ -67,14 +67,14 @@ export class OpenAdoptions {
       this.#isTakingUp = true;
       const ended = (): void => void (this.#isTakingUp = false);
       const [program, ...words] = again;
-      // What it says goes where the daemon's own errors go.
+      // The child writes to the daemon's standard error.
       const child = spawn(program, words, { cwd: '/', detached: true, stdio: ['ignore', 2, 2] });
       child.on('error', ended).on('exit', ended).unref();
       this.look();
     }
   }
 
-  /** Answers them by target, and opens an incident for each that no command moves on. */
+  /** Returns the adoptions by target, and opens an incident for each stalled one. */
   look(): ReadonlyMap<string, NonNullable<TargetStatus['adoption']>> {
     const all = this.#all();
     const moving = all.filter(([, { phase }]) => phase !== 'adopted');
@@ -116,7 +116,7 @@ export class OpenAdoptions {
     });
   }
 
-  /** A damaged record is for `idunn adopt` to name. */
+  /** Ignores a damaged record, which `idunn adopt` reports. */
   #read(target: string): Recorded | null {
     const file = join(this.#directory, `${target}.json`);
     const read = orNull(() => JSON.parse(readFileSync(file, 'utf8')) as (Recorded & { schema: string }) | null);

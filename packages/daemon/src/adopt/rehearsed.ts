@@ -1,10 +1,10 @@
 import type { WorkloadPort } from '@idunn/authority';
 import { type Clock, type Digest, ok } from '@idunn/kernel';
 
-/** How long a rehearsal stands in for the next one, in milliseconds. */
+/** How long the result of a rehearsal is reused. */
 const VALID_MS = 3_600_000;
 
-/** Releases that an adoption has rehearsed while the unit served. Their deployment does not repeat that without it. */
+/** Releases that an adoption rehearsed in advance, so that their deployment need not rehearse during the downtime. */
 export class Rehearsed {
   readonly #clock: Clock;
   readonly #byTarget = new Map<string, { readonly release: Digest; readonly untilMs: number }>();
@@ -17,7 +17,7 @@ export class Rehearsed {
     this.#byTarget.set(target, { release, untilMs: this.#clock.monotonicMs() + VALID_MS });
   }
 
-  /** The same driver, which skips each such rehearsal once. */
+  /** Wraps the driver, so that it skips each of those rehearsals once. */
   over<Port extends WorkloadPort>(workload: Port): Port {
     const rehearse: WorkloadPort['rehearse'] = async (request, signal) => {
       const done = this.#byTarget.get(request.target);

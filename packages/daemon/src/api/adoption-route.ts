@@ -3,13 +3,13 @@ import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from './parts.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
-/** The parts of `idunn adopt` that are no transaction. Each ends when its client goes. */
+/** The actions of `idunn adopt` that are not transactions. Each is aborted if its client disconnects. */
 export function adoptionRoute(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const { adopt } = parts;
   if (adopt === undefined) return;
   const serve = serving(server, parts);
   serve('adopt', {}, async ({ body, by, signal }) => {
-    // The way back needs neither a binding nor a record.
+    // Undoing an adoption needs neither a binding nor a record.
     const known = body.action === 'return' || body.action === 'release' ? ok('known') : await knows(body.target);
     return known.ok ? adopt(body, await by(), signal) : known;
   });

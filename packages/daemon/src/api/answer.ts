@@ -4,7 +4,6 @@ import { type Code, type Outcome, type Refusal, refusal, refused } from '@idunn/
 import type { FastifyReply } from 'fastify';
 import type { z } from 'zod';
 
-/** Sends a value, or a refusal with the status that fits it. */
 export function send<T>(reply: FastifyReply, outcome: Outcome<T>): FastifyReply {
   void reply.header(API_HEADER, API_VERSION);
   if (outcome.ok) return reply.code(200).send(outcome.value);
@@ -24,7 +23,7 @@ export function beginEvents(reply: FastifyReply): ServerResponse {
   return reply.raw;
 }
 
-/** Refuses a request that cannot be understood, before it was looked at any further. */
+/** Refuses a malformed request. */
 export const invalid = (reply: FastifyReply, why = 'the request cannot be read'): FastifyReply =>
   send(reply, refused(refusal('request-invalid', why)));
 
@@ -45,7 +44,7 @@ export function readBody<T>(schema: z.ZodType<T>, body: unknown): Outcome<T> {
   return { ok: false, refusal: refusal('request-invalid', faults.join('; '), { detail: faults }) };
 }
 
-/** The same for the parameters of a URL. Each message of the schema says what its parameter is. */
+/** Validates a URL's query. Each error message of the schema describes its parameter. */
 export function readQuery<T>(schema: z.ZodType<T>, query: unknown): Outcome<T> {
   const parsed = schema.safeParse(query);
   if (parsed.success) return { ok: true, value: parsed.data };

@@ -3,7 +3,7 @@ import { NOT_CONFIGURED } from '../offsite/settings.ts';
 import type { ApiParts } from './parts.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
-/** A backup changes neither who runs nor who writes, so it is no transaction. It ends when its client goes. */
+/** A backup moves neither lease nor route, so it is not a transaction. It is aborted if its client disconnects. */
 export function backupRoutes(
   server: FastifyInstance,
   parts: ApiParts,

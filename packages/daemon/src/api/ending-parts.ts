@@ -8,6 +8,6 @@ export interface EndingParts {
   /** Stops the observer, the helpers and then this daemon. Refused unless every target is down, or is removed. */
   endFleet(removed: boolean, by: Requester): Promise<Outcome<FleetEnding>>;
   isEnding(): boolean;
-  /** Whether a command was taken under this operation id. */
+  /** Whether a command was accepted under this operation id. */
   isRepeat(operationId: string): Promise<boolean>;
 }

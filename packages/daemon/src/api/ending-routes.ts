@@ -43,7 +43,6 @@ export async function checkCommand(
   return refused(refusal('provider-in-use', reason, { remedy }));
 }
 
-/** `GET /v1/targets/:target/removal` and `POST /v1/fleet/end`. */
 export function endingRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const serve = serving(server, parts);
   serve('previewRemoval', {}, async ({ params: { target }, query }) => {

@@ -6,17 +6,17 @@ export interface NumberedEvent {
   readonly event: EngineEvent | DeepReadonly<RegionEventAnswer>;
 }
 
-/** How many events are kept for readers that come back; older ones are told by a snapshot. */
+/** How many events are kept for clients that reconnect. A client that missed more gets a snapshot. */
 const KEPT_EVENTS = 4_096;
 
-/** The newest events of this daemon's life, numbered, so that a reader can come back with Last-Event-ID. */
+/** This daemon process's newest events, numbered so that a client can resume with Last-Event-ID. */
 export class EventLog {
   readonly life: string;
   readonly #events: NumberedEvent[] = [];
   readonly #listeners = new Set<(numbered: NumberedEvent) => void>();
   #next = 1;
 
-  /** `life` is fresh for each daemon: an id of an earlier one is never mistaken for one of ours. */
+  /** `life` is unique to each daemon process, so that an earlier daemon's event ids never match. */
   constructor(life: string) {
     this.life = life;
   }
@@ -28,7 +28,7 @@ export class EventLog {
     for (const listener of this.#listeners) listener(numbered);
   }
 
-  /** What came after `id`; `null` when that can no longer be said. */
+  /** The events after `id`, or `null` if the log no longer has all of them. */
   since(id: string): readonly NumberedEvent[] | null {
     const [life, number] = splitId(id);
     if (life !== this.life || number === null || number >= this.#next) return null;

@@ -8,10 +8,10 @@ import { visitors } from './requester.ts';
 import { serving } from './serve.ts';
 import { transactionAnswerOf } from './views.ts';
 
-/** A reader that falls this far behind is let go; it comes back and is told the rest. */
+/** The daemon disconnects a client that falls this far behind. The client reconnects and gets the rest. */
 const UNREAD_LIMIT_BYTES = 4 * 1024 * 1024;
 
-/** `GET /v1/events`: what happens, as server-sent events, over reconnects without a gap. */
+/** `GET /v1/events`: server-sent events. A client that reconnects misses none. */
 export function eventsRoute(
   server: FastifyInstance,
   parts: Pick<ApiParts, 'engine' | 'requester'>,
@@ -31,7 +31,7 @@ export function eventsRoute(
       (target === undefined || event.target === target);
     const lastId = request.headers['last-event-id'];
     const missed = typeof lastId === 'string' ? log.since(lastId) : null;
-    // Subscribed before the snapshot is read: what happens in between is told twice rather than never.
+    // Subscribe before reading the snapshot, so that an event in between is sent twice and not lost.
     const earlier = output === 'true' && transaction !== undefined ? log.progressOf(transaction) : null;
     const early: NumberedEvent[] = [];
     const unsubscribeEarly = log.subscribe((numbered) => early.push(numbered));

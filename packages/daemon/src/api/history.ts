@@ -1,10 +1,10 @@
 import { type EngineApi, WHOLE_FLEET } from '@idunn/authority';
 import type { HistoryEntry, RecordStore } from '@idunn/kernel';
 
-/** Entries that are read at once while those of one transaction are picked out. */
+/** The page size for searching the history for one transaction's entries. */
 const PAGE_ENTRIES = 500;
 
-/** Newest first: of the whole fleet, of one subject, or of one transaction, whose entries stand under its target. */
+/** Reads the history of the fleet, a subject or a transaction, newest first. */
 export async function readHistory(
   store: Pick<RecordStore, 'history'>,
   engine: Pick<EngineApi, 'transaction'>,
@@ -14,7 +14,7 @@ export async function readHistory(
   if (subject === undefined) return store.history(newest);
   const transaction = await engine.transaction(subject);
   if (transaction === null) {
-    // What stops the whole fleet stops this target: it is as much a part of its history.
+    // A fleet-wide freeze or hold also applies to this target, so it belongs in the target's history.
     const both = await Promise.all(
       [...new Set([subject, WHOLE_FLEET])].map((one) => store.history({ ...newest, subject: one })),
     );

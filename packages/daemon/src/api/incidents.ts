@@ -4,13 +4,13 @@ import { catalogue, type HistoryEntry, isCode, type Json, type RecordStore } fro
 
 type Shown = Incidents['incidents'][number];
 
-/** Incidents that are over and still told, the newest of them. */
+/** The maximum number of closed incidents in a response. */
 export const CLOSED_LIMIT = 200;
-/** Entries of the history that are looked through for them. */
+/** The maximum number of history entries searched for closed incidents. */
 const SCAN_LIMIT = 50_000;
 const PAGE_ENTRIES = 500;
 
-/** What is open now, of the fleet or of one subject, and with `all` what was, each group the oldest first. */
+/** Lists the open incidents, and with `all` the closed ones. Each group is ordered oldest first. */
 export async function readIncidents(
   store: Pick<RecordStore, 'history'>,
   engine: Pick<EngineApi, 'incidents'>,

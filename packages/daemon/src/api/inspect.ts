@@ -52,7 +52,7 @@ const unknownSubject = (id: string): Outcome<never> =>
 
 const FIRST_DIGITS = /^(?:sha256:|act-)?([0-9a-f]{8,63})$/;
 
-/** The one incarnation or release of the running fleet that begins so; the word itself when there is not just one. */
+/** Expands an id prefix to the one incarnation or release that matches. Otherwise returns `word` unchanged. */
 async function wholeId(parts: ApiParts, word: string): Promise<string> {
   const digits = FIRST_DIGITS.exec(word)?.[1];
   if (digits === undefined) return word;

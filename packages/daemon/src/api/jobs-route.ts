@@ -10,7 +10,7 @@ export function jobsRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
     ok({ schema: 'idunn.job-list/v1', target, jobs: await parts.engine.jobs(target) }),
   );
   serve('runJob', { knows }, async ({ body: { target, job }, by }) => {
-    // The run would be recorded as begun, and start whenever the machine is back.
+    // On a silent machine, the run would be recorded as begun and start at some unknown later time.
     const machine = parts.machines?.of(target);
     if (machine && machine.state !== 'attached') return refused(notAttached(machine.name));
     const run = await parts.engine.runJob({ target, job, ...(await by()) });

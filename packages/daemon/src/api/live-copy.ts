@@ -4,7 +4,7 @@ import type { ReadTarget } from './status.ts';
 /** Keeps each message small enough for a browser to read between two frames. */
 const TARGETS_IN_A_MESSAGE = 100;
 const CHARACTERS_IN_A_MESSAGE = 256 * 1024;
-/** A reader from before the oldest kept removal gets everything again. */
+/** A client that is further behind than this many removals gets the full status again. */
 const KEPT_REMOVALS = 1_000;
 
 interface Kept<T> {
@@ -13,7 +13,7 @@ interface Kept<T> {
   readonly version: number;
 }
 
-/** The status as it was last read. Each part knows the version that changed it, so a reader needs no queue. */
+/** The cached status. Each part records the version that last changed it, so a client needs no queue. */
 export class LiveCopy {
   #version = 0;
   #oldestResumable = 0;
@@ -33,7 +33,7 @@ export class LiveCopy {
     this.#fleet = this.#keep(this.#fleet, fleet);
   }
 
-  /** Of the targets that were `asked` for, those that were not `found` are gone. */
+  /** Stores the `found` targets, and removes the `asked` targets that were not found. */
   setTargets(asked: readonly string[], found: readonly ReadTarget[]): void {
     for (const one of found) {
       this.#targets.set(one.target, this.#keep(this.#targets.get(one.target), one));
@@ -50,7 +50,7 @@ export class LiveCopy {
     }
   }
 
-  /** What brings a reader from the version `known` to this one; `null`: it knows nothing. At least one message. */
+  /** The messages that update a client from version `known`, or from nothing if that is `null`. Never empty. */
   since(known: number | null, at: string): DeepReadonly<LiveMessage>[] {
     const reset = known === null || known < this.#oldestResumable || known > this.#version;
     const isNew = (version: number): boolean => reset || version > known;

@@ -6,7 +6,7 @@ import { type LiveStep, LiveWatch } from './live-watch.ts';
 import type { ApiParts } from './parts.ts';
 import { serving } from './serve.ts';
 
-/** `GET /v1/live`: the status as server-sent events, first whole and then what changes. */
+/** `GET /v1/live`: the status as server-sent events, first in full and then as changes. */
 export function liveRoute(server: FastifyInstance, parts: ApiParts, events: EventLog): LiveWatch {
   const watch = new LiveWatch(parts);
   const closing = new AbortController();

@@ -5,10 +5,10 @@ import { LiveCopy } from './live-copy.ts';
 import type { ApiParts } from './parts.ts';
 import { readFleetStatus, readTargets } from './status.ts';
 
-/** Much has no event: a freeze is a file, and a report ages. A turn costs the same in a fleet of any size. */
+/** The polling interval for changes without an event, such as a freeze. A poll's cost is independent of fleet size. */
 const TURN_MS = 500;
 const TARGETS_IN_A_TURN = 50;
-/** The events of a handover come together. One reading serves them all, and stays out of the handover's way. */
+/** A handover emits a burst of events. Waiting this long lets one read cover them without slowing the handover. */
 const GATHER_MS = 25;
 const BEAT_MS = 2_000;
 
@@ -21,7 +21,7 @@ export interface LiveStep {
 export class LiveWatch {
   readonly #parts: ApiParts;
   readonly #copy = new LiveCopy();
-  /** Says `read` after each reading, or `error`. A reading that hangs says nothing, so readers see silence. */
+  /** Emits `read` or `error` after each read. A hung read emits nothing, so clients notice the silence. */
   readonly #readings = new EventEmitter().setMaxListeners(0);
   readonly #touched = new Set<string>();
   #readers = 0;
@@ -32,7 +32,7 @@ export class LiveWatch {
     this.#parts = parts;
   }
 
-  /** Something has happened to this target, or with `null` to all: it is read next. */
+  /** Marks a target, or all targets if `null`, to be read next. */
   touch(target: string | null): void {
     if (!this.#running) return;
     for (const one of target === null ? this.#copy.targets() : [{ target }]) this.#touched.add(one.target);

@@ -19,7 +19,7 @@ export function logsRoutes(
 ): void {
   async function choose(target: string, choice: LogChoice): Promise<ReturnType<typeof chooseLogs>> {
     const chosen = chooseLogs(target, await parts.logs.list(target), choice);
-    // An earlier home shows what it has, but nothing would follow there.
+    // A former home can show its old logs, but has no new lines to follow.
     const here = chosen.ok && choice.follow !== true ? chosen : await knowsAtHome(target);
     return here.ok ? chosen : here;
   }

@@ -15,7 +15,7 @@ export interface MachineParts {
   of(target: string): TargetMachine | null;
   /** Why the target's machine refuses a command; `null` if it does not. */
   whyRefused?(target: string, command: MachineCommand): Refusal | null;
-  /** Told whenever the state of a machine changes. */
+  /** Calls `listener` whenever the state of a machine changes. */
   onChange(listener: () => void): void;
 }
 

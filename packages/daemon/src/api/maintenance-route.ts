@@ -4,10 +4,10 @@ import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from './parts.ts';
 import { serving } from './serve.ts';
 
-/** An upgrade that is told twice is found among so many of the fleet's newest entries. */
+/** How many recent history entries are searched to detect an upgrade that is reported twice. */
 const RECENT_ENTRIES = 100;
 
-/** `POST /v1/fleet/maintenance`: enters in the history what a command has done beside the daemon. */
+/** `POST /v1/fleet/maintenance`: adds a history entry for work that the CLI did without the daemon. */
 export function maintenanceRoute(
   server: FastifyInstance,
   parts: Pick<ApiParts, 'requester'>,

@@ -87,22 +87,22 @@ export interface RouteParts extends Pick<RouteSettingsKeeper, 'maintenanceOf' | 
   ): Promise<Outcome<AsyncIterable<readonly AccessRecord[] | 'end'>>>;
 }
 
-/** What the API speaks for. Composition fills it; tests fill it with fakes. */
+/** The dependencies of the API's routes. Tests supply fakes. */
 export interface ApiParts {
   readonly drafting?: Omit<DraftDeps, 'isKnown' | 'unproven'>;
-  /** Who asks over this connection, as far as it can be proven, and how it is known. */
+  /** Identifies the caller on this connection, and how that was proven. */
   requester(socket: Socket): Promise<string>;
   readonly engine: EngineApi;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** As the fleet's files were last read. */
+  /** From the last reading of `fleet.toml`. */
   batchSettings(): { readonly parallel?: number; readonly latenessMs?: number };
-  /** By target, whom its admitted process runs as where that is not the daemon's own user. */
+  /** By target: the user of its admitted process, unless that is the daemon's user. */
   runsAs(views: readonly TargetView[]): Promise<Readonly<Record<string, NonNullable<TargetStatus['runsAs']>>>>;
-  /** The first line of a commit's message, where it is known. */
+  /** The first line of a commit's message, if it is known. */
   subjectOf?(target: string, commit: string): string | undefined;
   version(): Promise<Version>;
-  /** The fleet as its files stand now. Asking `about` one target is cheaper, and the answer is as whole. */
+  /** Reloads the fleet's files. Naming one target in `about` is cheaper, and still returns the whole fleet. */
   fleet(about?: string): Promise<Outcome<FleetAnswer>>;
   plan(target: string, ref: string | null, signal: AbortSignal, choices?: BuildChoices): Promise<Outcome<AnyPlan>>;
   /** Keeps a prebuilt artifact, if the target's binding admits uploads. */
@@ -116,25 +116,25 @@ export interface ApiParts {
   compared(plan: AnyPlan): Promise<DeepReadonly<AnyPlanAnswer>>;
   /** What a deployment of the plan would do to the state now; `null` for a plan without `transition`. */
   stateChange(plan: AnyPlan): Promise<DeepReadonly<NonNullable<PlanAnswer['stateChange']>> | null>;
-  /** The waits that follow from the plan and today's binding; `null` for a static release. */
+  /** The waits that follow from the plan and the current binding; `null` for a static release. */
   waitsOf?(plan: AnyPlan): NonNullable<PlanAnswer['waits']> | null;
-  /** The next times of the plan's jobs, and of the backups in today's binding. */
+  /** The next times of the plan's jobs, and of the backups in the current binding. */
   upcomingOf?(plan: AnyPlan): NonNullable<PlanAnswer['upcoming']>;
-  /** The policy that a deployment of the plan would meet now. */
+  /** The policy that would apply to a deployment of the plan now. */
   policyOf?(plan: AnyPlan): Promise<DeepReadonly<PlannedPolicy> | null>;
   /** The plan of a static release that is retained. */
   sitePlan(target: string, release: string): Promise<StaticPlan | null>;
   releases(target: string, signal: AbortSignal): Promise<DeepReadonly<Releases>>;
-  /** The plan that is admitted, where the target's binding has become another file since; otherwise `null`. */
+  /** The admitted plan if the target's binding has changed since, and otherwise `null`. */
   outdatedPlan(target: string): Promise<Plan | null>;
   release(digest: string): Promise<Outcome<SealedRelease>>;
-  /** What is on record of an incarnation, given by its key or by the release that it runs. */
+  /** The records of an incarnation, looked up by its key or its release. */
   dossier(
     of: { readonly incarnation: string } | { readonly release: string },
   ): Promise<DeepReadonly<DossierAnswer> | null>;
   verify(target: string, options: { readonly source: boolean }, signal: AbortSignal): Promise<Outcome<Verify>>;
   history(options: { subject?: string; limit: number; before?: number }): Promise<readonly HistoryEntry[]>;
-  /** Open incidents, and with `all` those that are over, of one subject or of the fleet. */
+  /** The open incidents of one subject or of the fleet. `all` includes the closed ones. */
   incidents(options: { subject?: string; all: boolean }): Promise<Incidents['incidents']>;
   readonly backups: BackupParts;
   readonly offsite?: OffsiteParts;
@@ -159,22 +159,22 @@ export interface ApiParts {
   readonly graph: GraphPort;
   readonly graphViews?: GraphViews;
   readonly ending: EndingParts;
-  /** What was read last of the programs that are attended, by target: of all, or `only` of some. */
+  /** The attendant's latest probe results by target. `only` restricts the targets. */
   attended(only?: readonly string[]): Promise<Readonly<Record<string, TargetStatus['attended']>>>;
   doctor(): Promise<readonly DoctorCheck[]>;
   keys(): Promise<Omit<Keys, 'schema'>>;
   createKey(target: string): Promise<Outcome<KeyAnswer>>;
-  /** Makes the signer that the next deployment brings into service. */
+  /** Creates the signing key that the target's next deployment will use. */
   rotateKey(target: string, requester: Requester): Promise<Outcome<KeyAnswer>>;
   authorizations(target: string): Promise<Outcome<Authorizations>>;
   authorize(target: string, envelope: unknown, requester: Requester): Promise<Outcome<AuthorizationAnswer>>;
-  /** The accepted authorization with this digest; `null` when no target's newest words hold it. */
+  /** The accepted authorization with this digest. `null` unless it is among some target's newest. */
   authorization(digest: string): Promise<AuthorizationAnswer | null>;
-  /** What is known of a build, sealed here or taken in. */
+  /** Describes a build that was sealed here or imported. */
   build(build: string): Promise<Outcome<BuildAnswer>>;
-  /** Copies a build that was sealed here out for another fleet. */
+  /** Exports a build that was sealed here, for another fleet. */
   exportBuild(build: string): Promise<Outcome<ExportedBuild>>;
-  /** Takes a build in that a builder of the target's binding exported. */
+  /** Imports a build that was exported by a builder which the target's binding trusts. */
   takeBuild(target: string, directory: string): Promise<Outcome<BuildAnswer>>;
   readonly transferPackage: PackageTransfers;
   /** Prometheus text. */

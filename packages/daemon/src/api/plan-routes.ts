@@ -4,7 +4,6 @@ import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from './parts.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
-/** What a deployment or a rollback would run, and what a rollback could go to. */
 export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   async function preview(plan: AnyPlan): ReturnType<ApiParts['compared']> {
     const waits = parts.waitsOf?.(plan);

@@ -19,7 +19,7 @@ export interface PushParts {
   ): Promise<Outcome<'kept'>>;
 }
 
-/** Commits come in from a clone. Deploying one is a command like any other. */
+/** Receives commits from a user's clone. Deploying one is a separate, ordinary command. */
 export function pushRoutes(
   server: FastifyInstance,
   parts: Parameters<typeof serving>[1] & { readonly pushes: PushParts },

@@ -3,7 +3,6 @@ import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from './parts.ts';
 import { serving } from './serve.ts';
 
-/** `GET /v1/region` and `POST /v1/region`. */
 export function regionRoutes(server: FastifyInstance, parts: ApiParts): void {
   const outside = refused(refusal('region-missing', 'This machine is in no region.'));
   const serve = serving(server, parts);
@@ -15,7 +14,7 @@ export function regionRoutes(server: FastifyInstance, parts: ApiParts): void {
   );
 }
 
-/** For what only a service's home can do. Other members have its binding too, but neither its data nor its process. */
+/** Refuses unless this machine is the service's home. Other machines have its binding, but not its data. */
 export async function atHome(
   { engine }: Pick<ApiParts, 'engine'>,
   target: string,
@@ -25,7 +24,7 @@ export async function atHome(
   return away?.code === 'service-elsewhere' ? refused(away) : known;
 }
 
-/** Of a target that this machine does not know: where it is, if it is a service of the region. */
+/** If an unknown target runs elsewhere in the region, returns a refusal that names its home. */
 export function whereElse({ region }: ApiParts, target: string): Refusal | null {
   const home = region?.view()?.services.find(({ service }) => service === target)?.home;
   if (home === undefined) return null;

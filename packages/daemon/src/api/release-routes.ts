@@ -19,7 +19,6 @@ const hasSourceOf = ({ source: a }: ReleaseView, { source: b }: ReleaseView): bo
   a.tree === b.tree && a.recipe === b.recipe;
 const unknownBuild = (named: string): Refusal => refusal('release-unknown', `No build begins with ${named}.`);
 
-/** The life of builds: what there is, and `revoke`, `retire` and `admit`. */
 export function releaseRoutes(server: FastifyInstance, parts: ApiParts): void {
   async function show(request: FastifyRequest, waitMs: number, build: string) {
     const { releases } = parts.engine;
@@ -79,14 +78,14 @@ export function releaseRoutes(server: FastifyInstance, parts: ApiParts): void {
 
 type Verb<C = ReleaseCommand> = C extends unknown ? Omit<C, 'build' | 'actor' | 'tenant'> : never;
 
-/** A tenant changes only what concerns nobody else, and never overrules the operator. */
+/** A tenant may change only builds that no other tenant uses, and never overrules the operator. */
 function whyNotForTenant(
   view: ReleaseView,
   all: readonly ReleaseView[],
   { build, sees, tenant }: { readonly build: string; readonly sees: Sees; readonly tenant: string },
 ): Refusal | null {
   if (!targetsOf(view).some(sees)) return unknownBuild(build);
-  // A revocation bars the source too.
+  // A revocation also blocks other builds of the same source.
   const concerned = [view, ...all.filter((one) => hasSourceOf(one, view))].flatMap(targetsOf);
   const remedy = 'Ask the operator to run this command.';
   if (!concerned.every(sees)) return refusal('operator-only', 'Others use this build or its source too.', { remedy });

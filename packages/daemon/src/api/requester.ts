@@ -10,23 +10,23 @@ import type { FastifyRequest } from 'fastify';
 /** `(uid_t) -1`: nobody logged in. */
 const NO_LOGIN = 4_294_967_295;
 
-/** Whoever may open the operator's socket and of whom nothing else can be proven. */
+/** The name recorded for a caller on the operator's socket whose identity cannot be proven. */
 export const OPERATOR = 'operator';
 
 /** A session of the page, or a caller on a tenant's socket. Its checks get the request once the API has routed it. */
 interface Visitor extends Requester {
   whyNotListed(request: FastifyRequest): Refusal | null;
   whyNotPermitted(request: FastifyRequest): Promise<Refusal | null>;
-  /** Whether it is told the events of a target. Absent: of all. */
+  /** Whether the caller may see a target's events. If omitted, the caller sees all. */
   readonly sees?: (target: string) => boolean;
 }
 
-/** The requests that came through the page's gate or a tenant's. All others came from the operator. */
+/** The requests from the page or a tenant's socket. All others came from the operator. */
 export const visitors = new WeakMap<IncomingMessage, Visitor>();
 
 /**
- * Who sent a request, and why. Whoever reaches the operator's socket (mode 0600) may ask for everything; who it was is
- * recorded. Call it once the body has passed its schema, which takes the reason by `reasonShape`.
+ * Who sent a request, and why. Any caller on the operator's socket (mode 0600) may do everything, so the name is only
+ * recorded. Call this after validating the body with a schema that includes `reasonShape`.
  */
 export async function whoAsks(
   parts: { requester(socket: Socket): Promise<string> },
@@ -43,7 +43,7 @@ export async function whoAsks(
   },
 ): Promise<Requester> {
   const reason = (body as { readonly reason?: unknown } | null | undefined)?.reason;
-  // The bridge takes the name from the key's line in authorized_keys. It adds to what is proven, and replaces nothing.
+  // Over ssh, this header holds the key's name in authorized_keys. It is added to the proven identity.
   const key = headers?.[KEY_HEADER];
   const through = typeof key === 'string' && /^[a-z0-9-]{1,63}$/.test(key) ? `/key:${key}` : '';
   const visitor = raw && visitors.get(raw);
@@ -57,13 +57,13 @@ export async function whoAsks(
 export interface RequesterOptions {
   readonly peerOf: (socket: Socket) => PeerCredentials | null;
   readonly loginOf: (uid: number) => Promise<Evidence<string>>;
-  /** The kernel's word about who logged in, of one process. */
+  /** Reads a process's login uid from the kernel. */
   readonly loginUidOf?: (pid: number) => Promise<number | null>;
 }
 
 /**
- * Names who asks, with how it is known: `login:ada` logged in, whatever `sudo` or `su` made of her since; `user:ada` is
- * whom the asking process runs as, where no login stands behind it. Nothing that a program says of itself is taken.
+ * Identifies a caller through the kernel, never by what the caller says. `login:ada` is the user who logged in, even
+ * after `sudo` or `su`. `user:ada` is the process's user, if there was no login.
  */
 export function createRequesters({
   peerOf,
@@ -81,13 +81,13 @@ export function createRequesters({
   return async (socket) => {
     const peer = peerOf(socket);
     if (peer === null) return OPERATOR;
-    // It waits for our answer, so its pid is still its own.
+    // The caller is waiting for our response, so its pid cannot have been reused.
     const login = await loginUidOf(peer.pid);
     return login === null ? `user:${await nameOf(peer.uid)}` : `login:${await nameOf(login)}`;
   };
 }
 
-/** Set where a person logs in, and inherited; `null` where nobody did, as in a container or for a timer's job. */
+/** The uid that a process inherited from its login. `null` without a login, as in a container or a timer's job. */
 async function readLoginUid(pid: number): Promise<number | null> {
   const text = await readFile(`/proc/${pid}/loginuid`, 'utf8').catch(() => '');
   const uid = /^\d+$/.test(text.trim()) ? Number(text) : NO_LOGIN;

@@ -5,10 +5,10 @@ import type { ApiParts } from './parts.ts';
 
 type Restart = Extract<Command, { kind: 'restart' }>;
 
-/** `asSealed`: why the settings of now are not taken, where the binding has changed and cannot be planned here. */
+/** `asSealed` says why the restart keeps the old settings: the changed binding could not be planned. */
 export type RestartReceipt = OperationReceipt & { readonly asSealed?: string };
 
-/** What is wrong with the machine as it is now, and not with what the binding says. */
+/** Refusals caused by the machine's current state, not by the binding. */
 const OF_MACHINE: ReadonlySet<Code> = new Set<Code>([
   'end-not-provable',
   'host-directory-unreadable',
@@ -24,9 +24,9 @@ const OF_MACHINE: ReadonlySet<Code> = new Set<Code>([
 ]);
 
 /**
- * A restart takes changed settings too: where the binding would have what is admitted run otherwise, it is a deployment
- * of the same commit, with a build and a freeze of its own. A binding whose text has faults is refused with them; what
- * cannot be planned for any other reason is restarted as it was sealed, and the receipt says so.
+ * A restart applies changed settings. If the binding now gives a different plan, the restart becomes a deployment of
+ * the same commit, which builds and obeys a freeze. An invalid binding is refused. If planning fails for another
+ * reason, the release restarts with its old settings, and the receipt says so.
  */
 export async function submitRestart(
   {
@@ -45,7 +45,7 @@ export async function submitRestart(
   const deployment: Command | null = before === null ? null : { ...restart, kind: 'up', ref: pinnedRef(before) };
   const [first, second] = isOther && deployment !== null ? [deployment, restart] : [restart, deployment];
   const taken = await engine.submit(first);
-  // A repeat is what the first one was, though the settings may have been taken meanwhile.
+  // A repeated request keeps the kind of the first one, even if the settings were applied meanwhile.
   const isRepeat = !taken.ok && taken.refusal.code === 'operation-conflict' && second !== null;
   const receipt = isRepeat ? await engine.submit(second) : taken;
   if (!receipt.ok || receipt.value.kind === 'up' || planned?.ok !== false) return receipt;
@@ -55,7 +55,7 @@ export async function submitRestart(
 
 const isOfText = (refusal: Refusal): boolean => faultsOf(refusal).some(({ code }) => !OF_MACHINE.has(code));
 
-/** The file's own digest, and how the commit was chosen, change nothing of what runs. */
+/** Ignores the binding file's digest and how the commit was chosen, because neither affects the process. */
 const runsAlike = (one: Plan, other: Plan): boolean => settingsOf(one) === settingsOf(other);
 
 const settingsOf = (plan: Plan): string => digestJson({ ...plan, bindingDigest: null, source: null, unasked: null });

@@ -4,7 +4,6 @@ import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from './parts.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
-/** A target's newest rollout, and the four ways to steer it. */
 export function rolloutRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const serve = serving(server, parts);
   serve('getRollout', {}, async ({ params: { target } }) => {

@@ -6,7 +6,7 @@ import { type KnowsTarget, serving } from './serve.ts';
 /** An env file of a mebibyte, in base64. */
 const BODY_LIMIT_BYTES = 2 * 1_048_576;
 
-/** Values only come in: no route answers one (F30). */
+/** Secret values are write-only: no route returns one (F30). */
 export function secretsRoutes(
   server: FastifyInstance,
   parts: ApiParts,

@@ -61,10 +61,10 @@ export function bareServer(logger: FastifyBaseLogger): FastifyInstance {
   return server;
 }
 
-/** The API over one role's socket. It decides nothing: it checks, asks and answers. */
+/** The HTTP API. It validates requests and passes them on, and makes no decisions. */
 export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBaseLogger): FastifyInstance {
   const server = bareServer(logger);
-  // No answer depends on a parameter twice: which of the two was meant would be a guess.
+  // Refuse a repeated query parameter, because it is ambiguous.
   server.addHook('preValidation', async (request, reply) => {
     const twice = Object.entries(request.query as object).find(([, value]) => typeof value !== 'string');
     if (twice !== undefined) await invalid(reply, `${twice[0]} is given more than once`);

@@ -11,7 +11,7 @@ export type ReadTarget = DeepReadonly<TargetStatus>;
 
 export async function readStatus(parts: ApiParts): Promise<DeepReadonly<Status>> {
   const stateVersion = await parts.engine.stateVersion();
-  // The files first: the engine answers for what they name now. One that cannot be read hides nothing that runs.
+  // Reload the files first, so that the engine knows the current targets. An unreadable file hides no running target.
   const bound = await parts.fleet();
   const targets = await readTargets(parts);
   return { ...(await readFleetStatus(parts, bound, targets)), stateVersion, targets };
@@ -24,7 +24,7 @@ export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepRe
   parts.engine.subscribe((told) => {
     if (told.event === 'outcome' || (told.event === 'phase' && told.phase === 'draining')) events += 1;
   });
-  /** It takes a reading of every target, and changes only with an admission. */
+  /** Cached, because it reads every target and changes only when a release is admitted. */
   const separation = async (): Promise<Status['separation']> => {
     if (known?.events !== events) known = { events, separation: weakestOf(await readTargets(parts)) };
     return known.separation;
@@ -73,7 +73,7 @@ async function viewsOf({ engine }: ApiParts, only?: readonly string[]): Promise<
   return views.filter((view) => view !== null);
 }
 
-/** What a status says beside its targets. */
+/** The fleet-wide part of the status. */
 export async function readFleetStatus(
   parts: ApiParts,
   bound: Outcome<FleetAnswer>,
@@ -102,7 +102,7 @@ export async function readFleetStatus(
 
 const isService = (one: ReadTarget): boolean => one.admitted !== null && one.target !== OBSERVER_TARGET;
 
-/** Of a fleet in which nothing is admitted nobody can say more than the least. */
+/** The weakest user separation of all admitted services. With none admitted, it is the lowest level. */
 function weakestOf(targets: readonly ReadTarget[]): Status['separation'] {
   const admitted = targets.filter(isService);
   const found = admitted.map(({ runsAs }) => runsAs?.separation ?? 'same-user');

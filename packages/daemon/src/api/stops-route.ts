@@ -8,7 +8,7 @@ export function stopsRoute(server: FastifyInstance, parts: ApiParts, knows: Know
   const serve = serving(server, parts);
   serve('setStop', { knows }, async ({ body, by }) => {
     const changed = await parts.changeStop(body, (await by()).actor);
-    // A stop has no event, and in a large fleet its target's turn is seconds away.
+    // A freeze or hold emits no event, and in a large fleet the target's next poll is seconds away.
     if (changed.ok) live.touch(body.target);
     return changed;
   });

@@ -4,12 +4,12 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { invalid, send } from './answer.ts';
 
 const BYTES = 'application/octet-stream';
-/** A sender that is waited for this long is given up. */
+/** An upload that stalls this long is aborted. */
 const STALL_MS = 300_000;
 
 export interface Upload {
   readonly request: FastifyRequest<{ Params: Record<string, string>; Querystring: Record<string, string | undefined> }>;
-  /** Read once, as fast as the taker can. It throws where the sender breaks off or passes the limit. */
+  /** The body, readable once and with backpressure. Throws if the sender disconnects or exceeds the limit. */
   readonly bytes: AsyncIterable<Buffer>;
   /** Aborts when `bytes` throws, or the sender is gone. */
   readonly signal: AbortSignal;
@@ -17,7 +17,7 @@ export interface Upload {
 
 /**
  * A route whose body is a stream of bytes, which is never held in memory. `take` may refuse before it has read any of
- * them. Where `bytes` throws, the answer says why, whatever `take` makes of it; `take` only cleans up.
+ * them. If `bytes` throws, the response reports that error whatever `take` returns.
  */
 export function uploadRoute<T>(
   server: FastifyInstance,
@@ -44,7 +44,7 @@ export function uploadRoute<T>(
         if (broken[0] === undefined) throw error;
         return send(reply, refused(broken[0]));
       } finally {
-        // What is unread flows away until the sender has the answer: closing now could lose it.
+        // Discard the rest of the body. Closing now could keep the response from reaching the sender.
         void bytes.return(undefined).then(() => request.raw.resume());
       }
     });
@@ -63,7 +63,7 @@ async function* bounded(
     for await (const chunk of body.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       count += chunk.length;
       if (count > limitBytes) throw new RangeError(`more than ${limitBytes} bytes`);
-      // A slow taker is not the sender's fault.
+      // Pause the timeout, because a slow consumer is not the sender's fault.
       socket.setTimeout(0);
       yield chunk;
       socket.setTimeout(STALL_MS);

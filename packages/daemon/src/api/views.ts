@@ -17,7 +17,7 @@ import {
 import type { HistoryEntry, Json, Refusal } from '@idunn/kernel';
 import type { Plan, SealedRelease, StaticPlan } from '@idunn/release';
 
-/** A target's status: the engine's view with the one word for it. */
+/** A target's status: the engine's view plus a one-word health. */
 export function targetStatusOf(
   view: TargetView,
   attended: TargetStatus['attended'] = [],
@@ -47,8 +47,8 @@ export function historyOf(fleet: string, entries: readonly HistoryEntry[]): Deep
 }
 
 /**
- * The values that the API passes on whole, each with its schema. An assignment lets a field through that the schema
- * lacks. This list does not: the compiler names the field.
+ * The values that the API returns unchanged, each with its schema. A plain assignment would allow a field that the
+ * schema lacks. This list makes such a field a compile error.
  */
 export type UndeclaredFields = [
   None<Undeclared<TargetView, Omit<TargetStatus, 'health' | 'attended'>>>,

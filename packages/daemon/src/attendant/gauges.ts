@@ -11,8 +11,8 @@ const GAUGES: readonly (readonly [name: string, help: string, of: (metrics: Atte
 ];
 
 /**
- * What the attendant counts; without one that answers the gauges have no value. Answers what asks it, once before each
- * scrape.
+ * Registers the attendant's gauges, and returns the function that refreshes them before each scrape. They have no value
+ * while the attendant is unreachable.
  */
 export function attendantGauges(registry: Registry, attendant: Pick<AttendantDriver, 'metrics'>): () => Promise<void> {
   const gauges = GAUGES.map(([name, help, of]) => ({ gauge: new Gauge({ name, help, registers: [registry] }), of }));

@@ -24,7 +24,7 @@ export function withBackupSettings(
       const { commit: revision } = ((await keeper.servedPlan(grant.plan.target)) ?? grant.plan).source;
       const taken = await port.backUp(located({ ...grant, revision }), signal);
       if (!taken.ok) return taken;
-      // Record before the engine goes on. It does not ask again afterwards, so a crash would lose the entry.
+      // Record before the engine continues. It does not ask again afterwards, so a crash would lose the entry.
       await keeper.recordOnce(grant.plan.target, taken.value).catch(warn);
       keeper.pruneAfter(grant, taken.value).catch(warn);
       return taken;

@@ -15,7 +15,7 @@ import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from '../main
 import { type MaintenanceContext, namesIn, scratchIn } from '../maintenance/context.ts';
 import { answerOf, unpackFleet } from '../maintenance/unpack.ts';
 
-/** The copy is made again so often if a key or another file changes meanwhile. */
+/** How often the copy is attempted if a key or another file changes meanwhile. */
 const ATTEMPTS = 3;
 
 /** Copies configuration, records and keys while the daemon may run. The file gets its name once it was read back. */
@@ -106,7 +106,7 @@ function partsOf(fleet: Fleet): Promise<readonly Part[]> {
     return { name, from, entries: names.filter((entry) => held(entry) === undefined), passed };
   };
   const { root, directories } = fleet;
-  // The two may be one directory.
+  // The fleet's directory may also be its state directory.
   const isOnlyConfiguration =
     root === directories.state ? (name: string) => /^(?:fleet\.toml|bindings|policies)$/.test(name) : null;
   return Promise.all([
@@ -130,7 +130,7 @@ function stampOf(parts: readonly Part[]): string {
   return JSON.stringify(paths.flatMap((path) => [path, ...below(path)].toSorted()).map(stamp));
 }
 
-/** A link at the top is followed: configuration often lies in a repository elsewhere. */
+/** Follows a symlink at the top, because configuration is often kept in a repository elsewhere. */
 async function copyPart(
   context: MaintenanceContext,
   { from, entries }: Part,
@@ -157,7 +157,7 @@ async function copyPart(
   return ok(flaws);
 }
 
-/** A linked binding or policy is taken as the file that it leads to. Answers a note for each link that stays one. */
+/** Replaces a symlinked binding or policy with its file. Returns a note for each symlink that remains. */
 async function settleLinks(from: string, to: string, entry: string): Promise<readonly string[]> {
   const notes: string[] = [];
   for (const found of await readdir(join(to, entry), { recursive: true, withFileTypes: true })) {

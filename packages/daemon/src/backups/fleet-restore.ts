@@ -30,7 +30,7 @@ import { admittedDossier, servedLast } from '../verify/dossier.ts';
 
 interface RestoreOrder {
   readonly file: string;
-  /** The fleet's id, where records or keys may be replaced. */
+  /** The fleet's id, as consent to replace existing records or keys. */
   readonly confirm: string | null;
   readonly reason: string | null;
 }
@@ -48,7 +48,7 @@ export async function restoreFleet(
   const backup = await unpackFleet(context, file, join(scratch.path, 'all'));
   if (!backup.ok) return backup;
 
-  // A fleet.toml that is here names the directories of this machine.
+  // Prefer an existing fleet.toml, because it names this machine's directories.
   const fleetFile = join(existsSync(join(directory, 'fleet.toml')) ? directory : configuration, 'fleet.toml');
   const parsed = parseFleet(await readFile(fleetFile), join(directory, 'fleet.toml'));
   if (!parsed.ok) return parsed;
@@ -59,7 +59,7 @@ export async function restoreFleet(
   }
   const directories = resolveDirectories(directory, parsed.value.fleet, context.account);
   const { state } = directories;
-  // Services with users of their own pass through what is made here.
+  // Services that run as other users must be able to traverse the new directories.
   const umask = process.umask(0o022);
   const made = await makeDirectories(directories, context.user.uid).finally(() => process.umask(umask));
   if (!made.ok) return made;
@@ -82,7 +82,7 @@ export async function restoreFleet(
     if (!isHome) await forgetDeployments(store);
     // A claim may have been released since the backup. Only the bucket can say.
     await forget(store, REGION_RECORD_KINDS);
-    // A session may have been ended since.
+    // A session may have been ended since the backup.
     await forget(store, PAGE_KINDS);
     // A batch may have run since, or have been cancelled.
     await forget(
@@ -102,7 +102,7 @@ export async function restoreFleet(
   return ok({ schema: 'idunn.fleet-restore/v1', backup: backup.value, directory, resumes, kept, replaced, targets });
 }
 
-/** Services of a region that these records would bring back as this machine's own, beside their home (R1). */
+/** The region's services that the restored records would start here, in addition to their home (R1). */
 async function joinedSince({ directory, account }: MaintenanceContext, store: RecordStore): Promise<readonly string[]> {
   const here = existsSync(join(directory, 'fleet.toml')) ? await openFleet(directory, account) : null;
   const joined: string[] = [];
@@ -119,10 +119,9 @@ const hasRelease = async (store: RecordStore, releases: string): Promise<boolean
   );
 
 /**
- * The records of processes and releases are true of one machine only. Without them nothing starts here until somebody
- * asks for it, who can first make sure that the old machine has stopped (I1).
- *
- * Of a service with state, one fact stays: which state it had. So it does not start here on an empty one (I15).
+ * Deletes the records of processes and releases, which describe the old machine. Nothing then starts until an operator
+ * deploys, who can first check that the old machine has stopped (I1). Each service keeps the identity of its state, so
+ * that it does not start on an empty one (I15).
  */
 async function forgetDeployments(store: RecordStore): Promise<void> {
   const mutations: Mutation[] = [];
@@ -137,7 +136,7 @@ async function forgetDeployments(store: RecordStore): Promise<void> {
   }
   await forget(
     store,
-    // What was revoked stays so on any machine.
+    // Keep the build records, so that a revoked build stays revoked.
     ALL_KINDS.filter((one) => one.kind !== 'release' && (one.space === 'journal' || RECORD_KINDS.includes(one))),
   );
   for (const mutation of mutations) {

@@ -98,7 +98,7 @@ export class BackupKeeper {
     const { file, bytes, manifest } = taken.value;
     const went = await this.#engine?.whyStateGone(target, state);
     if (went) return backups.value.remove(target, file).then(() => refused(went));
-    // Nobody reads the answer to a scheduled backup.
+    // A scheduled backup has no caller who would see its warnings.
     const findings = kind === 'scheduled' ? [...manifest.flaws, ...(manifest.warnings ?? [])] : [];
     if (findings.length > 0) this.#context.log.warn({ part: 'backups', target, findings }, `${file} has notes`);
     await this.record(by, 'backup.taken', target, { file, bytes, digest: manifest.digest });
@@ -119,8 +119,8 @@ export class BackupKeeper {
   }
 
   /**
-   * This fleet's scheduled backups of a target, newest first. Several fleets may share a directory, and a
-   * file that somebody has renamed or copied is theirs.
+   * This fleet's scheduled backups of a target, newest first. Several fleets may share a directory, and a file that an
+   * operator has renamed or copied is left out.
    */
   async scheduled(target: string, settings: BackupSettings, kind = 'scheduled'): Promise<readonly BackupFile[]> {
     const isOurs = ({ file, manifest }: BackupFile): boolean =>
@@ -133,8 +133,8 @@ export class BackupKeeper {
   }
 
   /**
-   * Deletes the oldest scheduled backups. `newest` stays, whatever times the others claim, and so do `kept`. So does
-   * the last one without a finding in a database: a ruined file can look like an encrypted one.
+   * Deletes the oldest scheduled backups, except `newest` and `kept`. Also keeps the last backup without a database
+   * warning, because a corrupt database can look like an encrypted one.
    */
   async prune(
     target: string,
@@ -165,7 +165,7 @@ export class BackupKeeper {
   /** Deletes the oldest backups of deployments. Those before a change of the schema stay for ever. */
   async pruneAfter({ plan: { target }, keepsSchema }: MigrationGrant, taken: MigrationBackup): Promise<void> {
     if (!keepsSchema) return;
-    // After a failure, each further attempt backs up a half-migrated state. Only the cut's backup is the way back.
+    // After a failed migration, each retry backs up a half-migrated state. Only the backup in `cut` can undo it.
     const cut = (await readRecord(this.#context.store, 'target', target))?.cut;
     await this.prune(target, this.settingsOf(target), taken.file, 'deployment', cut?.backup ? [cut.backup] : []);
   }

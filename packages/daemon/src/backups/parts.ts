@@ -34,7 +34,7 @@ export function composeBackups(
   const settingsOf = (target: string) => scheduledSettings(keeper.settingsOf(target), fleet.last.fleet, target);
   const prune = async (target: string, newest: string, settings = settingsOf(target)): Promise<void> => {
     uploader.taken();
-    // A binding with a fault may be one whose backups belong in the bucket.
+    // An invalid binding may belong to a target whose backups go to the bucket.
     const now = fleet.last.fleet;
     const goes = now.offsite !== undefined && (isCovered(now, target) || !now.bindings.has(target));
     const own = goes ? (await keeper.scheduled(target, settings)).map(localBackup) : [];
@@ -60,7 +60,7 @@ export function composeBackups(
   });
   const parts: BackupParts = {
     async take({ target, to }, by, signal) {
-      // A binding with a fault hides its backup directory.
+      // If the binding is invalid, its backup directory is unknown.
       const bound = to === undefined ? await fleet.readFor(target) : ok(null);
       if (!bound.ok) return bound;
       const taken = await keeper.take({ target, kind: 'manual', by, to }, signal);

@@ -17,22 +17,22 @@ export interface SchedulerDeps {
   /** Targets that have a binding file, and whether it is free of faults. */
   readonly targets: () => ReadonlyMap<string, boolean>;
   readonly report: EngineApi['reportBackups'];
-  /** Is called when all that was due is done. */
+  /** Called when all due backups are done. */
   readonly settled?: () => void;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Timers;
   readonly log: (text: string) => void;
 }
 
-/** What is known of one target's schedule. The files are the only durable record of it. */
+/** The state of one target's backup schedule. Only the backup files are durable. */
 interface Watched {
   readonly settings: BackupSettings & { readonly schedule: Schedule };
   /** When the next backup is due, by the wall clock; `unread` until the directory was read. */
   dueMs: number | 'unread';
   failure: { readonly because: string; readonly retryMs: number } | null;
-  /** What would stop a restore of the last backup. No file says it, so it is unknown until one was taken. */
+  /** Problems that would block restoring the last backup. Not stored, so unknown until the next backup. */
   obstacles?: readonly string[];
-  /** Its machine does not answer. That is no failure: the backup waits, and in time it is overdue. */
+  /** The target's machine is silent. The backup waits instead of failing, and eventually becomes overdue. */
   isWaiting?: boolean;
 }
 
@@ -50,7 +50,7 @@ export class BackupScheduler {
     this.#deps = deps;
   }
 
-  /** Takes up changed bindings and begins what is due. It never waits, so a disk that hangs still opens an incident. */
+  /** Applies changed bindings and starts due backups. Never waits, so a hung disk still opens an incident. */
   look(): void {
     if (this.#stop.signal.aborted) return;
     this.#follow();
@@ -127,7 +127,7 @@ export class BackupScheduler {
     const { signal } = this.#stop;
     if (signal.aborted) return;
     const taken = await keeper.take({ target, kind: 'scheduled', by: IDUNN }, signal, watched.settings);
-    // Nobody asked for a backup of this target by name, and its program may not have written anything yet.
+    // The backup is only on by default, and the program may not have written anything yet.
     const isIdle = !taken.ok && taken.refusal.code === 'nothing-to-back-up' && watched.settings.isImplied === true;
     if (!taken.ok && !isIdle) return this.#failed(target, watched, taken.refusal.reason);
     watched.dueMs = after(watched, clock.wallMs());
@@ -142,7 +142,7 @@ export class BackupScheduler {
     this.#deps.log(`the scheduled backup of ${target} failed: ${because}`);
   }
 
-  /** Reports what is amiss, and sets the timer. */
+  /** Reports failed and overdue backups, and sets the timer. */
   #rest(): void {
     if (this.#stop.signal.aborted) return;
     const { clock, timers, report } = this.#deps;
@@ -157,7 +157,7 @@ export class BackupScheduler {
       if (dueMs !== 'unread' && nowMs > dueMs + OVERDUE_MS) {
         causes.set('backup-overdue', `The backup of ${target} was due at ${new Date(dueMs).toISOString()}.`);
       }
-      // What an earlier daemon reported stays open until a backup has succeeded (I10).
+      // An incident from an earlier daemon stays open until a backup has succeeded (I10).
       const isOpen = dueMs === 'unread' ? this.#working !== null || watched.isWaiting === true : dueMs <= nowMs;
       report(target, causes, isOpen ? CODES : obstacles === undefined ? UNRESTORABLE : undefined);
       if (this.#working === null) wakeMs = Math.min(wakeMs, attemptMs(watched));

@@ -4,7 +4,7 @@ import { isCovered } from '../offsite/settings.ts';
 
 /** Scheduled backups that are kept if the binding does not say. */
 const KEEP = 7;
-/** The same for a target that is backed up only for the bucket, which keeps the older ones. */
+/** The default for a target that is backed up only because of `[offsite]`. The bucket keeps the older backups. */
 const KEEP_WITH_BUCKET = 2;
 
 /** Where and when a target is backed up. This is no part of a plan, so a change needs no deployment. */

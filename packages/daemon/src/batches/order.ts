@@ -16,7 +16,7 @@ type Asked = BatchPlanRequest['targets'];
 export const parallelOf = (parts: Ordering): number => parts.batchSettings().parallel ?? DEFAULT_PARALLEL;
 const latenessOf = (parts: Ordering): number => parts.batchSettings().latenessMs ?? DEFAULT_LATENESS_MS;
 
-/** What a request comes to: who goes after whom, with which command, and when. It changes nothing. */
+/** Resolves a batch request into its targets' order, commands and start time. Changes nothing. */
 export async function orderOf(
   parts: Ordering,
   request: BatchRequest,
@@ -57,7 +57,7 @@ export async function orderOf(
   return ok({ ...common, ...schedule, entries, reused: order.value.reused });
 }
 
-/** A static release has nothing to restart. If there are only such, each is refused with the reason. */
+/** Skips static sites, which have nothing to restart. If all targets are sites, each is refused with that reason. */
 async function withProcess({ engine }: Ordering, targets: readonly string[]): Promise<readonly string[]> {
   const views = await Promise.all(targets.map((target) => engine.target(target)));
   const services = targets.filter((_, at) => (views[at]?.static ?? null) === null);
@@ -74,7 +74,7 @@ interface Order<More> extends Pick<DeploymentOrder, 'reused'> {
   readonly targets: readonly (DeploymentOrder['targets'][number] & More)[];
 }
 
-/** The order of exact commits. The named ones are pinned first, so that the order is that of these very commits. */
+/** Resolves the named targets' refs to commits first, so that the order holds for exactly those commits. */
 export async function pinnedOrder(
   parts: Ordering,
   asked: Asked,
@@ -105,7 +105,7 @@ export async function pinnedOrder(
   return unpinned ?? ok({ targets, reused: order.value.reused });
 }
 
-/** Such a schedule is sure to be cancelled. Stages that only an operator moves may take any time, so they pass. */
+/** Refuses a schedule whose rollout cannot finish in time. Manually advanced stages have no fixed length, and pass. */
 async function whyStagesOutlast(parts: Ordering, plan: AnyPlan): Promise<Refusal | null> {
   const rollout = (await parts.policyOf?.(plan))?.rollout;
   if (!rollout?.pass || (rollout.shareOf !== 'clients' && rollout.shareOf !== 'reads')) return null;

@@ -8,7 +8,7 @@ import { type KnowsTarget, serving } from '../api/serve.ts';
 import { orderOf, parallelOf, pinnedOrder } from './order.ts';
 import { batchView } from './view.ts';
 
-/** A reader that waits for a change is answered after this all the same. */
+/** The longest that a request waits for a batch to change. */
 const WAIT_LIMIT_MS = 20_000;
 const BODY_LIMIT = { bodyLimit: 256 * 1024 };
 
@@ -21,7 +21,7 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
     const checked = await checkCommand(parts, command, ok('known'));
     if (!checked.ok) return checked;
     if (command.kind !== 'restart') return parts.engine.submit(command);
-    // A plan that our own end has cut off says nothing about the binding, so this one is not aborted.
+    // Never abort this plan. If a shutdown cut it off, the binding would wrongly look unplannable.
     return submitRestart(parts, command, new AbortController().signal);
   });
 
@@ -78,7 +78,7 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
   });
 }
 
-/** A single command deploys one target. Where that is not enough, the caller is told to ask for a batch. */
+/** Refuses a single command if other targets must be deployed too. The caller then requests a batch. */
 export async function whyNotAlone(
   parts: ApiParts,
   command: Command,

@@ -40,7 +40,7 @@ export async function batchView(batches: BatchesApi, id: string): Promise<DeepRe
   };
 }
 
-/** For `status`; left out where there are none. */
+/** The unfinished batches for `status`. The field is omitted if there are none. */
 export async function openBatches(batches: BatchesApi): Promise<{ batches?: readonly DeepReadonly<BatchAnswer>[] }> {
   const views = await Promise.all(batches.open().map((id) => batchView(batches, id)));
   return views.length === 0 ? {} : { batches: views.filter((view) => view !== null) };

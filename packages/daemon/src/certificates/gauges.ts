@@ -1,7 +1,7 @@
 import { Gauge, type Registry } from 'prom-client';
 import type { CertificateParts } from './parts.ts';
 
-/** Answers what reads the certificates, once before each scrape. */
+/** Returns the function that refreshes the gauges before each scrape. */
 export function certificateGauges(registry: Registry, parts: Pick<CertificateParts, 'list'>): () => Promise<void> {
   const gaugeOf = (name: string, help: string) =>
     new Gauge({ name, help, labelNames: ['name'], registers: [registry] });

@@ -12,15 +12,15 @@ const AFTER_FAULT_MS = 10_000;
 export interface KeeperDeps {
   /** Each call throws `MachineSilent` while the machine is away. */
   readonly acme: Pick<CertificatePort, 'read' | 'order' | 'noteFailure'> & { close?(): void };
-  /** As fleet.toml was read last. */
+  /** From the last reading of `fleet.toml`. */
   readonly authority: () => AcmeAuthority | null;
   /** The route of a target's admitted release. */
   readonly routeOf: (target: string) => Promise<RouteContract | null>;
   /** Makes the router read the files again, and answers whether it did. */
   readonly reload: () => Promise<boolean>;
-  /** Why a target's certificates are not obtained; `null`: they are. */
+  /** Reports why a target's certificates cannot be obtained. `null` clears the report. */
   readonly report: (target: string, detail: string | null) => void;
-  /** Says where a route is reached, for somebody whose name leads elsewhere. */
+  /** Describes a route's address, for an operator whose DNS record points elsewhere. */
   readonly whereIs: (route: RouteContract) => string | Promise<string>;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Timers;
@@ -32,7 +32,7 @@ export interface KeptName extends OrderSchedule {
   readonly targets: readonly string[];
   readonly route: RouteContract;
   readonly certificate: IssuedCertificate | null;
-  /** Its order runs, or waits for its turn. */
+  /** An order for this name is running or queued. */
   readonly isOrdering: boolean;
 }
 
@@ -43,10 +43,10 @@ export class CertificateKeeper {
   /** Targets whose route is to be read again; `true`: an operator has just deployed it. */
   readonly #changed = new Map<string, boolean>();
   readonly #asked = new Set<string>();
-  /** Failures that a full disk did not take. Without them the authority would be asked without a pause. */
+  /** Failures that could not be written to a full disk. Forgetting them would retry the CA without back-off. */
   readonly #unwritten = new Map<string, OrderFailure>();
   #order: { readonly name: string; readonly ended: Promise<void> } | null = null;
-  /** At first too: the last daemon may have died between a certificate and its reload. */
+  /** Initially true, because the last daemon may have died between storing a certificate and reloading the proxy. */
   #mustReload = true;
   #turn: Promise<unknown> = Promise.resolve();
   #cancelTimer: (() => void) | null = null;
@@ -56,13 +56,13 @@ export class CertificateKeeper {
     this.#deps = deps;
   }
 
-  /** Takes up what is admitted for these targets. After an operator's deployment, no back-off delays a failing name. */
+  /** Reloads these targets' admitted routes. An operator's deployment skips the back-off of a failing name. */
   follow(targets: readonly string[], isDeployed: boolean): void {
     for (const target of targets) this.#changed.set(target, isDeployed || this.#changed.get(target) === true);
     this.#lookSoon();
   }
 
-  /** Begins what is due, and answers every name as it stands. With `renew`, that name is due now. */
+  /** Starts due orders, and returns the state of every name. The name in `renew` is due at once. */
   look(renew?: string): Promise<readonly KeptName[]> {
     return this.#inTurn(() => this.#look(renew));
   }
@@ -152,13 +152,13 @@ export class CertificateKeeper {
     };
     const nowMs = clock.wallMs();
     const schedule = scheduleOf(facts, nowMs);
-    // A wish that the authority's Retry-After forbids is refused, not kept.
+    // Drop a requested renewal that the CA's Retry-After forbids.
     if (schedule.atMs > nowMs) this.#asked.delete(name);
     const isOrdering = this.#order?.name === name || schedule.atMs <= nowMs;
     return { ...schedule, name, targets: routes.map(([target]) => target).toSorted(), route, certificate, isOrdering };
   }
 
-  /** It may be a good certificate, so nothing is ordered (I10). The other names go on. */
+  /** An unreadable certificate may be valid, so none is ordered (I10). Other names are unaffected. */
   #unreadable(fault: unknown): NameRecord {
     if (fault instanceof MachineSilent) throw fault;
     const atMs = this.#deps.clock.wallMs();
@@ -175,7 +175,7 @@ export class CertificateKeeper {
     this.#asked.delete(name);
     const answer = asked === null ? Promise.resolve(NO_AUTHORITY) : acme.order({ authority: asked, name, challenges });
     const ended = answer.catch(faultOfCall).then((said) =>
-      // In turn, so that no look sees the files of before and no order.
+      // Serialized with `look`, which could otherwise see the old files and no running order.
       this.#inTurn(async () => {
         this.#order = null;
         if (said.kind === 'fault') await this.#failed(kept, said, asked?.directory ?? '');

@@ -11,7 +11,7 @@ import { certificateKeepers } from './keepers.ts';
 
 export interface CertificateParts {
   list(target: string | undefined): Promise<CertificateList>;
-  /** Answers once the order is under way. */
+  /** Resolves once the order has begun. */
   renew(name: string, by: Requester): Promise<Outcome<CertificateAnswer>>;
 }
 
@@ -23,7 +23,6 @@ export interface CertificateService extends CertificateParts {
   stop(): Promise<void>;
 }
 
-/** The certificates that a fleet obtains by ACME. */
 export function composeCertificates(context: DaemonContext, { hosts }: Drivers, engine: EngineApi): CertificateService {
   const { fleet, machine, store } = context;
   const keeper = certificateKeepers(context, hosts, engine);
@@ -38,7 +37,7 @@ export function composeCertificates(context: DaemonContext, { hosts }: Drivers, 
       keeper.follow(targets, false);
     },
     hear(event) {
-      // Before its files are deleted, which would make its names due.
+      // Drop the target before its certificates are deleted, which would otherwise trigger new orders.
       if (event.event === 'phase' && event.phase === 'removing') keeper.follow([event.target], false);
       if (event.event === 'outcome') keeper.follow([event.target], ['admitted', 'unchanged'].includes(event.outcome));
     },
@@ -48,7 +47,7 @@ export function composeCertificates(context: DaemonContext, { hosts }: Drivers, 
       return { schema: 'idunn.certificates/v1', directory, certificates: kept.map(answerOf) };
     },
     async renew(name, by) {
-      // Or the order would go to the authority that the file named before.
+      // Reload, or the order would go to the CA that fleet.toml named before.
       const faults = (await fleet.read()).faults.filter(({ file }) => file === join(fleet.directory, 'fleet.toml'));
       if (faults.length > 0) return refusedFaults(faults);
       const all = await keeper.look(name);

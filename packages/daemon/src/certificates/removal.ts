@@ -16,7 +16,7 @@ export async function removeCertificates(
       : [],
   );
   const kept = new Set(routes.flatMap(({ isOwn, names }) => (isOwn ? [] : names)));
-  // Its own names too: a first order may be under way that has stored nothing yet.
+  // Include the routes' names, because a first order may be running that has stored nothing yet.
   const all = new Set([...stored, ...routes.flatMap(({ names }) => names)]);
   for (const name of all) if (!kept.has(name)) await acme.remove(name);
 }

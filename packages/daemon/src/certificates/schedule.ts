@@ -1,14 +1,14 @@
 import type { ChallengeType, IssuedCertificate, NameRecord, OrderFailure } from '@idunn/drivers';
 
 const MINUTE_MS = 60_000;
-/** A renewal falls between these shares of the lifetime: before a third is left. */
+/** A certificate is renewed between these fractions of its lifetime. */
 const RENEWAL = { from: 0.6, to: 2 / 3 };
-/** Doubling from five minutes fails five validations in the first hour, which is what Let's Encrypt allows. */
+/** Doubling from five minutes allows five failed validations in the first hour, which is Let's Encrypt's limit. */
 const BACK_OFF = { firstMs: 5 * MINUTE_MS, longestMs: 360 * MINUTE_MS, shortestMs: 1_000, jitter: 0.2 };
 const STAGING = /^https:\/\/[^/]*\bstaging\b/;
 
 export interface NameFacts extends NameRecord {
-  /** Of the fleet's authority now; empty where it names none. */
+  /** The ACME directory URL that the fleet names now. Empty if it names none. */
   readonly directory: string;
   /** Whether a route of the name listens for plain HTTP. */
   readonly hasRedirect: boolean;
@@ -28,10 +28,10 @@ export interface OrderSchedule {
   readonly isIncident: boolean;
 }
 
-/** When and how the next certificate of a name is ordered. Jitter comes from the facts, so a restart moves nothing. */
+/** When and how a name's next certificate is ordered. The jitter is deterministic, so a restart changes no time. */
 export function scheduleOf(facts: NameFacts, nowMs: number): OrderSchedule {
   const { certificate, directory, isAsked } = facts;
-  // Another authority's failures and limits say nothing of this one.
+  // Failures and rate limits of another CA do not apply.
   const failure = facts.failure?.directory === directory ? facts.failure : null;
   const isValid = certificate !== null && certificate.expiresAtMs > nowMs;
   const isCurrent = isValid && !isOutdated(certificate, directory);
@@ -39,7 +39,7 @@ export function scheduleOf(facts: NameFacts, nowMs: number): OrderSchedule {
   const isInterrupted = facts.openOrder === directory && failure === null;
   const ownMs =
     isAsked || isInterrupted ? nowMs : Math.max(dueMs, failure === null ? 0 : retryMs(failure, certificate, nowMs));
-  // A renewal that was asked for before its time is not repeated. One failure of a due one is often a passing one.
+  // A failed early renewal is not retried. A single failure of a due renewal is often transient.
   const isDue = dueMs <= nowMs;
   return {
     atMs: Math.max(ownMs, failure?.notBeforeMs ?? 0),
@@ -50,16 +50,16 @@ export function scheduleOf(facts: NameFacts, nowMs: number): OrderSchedule {
   };
 }
 
-/** A busy authority that asks for less than Idunn waits anyway delays nothing. */
+/** A CA's Retry-After matters only if it is longer than Idunn's own back-off. */
 const holdsBack = (failure: OrderFailure, certificate: IssuedCertificate | null): boolean =>
   failure.code === 'certificate-rate-limited' ||
   (failure.notBeforeMs ?? 0) > retryMs(failure, certificate, failure.atMs);
 
-/** No client trusts what a staging authority issues, so a trial with one name must not replace the others (I7). */
+/** No client trusts a staging CA, so trying one for a single name must not replace other certificates (I7). */
 const isOutdated = ({ origin }: IssuedCertificate, directory: string): boolean =>
   origin !== null && directory !== '' && origin.directory !== directory && !STAGING.test(directory);
 
-/** Authorities backdate certificates, which would make a short one due on arrival. */
+/** CAs backdate certificates, which would make a short-lived one due for renewal at once. */
 const startMs = ({ validFromMs, origin }: IssuedCertificate): number => Math.max(validFromMs, origin?.atMs ?? 0);
 
 function renewalMs(certificate: IssuedCertificate): number {
@@ -78,7 +78,7 @@ function retryMs({ atMs, count }: OrderFailure, certificate: IssuedCertificate |
   return atMs + Math.round(waitMs * (1 + (BACK_OFF.jitter * (atMs % 1_000)) / 1_000));
 }
 
-/** What worked last comes first. Authorities count failed validations, so retries after one take turns. */
+/** The last successful challenge type comes first. CAs limit failed validations, so retries alternate the types. */
 function challengesOf(facts: NameFacts, failure: OrderFailure | null): readonly ChallengeType[] {
   if (!facts.hasRedirect) return ['tls-alpn-01'];
   const both: readonly ChallengeType[] =

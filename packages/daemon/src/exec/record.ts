@@ -5,7 +5,7 @@ import { z } from 'zod';
 export const openExecSchema = z.strictObject({
   schema: z.literal('idunn.open-exec/v1'),
   run: z.string(),
-  /** Not `target`: its end is entered even if the target is removed meanwhile. */
+  /** Not named `target`, so that the command's exit is recorded even if the target is removed meanwhile. */
   subject: z.string(),
   activation: z.string(),
   actor: z.string(),
@@ -19,7 +19,6 @@ export const EXEC_KIND: RecordKind = {
   versions: { 'idunn.open-exec/v1': openExecSchema },
 };
 
-/** The record kinds that commands add to the daemon's store. */
 export const EXEC_KINDS: readonly RecordKind[] = [EXEC_KIND];
 
 export const keyOfExec = (run: string): RecordKey => ({ space: EXEC_KIND.space, kind: EXEC_KIND.kind, id: run });

@@ -2,7 +2,7 @@ import { askedEntry, type Requester } from '@idunn/authority';
 import { type Clock, type JsonObject, type RecordStore, type RequiredRecord, StoreFault } from '@idunn/kernel';
 import { EXEC_KIND, keyOfExec, type OpenExec, openExecSchema } from './record.ts';
 
-/** Enters each command in the history twice: before it starts, and once after its end, whoever sees that (I6). */
+/** Writes two history entries for each `exec`: one before it starts, and exactly one after it ends (I6). */
 export class ExecRegistry {
   readonly #store: Pick<RecordStore, 'commit' | 'get' | 'list'>;
   readonly #clock: Clock;
@@ -31,7 +31,7 @@ export class ExecRegistry {
       throw new StoreFault('store-write-failed', `The start of ${run} was not recorded.`);
   }
 
-  /** Safe to repeat. What it cannot write stays open for the next daemon. */
+  /** Safe to repeat. If the write fails, the next daemon records the end. */
   async end(run: string, end: { readonly outcome: string } & JsonObject): Promise<void> {
     const held = await this.#store.get(keyOfExec(run));
     if (held === null) return;

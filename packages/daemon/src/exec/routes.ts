@@ -8,13 +8,13 @@ import type { ApiParts } from '../api/parts.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 import type { ExecSession } from './service.ts';
 
-/** Of one piece of input, in base64. */
+/** The limit for one base64 chunk of input. */
 const INPUT_LIMIT_BYTES = 256 * 1024;
 const schema = 'idunn.exec-event/v1';
 
 /**
- * `POST /v1/execs` answers with the command's events for as long as it runs, and the command runs only while that
- * answer is open. Input goes by requests of its own, so a signal never waits behind bytes that nobody reads.
+ * `POST /v1/execs` streams the command's events, and the command ends when that response closes. Input uses separate
+ * requests, so that a signal never waits behind unread bytes.
  */
 export function execRoutes(
   server: FastifyInstance,

@@ -7,19 +7,19 @@ import { asRefused } from '../machines/refusals.ts';
 import type { Dossier } from '../verify/dossier.ts';
 import type { ExecRegistry } from './registry.ts';
 
-/** Commands at once. Each has a keeper, which is a Node process. */
+/** The limit on concurrent commands. Each costs a Node process that supervises it. */
 export const EXEC_LIMIT = 16;
 
 export interface ExecSession extends Omit<RunningExec, 'ended'> {
   readonly run: string;
   readonly activation: string;
-  /** Resolves when its end is recorded; `refusal` says why Idunn ended it. */
+  /** Resolves when the command's end is recorded; `refusal` says why Idunn ended it. */
   readonly ended: Promise<{ readonly exitCode: number | null; readonly refusal: Refusal | null }>;
 }
 
 export interface ExecService {
   start(request: ExecRequest, by: Requester): Promise<Outcome<ExecSession>>;
-  /** Ends and records what an earlier daemon left. Call it before the first `start`. */
+  /** Ends and records the commands that an earlier daemon left. Call it before the first `start`. */
   recover(): Promise<void>;
 }
 
@@ -33,12 +33,12 @@ export interface ExecDeps {
   readonly engine: Pick<EngineApi, 'target'>;
   readonly admitted: (target: string) => Promise<Dossier | null>;
   readonly whyNot?: (plan: Dossier['plan']) => Promise<Refusal | null>;
-  /** Without it, no build is revoked. */
+  /** If omitted, no build is revoked. */
   readonly permit?: EngineApi['releases']['permit'];
   readonly onFault: (fault: unknown) => void;
 }
 
-/** `idunn exec`: runs commands beside what is admitted, and records each. */
+/** `idunn exec`: runs commands beside the admitted process, and records each. */
 export function createExecService(deps: ExecDeps): ExecService {
   const { registry, ids, hosts, engine, admitted, permit, onFault } = deps;
   let running = 0;
@@ -64,7 +64,7 @@ export function createExecService(deps: ExecDeps): ExecService {
     if (exec === undefined) return refused(refusal('agent-too-old', `The agent of ${machine} cannot run commands.`));
     const run = ids.fresh('exec');
     const redact = (text: string): Promise<string> => upkeep.redact(target, activation, text);
-    // In one piece, so that the secrets are read once. No word holds a zero byte.
+    // Redact all arguments as one text, so that the secrets are read once. No argument contains a zero byte.
     const words = command.length === 0 ? [] : (await redact(command.join('\0'))).split('\0');
     const who = by.reason === undefined ? by : { ...by, reason: await redact(by.reason) };
     const permitted = permit?.(dossier.body.build);
@@ -80,7 +80,7 @@ export function createExecService(deps: ExecDeps): ExecService {
       await registry.end(run, { outcome: 'refused', refusal: started.refusal.code });
       return started;
     }
-    // At once: the transaction that ends the command may be over before the command is.
+    // Look up the cause at once, because the transaction that stops the command may finish first.
     const why = started.value.ending.then((cause) => explain(target, cause));
     const ended = started.value.ended.then(async ({ exitCode, cause }) => {
       await registry.end(run, { outcome: cause ?? 'exited', exitCode }).catch(onFault);

@@ -4,8 +4,8 @@ import { isRemoved } from '../removal/records.ts';
 import type { FleetReading } from './fleet-source.ts';
 
 /**
- * Reads the fleet anew; a binding that is seen for the first time is admitted, which makes its target's service
- * signer. A `target` is about to be planned; `about` is only asked for.
+ * Reloads the fleet, and creates a signing key for each new binding's service. Pass `target` before planning a target,
+ * and `about` when only reading it.
  */
 export async function admitBindings(
   { fleet, keyring, store, machine }: DaemonContext,
@@ -20,7 +20,7 @@ export async function admitBindings(
     if (binding.node !== machine.name) continue;
     if (keyring.anchors(bound).length > 0) continue;
     if ((await keyring.signer(bound)).ok) continue;
-    // The binding of a removed target may stay. It gets a new signer only when somebody plans it again.
+    // The binding of a removed target may stay. It gets a new signer only when it is planned again.
     if (bound !== target && (await isRemoved(store, bound))) continue;
     const key = await keyring.admit(bound);
     if (!key.ok && bound === target) return key;

@@ -2,22 +2,20 @@ import { basename, join } from 'node:path';
 import { type Clock, type Outcome, ok, systemClock } from '@idunn/kernel';
 import { type ConfigFault, type DirectoryOwner, type Fleet, FleetReader, loadFleet } from '@idunn/release';
 
-/**
- * The fleet's files as they stand, read anew whenever somebody asks: the bytes are what counts, not a memory of them.
- */
+/** The fleet's configuration files, read from disk on every request. */
 export interface FleetSource {
   readonly directory: string;
   /**
-   * Reads the files; a fleet.toml that became faulty leaves the last good fleet in force, with its faults beside it.
-   * Whoever asks `about` one target does not pay for the others while they are unchanged.
+   * Reads the files. If fleet.toml has become invalid, returns the last valid fleet with the faults. With `about`,
+   * skips the unchanged files of other targets.
    */
   read(about?: string): Promise<FleetReading>;
   /**
-   * Reads the files for one target's plan. Refused with every fault when fleet.toml or the target's own binding has
-   * one: then there is nothing to plan by, whatever was good before.
+   * Reads the files to plan one target. Refuses with all faults if fleet.toml or the target's binding is invalid, even
+   * if an earlier version was valid.
    */
   readFor(target: string): Promise<Outcome<FleetReading>>;
-  /** What the last reading saw. */
+  /** The result of the last `read`. */
   readonly last: FleetReading;
 }
 
@@ -30,7 +28,7 @@ export interface FleetReading {
 
 const BINDING = '.toml';
 
-/** Opens a fleet whose fleet.toml is faultless; refused with every fault of all files when it is not. */
+/** Opens a fleet. If fleet.toml is invalid, refuses with the faults of all files. */
 export async function openFleet(
   directory: string,
   account: DirectoryOwner,

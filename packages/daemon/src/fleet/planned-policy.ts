@@ -3,7 +3,7 @@ import { type AnyPlan, readPolicy, shareOf } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 
-/** For the preview of a plan, whose planning has just refused a faulty policy. */
+/** The policy shown in a plan's preview. Planning has already refused an invalid policy. */
 export async function plannedPolicy(
   { fleet, store }: DaemonContext,
   plan: AnyPlan,

@@ -12,7 +12,7 @@ export class Policies implements PolicyPort {
   readonly #context: Pick<DaemonContext, 'fleet' | 'machine' | 'log'>;
   readonly #watch: DirectoryWatch;
   readonly #listeners = new Set<(targets: readonly string[]) => void>();
-  /** For each target that names a policy, what the last look found. */
+  /** The last policy read for each target that names one. */
   #found = new Map<string, string>();
 
   constructor(context: Pick<DaemonContext, 'fleet' | 'machine' | 'log'>) {
@@ -63,7 +63,7 @@ export class Policies implements PolicyPort {
       const { policy: name, tenant = '' } = now.bindings.get(target)?.binding ?? {};
       const read = byName.get(name ?? '') ?? (await this.read(target));
       if (name !== undefined) byName.set(name, read);
-      // A package is judged by the binding's tenant too.
+      // Include the tenant, because trust in a package also depends on it.
       if (read.kind !== 'absent') found.set(target, read.kind === 'seen' ? read.value.digest + tenant : read.because);
     }
     const before = this.#found;

@@ -8,7 +8,7 @@ export type PlannedNode = ReturnType<typeof nodeOf>;
 /** The nodes of the last reading by their plans' digests, so that only a new plan is read. */
 const lastRead = new WeakMap<RecordReader, ReadonlyMap<string, PlannedNode>>();
 
-/** The release on duty of every target, from the records. */
+/** The current release of every target, from the records. */
 export async function admittedNodes(store: RecordReader): Promise<ReadonlyMap<string, PlannedNode>> {
   const known = lastRead.get(store);
   const nodes = new Map<string, PlannedNode>();
@@ -22,7 +22,7 @@ export async function admittedNodes(store: RecordReader): Promise<ReadonlyMap<st
   return new Map([...nodes.values()].map((node) => [node.target, node]));
 }
 
-/** The same of a few targets, without a reading of all. */
+/** Like `admittedNodes`, but reads only the given targets. */
 export async function admittedNodesOf(
   store: RecordReader,
   targets: readonly string[],
@@ -41,7 +41,7 @@ export async function nodeAt(store: RecordReader, digest: string): Promise<Plann
   return plan === null ? null : nodeOf(plan);
 }
 
-/** Whether an operator took the target down, and nobody has asked for it since. */
+/** Whether an operator took the target down, and has not deployed it since. */
 export async function isDown(store: RecordReader, target: string): Promise<boolean> {
   const record = await readRecord(store, 'target', target);
   return record?.down !== undefined && record.queue.length === 0;

@@ -44,7 +44,7 @@ export async function resolveWith(
   let step = resolving.next();
   while (step.done !== true) {
     const target = step.value;
-    // Somebody may be at work on its state, so only a command that names it ends a `down`.
+    // An operator may be working on a stopped target's state, so only a command that names the target starts it.
     const staysDown = !asked.includes(target) && (await isDown(target));
     const remedy = `Name it too, as in idunn up ${[target, ...asked].slice(0, 2).join(' ')}.`;
     const down = refusal('dependency-not-ready', 'It was taken down, and stays down until it is named.', { remedy });

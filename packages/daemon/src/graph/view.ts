@@ -17,9 +17,9 @@ const isReady = ({ present, ready }: TargetView['incarnations'][number]): boolea
 type Shown = DeepReadonly<GraphAnswer['targets'][number]>;
 
 export interface GraphViews {
-  /** Of a target, of `profile:NAME` or of the fleet, with everything that those need. */
+  /** The graph of a target, of `profile:NAME` or of the fleet, with all dependencies. */
   view(subject: string | null, signal: AbortSignal): Promise<Outcome<DeepReadonly<GraphAnswer>>>;
-  /** By target: the dependencies of what is admitted, or else of what a transaction brings. `only` names `views`. */
+  /** By target: the dependencies of its admitted release, or else of its candidate. `only` names the `views`. */
   dependencies(
     views: readonly TargetView[],
     only?: readonly string[],
@@ -41,7 +41,7 @@ export function graphViews({ fleet, store }: DaemonContext, release: ReleasePort
     return { kind, capability, schema, provider, address, ready: because === null, because };
   }
 
-  /** The release that a transaction is bringing: that one is what waits. */
+  /** The release that a transaction is deploying, which may be waiting for its dependencies. */
   async function coming(transaction: string | undefined): Promise<PlannedNode | null> {
     const state = transaction === undefined ? undefined : (await readRecord(store, 'transaction', transaction))?.state;
     const plan = state && ('subject' in state && state.subject ? state.subject.plan : 'plan' in state && state.plan);

@@ -16,7 +16,7 @@ export async function retireSigners(context: DaemonContext, machine: string, key
     const { queue, draining, restart, takenBy, stranded } = record;
     const isQuiet =
       queue.length === 0 && draining.length === 0 && [restart, takenBy, stranded].every((one) => one === null);
-    // A replica that has not followed may still sign with an older key.
+    // A replica that is not updated yet may still sign with an older key.
     const isAlike = (await furtherRecords(store, target)).every((one) => one.admitted?.plan === record.admitted?.plan);
     const inUse = isQuiet && isAlike ? await signerInUse(store, target) : null;
     if (inUse !== null) await machines.keepSigners(machine, target, [inUse, ...(await keys.retire(target, inUse))]);

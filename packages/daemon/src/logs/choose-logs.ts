@@ -12,9 +12,8 @@ export interface LogChoice {
 }
 
 /**
- * Of the launches in which the process ran: the one that is named, else all since a time, else the newest of each
- * replica. `kept` is in the order of the launches.
- * `activation` is the newest of those chosen.
+ * Chooses the launches whose logs are shown: the named one, else all since a time, else each replica's newest. `kept`
+ * is in launch order. The returned `activation` is the newest one chosen.
  */
 export function chooseLogs(
   target: string,
@@ -25,11 +24,11 @@ export function chooseLogs(
   if (kept.length === 0) return none(`nothing of ${target} was ever started`);
   const isOfReplica = (log: LogName): boolean => replica === undefined || (log.replica ?? 1) === replica;
   if (!kept.some(isOfReplica)) return none(`no log of replica ${replica} of ${target} is kept`);
-  // A failed build or rehearsal does not push the service's own log aside.
+  // The log of a failed build or rehearsal does not replace the service's own log.
   const showsFailures = named !== undefined || kept.every(isFailureLog);
   const isOfProcess = (log: LogName): boolean =>
     isOfReplica(log) && (process === undefined ? showsFailures || !isFailureLog(log) : log.process === process);
-  // A replica that was scaled away is shown only to whoever asks for it, or for a time.
+  // Show a removed replica's logs only if the caller names an activation, a replica or a start time.
   const isAsked = named !== undefined || replica !== undefined || since !== undefined;
   const shown = kept.filter((log) => isOfProcess(log) && (isAsked || log.scaledAway !== true));
   const launches = [...new Set(shown.map((log) => log.activation))];

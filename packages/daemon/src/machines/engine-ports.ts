@@ -15,7 +15,7 @@ export function machinePorts(
   const { hosts } = drivers;
   const keeper = new BackupKeeper(context, drivers);
   const made = new Map<Host, MachinePorts>();
-  // Not a spread: optional ports follow the agent's greeting.
+  // A spread would fix the optional ports, which change when the agent reconnects.
   const portsOf = (host: Host): MachinePorts =>
     Object.create(host === hosts.local ? local : host, {
       removal: { value: local.removal },

@@ -59,7 +59,7 @@ export class RunningHub {
     return ports;
   }
 
-  /** When the machine was last heard, by the wall clock. `null` if this daemon has never heard it. */
+  /** When the machine last responded, by the wall clock. `null` if it never responded to this daemon. */
   heardAtMs(name: string): number | null {
     const atMs = this.hub.heardAtMs(name);
     return atMs === null ? null : this.wallMsOf(atMs);

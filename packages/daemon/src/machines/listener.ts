@@ -12,7 +12,7 @@ export const urlOf = ({ url, listen, cert_file }: MachinesSettings): string =>
 
 /** Listens on the address currently set in `[machines]`. Retries failures forever, because a VPN may come up late. */
 export class HubListener {
-  /** Why it does not listen. */
+  /** Why the listener for agents is not open. */
   problem: Refusal | null = null;
   readonly #context: DaemonContext;
   readonly #accept: (wire: MachineWire) => void;

@@ -7,7 +7,7 @@ const names = z.array(z.string()).readonly();
 const machineRecord = z.strictObject({
   schema: z.literal('idunn.machine/v1'),
   name: z.string(),
-  /** Who added or removed it last. */
+  /** Who added or removed the machine last. */
   actor: z.string(),
   invitation: z
     .strictObject({
@@ -33,7 +33,7 @@ const machineRecord = z.strictObject({
     })
     .nullable(),
   /**
-   * When the machine was last heard, by the wall clock. Written when it goes silent, and cleared when it reconnects.
+   * When the machine last responded, by the wall clock. Written when it goes silent, and cleared when it reconnects.
    */
   heardAtMs: z.number().nullable(),
   removed: z.strictObject({ destroyed: z.boolean() }).nullable(),

@@ -1,10 +1,10 @@
-// What a backup of a fleet holds. Everything is taken unless a rule here leaves it out, so nothing new is forgotten.
+// The contents of a fleet backup. It includes all that no rule here excludes, so new files are not forgotten.
 import { WHOLE_FLEET } from '@idunn/authority';
 import { type Fleet, fleetOn, type StateContract } from '@idunn/release';
 import { RECORDS } from '../context.ts';
 import { MACHINE } from '../machine.ts';
 
-/** The fleet's directory and its state directory are the stores of an ordinary backup, under an id of no target. */
+/** A fleet backup is an ordinary backup whose stores are the fleet's directory and its state directory. */
 export const FLEET_STATE: StateContract = {
   stateId: WHOLE_FLEET,
   schema: 'idunn.fleet-backup/v1',
@@ -19,18 +19,18 @@ export const FLEET_STATE: StateContract = {
   fence: 'tree-empty',
 };
 
-/** What describes the processes and units of one machine. */
+/** The files that describe the processes and units of one machine. */
 export const OF_PROCESSES = /^(?:adoptions|observer|region-copies|(?:router|attendant)\.json(?:\..+)?)$/;
 /** Work under way, other backups, and the side files and copies of the store. */
 const OF_NO_WORTH = /^(?:\..*|rehearsals|copies|backups|.*\.tar\.gz|records\.sqlite[-.].+)$/;
 
-/** Whether an entry of the state directory is taken. */
+/** Whether an entry of the state directory is backed up. */
 export const isOwnState = (name: string): boolean => !OF_PROCESSES.test(name) && !OF_NO_WORTH.test(name);
 
-/** Whether an entry of the fleet's directory is taken. */
+/** Whether an entry of the fleet's directory is backed up. */
 export const isConfiguration = (name: string): boolean => !/^\.|\.tar\.gz$/.test(name);
 
-/** Directories that may lie in the two and are no part of them: Idunn's others, states, backups and repositories. */
+/** Directories that a fleet backup skips even if nested: Idunn's other ones, states, backups and repositories. */
 export const foreignPlaces = (fleet: Fleet): readonly string[] => [
   fleet.root,
   ...Object.values(fleet.directories),

@@ -6,7 +6,6 @@ import { openRecordStore, type SqliteRecordStore } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { ALL_KINDS, type DaemonHost } from '../context.ts';
 
-/** Where the work is done, and by whom. */
 export interface MaintenanceContext extends Pick<DaemonHost, 'account' | 'user' | 'clock' | 'timers'> {
   /** The fleet's directory. */
   readonly directory: string;
@@ -19,7 +18,7 @@ export const namesIn = (directory: string): Promise<readonly string[]> =>
     (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? [] : Promise.reject(error)),
   );
 
-/** A private directory until it is disposed of. Those of processes that were killed go first: they hold keys. */
+/** Creates a private temporary directory. First deletes those left by killed processes, because they hold keys. */
 export async function scratchIn(parent: string): Promise<AsyncDisposable & { readonly path: string }> {
   for (const name of await namesIn(parent)) {
     const pid = Number(/^\.idunn-scratch-(\d+)$/.exec(name)?.[1] ?? 0);

@@ -1,5 +1,5 @@
-// What is done to a fleet's own files beside its daemon, or without one. Reads one JSON document on standard input and
-// prints one on standard output.
+// The program that maintains a fleet's own files, with or without a running daemon. Reads one JSON document on standard
+// input and prints one on standard output.
 import { homedir } from 'node:os';
 import { text } from 'node:stream/consumers';
 import type { MaintenanceOrders } from '@idunn/client';
@@ -25,7 +25,7 @@ const WORK: { readonly [K in Kind]: Work<K> } = {
   backup: backUpFleet,
   verify: verifyFleetBackup,
   restore: restoreFleet,
-  // The S3 client is large, and only these need it.
+  // Imported lazily, because the S3 client is large.
   fetch: async (context, ask) => (await import('./fetch.ts')).fetchBackup(context, ask),
   recover: async (context, ask) => (await import('./recover.ts')).recoverFleet(context, ask),
   fetchForRecovery: async (context, ask) => (await import('./recover.ts')).fetchForRecovery(context, ask),
@@ -43,7 +43,7 @@ function follow<K extends Kind>({ kind, directory, ask }: Orders<K>): Promise<Ou
   return WORK[kind]({ directory, account, user: ownUser(), clock: systemClock(), timers: systemTimers }, ask);
 }
 
-// Keys pass through here.
+// This program writes private keys.
 process.umask(0o077);
 const outcome = await follow(JSON.parse(await text(process.stdin)) as Orders<Kind>).catch((error: unknown) => {
   if (error instanceof StoreFault) return refused(refusal(error.code, error.message));

@@ -8,14 +8,14 @@ import { RECORDS } from '../context.ts';
 import { isOwnState, OF_PROCESSES } from './content.ts';
 import { namesIn } from './context.ts';
 
-/** Lies in the state directory while a restore is under way. */
+/** This file exists in the state directory during a restore. */
 const RESTORING = '.restoring';
 
-/** Keys that an interrupted restore has brought are its own to replace. */
+/** Keys left by an interrupted restore do not count, so that a retry may replace them. */
 export const hasRecordsOrKeys = (state: string): boolean =>
   existsSync(join(state, RECORDS)) || (existsSync(join(state, 'keys')) && !existsSync(join(state, RESTORING)));
 
-/** Moves in what a directory of the same disk lacks. Answers the files that it has with other content. */
+/** Moves the entries that `to` lacks, within one disk. Returns the files that `to` has with other content. */
 export async function addMissing(from: string, to: string): Promise<string[]> {
   const kept: string[] = [];
   for (const name of await namesIn(from)) {
@@ -23,7 +23,7 @@ export async function addMissing(from: string, to: string): Promise<string[]> {
     const [ours, theirs] = [lstatSync(source), statSync(place, { throwIfNoEntry: false })];
     if (theirs === undefined) {
       await syncTree(source);
-      // A directory changes its parent only if it may be written.
+      // Moving a directory to another parent requires write permission on it.
       if (ours.isDirectory()) await chmod(source, ours.mode | 0o700);
       await rename(source, place);
     } else if (ours.isDirectory() && theirs.isDirectory()) kept.push(...(await addMissing(source, place)));
@@ -33,12 +33,13 @@ export async function addMissing(from: string, to: string): Promise<string[]> {
   return kept;
 }
 
-/** A log without its store would be applied to another, and a key in rotation belongs to the records beside it. */
+/** Files that move with the record store: its WAL would corrupt another store, and its secrets need their keys. */
 const GOES_WITH_RECORDS = /^(?:records\.sqlite(?:-wal|-shm)?|secrets\.key.*)$/;
 
 /**
- * Replaces records and keys, under the store's lock. The records go first and come last, so a daemon never finds those
- * of one fleet with the keys of another. Answers the directory with what was there; `null` if nothing was.
+ * Replaces records and keys, under the store's lock. The old records are removed first and the new ones added last, so
+ * a daemon never finds those of one fleet with the keys of another. Returns the directory that holds the replaced
+ * files, or `null` if there were none.
  */
 export async function exchange(
   from: string,
@@ -47,7 +48,7 @@ export async function exchange(
   move: typeof rename = rename,
 ): Promise<string | null> {
   const [incoming, outgoing] = [join(state, RESTORING, 'new'), join(state, RESTORING, 'old')];
-  // A list of sites that is here is newer, and on another machine the backup's names links that do not exist.
+  // Keep an existing list of sites, which is newer. On another machine, the backup's list would name missing links.
   const takesSites = resumes && !existsSync(join(state, ROUTED_SITES));
   const names = (await namesIn(from)).filter((name) => isOwnState(name) && (name !== ROUTED_SITES || takesSites));
   await removeTree(incoming);
@@ -61,7 +62,7 @@ export async function exchange(
     GOES_WITH_RECORDS.test(name) ||
     (!resumes && (OF_PROCESSES.test(name) || name === ROUTED_SITES));
   for (const name of recordsLast((await namesIn(state)).filter(goes)).toReversed()) {
-    // What an interrupted restore has put aside stays there.
+    // Do not overwrite files that an interrupted restore moved aside.
     await move(join(state, name), join(outgoing, existsSync(join(outgoing, name)) ? `${name}.${nowMs}` : name));
   }
   for (const name of recordsLast(names)) {

@@ -74,7 +74,7 @@ export const regainRecords = (context: MaintenanceContext, ask: { readonly build
     return null;
   })(context, ask);
 
-/** Steps of a command that has an entry of its own, and the upgrade itself. */
+/** History entries that do not count as lost: the steps of a command that has its own entry, and the upgrade. */
 const NO_LOSS = /^(?:transaction|upgrade)\./;
 
 export const recordedSince = onCopy((file, copy): readonly string[] | null => {

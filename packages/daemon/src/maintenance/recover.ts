@@ -27,7 +27,7 @@ const decryptedOf = (context: MaintenanceContext): string => join(workOf(context
 type Ask = MaintenanceOrders['recover']['ask'];
 type Served = Record<string, { readonly commit: string; readonly wasUp: boolean }>;
 
-/** What only the first run can know. The bindings are read at each run, since a person may have corrected one. */
+/** The facts saved by a recovery's first run. Each run rereads the bindings, which an operator may have fixed. */
 interface Begun extends Omit<FleetRecovery, 'targets'> {
   readonly served: Served;
   readonly backups: readonly StoredBackup[];

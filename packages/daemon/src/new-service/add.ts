@@ -11,7 +11,7 @@ import type { Drafted } from './draft.ts';
 
 const USERADD = { timeout: 30_000, env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' } };
 
-/** Writes the binding that the person saw. It comes last, so that no binding names what is not there. */
+/** Writes the binding that the operator previewed. It is written last, so that everything it names exists. */
 export async function addService(
   { store, machine, fleet }: DaemonContext,
   { draft, users, replaces, directories: [state, ...inside] }: Drafted,
@@ -28,7 +28,7 @@ export async function addService(
     const result = await store.commit({ mutations: [], history: [entry] });
     if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `${kind}: ${result.kind}`);
   };
-  // I6: no grant exists that the history does not know.
+  // Write the history first, so that no grant exists without an entry (I6).
   await record('binding.granted');
   try {
     for (const [at, name] of users.entries()) {

@@ -18,7 +18,7 @@ const CHECKER = new URL(IS_SOURCE ? '../check-files.ts' : '../check-files.js', i
 const ANSWER_MS = 60_000;
 const ANSWER_LIMIT_BYTES = 8 * 1_048_576;
 const RECIPE_LIMIT_BYTES = 262_144;
-/** In place of those that speak of a binding, which is not there yet. */
+/** These replace remedies that mention a binding, which does not exist yet. */
 const REMEDIES: Readonly<Record<string, string>> = {
   'source-unreachable':
     'Check the address. A path names the top of a Git repository: git init and git commit make one.',
@@ -40,7 +40,7 @@ export interface Drafted extends Pick<Examined, 'users' | 'directories'> {
   readonly replaces: boolean;
 }
 
-/** Reads the commit as the fleet's reader, and drafts its files. It changes nothing but an object cache. */
+/** Reads the commit as the fleet's Git user, and drafts its files. It changes nothing but an object cache. */
 export async function draftService(
   deps: DraftDeps,
   wishes: ServiceWishes,
@@ -49,7 +49,7 @@ export async function draftService(
   const { context, drivers } = deps;
   const { directory: fleet } = context.fleet;
   const { root, home } = context.machine.account;
-  // Whoever types ~ at a root daemon hardly means root's home.
+  // Do not expand ~ for a root daemon, because the operator hardly means root's home.
   const typed = !root && wishes.origin.startsWith('~/') ? join(home, wishes.origin.slice(2)) : wishes.origin;
   const transport = parseOrigin(typed.startsWith('/') ? resolve(typed) : typed)?.transport;
   if (transport === undefined) {
@@ -93,14 +93,14 @@ export async function draftService(
   return ok({ draft, users, directories, replaces });
 }
 
-/** The text of a binding that was added from this origin, that nobody has edited, and under which nothing served. */
+/** The text of a binding that was generated from this origin, was never edited, and never served. */
 async function failedGuess({ unproven }: DraftDeps, target: string, file: string, origin: string) {
   const text = await readFile(file, 'utf8').catch(() => '');
   const isOurs = text.includes(`\norigin = ${quoted(origin)}\n`) && digestBytes(text) === (await unproven(target));
   return isOurs ? text : null;
 }
 
-/** Only the binding's own field counts: the recipe that it holds is the repository's word. */
+/** Reads only the binding's own field, because its embedded recipe comes from the untrusted repository. */
 function stateRootIn(binding: string | null, file: string): string | undefined {
   const parsed = binding === null ? null : parseBinding(binding, file);
   return parsed?.ok ? parsed.value.binding.state?.root : undefined;
@@ -135,7 +135,7 @@ async function obstaclesOf(
     const rest = hasFile ? `${remedy} To change that service, edit ${file}.` : remedy;
     return [...found, refusal('target-name-taken', `The fleet has a service ${target} already.`, { remedy: rest })];
   }
-  // A name must not be a way to somebody's data, such as /srv/www. A root that was granted before was empty then.
+  // A service's name must not expose existing data, such as /srv/www. A root granted earlier was empty then.
   const inside = state === undefined ? [] : await readdir(state).catch(({ code }) => (code === 'ENOENT' ? [] : [code]));
   if (inside.length > 0 && state !== stateRootIn(replaced, file)) {
     const rest = `${remedy} To run on that data, use idunn init.`;

@@ -22,14 +22,13 @@ export interface Examination {
   readonly committed: string | null;
   readonly fleet: string;
   readonly port: number;
-  /** Who the daemon is. */
   readonly user: { readonly name: string; readonly uid: number };
 }
 
 export interface Examined
   extends DeepReadonly<Pick<ServiceDraft, 'target' | 'recipe' | 'guesses' | 'doubts' | 'grants'>> {
   readonly binding: string;
-  /** The two texts without what needs users, who exist only once the service is added. */
+  /** The recipe and binding without the fields that name system users, which do not exist yet. */
   readonly checked: { readonly recipe: string; readonly binding: string };
   readonly missing: readonly string[];
   readonly users: readonly string[];
@@ -116,7 +115,7 @@ const withoutSlots = (guess: string): string =>
     .replace(/is filled with state-path:\S+/, 'tells it where its state lies')
     .replace('is filled with endpoint-port', 'tells it the port to listen on');
 
-/** Where `idunn init` names a flag, the page has a field. */
+/** Rewrites a remedy that names a flag of `idunn init` to name the page's field. */
 const onPage = (remedy: string): string =>
   remedy
     .replace(/^Give the command: .* -- /, 'Fill in “Start command”, for example ')

@@ -2,8 +2,8 @@ import { type AnyProposal, type Facts, forks, give, type ProposedLaunch, readVar
 import type { Recipe } from '@idunn/release';
 
 /**
- * What a committed recipe asks for, as far as the template of a binding reads it. What the template cannot grant shows
- * as a fault when the two are checked against each other (I11).
+ * Extracts the requests of a committed recipe for the binding template. A request that the template cannot grant
+ * becomes a fault when recipe and binding are checked together (I11).
  */
 export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | null): AnyProposal {
   const { target, service, state, health } = recipe;

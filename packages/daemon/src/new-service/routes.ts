@@ -9,7 +9,6 @@ const WAITING_LIMIT = 8;
 const ENTRIES_LIMIT = 500;
 const FAILED = new Set<unknown>(['rejected', 'aborted', 'cancelled', 'expired', 'rolled-back']);
 
-/** `POST /v1/services/draft` and `POST /v1/services`. */
 export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void {
   const isKnown = async (target: string) =>
     (await parts.engine.target(target)) !== null || whereElse(parts, target) !== null;
@@ -24,7 +23,7 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void
   }
   const turns = new Turns();
   let waiting = 0;
-  /** One at a time: they share an object cache, and the second must see the port and the name that the first took. */
+  /** Drafts run one at a time. They share a Git cache, and each must see the port and name that the last one took. */
   async function inTurn<T>(work: (deps: DraftDeps) => Promise<Outcome<T>>): Promise<Outcome<T>> {
     const { drafting } = parts;
     if (drafting === undefined || waiting >= WAITING_LIMIT) {

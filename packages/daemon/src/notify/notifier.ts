@@ -1,27 +1,27 @@
 import type { IncidentEvent } from '@idunn/authority';
 import type { Timers } from '@idunn/kernel';
 
-/** What a notifier is told: nothing of it ever comes from a secret (F30). */
+/** The payload of a notification. It never contains a secret (F30). */
 export interface IncidentNotice
   extends Pick<IncidentEvent, 'at' | 'target' | 'state' | 'incident' | 'code' | 'detail' | 'remedy'> {
   readonly schema: 'idunn.notice/v1';
   readonly fleet: string;
 }
 
-/** One way to reach a person. Throws when it did not. What it started ends with `over`. */
+/** One destination for notifications. `deliver` throws on failure, and stops its work when `over` aborts. */
 export interface NotifyChannel {
   readonly id: string;
   deliver(notice: IncidentNotice, over: AbortSignal): Promise<void>;
 }
 
-/** Notices that wait for one way; the oldest are let go beyond it. */
+/** The queue limit for one channel. Beyond it, the oldest notices are dropped. */
 export const QUEUE_LIMIT = 256;
 /** Wait before a delivery that failed is tried again. */
 export const RETRY_MS = { first: 1_000, most: 300_000 } as const;
 
 /**
- * Delivers notices in order over one way, again and again until each was taken. Nothing waits for it: a way that is
- * down keeps its own queue, and no target.
+ * Delivers notices in order over one channel, and retries each until it succeeds. A channel that is down blocks only
+ * its own queue.
  */
 export class Notifier {
   readonly #way: NotifyChannel;
@@ -46,7 +46,7 @@ export class Notifier {
     this.#log = log;
   }
 
-  /** Answers the notice that is let go for this one, where there is no room. */
+  /** Queues a notice. If the queue is full, drops the oldest notice and returns it. */
   tell(notice: IncidentNotice): IncidentNotice | null {
     this.#queue.push(notice);
     const gone = this.#queue.length > QUEUE_LIMIT ? this.#queue.shift() : undefined;

@@ -8,12 +8,12 @@ import { type WayDeps, wayOf } from './ways.ts';
 
 export interface Notifiers {
   hear(event: EngineEvent): void;
-  /** Tells what was not taken before the last daemon ended. */
+  /** Sends the notices that the previous daemon did not deliver. */
   start(): void;
   stop(): void;
 }
 
-/** What each webhook is signed with, and asked with, is at hand: nothing is ever sent without it. */
+/** Checks that each webhook's signing secret and token are readable. Nothing is sent without them. */
 export async function checkSecrets(files: readonly NotifierFile[], uid: number): Promise<Outcome<'usable'>> {
   for (const { id, webhook, secret_file, token_file } of files) {
     if (webhook !== undefined && isExposed(new URL(webhook), token_file)) {
@@ -34,12 +34,12 @@ function isExposed({ protocol, hostname, username, password }: URL, tokenFile: s
   return tokenFile !== undefined || username !== '' || password !== '';
 }
 
-/** One opening or closing, however often it is told. */
+/** Identifies one opening or closing of an incident. Retries keep the id. */
 const idOf = ({ incident, state }: Pick<IncidentNotice, 'incident' | 'state'>): string => `${incident}-${state}`;
 
 /**
- * Every notifier of fleet.toml as the daemon found it at its start. An opening or closing counts as told once each has
- * it; a daemon that dies before leaves it to the next one.
+ * Creates the notifiers that fleet.toml named at startup. A notice counts as delivered once every notifier has it. If
+ * the daemon dies earlier, the next daemon sends it.
  */
 export function createNotifiers(parts: {
   readonly fleet: string;
@@ -47,12 +47,12 @@ export function createNotifiers(parts: {
   readonly engine: EngineApi;
   readonly timers: Timers;
   readonly deps: WayDeps;
-  /** Takes out of a text what was bound as a secret of the target (F30). */
+  /** Removes the target's secrets from a text (F30). */
   readonly redact: (target: string, text: string) => Promise<string>;
   readonly log: (text: string) => void;
 }): Notifiers {
   const { fleet, files, engine, timers, deps, redact, log } = parts;
-  /** Of each notice that not every way has: those that do not. */
+  /** By notice: the channels that have not received it yet. */
   const waiting = new Map<string, Set<string>>();
   const notifiers = files.map((file) => {
     const taken = ({ incident, state }: IncidentNotice): void => {
@@ -67,7 +67,7 @@ export function createNotifiers(parts: {
 
   async function tell({ at, target, state, incident, code, detail, remedy }: IncidentEvent): Promise<void> {
     const wanted = notifiers.filter(({ file }) => file.codes === undefined || file.codes.includes(code));
-    // That an incident is open is told to whoever may be named later; that it is over is then nobody's to know.
+    // Without notifiers, keep an opening for a notifier that is added later, but drop a closing.
     if (wanted.length === 0 && (files.length > 0 || state === 'closed')) return engine.noteTold(incident, state);
     if (wanted.length === 0) return;
     waiting.set(idOf({ incident, state }), new Set(wanted.map(({ file }) => file.id)));
@@ -85,12 +85,12 @@ export function createNotifiers(parts: {
     } as const;
     for (const { notifier } of wanted) {
       const gone = notifier.tell(notice);
-      // It counts as told to nobody, and is left to the next daemon.
+      // The dropped notice stays undelivered, so the next daemon sends it.
       if (gone !== null) waiting.delete(idOf(gone));
     }
   }
 
-  /** One after the other: that an incident is over is never told before that it was there. */
+  /** Send in order, so that an incident's closing never precedes its opening. */
   let telling: Promise<void> = Promise.resolve();
   const tellNext = (event: IncidentEvent): void => {
     telling = telling.then(() => tell(event));

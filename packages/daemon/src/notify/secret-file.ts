@@ -3,18 +3,17 @@ import { open } from 'node:fs/promises';
 import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 
-/** What a file of a notifier's is, and what may be in it. */
 export interface SecretKind<T> {
-  /** For people: `secret`. */
+  /** The name in error messages, such as `secret`. */
   readonly name: string;
   readonly limitBytes: number;
-  /** What the text of the file, without its line end, is; or what it is not. */
+  /** Parses the file's text, given without its final newline. `not` describes the expected format. */
   readonly read: (text: string) => { readonly value: T } | { readonly not: string };
 }
 
 /**
- * What a file holds that only the daemon's user (or root) owns and reads, reached without a symbolic link at its end. A
- * refusal names the file and never a byte of it (F30).
+ * Reads a file that only the daemon's user or root owns and can read, and that is not a symlink. A refusal names the
+ * file, but never its content (F30).
  */
 export async function readSecretFile<T>(
   file: string,
@@ -47,10 +46,10 @@ export async function readSecretFile<T>(
 
 const modeOf = (mode: number): string => `0${(mode & 0o777).toString(8)}`;
 
-/** What a header can carry after `Bearer`. */
+/** The characters that a header can carry after `Bearer`. */
 const TOKEN = /^[\x21-\x7e]+$/;
 
-/** The token that a webhook is asked with. */
+/** Reads a webhook's bearer token. */
 export const readToken = (file: string, uid: number): Promise<Outcome<string>> =>
   readSecretFile(file, uid, {
     name: 'token',

@@ -2,9 +2,9 @@ import { createHmac } from 'node:crypto';
 import type { Outcome } from '@idunn/kernel';
 import { readSecretFile } from './secret-file.ts';
 
-/** Bytes of a signing secret, as Standard Webhooks has it. */
+/** The length of a signing secret, according to Standard Webhooks. */
 const KEY_BYTES = { least: 24, most: 64 } as const;
-/** `whsec_` and the most bytes in base64, with a line end. */
+/** Room for `whsec_`, the longest key in base64, and a newline. */
 const FILE_LIMIT_BYTES = 256;
 const FORM = /^whsec_([A-Za-z0-9+/]+={0,2})$/;
 
@@ -22,8 +22,8 @@ export const readSigningKey = (file: string, uid: number): Promise<Outcome<Buffe
   });
 
 /**
- * The headers of one attempt by the convention of Standard Webhooks: the same id for each attempt at one notice, the
- * time of this one, and with a key the signature over both and the exact bytes of the body.
+ * The Standard Webhooks headers: an id that all attempts share, this attempt's time, and, if there is a key, a
+ * signature over both and the body.
  */
 export function webhookHeaders(
   { id, timestampS, body }: { readonly id: string; readonly timestampS: number; readonly body: string },

@@ -9,15 +9,14 @@ import { readSigningKey, webhookHeaders } from './signing.ts';
 /** How long one delivery may take. */
 const PATIENCE_MS = 30_000;
 
-/** What a way needs of the machine. */
 export interface WayDeps {
-  /** Wall clock: who is told compares it with their own. */
+  /** The wall clock, because the receiver compares the timestamp with its own clock. */
   readonly wallMs: () => number;
-  /** Whose secret files are. */
+  /** The user who must own the secret files. */
   readonly uid: number;
 }
 
-/** The way that a `[[notify]]` of fleet.toml asks for. `patienceMs`: how long one delivery may take, all of it. */
+/** Creates the channel for one `[[notify]]` of fleet.toml. `patienceMs` limits one whole delivery. */
 export function wayOf(file: NotifierFile, deps: WayDeps, patienceMs = PATIENCE_MS): NotifyChannel {
   const { id, webhook, command } = file;
   return {
@@ -32,7 +31,7 @@ export function wayOf(file: NotifierFile, deps: WayDeps, patienceMs = PATIENCE_M
   };
 }
 
-/** Token and secret are read for each delivery, and are in no message of ours; without one of them nothing is sent. */
+/** Rereads the token and the secret for each delivery, and never logs them. Sends nothing if either is unreadable. */
 async function post(
   url: URL,
   { token_file, secret_file }: NotifierFile,
@@ -54,7 +53,7 @@ async function post(
       ...(token?.ok ? { authorization: `Bearer ${token.value}` } : {}),
     };
     const outgoing = request(url, { method: 'POST', headers, agent: false, signal }, (answer) => {
-      // Its status is all that is asked: a body may have no end.
+      // Only the status matters, and the body may never end.
       answer.destroy();
       const { statusCode = 0 } = answer;
       if (statusCode >= 200 && statusCode < 300) resolve();
@@ -66,8 +65,8 @@ async function post(
 }
 
 /**
- * By argv, with the notice on standard input and nothing of our environment but PATH, in a process group of its own.
- * One that is over its limit, or failed, leaves nothing of that group behind: it is tried again, and again.
+ * Runs a notifier in its own process group, with the notice on standard input and only PATH in its environment. A
+ * failure or timeout kills the whole group, so that retries do not pile up processes.
  */
 function run(argv: readonly string[], body: string, limit: AbortSignal): Promise<void> {
   const [program = '', ...words] = argv;
@@ -91,12 +90,12 @@ function run(argv: readonly string[], body: string, limit: AbortSignal): Promise
   });
 }
 
-/** The group is the child's own: its id is the child's pid, which nobody else can have while one member lives. */
+/** Kills the child's process group. The group's id cannot be reused while any process in it lives. */
 function endGroup({ pid }: ChildProcess): void {
   if (pid === undefined) return;
   try {
     process.kill(-pid, 'SIGKILL');
   } catch {
-    // Nobody is left in it.
+    // The group is already empty.
   }
 }

@@ -1,12 +1,12 @@
 import type { LinkPort } from '@idunn/authority';
 import type { Clock, Timers } from '@idunn/kernel';
 
-/** An observer that is not linked this long after the daemon's start is in trouble. */
+/** The time that the observer has to connect after the daemon starts. */
 const START_LIMIT_MS = 20_000;
 
 /**
- * The daemon answers before it has started its observer. The returned function waits until the observer was linked
- * once, or is overdue, so that nobody takes the start for a fault.
+ * The API is up before the observer. The returned function waits until the observer has connected once or is overdue,
+ * so that a normal startup does not look like a fault.
  */
 export function firstLink(
   link: Pick<LinkPort, 'standing' | 'onStanding'>,

@@ -3,18 +3,16 @@ import { dirname, join } from 'node:path';
 import { digestJson, type Outcome, ok } from '@idunn/kernel';
 import { observerInstallation } from '@idunn/observer';
 
-/** The observer's program, ready to be sealed. */
 export interface AssembledObserver {
-  /** Holds exactly its installed bytes. */
+  /** Contains exactly the observer's installed files. */
   readonly directory: string;
-  /** Where the program starts, below the directory. */
+  /** The entry file, relative to the directory. */
   readonly entry: string;
 }
 
 /**
- * Brings the installed bytes of the observer together in a directory that holds exactly them, so that it is sealed
- * like any other program. The directory is named by what it was made from: the same installation gives the same one.
- * Two daemons of one fleet cannot be here at once; the store's lock is held.
+ * Collects the observer's installed files in one directory, so that it is sealed like any other program. The same
+ * installation always gives the same directory. The store's lock keeps a second daemon out.
  */
 export async function assembleObserver(cache: string): Promise<Outcome<AssembledObserver>> {
   const installation = observerInstallation(import.meta.dirname);

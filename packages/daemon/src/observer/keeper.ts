@@ -5,12 +5,8 @@ import { type Clock, type Ids, type Refusal, risingId, type Timers } from '@idun
 const RETRY_MS = { first: 1_000, most: 60_000 };
 
 export interface ObserverKeeper {
-  /**
-   * Deploys the observer when it is not what is installed. Asked for while at work, it looks again
-   * after.
-   */
+  /** Deploys the observer if the installed version differs. A call during a deployment checks again afterwards. */
   ensure(): void;
-  /** Tells the keeper what the engine told. */
   hear(event: EngineEvent): void;
   /** Whether the observer that is installed has been admitted. */
   isCurrent(): boolean;
@@ -20,9 +16,8 @@ export interface ObserverKeeper {
 }
 
 /**
- * Brings the observer up by itself, as the first target of every fleet: by the same command as any other target, in
- * Idunn's own name. It is asked for at the start, and a failure is tried again with a growing wait; what dies of it is
- * brought back by continuity.
+ * Deploys the observer at startup as the fleet's first target, with an ordinary `up` in Idunn's own name. Retries a
+ * failed deployment with back-off. After that, the observer restarts like any other target.
  */
 export function observerKeeper(parts: {
   readonly target: string;

@@ -4,9 +4,8 @@ import type { Timers } from '@idunn/kernel';
 const RETRY_MS = { first: 50, most: 2_000 };
 
 /**
- * Keeps the lease connection to the observer's own processes open: the daemon correlates that target itself, and
- * hears it nowhere else. A process that is seen gone is let go; one that cannot be reached is tried for as long as it
- * may live (I10).
+ * Keeps the lease connections to the observer's own processes open. The daemon judges the observer's readiness itself,
+ * and gets its presence only there. It retries an unreachable process until it sees the process gone (I10).
  */
 export function selfConnection(parts: {
   readonly target: string;
@@ -27,7 +26,7 @@ export function selfConnection(parts: {
     line.cancel = timers.after(retryMs, () => void reach(activation, next));
   }
 
-  /** A driver that throws has seen nothing (I10): it is asked again. */
+  /** An exception from the driver proves nothing (I10), so the caller retries. */
   async function tryOnce(activation: string): Promise<'open' | 'gone' | 'not-yet'> {
     try {
       const found = await workload.find(target, activation);

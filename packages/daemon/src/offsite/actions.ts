@@ -1,4 +1,4 @@
-// What needs the S3 client and age. A fleet without `[offsite]` never loads it.
+// The actions that need the S3 client and age. A fleet without `[offsite]` never loads them.
 import { join } from 'node:path';
 import type { Offsite, OffsiteInitRequest } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';

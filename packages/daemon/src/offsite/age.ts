@@ -7,7 +7,7 @@ export function encrypterFor(recipients: readonly string[]): Outcome<Encrypter> 
     try {
       encrypter.addRecipient(recipient);
     } catch {
-      // It is not repeated unless it looks public: it may be the secret key by mistake.
+      // Quote the recipient only if it looks like a public key, because it may be the secret key by mistake.
       const named = recipient.startsWith('age1') ? `${recipient} is mistyped or` : 'A recipient is';
       return refused(refusal('offsite-key-unusable', `${named} no public age key.`));
     }
@@ -22,7 +22,7 @@ export const encrypted = (
 ): Promise<AsyncIterable<Uint8Array> & { size(bytes: number): number }> =>
   encrypter.encrypt(ReadableStream.from(content));
 
-/** Throws if no key fits. The stream throws where the content was changed or cut. */
+/** Throws if no key fits. The stream throws if the content was changed or truncated. */
 export function decrypted(
   keys: readonly string[],
   content: AsyncIterable<Uint8Array>,

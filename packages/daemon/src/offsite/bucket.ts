@@ -13,7 +13,7 @@ import { decrypted, encrypted, encrypterFor, isWrongKey } from './age.ts';
 import { newestFirst, storedAs } from './layout.ts';
 import type { LocalBackup } from './local.ts';
 
-/** Of one page of a listing. Nothing here is in a hurry. */
+/** The timeout for one page of a listing. */
 const DEADLINE_MS = 30_000;
 
 export class OffsiteBucket {
@@ -23,7 +23,7 @@ export class OffsiteBucket {
     this.#bucket = bucket;
   }
 
-  /** Connects for the time of `work`. An abort closes the connections. */
+  /** Stays connected during `work`. An abort closes the connections. */
   static async use<T>(
     settings: BucketSettings,
     work: (bucket: OffsiteBucket) => Promise<Outcome<T>>,
@@ -80,7 +80,7 @@ export class OffsiteBucket {
     if (!listed.ok) return listed;
     const [found, wanted] = [listed.value.find(({ key }) => key === object)?.bytes ?? 0, content.size(bytes)];
     if (found === wanted) return listed;
-    // Left there, it would pass for the backup.
+    // Delete the object, so that it is not mistaken for a valid backup.
     await this.#bucket.remove([object]);
     return failed(`The store shows ${found} of the ${wanted} bytes of ${object}.`);
   }

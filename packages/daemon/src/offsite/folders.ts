@@ -7,13 +7,13 @@ import { syncToDisk } from '@idunn/kernel';
 import { machineIdentity } from '@idunn/replication/machine-end';
 
 export interface Folders {
-  /** Fleets of the same id may share a bucket, so this has a random part. It comes back with the fleet's backup. */
+  /** The fleet's folder. It has a random part, because fleets may share an id. A fleet backup includes it. */
   readonly fleet: string;
-  /** `FLEET/MACHINE`. No backup holds it, so a new machine cannot overwrite or delete what the lost one left. */
+  /** `FLEET/MACHINE`. No backup contains this name, so a new machine cannot overwrite a lost machine's backups. */
   readonly source: string;
 }
 
-/** This machine's folders in the bucket. They are chosen at the first call, and a clone of its disk chooses anew. */
+/** This machine's folders in the bucket, chosen at the first call. A clone of its disk chooses again. */
 export async function ownFolders(state: string, id: string, identify = machineIdentity): Promise<Folders> {
   const host = hostname().split('.')[0] ?? '';
   const fleet = await folderIn(join(state, 'offsite-fleet'), id);
@@ -34,7 +34,7 @@ async function folderIn(file: string, stem: string): Promise<string> {
   const name = `${stem}-${randomBytes(4).toString('hex')}`;
   const draft = join(dirname(file), `.${name}`);
   await writeFile(draft, `${name}\n`, { mode: 0o600, flush: true });
-  // Of two callers at once, the first decides.
+  // If two callers race, the first wins.
   await link(draft, file).catch(ignoring('EEXIST'));
   await rm(draft);
   await syncToDisk(dirname(file));

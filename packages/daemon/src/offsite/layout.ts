@@ -1,8 +1,8 @@
-// Where backups lie in the bucket, which of them stay, and which a new machine takes. The names are the only record.
+// How backups are named in the bucket, retained, and chosen for a recovery. The names are the only record.
 import type { StoredBackup } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 
-/** The newest so many backups of a subject stay, whatever their days. */
+/** How many of the newest backups of each target or fleet are always kept. */
 export const KEEP_LAST = 7;
 /** Clocks that differ by more are wrong. */
 const SKEW_MS = 3_600_000;
@@ -39,7 +39,7 @@ const madeAt = ({ takenAt, uploadedAt }: StoredBackup): string => uploadedAt ?? 
 const lastMadeFirst = (stored: readonly StoredBackup[]): StoredBackup[] =>
   newestFirst(stored).toSorted((a, b) => Date.parse(madeAt(b)) - Date.parse(madeAt(a)));
 
-/** With a clock that is behind, new backups pass for older than those in the bucket. */
+/** Refuses if the clock is behind, because new backups would then look older than those in the bucket. */
 export function whyClockBehind(stored: readonly StoredBackup[], nowMs: number): Refusal | null {
   const [last] = lastMadeFirst(stored).map(madeAt);
   if (last === undefined || Date.parse(last) <= nowMs + SKEW_MS) return null;
@@ -50,8 +50,8 @@ export function whyClockBehind(stored: readonly StoredBackup[], nowMs: number): 
 }
 
 /**
- * The names that stay: of each subject the newest few, and the last of each of the newest `keepDays` days that have
- * one. No clock is read, so nothing goes while no backups come, and a wrong clock deletes nothing more.
+ * The backups to keep for each target or fleet: the newest few, and the last of each of the newest `keepDays` days that
+ * have one. It reads no clock, so neither a pause in backups nor a wrong clock deletes more.
  */
 function retained(backups: readonly Dated[], keepDays: number): ReadonlySet<string> {
   const names = new Set<string>();
@@ -65,8 +65,8 @@ function retained(backups: readonly Dated[], keepDays: number): ReadonlySet<stri
 }
 
 /**
- * What the bucket lacks and would keep, in the order in which it was taken. The fleet's come first: no target's data is
- * of use without its secrets.
+ * The backups that the bucket lacks and would retain, oldest first. The fleet's backups come first, because a target's
+ * data is useless without its secrets.
  */
 export function toUpload<T extends Dated>(
   local: readonly T[],
@@ -75,7 +75,7 @@ export function toUpload<T extends Dated>(
   keepDays: number,
   nowMs: number,
 ): T[] {
-  // With the folders that it replaced: a machine whose identity has changed still has backups that were pruned there.
+  // Include this machine's earlier folders, so that a changed identity does not upload pruned backups again.
   const kept = retained(upTo(nowMs, [...local, ...backupsFor(stored, source)]), keepDays);
   const there = new Set(stored.map(({ name }) => name));
   return newestFirst(local)
@@ -84,7 +84,7 @@ export function toUpload<T extends Dated>(
     .toSorted((a, b) => Number(isOfFleet(b)) - Number(isOfFleet(a)));
 }
 
-/** A machine deletes only in its own folder, and only by what is there. */
+/** A machine deletes only in its own folder, and counts only that folder's backups for retention. */
 export function toDelete(
   stored: readonly StoredBackup[],
   source: string,

@@ -61,7 +61,7 @@ export class LocalBackups {
     return { backups, faults };
   }
 
-  /** A machine on which nothing has served has nothing to say, and must not pass for the fleet's newest. */
+  /** A machine on which nothing has served must not upload a backup that would look like the fleet's newest. */
   async hasServed(): Promise<boolean> {
     for (const target of this.#context.fleet.last.targets) {
       if ((await builtLast(this.#context.store, target)) !== null) return true;
@@ -69,7 +69,7 @@ export class LocalBackups {
     return false;
   }
 
-  /** Takes the fleet's own backup. It is taken even if the commits of one origin cannot be had; that is answered. */
+  /** Backs up the fleet itself. If an origin's commits are unavailable, it continues and reports that in `lacks`. */
   async takeFleet(signal: AbortSignal): Promise<Outcome<{ readonly lacks: Refusal | null }>> {
     const { fleet, machine } = this.#context;
     const bundled = await this.#bundleOrigins(signal);
@@ -121,7 +121,7 @@ export class LocalBackups {
       const file = bundleOf(directories.state, target);
       wanted.add(basename(file));
       const served = await builtLast(store, target);
-      // Only what was fetched from the origin is in its cache. Pushed commits are in the backup anyway.
+      // The Git cache holds only commits fetched from the origin. Pushed commits are in the backup anyway.
       if (served?.plan.source.origin.startsWith('/') !== true) continue;
       const bundled = await this.#source.bundle(target, file, signal);
       if (!bundled.ok) outcome = bundled;

@@ -12,7 +12,7 @@ const actions = () => import('./actions.ts');
 
 interface OffsiteDeps extends Pick<Drivers, 'hosts' | 'source'> {
   readonly keeper: BackupKeeper;
-  /** Has the scheduler take up changed settings; the uploader follows it. */
+  /** Makes the scheduler, and then the uploader, apply changed settings. */
   readonly look: () => void;
   /** Deletes a target's old scheduled backups, as the scheduler does after it has taken `newest`. */
   readonly prune: (target: string, newest: string) => Promise<void>;
@@ -45,7 +45,7 @@ export function composeOffsite(
     async init(request) {
       const written = await (await actions()).init(context, request);
       if (!written.ok) return written;
-      // A new key of the bucket changes no setting, and may be what the uploads wait for.
+      // Retry now, because failed uploads may have been waiting for new bucket credentials.
       uploader.taken();
       return list();
     },
@@ -54,7 +54,7 @@ export function composeOffsite(
       if (now.fleet.offsite === undefined) return NOT_CONFIGURED;
       let taken: Outcome<unknown> = ok(null);
       const { bindings, offsite } = now.fleet;
-      // A binding with a fault is refused by name, and not passed over.
+      // An invalid binding is refused by name, not skipped.
       const isFaulty = (target: string): boolean => !bindings.has(target) && !offsite.exclude.includes(target);
       for (const target of now.targets.filter((one) => isCovered(now.fleet, one) || isFaulty(one))) {
         if (((await keeper.servedPlan(target))?.state ?? null) === null) continue;

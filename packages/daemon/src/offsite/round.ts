@@ -14,7 +14,7 @@ export interface UploadRound {
   readonly local: readonly LocalBackup[];
   /** By the wall clock, after `local` was listed. */
   readonly nowMs: number;
-  /** Is told each listing of the bucket. */
+  /** Called with each listing of the bucket. */
   readonly saw: (stored: readonly StoredBackup[]) => void;
   readonly signal: AbortSignal;
 }
@@ -38,7 +38,7 @@ export async function uploadRound({
     const uploaded = await bucket.upload(backup, objectOf(folders.source, backup.name), recipients, signal);
     if (uploaded.ok) continue;
     if (signal.aborted) return uploaded;
-    // One file that cannot be uploaded keeps no other back, unless the store has stopped answering.
+    // One failed upload does not block the others, unless the bucket has stopped answering.
     fault ??= { ...uploaded.refusal, reason: `${backup.name} is not uploaded. ${uploaded.refusal.reason}` };
     if (!(await bucket.list(folders.fleet)).ok) return refused(fault);
   }

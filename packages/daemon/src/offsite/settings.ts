@@ -19,16 +19,16 @@ export function isCovered({ offsite, bindings }: Fleet, target: string): boolean
   return binding.node === MACHINE || binding.state.backup_schedule !== undefined;
 }
 
-/** An origin that is lost with this machine. */
+/** A repository on this machine, which would be lost with it. */
 export function localOrigin({ source: { origin, ref } }: Binding): { path: string; ref: string } | null {
   return origin.startsWith('/') ? { path: resolve(origin), ref } : null;
 }
 
-/** The commits of local origins lie in the state directory, so the fleet's backup holds them. */
+/** The commits of local origins are kept in the state directory, so the fleet's backup holds them. */
 export const sourcesIn = (state: string): string => join(state, 'sources');
 export const bundleOf = (state: string, target: string): string => join(sourcesIn(state), `${target}.bundle`);
 
-/** What a new machine would need beside the bucket. Programs are left out: they come from packages. */
+/** Lists what a recovery would need that is not in the bucket, apart from installed programs. */
 export function lacksOf(fleet: Fleet): string[] {
   return [...fleet.bindings].flatMap(([target, { binding }]) => {
     const isExcluded = fleet.offsite?.exclude.includes(target) === true;

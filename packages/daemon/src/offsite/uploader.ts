@@ -12,9 +12,9 @@ const LOOK_AGAIN_MS = 60_000;
 /** The wait after a failure doubles from the first to the longest. */
 export const RETRY_MS = { first: 10_000, longest: 300_000 };
 export const OVERDUE_MS = 6 * 3_600_000;
-/** A deployment has the fleet backed up, at most this often. */
+/** A deployment triggers a fleet backup at most this often. */
 export const AFTER_DEPLOYMENT_MS = 900_000;
-/** So many backups of a target wait for their upload. More would fill the disk while the bucket is away. */
+/** The limit on a target's backups that await upload. More would fill the disk while the bucket is unreachable. */
 export const WAITING_LIMIT = 3;
 const CODES: ReadonlySet<IncidentCode> = new Set(['offsite-failed', 'offsite-overdue', 'offsite-second-machine']);
 
@@ -33,12 +33,12 @@ export interface UploaderDeps {
   readonly log: (text: string) => void;
 }
 
-/** Decides when the fleet is backed up and when backups are uploaded, and reports what is amiss. */
+/** Decides when the fleet is backed up and when backups are uploaded, and reports failures. */
 export class OffsiteUploader {
   readonly #deps: UploaderDeps;
   readonly #stop = new AbortController();
   #cancelTimer: (() => void) | null = null;
-  /** The end of the rounds that are under way or queued. */
+  /** Resolves when all running and queued rounds of uploads have ended. */
   #working: Promise<unknown> | null = null;
   #followed: string | undefined;
   /** When the next round is due, by the wall clock. */
@@ -60,7 +60,7 @@ export class OffsiteUploader {
     this.#deps = deps;
   }
 
-  /** Takes up changed settings and begins what is due. It never waits, so an upload that hangs becomes overdue. */
+  /** Applies changed settings and starts due work. Never waits, so a hung upload is still reported as overdue. */
   look(): void {
     if (this.#stop.signal.aborted) return;
     const settings = this.#follow();
@@ -96,7 +96,7 @@ export class OffsiteUploader {
     return this.#follow() === undefined ? null : (this.#stored?.has(name) ?? null);
   }
 
-  /** Of one target's files, those that must stay on this machine because the bucket is not known to have them. */
+  /** The backups of one target that must stay on this machine, because the bucket may not have them yet. */
   awaited<Backup extends Omit<LocalBackup, 'read'>>(backups: readonly Backup[]): readonly Backup[] {
     this.#follow();
     const newest = newestFirst(upTo(this.#deps.clock.wallMs(), backups)).slice(0, WAITING_LIMIT);
@@ -167,7 +167,7 @@ export class OffsiteUploader {
       if (followed !== this.#followed) return;
       this.#stored = new Set(stored.map(({ name }) => name));
       const other = secondMachine(stored, source);
-      // It counts as stopped once it has missed a scheduled backup.
+      // Another machine counts as stopped once it has missed a scheduled backup.
       const nextMs = other && nextTime(settings.schedule, Date.parse(other.last));
       const isRunning = other !== undefined && nowMs < (nextMs ?? 0) + OVERDUE_MS;
       this.#secondMachine = isRunning ? `${other.source} also backs up this fleet, last at ${other.last}.` : null;
@@ -191,7 +191,7 @@ export class OffsiteUploader {
     return this.#isDeployed ? Math.min(scheduledMs, lastMs + AFTER_DEPLOYMENT_MS) : scheduledMs;
   }
 
-  /** Reports what is amiss, and sets the timer. */
+  /** Reports failed and overdue uploads, and sets the timer. */
   #rest(): void {
     if (this.#stop.signal.aborted) return;
     const { clock, timers, report } = this.#deps;
@@ -206,7 +206,7 @@ export class OffsiteUploader {
     if (this.#behindSinceMs !== null && nowMs > this.#behindSinceMs + OVERDUE_MS) {
       causes.set('offsite-overdue', `Uploads are behind since ${new Date(this.#behindSinceMs).toISOString()}.`);
     }
-    // What an earlier daemon reported stays open until a round has succeeded (I10).
+    // An incident from an earlier daemon stays open until a round of uploads has succeeded (I10).
     report(causes, this.#hasTried && this.#failure === null ? undefined : CODES);
     const waitMs = this.#working === null ? Math.min(LOOK_AGAIN_MS, this.#dueMs - nowMs) : LOOK_AGAIN_MS;
     this.#cancelTimer?.();

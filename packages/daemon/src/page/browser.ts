@@ -3,7 +3,7 @@ import { API_HEADER, API_VERSION } from '@idunn/client';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { Credential } from './sessions.ts';
 
-/** On every answer to a browser. */
+/** The headers of every response to a browser. */
 export const PAGE_HEADERS: Readonly<Record<string, string>> = {
   [API_HEADER]: String(API_VERSION),
   'content-security-policy':
@@ -14,7 +14,7 @@ export const PAGE_HEADERS: Readonly<Record<string, string>> = {
   'x-content-type-options': 'nosniff',
   'referrer-policy': 'no-referrer',
   'cache-control': 'no-store',
-  // nginx would hold a stream's events back.
+  // Otherwise nginx would buffer a stream's events.
   'x-accel-buffering': 'no',
 };
 

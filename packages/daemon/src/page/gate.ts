@@ -19,7 +19,7 @@ export const OPEN_REQUESTS_LIMIT = 64;
 const TIMER_LIMIT_MS = 2 ** 31 - 1;
 
 export interface GateOptions extends Pick<Routed, 'targetOf'> {
-  /** Gets the requests of sessions. */
+  /** Handles the requests of logged-in sessions. */
   readonly api: Pick<FastifyInstance, 'routing'>;
   readonly sessionStore: SessionStore;
   readonly site: string;
@@ -51,7 +51,7 @@ export function pageGate(options: GateOptions): FastifyInstance {
   gate.addHook('preClose', async () => [...open.keys()].forEach(cutOff));
 
   let failures = { count: 0, sinceMs: Number.NEGATIVE_INFINITY };
-  /** Only what has failed is counted and throttled, so no stranger can keep a valid link or session out. */
+  /** Only failed attempts are throttled, so an attacker cannot lock out a valid link or session. */
   function fail(reply: FastifyReply, code: Code, reason: string): FastifyReply {
     const nowMs = clock.monotonicMs();
     if (nowMs - failures.sinceMs >= FAILURES_WINDOW_MS) failures = { count: 0, sinceMs: nowMs };
@@ -66,7 +66,7 @@ export function pageGate(options: GateOptions): FastifyInstance {
 
   function passOn(record: SessionRecord, request: FastifyRequest, reply: FastifyReply): FastifyReply {
     const { id, actor, tenant, roles } = record;
-    // Its close has passed, and nothing would take it off the list.
+    // The response has already closed, so no event would remove it from the list.
     if (reply.raw.destroyed) return reply.hijack();
     const responses = open.get(id) ?? new Set();
     if (responses.size >= OPEN_REQUESTS_LIMIT) {
@@ -98,7 +98,7 @@ export function pageGate(options: GateOptions): FastifyInstance {
 
   gate.addHook('onRequest', async (request, reply) => {
     const { method, url, headers } = request;
-    // On the raw answer, since the API writes its own.
+    // Set on the raw response, because the API bypasses this reply object.
     for (const [name, value] of Object.entries(PAGE_HEADERS)) reply.raw.setHeader(name, value);
     const entrance = options.entranceOf(request.raw);
     const { origin } = entrance;

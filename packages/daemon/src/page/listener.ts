@@ -6,7 +6,7 @@ import type { PageSettings } from '@idunn/release';
 const CONNECTIONS_LIMIT = 512;
 const PEM_LIMIT_BYTES = 256 * 1024;
 const REREAD_MS = 3_600_000;
-/** A request must be there whole after this. An answer may go on for as long as its session. */
+/** Timeouts for receiving a request. A response may last as long as its session. */
 const LIMITS = { headersTimeout: 10_000, requestTimeout: 30_000, connectionsCheckingInterval: 5_000 };
 
 export interface PageListener {

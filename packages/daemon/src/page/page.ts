@@ -28,7 +28,7 @@ const listOf = (records: readonly SessionRecord[]): Sessions => ({
     }),
 });
 
-/** The way in for browsers, and what the operator asks about it. */
+/** Opens the web page's listener and its sessions. */
 export async function openPage(options: PageOptions) {
   const { site = fileURLToPath(new URL('../../../web/site', import.meta.url)), timers, log } = options;
   const sessionStore = new SessionStore(options);
@@ -48,7 +48,7 @@ export async function openPage(options: PageOptions) {
 
   let listening: Promise<Outcome<PageListener | null>> = Promise.resolve(ok(null));
   let listeningAs = JSON.stringify(null);
-  /** Makes the listener what the settings say, and tries again where it had failed. */
+  /** Applies the settings to the listener, and retries if listening had failed. */
   const listen = (settings: PageSettings | null): typeof listening =>
     (listening = listening.then((now) => {
       if (now.ok && listeningAs === JSON.stringify(settings)) return now;
@@ -60,7 +60,7 @@ export async function openPage(options: PageOptions) {
     }));
 
   return {
-    /** A request that the relay of `idunn open` took on this port. */
+    /** A request that the relay of `idunn open` received on this port. */
     relayed: (port: number, only: string | undefined, request: IncomingMessage, response: ServerResponse): void =>
       enter({ origin: relayOrigin(port), only }, request, response),
     async address(fleet: string, settings: PageSettings | null): Promise<PageAddress> {

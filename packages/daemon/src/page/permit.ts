@@ -3,7 +3,7 @@ import { isTimelyOperationId, type Refusal, refusal } from '@idunn/kernel';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** A request as the API has routed and parsed it, so that what is judged is what is done. */
+/** A request as the API routed and parsed it, so that the permission check sees what the handler sees. */
 export interface Routed {
   readonly params: Fields;
   readonly body: Fields;
@@ -50,12 +50,12 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'GET /v1/targets/:target/backups': 'view',
   'GET /v1/targets/:target/jobs': 'view',
   'GET /v1/targets/:target/rollout': 'view',
-  // A log holds what a service knows of its own users.
+  // A log may contain data about the service's users.
   'GET /v1/targets/:target/logs': ofPath,
   'GET /v1/targets/:target/logs/follow': ofPath,
   'GET /v1/targets/:target/logs/entries': ofPath,
   'GET /v1/targets/:target/logs/access': ofPath,
-  // Whoever may take a target down may do this too.
+  // A caller who may take a target down may do this too.
   'POST /v1/targets/:target/maintenance': ofPath,
   'GET /v1/verify/:target': ofPath,
   'POST /v1/plan': (asked) => (bringsArtifacts(asked.body) ? null : ofBody(asked)),
@@ -63,7 +63,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/commands': ofCommand,
   'POST /v1/targets/:target/rollout/pause': ofPath,
   'POST /v1/targets/:target/rollout/resume': ofPath,
-  // It overrules the operator's policy.
+  // Advancing a rollout overrules the operator's policy.
   'POST /v1/targets/:target/rollout/advance': 'operate',
   'POST /v1/targets/:target/rollout/abort': ofPath,
   'POST /v1/releases/:build/revoke': 'operate',
@@ -71,14 +71,14 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/releases/:build/admit': 'operate',
   'POST /v1/job-runs': ofBody,
   'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
-  // It is the fleet's own record: a steward who could clear or replace it would overrule the operator.
+  // A steward may only set a new freeze or hold. Clearing or replacing one would overrule the operator.
   'POST /v1/stops': (asked) =>
     asked.body['state'] === 'engaged' && asked.body['since'] === null ? ofBody(asked) : 'operate',
   'POST /v1/batches/plan': ({ body }) => {
     const targets = targetsIn(body);
     return targets.some(bringsArtifacts) ? null : stewardOf(targets.length === 1 ? targets[0]?.['target'] : null);
   },
-  // Even a batch that names one target deploys the providers that it lacks, so no steward has one.
+  // A steward may not start a batch, because even a batch for one target deploys its missing providers.
   'POST /v1/batches': ({ body }) =>
     isOneOf(body['kind'], 'up', 'restart', 'down') && !targetsIn(body).some(bringsArtifacts) ? 'operate' : null,
   'POST /v1/batches/:id/cancel': 'operate',

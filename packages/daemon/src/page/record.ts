@@ -1,14 +1,14 @@
 import type { RecordKind } from '@idunn/kernel';
 import { z } from 'zod';
 
-/** A link, which its one use turns into a session. Of each secret it holds the digest. */
+/** A login link, which becomes a session on its only use. Secrets are stored as digests. */
 export const sessionRecord = z.strictObject({
   schema: z.literal('idunn.page-session/v1'),
   id: z.string(),
   actor: z.string(),
   tenant: z.string(),
   roles: z.array(z.union([z.enum(['view', 'operate']), z.templateLiteral(['steward:', z.string()])])),
-  /** It is valid at this address only. */
+  /** The session is valid at this address only. */
   origin: z.string(),
   createdAtMs: z.number(),
   expiresAtMs: z.number(),

@@ -9,13 +9,13 @@ import { serving } from '../api/serve.ts';
 import type { openPage, PageOptions } from './page.ts';
 
 export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site'> {
-  /** As the fleet's files were last read. */
+  /** From the last reading of `fleet.toml`. */
   fleet(): { readonly id: string; readonly page?: PageSettings };
 }
 
 /**
- * The operator's routes for the page, and the check of every request of a session. The rest is loaded on first use.
- * The function that it answers starts the listener, if fleet.toml names one.
+ * The operator's routes for the page, and the check of every request of a session. The rest is loaded on first use. The
+ * returned function starts the listener, if fleet.toml names one.
  */
 export function pageRoutes(
   api: FastifyInstance,
@@ -32,7 +32,7 @@ export function pageRoutes(
   const address = async () => (await page()).address(context.fleet().id, context.fleet().page ?? null);
   api.addHook('preClose', async () => (await loaded)?.close());
 
-  // The route is judged before a byte of the body is read, and the body before the route's handler sees it.
+  // Check the route before reading the body, and check the body before the handler runs.
   api.addHook('onRequest', (request, reply, next) => {
     const why = visitors.get(request.raw)?.whyNotListed(request) ?? null;
     if (why === null) next();
@@ -49,7 +49,7 @@ export function pageRoutes(
     return ok(await address());
   });
   serve('makeLink', {}, async ({ body, by, request }) => {
-    // The bridge refuses it first. Every role may do more than such a key.
+    // The ssh bridge already refuses this. Any role on the page would give a restricted key more rights.
     if (KEY_HEADER in request.headers) {
       return refused(refusal('access-denied', 'A restricted key gets no link to the page.'));
     }

@@ -18,11 +18,11 @@ import { SESSION_KIND, type SessionRecord } from './record.ts';
 export const LINK_LIFETIME_MS = 10 * 60_000;
 /** Sessions and unused links together. */
 export const SESSIONS_LIMIT = 256;
-/** The subject of their entries in the history; no target can have this name. */
+/** The history subject for sessions. No target can have this name. */
 const SUBJECT = '_page';
 const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
-/** What a browser shows. It may hold several cookies of one name, as other ports and sibling hosts can set them. */
+/** The credentials that a browser sends. Other ports and sibling hosts can add cookies of the same name. */
 export interface Credential {
   readonly origin: string;
   readonly key: string;
@@ -32,7 +32,7 @@ export interface Credential {
 /** The listener or relay by which a request came. */
 export interface Entrance {
   readonly origin: string;
-  /** Of a relay: the id of the one link and session that it carries. */
+  /** Set for a relayed connection: the id of the only link and session that it may use. */
   readonly only?: string | undefined;
 }
 
@@ -50,7 +50,7 @@ type Change = { readonly id: string; readonly next: SessionRecord | null; readon
 
 const digestOf = (secret: string): string => digestBytes(Buffer.from(secret));
 
-/** The links and sessions of the page. They are held in memory too, so that a stranger costs no read of the store. */
+/** The page's login links and sessions. Cached in memory, so that unauthenticated requests never read the store. */
 export class SessionStore {
   readonly #deps: SessionDeps;
   readonly #onEnd = new Set<(id: string) => void>();
@@ -99,7 +99,7 @@ export class SessionStore {
     });
   }
 
-  /** Spends a link. `null`: there is no such link for this entrance. */
+  /** Redeems a login link. `null` if this listener or relay has no such link. */
   logIn(entrance: Entrance, secret: string): Promise<{ record: SessionRecord; cookie: string; key: string } | null> {
     return this.#inTurn(async () => {
       const digest = digestOf(secret);
@@ -118,7 +118,7 @@ export class SessionStore {
     });
   }
 
-  /** Ends one, or with `null` all, and answers those that it ended. */
+  /** Ends one session, or all if `id` is `null`. Returns the ended sessions. */
   end(id: string | null, by: Requester): Promise<readonly SessionRecord[]> {
     return this.#inTurn(async () => {
       const ended = (await this.list()).filter((one) => id === null || one.id === id);
@@ -137,7 +137,7 @@ export class SessionStore {
     return { id, next, entry: askedEntry(by, { kind, subject: SUBJECT, atMs, body: { name: id, ...body } }) };
   }
 
-  /** Every write also deletes what has expired. */
+  /** Every write also deletes the expired sessions. */
   async #commit(asked: readonly Change[]): Promise<void> {
     const { store, clock } = this.#deps;
     const records = await this.#records();

@@ -8,11 +8,11 @@ export interface PollDeps {
   readonly ids: Ids;
   readonly clock: Clock;
   head(binding: Binding, signal: AbortSignal): Promise<Outcome<string>>;
-  /** With the checks that an operator's `up` meets. */
+  /** Submits with the same checks as an operator's `up`. */
   submit(command: Command, signal: AbortSignal): Promise<Outcome<unknown>>;
 }
 
-/** `paused`: the target is down, or has never served. `busy`: a command is at work; the next poll goes on. */
+/** `paused`: the target is down, or has never served. `busy`: a command is running, and the next poll retries. */
 export type Polled = { readonly head: string } | 'paused' | 'busy';
 
 /** Asks the origin once, and deploys its head if that is a commit which was never tried. */
@@ -22,7 +22,7 @@ export async function pollOnce(deps: PollDeps, binding: Binding, signal: AbortSi
   if (typeof before === 'string') return ok(before);
   const head = await deps.head(binding, signal);
   if (!head.ok) return head;
-  // The fetch took time, in which somebody may have deployed, rolled back or taken the target down.
+  // During the fetch, an operator may have deployed, rolled back or taken the target down.
   const standing = await standingOf(deps, target);
   if (typeof standing === 'string') return ok(standing);
   const commit = head.value;
@@ -56,7 +56,7 @@ async function standingOf(
   if (held === null) return 'paused';
   const record = held.value as unknown as TargetRecord;
   if (record.down !== undefined || (onDuty(record) ?? servedSite(record)) === null) return 'paused';
-  // So commits do not pile up behind a freeze or a rollout: afterwards only the newest is deployed.
+  // Do not queue commits behind a freeze or a rollout. Afterwards only the newest is deployed.
   if (record.queue.length > 0) return 'busy';
   const served = [...admissionsOf(record), ...flipsOf(record)].map(({ revision }) => revision);
   return { generation: held.generation, served };

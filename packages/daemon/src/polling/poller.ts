@@ -5,17 +5,17 @@ import type { Polled } from './poll-once.ts';
 
 /** After each failure the wait doubles, up to this or the binding's own time. */
 export const BACK_OFF_LIMIT_MS = 15 * 60_000;
-/** A fetch holds the target's source, for which a deployment would wait. */
+/** A fetch locks the target's Git cache, so a deployment would wait for it. */
 const FETCH_LIMIT_MS = 60_000;
-/** So many targets are polled at once. */
+/** How many targets are polled at once. */
 const LANES = 4;
 
 export type PollStatus = DeepReadonly<NonNullable<TargetStatus['poll']>>;
 
 export interface PollerDeps {
-  /** As the file was last read. */
+  /** The binding as last read. */
   known(target: string): Binding | undefined;
-  /** As the file is now; `null`: there is none. Refused while it has faults. */
+  /** Rereads the binding. `null` if there is none, and a refusal if it is invalid. */
   read(target: string): Promise<Outcome<Binding | null>>;
   poll(binding: Binding, signal: AbortSignal): Promise<Outcome<Polled>>;
   readonly clock: Pick<Clock, 'wallMs'>;

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { localPackages, type PackageSource } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 
-/** The driver is loaded when a registry is first asked. Its settings and logins are read anew for each transfer. */
+/** Loads the registry driver on first use. Rereads its settings and logins for each transfer. */
 export function packagesOn({ machine: { account, clock, timers }, fleet, directories }: DaemonContext): PackageSource {
   const dockerConfig = join(account.environment['DOCKER_CONFIG'] || join(account.home, '.docker'), 'config.json');
   return localPackages({ fleet: () => fleet.last.fleet, directories, clock }, async (repository, access, signal) => {

@@ -97,10 +97,10 @@ export function packageTransfers(context: DaemonContext, { packages, hosts, sour
         bytes: held.layout.artifacts.reduce((sum, { size }) => sum + size, 0),
         movedBytes,
       });
-    // The settings of [registry] count as they are now.
+    // Reload, so that the current [registry] settings apply.
     const reading = await admitBindings(context, asked.action === 'pack' ? asked.target : undefined);
     if (!reading.ok) return reading;
-    // First, so that a transfer finds the space. A push follows its packing, which has swept.
+    // Free space before a transfer. A push needs none, because the preceding `pack` already did this.
     if (asked.action !== 'push') await packages.store.sweep();
     if (asked.action === 'pack') {
       const packed = await pack(asked.target, repository, asked.tenant, signal);

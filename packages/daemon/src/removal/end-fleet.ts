@@ -24,7 +24,7 @@ export async function checkAllDown({ store }: DaemonContext, remove: boolean): P
 export async function stopObserver(context: DaemonContext, engine: EngineApi, by: Requester): Promise<Outcome<'down'>> {
   const { ids, clock, timers } = context.machine;
   const asked = () => ({ ...by, operationId: risingId(ids, clock, 'op') });
-  // Its deployment may be waiting on a freeze. One that is past its fence is refused here, and ends by itself.
+  // The observer's deployment may be waiting on a freeze. Past its fence it refuses the cancel, and ends by itself.
   for (const transaction of (await readRecord(context.store, 'target', OBSERVER_TARGET))?.queue ?? []) {
     await engine.submit({ ...asked(), kind: 'cancel', transaction });
   }
@@ -43,7 +43,7 @@ export async function stopObserver(context: DaemonContext, engine: EngineApi, by
   }
 }
 
-/** Asks the helpers to exit, and answers their process ids. None is started again. */
+/** Asks the helpers to exit, and returns their process ids. None is started again. */
 export async function stopHelpers({ hosts }: Drivers): Promise<Outcome<Record<string, number>>> {
   const routing = await hosts.local.router.look();
   if (!routing.ok) return routing;

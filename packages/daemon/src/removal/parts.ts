@@ -17,7 +17,7 @@ export interface EndingDeps {
   readonly engine: EngineApi;
   readonly keeper: ObserverKeeper;
   readonly region: Pick<RegionSlot, 'membership'>;
-  /** Ends the daemon in order. */
+  /** Shuts the daemon down gracefully. */
   readonly exit: () => void;
 }
 

@@ -29,7 +29,7 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       const kept = await recordedState(store, target);
       const host = kept === null ? null : hostUnlessRemoved(drivers, kept.machine);
       if (kept === null || host === null) return ok('erased');
-      // The command was checked when it was taken. Whoever has claimed the state since then keeps it (I1).
+      // Check again, because another owner may have claimed the state since the command was accepted (I1).
       const why = await whyNotDeletable(context, drivers, target, kept);
       if (why?.code === 'claim-unreadable') throw new Error(why.reason);
       await host.upkeep.closeState(target, kept.state);

@@ -10,7 +10,7 @@ import type { Drivers } from '../drivers.ts';
 import { recordedPlan, recordedState } from './records.ts';
 import { hostUnlessRemoved, whyNotDeletable } from './state.ts';
 
-/** What a removal would delete of the target's state, and all that it would leave. Refused as the removal would be. */
+/** Lists the state that a removal would delete, and everything it would leave. Refuses as the removal would. */
 export async function previewRemoval(
   context: DaemonContext,
   drivers: Drivers,
@@ -31,7 +31,7 @@ export async function previewRemoval(
   // A machine that never sealed the target is not asked; its owner may not have granted it.
   const machine = (await recordedPlan(store, target))?.machine ?? context.machine.name;
   const state = kept?.state;
-  // With the machine's name, so that nobody takes it for a path of this one.
+  // Prefix a remote path with its machine, so that it is not mistaken for a local one.
   const shown = (path: string): string => (machine === context.machine.name ? path : `${machine}:${path}`);
   const host = hostUnlessRemoved(drivers, machine);
   const existing = async (paths: readonly string[]): Promise<string[]> => {

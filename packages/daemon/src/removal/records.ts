@@ -2,7 +2,7 @@ import { lastServed } from '@idunn/authority';
 import type { Plan, StateContract } from '@idunn/release';
 import { listRecords, type RecordReader, readRecord, readServicePlan } from '../records.ts';
 
-/** Of a removed target only the receipts of its commands are left. One whose files are going counts too. */
+/** Whether a target is removed or being removed. A removed target leaves only its commands' receipts. */
 export async function isRemoved(store: RecordReader, target: string): Promise<boolean> {
   const record = await readRecord(store, 'target', target);
   if (record === null) return (await readRecord(store, 'receipts', target)) !== null;

@@ -17,7 +17,7 @@ export function hostUnlessRemoved({ hosts }: StateDrivers, machine: string): Sta
 }
 
 /**
- * Why a target's state must not be deleted with it; `null` if it may. A renamed or moved service goes on with the same
+ * Why a target's state must not be deleted with it; `null` if it may. A renamed or moved service keeps using the same
  * state under another binding or another owner claim.
  */
 export async function whyNotDeletable(

@@ -5,7 +5,6 @@ import { streamLog } from '../api/logs-route.ts';
 import type { ApiParts } from '../api/parts.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 
-/** `POST /v1/targets/:target/maintenance` and `GET /v1/targets/:target/logs/access`. */
 export function routeSettingsRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const serve = serving(server, parts);
   serve('setMaintenance', { knows }, async ({ params, body, by }) =>

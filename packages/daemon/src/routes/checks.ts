@@ -23,7 +23,7 @@ export async function trafficChecks({ fleet, machine }: Context, hosts: Hosts): 
   return (await Promise.all(checks)).flat();
 }
 
-/** A proxy passes its trial also while it is down, so each of its routes is read as well. */
+/** A proxy's self-test passes even while it is down, so this also reads each of its routes. */
 export async function proxyChecks({ fleet }: Context, hosts: Hosts): Promise<readonly DoctorCheck[]> {
   const checks: DoctorCheck[] = [];
   for (const bound of fleet.last.fleet.bindings.values()) {

@@ -1,7 +1,7 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import { placesOfDrivers, type RouteContract, refusedCell, type TargetPlace } from '@idunn/release';
 
-/** Why a route has no maintenance, or no access log; `null`: it has. */
+/** Why a route does not support maintenance mode or an access log. `null` if it does. */
 export function whyUnsupported(
   target: string,
   route: RouteContract | null,
@@ -14,7 +14,7 @@ export function whyUnsupported(
     feature === 'maintenance' ? `idunn down ${target} stops it.` : `idunn logs ${target} shows its own log.`;
   if (route === null) return not('it has no route', otherwise);
   if (route.protocol === 'tcp') return not('its route carries TCP, which has no requests', otherwise);
-  // In a region the router stands behind HAProxy, so the proxy's own limits do not apply.
+  // In a region the router is behind HAProxy, so the proxy's own limits do not apply.
   const places = route.inRegion === true ? (['region'] as const) : placesOfDrivers(route.proxy?.driver);
   const cell = refusedCell(feature === 'maintenance' ? feature : 'access-log', [...places, ...machine]);
   if (cell === null) return null;

@@ -52,7 +52,7 @@ export class RouteSettingsKeeper {
       const maintenance = on ? (before ?? asked) : undefined;
       const applied = await this.#apply(target, maintenance);
       if (!applied.ok) {
-        // The status must not claim what the router may not do.
+        // Restore the old settings, so that the status shows nothing that the router may not have applied.
         await this.#apply(target, before);
         return applied;
       }
@@ -61,7 +61,7 @@ export class RouteSettingsKeeper {
     });
   }
 
-  /** Follows the release that serves, and the binding. It never throws. */
+  /** Updates the route's settings from the serving release and the binding. Never throws. */
   follow(target: string): Promise<void> {
     return this.#inTurn(target, async () => {
       const before = this.maintenanceOf(target);

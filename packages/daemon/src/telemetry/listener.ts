@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:http';
 
-/** A scraper needs one; the rest is room for a second Prometheus and a person. */
+/** A scraper needs one connection. The rest is for a second Prometheus and manual requests. */
 const CONNECTIONS = 32;
 const IDLE_MS = 30_000;
 

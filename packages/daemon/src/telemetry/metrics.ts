@@ -30,7 +30,7 @@ export interface Metrics {
   readonly text: () => Promise<string>;
 }
 
-/** Counts what the engine tells, and reads the rest when somebody asks; between two scrapes it costs nothing. */
+/** Counts the engine's events, and reads all other values only during a scrape. */
 export function metricsOf(sources: MetricSources, wallMs: () => number): Metrics {
   const registry = new Registry();
   const askAttendant = attendantGauges(registry, sources.attendant);

@@ -6,7 +6,7 @@ type Routes = Extract<Awaited<ReturnType<RouterDriver['metrics']>>, { kind: 'see
 const LATENCY = 'idunn_route_latency_seconds';
 const LATENCY_HELP = 'From the head of a request to that of its answer.';
 
-/** What the router counts of each route since its own start; answers what asks it, once before each scrape. */
+/** Registers the router's counters for each route. Returns the function that refreshes them before a scrape. */
 export function routeMetrics(registry: Registry, router: Pick<RouterDriver, 'metrics'>): () => Promise<void> {
   const of = (name: string, help: string) => ({ name, help, labelNames: ['target', 'route'], registers: [registry] });
   const requests = new Gauge(of('idunn_route_requests', 'Requests and streams since the start of the router.'));

@@ -91,7 +91,7 @@ const GAUGES: Readonly<Record<string, TargetGauge>> = {
   },
 };
 
-/** What the status says of each target. Answers what sets them all. */
+/** Registers gauges for each target's status. Returns the function that sets them. */
 export function targetGauges(registry: Registry): (targets: readonly ReadTarget[], nowMs: number) => void {
   const gauges = Object.entries(GAUGES).map(([name, { help, labels = [], of }]) => ({
     gauge: new Gauge({ name, help, labelNames: ['target', ...labels], registers: [registry] }),

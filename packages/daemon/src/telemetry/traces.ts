@@ -11,13 +11,13 @@ import {
   TracerProvider,
 } from '@opentelemetry/sdk-trace';
 
-/** More spans than this are dropped while the receiver is away: about 200 deployments. */
+/** More spans than this are dropped while the receiver is unreachable: about 200 deployments. */
 const QUEUED_SPANS = 4_096;
 const GATHER_MS = 500;
-/** For one export with its retries. The daemon waits as long at its end. */
+/** The timeout for one export with its retries, and for the last export at shutdown. */
 const PATIENCE_MS = 3_000;
 const GOOD_OUTCOMES = ['admitted', 'restored', 'unchanged', 'done', 'cancelled'];
-/** They begin with the outcome. */
+/** The phases that come after the outcome. */
 const AFTERWARDS = ['draining', 'complete'];
 
 export interface Traces {
@@ -52,7 +52,7 @@ export function otlpExporter(
   };
 }
 
-/** One trace for each transaction, made from its record once it has ended: it is whole also after a crash. */
+/** Builds each transaction's trace from its final record, so that the trace is complete even after a crash. */
 export function createTraces(exporter: SpanExporter, resource: Readonly<Record<string, string>>): Traces {
   const random = new RandomIdGenerator();
   let traceId: string | undefined;
@@ -69,7 +69,7 @@ export function createTraces(exporter: SpanExporter, resource: Readonly<Record<s
   return {
     record(ended, at) {
       if (ended.result === null) return;
-      // Whoever has the id of a transaction can find its trace. That of a replica is the command's, and -rN.
+      // Derive the trace id from the transaction id, so that an operator can find it. A replica's id ends in -rN.
       const [, digits = random.generateTraceId(), ofReplica] = /([0-9a-f]{32})(-r\d+)?$/.exec(ended.id) ?? [];
       const command = { traceId: (traceId = digits), spanId: digits.slice(16), traceFlags: TraceFlags.SAMPLED };
       if (ofReplica === undefined) rootIds.push(command.spanId);
@@ -80,7 +80,7 @@ export function createTraces(exporter: SpanExporter, resource: Readonly<Record<s
   };
 }
 
-/** No free text goes out: a reason or a program's output may hold what the receiver should not have. */
+/** Exports no free text, because a reason or a program's output may be confidential. */
 function writeSpans(
   tracer: Tracer,
   parent: Context,

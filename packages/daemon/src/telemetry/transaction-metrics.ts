@@ -12,7 +12,6 @@ export interface TransactionMetrics {
   know(targets: readonly string[]): void;
 }
 
-/** What is counted from the engine's events. */
 export function transactionMetrics(registry: Registry): TransactionMetrics {
   const registers = [registry];
   const counter = (name: string, help: string, ...labelNames: string[]) =>
@@ -45,7 +44,7 @@ export function transactionMetrics(registry: Registry): TransactionMetrics {
       if (event.refusal !== null) refusals.inc({ code: event.refusal.code, by: 'transaction' });
       duration.observe({ outcome }, event.durationMs / 1_000);
       own.observe(event.ownMs / 1_000);
-      // A longer one began before the deployment: nobody wrote meanwhile.
+      // A gap longer than the deployment only means that the service was idle.
       if (event.writeGapMs !== null && event.writeGapMs <= event.durationMs) gap.observe(event.writeGapMs / 1_000);
       if (event.requests.measured === false) return;
       held.inc({ target }, event.requests.held);

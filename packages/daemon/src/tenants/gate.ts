@@ -11,11 +11,11 @@ import type { FleetSource } from '../fleet/fleet-source.ts';
 import { operatorOnly, TENANT_ROUTES, whyNotForTenant } from './permit.ts';
 import { type TenantScope, tenantViews } from './views.ts';
 
-/** Of one socket, so that no tenant uses up the daemon's descriptors. */
+/** Per socket, so that no tenant uses up the daemon's descriptors. */
 const CONNECTIONS_LIMIT = 256;
 
 export interface TenantContext {
-  /** Gets the requests that are about one target. Its hooks ask the request's visitor. */
+  /** Handles the requests about one target. Its hooks check the tenant's permissions. */
   readonly api: Pick<FastifyInstance, 'routing' | 'log'>;
   readonly parts: ApiParts;
   readonly fleet: Pick<FleetSource, 'directory' | 'read' | 'last'>;
@@ -25,14 +25,14 @@ export interface TenantContext {
 const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 'object' ? { ...value } : {});
 const routeOf = ({ method, routeOptions }: FastifyRequest): string => `${method} ${routeOptions.url}`;
 
-/** All that a tenant's socket reaches. The socket says who asks; nothing in a request does. */
+/** The server behind a tenant's socket. The socket identifies the tenant, and nothing in a request does. */
 export function tenantGate({ api, parts, fleet, store }: TenantContext, socket: TenantSocket): FastifyInstance {
   const { tenant } = socket;
   const gate = bareServer(api.log);
   gate.server.maxConnections = CONNECTIONS_LIMIT;
   gate.addHook('preClose', async () => gate.server.closeAllConnections());
 
-  /** A fleet.toml with a fault may be one that withdraws the socket (I10). */
+  /** An invalid fleet.toml may have been meant to withdraw the socket, so it counts as doing so (I10). */
   const isListed = (): boolean =>
     fleet.last.faults.every(({ file }) => file !== join(fleet.directory, 'fleet.toml')) &&
     (fleet.last.fleet.sockets ?? []).some((one) => isDeepStrictEqual(one, socket));

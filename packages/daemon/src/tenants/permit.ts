@@ -2,7 +2,7 @@ import { isTimelyOperationId, type Refusal, refusal } from '@idunn/kernel';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** A request as the API has routed and parsed it, so that what is judged is what is done. */
+/** A request as the API routed and parsed it, so that the permission check sees what the handler sees. */
 export interface TenantRequest {
   readonly params: Fields;
   readonly query: Fields;
@@ -12,24 +12,24 @@ export interface TenantRequest {
 export interface Tenancy {
   readonly tenant: string;
   hasTarget(target: string): boolean;
-  /** Whether a target, a transaction or an incarnation is the tenant's. What does not exist is nobody's. */
+  /** Whether the tenant owns a target, a transaction or an incarnation. False if it does not exist. */
   owns(id: string): Promise<boolean>;
   readonly nowMs: number;
 }
 
-/** What a request is about: all of it must be the tenant's. `null`: no tenant may ask this. */
+/** The subjects of a request, all of which the tenant must own. `null` if no tenant may make the request. */
 type Subjects = { readonly target?: unknown; readonly id?: unknown } | null;
 
 const ofPath = ({ params }: TenantRequest): Subjects => ({ target: params['target'] });
 const ofId = ({ params }: TenantRequest): Subjects => ({ id: params['id'] });
 const ofBody = ({ body }: TenantRequest): Subjects => ({ target: body['target'] });
-/** An artifact with an address makes the daemon fetch what the caller chose. */
+/** Refuses artifacts with a URL, because the daemon would fetch an address that the tenant chose. */
 const unlessFetching = (asked: TenantRequest): Subjects =>
   [asked.body['artifacts'] ?? []].flat().every((one) => (one as Fields | null)?.['url'] === null)
     ? ofBody(asked)
     : null;
 
-/** The routes of the API that a tenant may call. All else is refused; `views.ts` answers what spans the fleet. */
+/** The routes of the API that a tenant may call. All else is refused; `views.ts` serves the fleet-wide ones. */
 export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Subjects>> = {
   'GET /v1/version': () => ({}),
   'GET /v1/events': ({ query: { transaction, target } }) => ({
@@ -53,14 +53,14 @@ export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Su
   'GET /v1/targets/:target/logs/follow': ofPath,
   'GET /v1/targets/:target/logs/entries': ofPath,
   'GET /v1/targets/:target/logs/access': ofPath,
-  // Whoever may take a target down may do this too.
+  // A caller who may take a target down may do this too.
   'POST /v1/targets/:target/maintenance': ofPath,
   'GET /v1/targets/:target/pushes': ofPath,
   'POST /v1/targets/:target/pushes': ofPath,
   'POST /v1/targets/:target/artifacts': ofPath,
   'POST /v1/targets/:target/secrets': ofPath,
   'POST /v1/targets/:target/secrets/remove': ofPath,
-  // Not `advance`: it overrules the operator's policy.
+  // `advance` is missing, because it overrules the operator's policy.
   'GET /v1/targets/:target/rollout': ofPath,
   'POST /v1/targets/:target/rollout/pause': ofPath,
   'POST /v1/targets/:target/rollout/resume': ofPath,
@@ -68,12 +68,12 @@ export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Su
   'POST /v1/plan': unlessFetching,
   'POST /v1/plan/rollback': ofBody,
   'POST /v1/job-runs': ofBody,
-  // The daemon would write where the caller says, with its own rights.
+  // With `to`, the daemon would use its own rights to write to a path that the tenant chose.
   'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
   'POST /v1/commands'(asked) {
     const { kind, transaction } = asked.body;
     if (kind === 'cancel' || kind === 'expire') return { id: transaction };
-    // The clients that it would break may be another tenant's.
+    // A breaking change could affect another tenant's services.
     if ('allowBreaking' in asked.body) return null;
     return ['up', 'restart', 'rollback', 'scale', 'down'].some((one) => one === kind) ? unlessFetching(asked) : null;
   },
@@ -81,7 +81,7 @@ export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Su
 
 export const operatorOnly = (): Refusal => refusal('operator-only', 'A tenant’s socket does not allow this request.');
 
-/** The same words for what is another's and for what is not there, so that a tenant learns no names. */
+/** One message for another tenant's subject and for a missing one, so that a tenant learns no names. */
 export const notOwn = (subject: unknown, tenant: string): Refusal =>
   refusal('tenant-differs', `Nothing called ${JSON.stringify(subject)} belongs to the tenant ${tenant}.`, {
     remedy:

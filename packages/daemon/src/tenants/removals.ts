@@ -3,8 +3,8 @@ import type { HistoryEntry, RecordStore } from '@idunn/kernel';
 const PAGE_ENTRIES = 500;
 
 /**
- * Finds the last entry of a target's last removal; `null` if it had none. What lies before may be another tenant's, who
- * had the name then. Each entry is read once.
+ * Finds the last entry of a target's last removal; `null` if it had none. Earlier entries may belong to another tenant
+ * who used the name. Each entry is read once.
  */
 export function lastRemovals(store: Pick<RecordStore, 'history'>): (target: string) => Promise<HistoryEntry | null> {
   const known = new Map<string, { after: number; removal?: unknown; last: HistoryEntry | null }>();

@@ -44,11 +44,11 @@ export class TenantSockets {
     });
   }
 
-  /** Answers why it does not listen. */
+  /** Returns the reason if listening fails. */
   async #listen(context: TenantContext, socket: TenantSocket): Promise<string | null> {
     const group = await groupOf(socket.group);
     if (group.kind !== 'seen') return group.kind === 'absent' ? `there is no group ${socket.group}` : group.because;
-    // Whoever could replace the socket would be sent the tenant's secrets.
+    // A user who could replace the socket would be sent the tenant's secrets.
     const untrusted = await new PathTrust().check(dirname(socket.path));
     if (untrusted !== null) return untrusted.because;
     const gate = tenantGate(context, socket);

@@ -16,8 +16,8 @@ export interface TenantScope extends Omit<Tenancy, 'nowMs'> {
 }
 
 /**
- * The routes that tell the operator of the whole fleet. A tenant's answers are put together from its own targets, field
- * by field, so that nothing which is later added to the operator's answer reaches a tenant by itself.
+ * The tenant's versions of the fleet-wide routes. Each response is built field by field from the tenant's own targets,
+ * so that a field added to the operator's response does not leak.
  */
 export function tenantViews(
   gate: FastifyInstance,
@@ -62,7 +62,7 @@ export function tenantViews(
     const page = { limit, newestFirst: true, ...(before !== undefined && { after: before }) };
     const own = new Set(scope.targets());
     const found = [];
-    // A transaction's entries stand under its target. The operator's view adds those of the whole fleet.
+    // A transaction's entries are stored under its target. The operator's view adds those of the whole fleet.
     for (const subject of subjects) {
       if (own.has(subject)) {
         const entries = await store.history({ ...page, subject });

@@ -5,7 +5,10 @@ import { type KnowsTarget, serving } from '../api/serve.ts';
 /** A binding has at most 256 KiB; secrets are not in it. */
 const BODY_LIMIT_BYTES = 1_048_576;
 
-/** They edit the binding, which holds the operator's grants. So no session, tenant or restricted key may call them. */
+/**
+ * These routes edit the binding, which holds the operator's grants. So no session, tenant or restricted key may call
+ * them.
+ */
 export function variablesRoutes(server: FastifyInstance, parts: ApiParts, knowsAtHome: KnowsTarget): void {
   const { variables } = parts;
   const serve = serving(server, parts);

@@ -20,7 +20,7 @@ export function settingOf(bound: BoundVariable | null): VariableSetting | null {
   return 'text' in bound ? { kind: 'text', value: bound.text } : { kind: 'secret', value: bound.secret };
 }
 
-/** A binding's variables, held against the plan that serves. `hasNewValue`: secrets that changed since its start. */
+/** Compares a binding's variables with the serving plan. `hasNewValue` lists secrets changed since its start. */
 export function listVariables(
   binding: Binding,
   served: Plan | null,
@@ -34,7 +34,7 @@ export function listVariables(
     const [setting, running] = [settingOf(bound), plain.get(name)];
     if (served === null) return 'pending';
     if (running === undefined && !secrets.has(name)) return isAlwaysGiven(bound) ? 'pending' : 'not-asked';
-    // What a slot came to is not compared: the plan holds it filled in.
+    // A value with placeholders is not compared, because the plan holds it already expanded.
     const isSame =
       setting?.kind === 'secret'
         ? secrets.get(name) === setting.value && !hasNewValue.has(setting.value)
@@ -49,7 +49,7 @@ export function listVariables(
   });
 }
 
-/** What to write into the binding for one variable; `null` takes it out. */
+/** The value to write into the binding for one variable. `null` removes the variable. */
 export function writtenFor(
   binding: Binding,
   { name, value }: ChangeVariablesRequest['variables'][number],

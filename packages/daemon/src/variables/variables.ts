@@ -56,10 +56,10 @@ export function variableParts(
     const bound = await bindingOf(target);
     if (!bound.ok) return bound;
     const { binding, document } = bound.value;
-    // Before the queue is read: a command that is accepted in between is then in the one, or changes the other.
+    // Read this before the queue. A command accepted in between then shows in the queue or changes the generation.
     const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
     const { served, atWork } = await standingOf(target);
-    // Queued behind a deployment, the commit that serves now would undo it.
+    // Redeploying the current commit after a running deployment would undo that deployment.
     if (request.deploys === true && atWork !== undefined) {
       return refused(refusal('deployment-under-way', `${atWork} is at work on ${target}; nothing was changed.`));
     }

@@ -16,7 +16,7 @@ export async function dossierAnswer(
 ): Promise<DeepReadonly<DossierAnswer>> {
   const { incarnation, transaction, release, sealedAt } = record;
   const { link, workload, upkeep } = hosts.on(plan.machine);
-  // The records answer all the rest, also while the machine is silent.
+  // Falls back if the machine is silent, so that the checks of the records still run.
   const orElse = async <T>(asking: Promise<T>, instead: (because: string) => T): Promise<T> => {
     if (link === undefined) return asking;
     const answer = await within(timers, PATIENCE_MS, asking.then(ok, asRefused));

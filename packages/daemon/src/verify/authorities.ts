@@ -54,7 +54,7 @@ function routeCheck({ incarnation, document }: Body, route: TargetView['route'],
     : { check, verdict: 'differs', detail: `${route.endpoint} leads to ${found}; the record has ${backend}` };
 }
 
-/** The observer's signed receipt that it was admitted on (I4). */
+/** Checks the observer's signed Ready receipt on which the process was admitted (I4). */
 export function readyCheck({ body, ready }: Dossier, observerPublicKey: string | null): AuditCheck[] {
   if (body === null) return [];
   const check = 'ready receipt';

@@ -10,9 +10,9 @@ export type StoredIncarnation = RecordOf<'incarnation'>;
 export interface Dossier {
   readonly record: StoredIncarnation;
   readonly plan: Plan;
-  /** The process that carries it; `null` when it is not the admitted one. */
+  /** The incarnation's admitted process, or `null` if it is not admitted. */
   readonly body: Admitted | null;
-  /** The observer's word that it was admitted on; `null` without one. */
+  /** The observer's Ready receipt on which the process was admitted, or `null`. */
   readonly ready: RecordOf<'ready-proof'> | null;
 }
 
@@ -30,11 +30,11 @@ export async function dossierOf(store: RecordReader, incarnation: string): Promi
   return { record, plan, body, ready };
 }
 
-/** What is admitted for a target, by its record alone; `null` when nothing is. */
+/** The admitted replica according to the target's record, or `null`. */
 export const admittedOf = async (store: RecordReader, target: string): Promise<Admitted | null> =>
   (await readRecord(store, 'target', target))?.admitted ?? null;
 
-/** The dossier of what is admitted for a target; `null` when nothing is. */
+/** The records of a target's admitted release, or `null` if it has none. */
 export async function admittedDossier(store: RecordReader, target: string): Promise<Dossier | null> {
   const admitted = await admittedOf(store, target);
   return admitted === null ? null : dossierOf(store, admitted.incarnation);
@@ -64,7 +64,7 @@ export async function builtLast(
 export const incarnationOf = async (store: RecordReader, release: string): Promise<string | null> =>
   (await newestIncarnation(store, (record) => record.release.release === release))?.incarnation ?? null;
 
-/** The newest incarnation that fits; read in pages, because only a person's question needs it. */
+/** The newest incarnation that matches. A scan is enough, because only an operator's query needs it. */
 export async function newestIncarnation(
   store: RecordReader,
   fits: (record: StoredIncarnation) => boolean,

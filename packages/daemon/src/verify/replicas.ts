@@ -1,7 +1,7 @@
 import type { TargetView } from '@idunn/authority';
 import type { AuditCheck } from '@idunn/release';
 
-/** The view of a target with only what is about one replica. */
+/** Narrows a target's view to one replica. */
 export function viewOfReplica(view: TargetView, replica: number): TargetView {
   if (view.replicas === undefined) return view;
   const others = new Set(view.incarnations.filter((one) => one.replica !== replica).map((one) => one.incarnation));
@@ -10,7 +10,7 @@ export function viewOfReplica(view: TargetView, replica: number): TargetView {
   return { ...view, incarnations, route: view.route === null ? null : { ...view.route, members } };
 }
 
-/** As many replicas are admitted as are wanted, and all of one release. */
+/** Checks that the requested number of replicas is admitted, and that all run the same release. */
 export function replicasCheck({ replicas, admitted: first }: TargetView): AuditCheck[] {
   if (replicas === undefined) return [];
   const wrong = replicas.each.flatMap(({ replica, admitted }) => {

@@ -3,13 +3,10 @@ import { describeRuntime, type ObservedRuntime } from '@idunn/readiness';
 import type { AuditCheck } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
 
-/** The place of an installed file, as the disk has it now; `null` when it cannot be told. */
+/** The current device and inode of an installed file. `null` if they cannot be read. */
 export type FilePlace = { readonly device: string; readonly inode: string } | null;
 
-/**
- * What runs, as the driver observes it now, held against the seal (I2): exactly this process, the bytes that execute,
- * the words, and the packaged entry in its place.
- */
+/** Compares the running process with the sealed release (I2): its identity, executable, argv and entry file. */
 export function runtimeChecks(
   { record: { release }, body }: Dossier,
   observed: Evidence<ObservedRuntime>,

@@ -1,7 +1,7 @@
 import type { SiteFlip, SitePort, StaticView } from '@idunn/authority';
 import type { AuditCheck, StaticPlan } from '@idunn/release';
 
-/** What lies between a sealed tree and a client: the directory, the link and the route. */
+/** Checks how a static site is served: its directory, its symlink and its route. */
 export async function siteChecks(
   port: Pick<SitePort, 'check'>,
   { flip, plan, view }: { readonly flip: SiteFlip; readonly plan: StaticPlan; readonly view: StaticView },
@@ -22,7 +22,7 @@ export async function siteChecks(
       ...seen,
     ];
   }
-  // The site file is outside every seal, so a change of its source is no difference.
+  // The carried file is not part of the sealed release, so a change to its source is not a mismatch.
   const changed = checked.value.carry === carried ? '' : '; the site file has changed since, and idunn up carries it';
   return [{ check: 'directory', verdict: 'ok', detail: `${id} holds the sealed files${changed}` }, ...seen];
 }

@@ -2,7 +2,7 @@ import { canonicalJson } from '@idunn/kernel';
 import type { AnyPlan, AuditCheck, SourcePort } from '@idunn/release';
 import { FALLBACK_RECIPE, INSTALLED_ORIGIN } from '@idunn/release';
 
-/** Reads the commit anew from its origin, and derives tree and recipe from it. */
+/** Reads the commit again from its origin, and derives tree and recipe from it. */
 export async function sourceChecks(
   { target, source, package: packaged }: AnyPlan,
   port: Pick<SourcePort, 'resolve'>,
@@ -15,7 +15,7 @@ export async function sourceChecks(
   if (packaged !== undefined) {
     return [{ check, verdict: 'unknown', detail: `it came as the package ${packaged.digest}, without its commit` }];
   }
-  // The origin cannot speak for a recipe that it never had.
+  // A fallback recipe is not in the repository, so the origin cannot confirm it.
   const isFallback = source.recipePath === FALLBACK_RECIPE;
   const resolved = await port.resolve(
     {
@@ -30,7 +30,7 @@ export async function sourceChecks(
       ...(isFallback && { fallbackRecipe: '' }),
       submodules: source.gitlinks,
       lfsPointers: source.lfsPointers,
-      // Which names may be staged was decided when it was planned; here nothing is.
+      // Planning already checked for colliding names, and this check writes no files.
       collidingNames: 'keep',
     },
     signal,
@@ -51,5 +51,5 @@ export async function sourceChecks(
     : [{ check, verdict: 'differs', detail: `${found}; planned was another ${wrong.join(', ')}` }];
 }
 
-/** What must be the same again. */
+/** The fields that must match the recorded source. */
 const NAMES = ['commit', 'tree', 'recipeBlob', 'recipeDigest', 'gitlinks'] as const;

@@ -24,7 +24,7 @@ export interface VerifierParts {
   readonly drivers: Pick<Drivers, 'hosts' | 'source'>;
   readonly machines: Pick<MachineRecords, 'entry'>;
   readonly timers: Timers;
-  /** Raw, base64; `null` when it cannot be read. */
+  /** The raw key in base64, or `null` if it cannot be read. */
   readonly observerPublicKey: () => Promise<string | null>;
 }
 
@@ -34,7 +34,7 @@ export type Verifier = (
   signal: AbortSignal,
 ) => Promise<Outcome<Verify>>;
 
-/** Re-checks what is admitted, from the commit to the running process. It changes nothing. */
+/** Re-checks the admitted release, from the commit to the running process. It changes nothing. */
 export function createVerifier(parts: VerifierParts): Verifier {
   let running = 0;
   return async (target, options, gone) => {

@@ -25,7 +25,7 @@ const AUTHORIZED_MS = 60 * 60_000;
 
 export interface FleetOptions {
   readonly client: Client;
-  /** The authorizer that the bindings of the fleet name; `null` where another hand signs. */
+  /** The key that signs release authorizations for the fleet's bindings. `null` if they are signed elsewhere. */
   readonly authorizer: SigningKey | null;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -79,7 +79,7 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
       return read.ok ? ok([read.value.fleet]) : read;
     },
 
-    // A route has a name and an address; which hosts lead to it is told with the switch of hosts.
+    // A fleet reports a route's name and address, but not the host names that lead to it.
     hostOwner: async () => unknown('a fleet does not tell the hosts of its routes yet'),
 
     async exported({ release }) {
@@ -135,7 +135,7 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
   };
 }
 
-/** How often, and after what pause, a command is repeated whose answer was lost. */
+/** How often, and after what pause, a command is retried if its response was lost. */
 const REPEATS = 20;
 const REPEAT_MS = 500;
 

@@ -2,10 +2,7 @@ import type { Client } from '@idunn/client';
 import type { Timers } from '@idunn/kernel';
 import type { RolloutEnd, RolloutProgress } from '@idunn/ladder';
 
-/**
- * Follows one deployment to its outcome. A deployment that was rolled back has failed: what ran before runs again, by
- * the fleet's own authority.
- */
+/** Follows one deployment to its outcome. A deployment that the fleet rolled back counts as failed. */
 export async function followRollout(
   { client, timers }: { readonly client: Client; readonly timers: Timers },
   {

@@ -4,7 +4,7 @@ export type DriverTrial =
       readonly kind: 'usable';
       readonly version: string;
       readonly proves: string;
-      /** What an operator of this machine might expect, and does not get. */
+      /** A limitation of the driver on this machine that may surprise an operator. */
       readonly limit?: string;
     }
   | { readonly kind: 'missing' | 'unusable'; readonly because: string; readonly remedy: string };

@@ -15,7 +15,7 @@ import {
 import type { HostOptions } from '../options.ts';
 import type { LinuxDrivers } from '../runtime/port.ts';
 
-/** What runs in a sandbox over sealed files: the checkers of contracts, and compilers. */
+/** The tools that run in a sandbox over sealed files: contract checkers and compilers. */
 export interface Tools {
   readonly contracts: ContractPort;
   /** Also compiles, so that a compiler's refusal ends the deployment before anything starts (I7). */

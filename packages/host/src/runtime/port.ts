@@ -17,7 +17,7 @@ import type { Containers } from './containers.ts';
 export interface RuntimeContext extends Pick<HostOptions, 'name' | 'hidden' | 'log'> {
   readonly host: HostOptions;
   readonly directories: Directories;
-  /** What every workload driver takes. Runners take their secret sources and clock from it. */
+  /** The options of every workload driver. Build runners use its secret sources and clock. */
   readonly options: WorkloadDriverOptions;
   readonly stages: string;
   readonly digests: DigestMemo;

@@ -94,7 +94,7 @@ function valueOf(document: ReturnType<typeof parseDocument>): unknown {
   try {
     return document.toJS();
   } catch {
-    // An alias without its anchor.
+    // The YAML has an alias without an anchor.
     return null;
   }
 }

@@ -21,7 +21,7 @@ export function assetsOf(facts: Facts, language: Language | null): StackBuild & 
   const hasAssets = (language === 'python' || language === 'go') && scriptOf(facts, 'build') !== null;
   if (!hasAssets) return { ...NO_STEPS, lastSteps: [] };
   const built = npmSteps(facts, 'output');
-  // Its assets may be committed, and without a lockfile the installation would fail.
+  // The app's assets may be committed, and without a lockfile the installation would fail.
   if (built.doubts.length > 0) return { ...NO_STEPS, doubts: built.doubts.map(unbuilt), lastSteps: [] };
   const code = sources(facts).filter(({ path }) => /\.(?:py|go)$/.test(path));
   return {

@@ -7,7 +7,7 @@ const BUILDS = /(?<= )(?:collectstatic|compilemessages|compress|compile|build|as
 
 export interface BuildCommand {
   readonly command: string;
-  /** A `;` follows it. */
+  /** A `;` follows the command, so the shell would ignore its failure. */
   readonly mayFail: boolean;
 }
 

@@ -57,7 +57,7 @@ export function findReleaseCommand(facts: Facts, usual: FrameworkSettings['relea
   const entry = procfileEntry(facts, 'release');
   if (entry !== null) {
     const started = commandOf(facts, entry.command);
-    // Idunn does not verify what a short-lived program turns into.
+    // Idunn does not verify which program a short-lived command execs.
     const { becomes: _, ...service } = started.service;
     return { started: { ...started, service }, because: entry.because };
   }

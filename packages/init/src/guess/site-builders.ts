@@ -7,7 +7,7 @@ import { manifestOf } from './manifest.ts';
 export interface SiteBuilder {
   readonly name: string;
   readonly because: string;
-  /** Builds the site where package.json has no build script. */
+  /** The build command if package.json has no build script. */
   readonly argv: BuildStep['argv'];
   readonly output: string;
   /** Every page is rendered in the browser, so a path without a file gets index.html. */

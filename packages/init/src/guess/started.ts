@@ -11,7 +11,7 @@ export interface Started {
   readonly variables: CommandLine['variables'];
   /** The language whose packages must be installed first. */
   readonly language: Language | null;
-  /** What shows that it runs as several processes; `null`: nothing does. */
+  /** The evidence that the app runs as several processes, or `null`. */
   readonly several: string | null;
   /** The package that provides the program, if the repository itself has none. */
   readonly brought: string | null;

@@ -122,7 +122,7 @@ export function inTree(path: string): string | null {
 const lyingIn = ({ untracked }: Facts): string | null =>
   untracked.find((path) => /\.(?:db|sqlite3?)$/.test(path) && !/(?:development|test)[\w-]*\.\w+$/.test(path)) ?? null;
 
-/** A database in the working copy, or committed where a store appears, does not reach the state by itself. */
+/** Warns that a database in the working copy or the repository is not copied into the service's state. */
 export function existingData(facts: Facts, stores: readonly Store[]): readonly Doubt[] {
   const lying = lyingIn(facts) ?? facts.tracked.find((path) => stores.some(({ mount }) => mount === path));
   return lying === undefined ? [] : [doubtOf(lying, stores)];

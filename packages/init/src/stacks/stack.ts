@@ -14,7 +14,7 @@ export interface Stack {
   readonly programs: readonly string[];
   /** Whether the repository uses this stack. If it uses none of a language's stacks, the last one is the default. */
   readonly isUsed: (facts: Facts) => boolean;
-  /** The project's name; empty where it has none. */
+  /** The project's name; empty if it has none. */
   readonly nameOf: (facts: Facts) => string;
   /** Start commands to try if the user gives none. `init` takes the first that resolves to a program. */
   readonly starts: (facts: Facts) => readonly StartCandidate[];

@@ -21,7 +21,7 @@ export interface Setting {
   readonly unread?: string;
   /** The environment file that sets it. `null` if the unit or the program's start script sets it. */
   readonly file: string | null;
-  /** That file is not world-readable. */
+  /** The file that sets the variable is not world-readable. */
   readonly isPrivate: boolean;
 }
 
@@ -30,19 +30,19 @@ export interface Service {
   readonly unit: UnitName;
   readonly properties: Properties;
   readonly argv: readonly string[];
-  /** The file that its main process executes. */
+  /** The file that the unit's main process executes. */
   readonly executable: string;
   readonly directory: string;
   readonly environment: ReadonlyMap<string, Setting>;
   readonly listens: readonly Listen[];
-  /** The SQLite files that its processes have open. */
+  /** The SQLite files that the unit's processes have open. */
   readonly databases: readonly string[];
 }
 
 /** Where a service keeps data. All paths are resolved. */
 export interface Data {
   readonly databases: readonly string[];
-  /** Directories that hold nothing but its data. */
+  /** Directories that hold nothing but the unit's data. */
   readonly directories: readonly string[];
   /** Other files next to a database that are not source code. */
   readonly beside: readonly string[];

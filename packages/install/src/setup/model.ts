@@ -55,7 +55,6 @@ export interface UnitState {
   readonly stamp: string | null;
 }
 
-/** The machine as setup finds it. */
 export interface SetupFacts {
   readonly user: { readonly name: string; readonly uid: number };
   /** `text`: the `fleet.toml` of a fleet that does not exist yet. */

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 export interface Ran {
   readonly code: number | null;
   readonly out: string;
-  /** Its error output, or why it could not be started. */
+  /** The program's error output, or why it could not be started. */
   readonly said: string;
 }
 

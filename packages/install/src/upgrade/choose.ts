@@ -17,7 +17,7 @@ export interface Standing {
 
 export type Wish =
   | { readonly kind: 'back' }
-  /** `named`: its package was named, so it may be an older one. */
+  /** `named`: the operator chose the package, so it may be an older version. */
   | { readonly kind: 'own' | 'named'; readonly version: KeptVersion };
 
 export type VersionMove = Omit<Intent, 'id' | 'reason'> & Partial<Intent>;

@@ -86,7 +86,7 @@ export function outliveTerminal(): void {
 }
 
 export interface RunningDaemon {
-  /** `null` if its files have been replaced or deleted since it started. */
+  /** `null` if the process's files have been replaced or deleted since it started. */
   readonly installation: IdunnInstallation | null;
   readonly node: string;
   /** Started by `idunn daemon --detach`. */

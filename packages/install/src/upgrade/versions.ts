@@ -9,7 +9,7 @@ import { shellQuoted } from '../shell.ts';
 
 /** A version that a fleet can run. A package is copied, so its root is the copy. Other kinds stay where they are. */
 export interface KeptVersion extends IdunnInstallation {
-  /** The newest format of the record store that it opens. */
+  /** The newest format of the record store that this version opens. */
   readonly storeFormat: number;
   /**
    * The version predates `idunn upgrade`. Its daemon does not report its build, and its command cannot check a fleet.

@@ -15,7 +15,7 @@ export function encryptFor(key: Buffer, place: string, text: Buffer | string): s
   return Buffer.concat([nonce, cipher.getAuthTag(), bytes]).toString('base64');
 }
 
-/** `null` unless this key encrypted it for this place. */
+/** Returns `null` unless the value was encrypted with this key and for this `place`. */
 export function decryptFor(key: Buffer, place: string, encrypted: string): Buffer | null {
   const bytes = Buffer.from(encrypted, 'base64');
   try {

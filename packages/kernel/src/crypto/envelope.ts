@@ -10,7 +10,7 @@ export interface Header {
   readonly issuer: string;
   /** The fleet and machine that the message is for. It is invalid anywhere else (I5). */
   readonly audience: { readonly fleet: string; readonly machine: string };
-  /** What it is about: a target, an incarnation key, an activation id. */
+  /** What the message is about: a target, an incarnation key, an activation id. */
   readonly subject: string;
   readonly requestId: string;
   /** Rises with each message of one issuer about one subject. */

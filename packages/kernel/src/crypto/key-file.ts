@@ -118,7 +118,7 @@ export async function loadKeyRecord(file: string): Promise<Outcome<KeyRecord>> {
 }
 
 /**
- * Reads a private part through one descriptor, so that what was checked is what is read. Refused as `key-missing`,
+ * Reads a private key through one descriptor, so that what was checked is what is read. Refused as `key-missing`,
  * `key-readable-by-others` (group or other bits, or another owner) or `key-malformed`.
  */
 export async function readSeedFile(file: string): Promise<Outcome<SigningKey>> {

@@ -14,7 +14,7 @@ export const KEY_PURPOSES = [
 ] as const;
 export type KeyPurpose = (typeof KEY_PURPOSES)[number];
 
-/** 32 bytes as strict base64: exactly one spelling. */
+/** 32 bytes in canonical base64, so that each value has only one encoding. */
 export const base64Of32Bytes = z.string().regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/);
 
 const keyIdText = z.string().regex(/^ed25519:[0-9a-f]{32}$/);

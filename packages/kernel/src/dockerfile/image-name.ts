@@ -1,8 +1,8 @@
 /** An image's name in full. */
 export interface ImageName {
-  /** With its port, such as `docker.io` or `localhost:5000`. */
+  /** The registry's host and port, such as `docker.io` or `localhost:5000`. */
   readonly registry: string;
-  /** With its registry, such as `docker.io/library/node`. */
+  /** Includes the registry, such as `docker.io/library/node`. */
   readonly repository: string;
   /** The repository with its digest, or else with its tag. */
   readonly reference: string;

@@ -20,7 +20,6 @@ export interface Instruction {
   readonly heredocs: readonly Heredoc[];
 }
 
-/** What is wrong at a line of a Dockerfile. */
 export class DockerfileFault extends Error {
   readonly line: number;
 

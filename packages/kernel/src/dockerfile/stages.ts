@@ -31,7 +31,7 @@ export interface DockerfileChoices {
   /** Defaults to the last stage. */
   readonly stage?: string | undefined;
   readonly args: Variables;
-  /** As Node's `process.arch`. */
+  /** In the format of Node's `process.arch`. */
   readonly architecture: string;
 }
 

@@ -10,7 +10,7 @@ export type HelperAnswer<T> =
   | { readonly kind: 'refused'; readonly refusal: Refusal }
   /** Nothing was sent. */
   | { readonly kind: 'unreachable'; readonly because: string }
-  /** It was sent, and may have been carried out (F8). */
+  /** The request was sent, and may have been carried out (F8). */
   | { readonly kind: 'lost'; readonly because: string };
 
 /** A helper's display name, and the refusal codes for a request that was not sent or not answered. */
@@ -92,7 +92,7 @@ export class ControlLink<P extends HelperProtocol> {
     return this.#isMute;
   }
 
-  /** Connects and greets; a link that is up stays as it is. */
+  /** Connects and exchanges `hello`. Does nothing if already connected. */
   async connect(): Promise<Outcome<P['answers']['hello']>> {
     if (this.#hello !== null) return ok(this.#hello);
     this.#isMute = false;

@@ -12,7 +12,7 @@ export interface HelperLaunch {
   readonly name: string;
   /** The program and its options. The program writes one line to descriptor 3: `{"ready":…}` or `{"refused":…}`. */
   readonly argv: readonly [string, ...string[]];
-  /** Its whole environment; by default empty. */
+  /** The helper's whole environment. Empty by default. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Files that the program creates. Their directories are created before it starts. */
   readonly files: readonly string[];

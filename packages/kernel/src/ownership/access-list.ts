@@ -40,7 +40,7 @@ export function isOwnObject(handle: number): boolean {
   return isRead && isOwnedBy(descriptor, ownSid());
 }
 
-/** On Windows, closes a file, or a directory and what is made in it later, to all but this user and administrators. */
+/** On Windows, restricts a file, or a directory and its future entries, to this user and administrators. */
 export function makePrivate(path: string): void {
   if (
     ON_WINDOWS &&

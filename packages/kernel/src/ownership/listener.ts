@@ -16,7 +16,7 @@ export interface HeldSocket {
 
 /** Which process accepts connections on a program's port. */
 export type Listener =
-  /** `held` is `null` where the kernel hides the program's descriptors, and only the socket's user is known. */
+  /** `held` is `null` if the kernel hides the program's descriptors, and only the socket's user is known. */
   | { readonly kind: 'own'; readonly held: HeldSocket | null }
   /** A process that this program did not start. `who` describes it. */
   | { readonly kind: 'other'; readonly who: string }

@@ -82,7 +82,7 @@ export function connectPinned(path: string, socket: Socket = new Socket()): Sock
 }
 
 /**
- * Keeps a socket connecting for one turn, then fails it. Node's HTTP clients do not accept a socket that has already
+ * Keeps a socket connecting for one tick, then fails it. Node's HTTP clients do not accept a socket that has already
  * failed.
  */
 export const failConnect = (socket: Socket, error: Error): Socket =>

@@ -14,7 +14,7 @@ interface Koffi {
 /** Handles and numbers go in and come out as numbers, structures as buffers in the layout of 64-bit Windows. */
 type WindowsCall = (...values: readonly (number | string | Buffer | null)[]) => number;
 
-/** `native/node_modules/koffi` in the nearest folder above this module; `null` where it is not installed. */
+/** `native/node_modules/koffi` in the nearest folder above this module; `null` if it is not installed. */
 export function koffiPath(): string | null {
   for (let folder = dirname(fileURLToPath(import.meta.url)); ; folder = dirname(folder)) {
     const path = join(folder, 'native', 'node_modules', 'koffi');

@@ -8,7 +8,7 @@ export interface SourceFile {
   readonly name: string;
   /** Root is reading it for a less privileged program, so SQLite, which opens files by name, must not be used on it. */
   readonly isForeign: boolean;
-  /** That program's users. A hard link to one of their files is safe, because they can read it anyway. */
+  /** The service's users. A hard link to one of their files is safe, because they can read it anyway. */
   readonly owners?: readonly number[];
 }
 

@@ -1,12 +1,12 @@
-/** Most records or entries that one read returns. */
+/** The limit on records or entries in one read. */
 export const MAX_PAGE = 10_000;
-/** Most mutations, and most history drafts, of one batch. */
+/** The limit on mutations, and on history entries, in one batch. */
 export const MAX_BATCH = 1_000;
 /** Longest canonical form of one record or history entry. A sealed release names each file: 200,000 of them. */
 export const MAX_VALUE_BYTES = 32 * 1024 * 1024;
 /** The limit on operations queued for the store. Any more fail with a fault. */
 export const MAX_WAITING = 10_000;
-/** Most batches that share one sync of the disk. */
+/** The limit on batches that share one disk sync. */
 export const MAX_GROUP = 128;
 /** The default size limit of a store's database file. */
 export const MAX_STORE_BYTES = 16 * 1024 ** 3;

@@ -43,7 +43,7 @@ export interface HistoryDraft {
   readonly subject: string;
   readonly actor: string;
   readonly tenant: string;
-  /** Wall clock, for people. */
+  /** Wall-clock time, only for display. */
   readonly atMs: number;
   readonly body: Json;
 }
@@ -71,7 +71,7 @@ export interface BatchConditions {
   readonly atStateVersion?: number;
 }
 
-/** What a conflict names when `atStateVersion` does not hold. No record has this key. */
+/** The key that a conflict reports when `atStateVersion` does not match. No record has this key. */
 export const STATE_VERSION_KEY: RecordKey = { space: 'catalogue', kind: 'state-version', id: 'catalogue' };
 
 export interface Batch extends BatchConditions {

@@ -15,8 +15,8 @@ export type SocketAudience = 'this-user' | 'everybody';
 
 /**
  * Listens on a Unix socket that only this user can reach, unless it is for everybody. The caller holds the lock for
- * this path, so a file there is a leftover and is replaced. If somebody deletes the socket's file, it is made again.
- * On Windows the server is a pipe, to which only this user and administrators can write.
+ * this path, so a file there is a leftover and is replaced. A deleted socket file is created again. On Windows the
+ * server is a pipe, to which only this user and administrators can write.
  */
 export async function listenPrivately(
   path: string,

@@ -4,7 +4,7 @@ import { isUtf8 } from 'node:buffer';
 export interface TextFault {
   readonly line: number;
   readonly column: number;
-  /** The line, as far as it can be shown. */
+  /** The printable part of the line. */
   readonly shown: string;
   /** Without the file's name or a final period. */
   readonly because: string;

@@ -13,12 +13,12 @@ export interface AuditDraft extends Actor {
   /** Milliseconds since the Unix epoch, for display. The order comes from the sequence. */
   readonly atMs: number;
   readonly kind: 'clearance' | 'operation' | 'recovered';
-  /** What was done or asked for: `promote dev to qa`, `scale orchard-qa-a`. */
+  /** The action, such as `promote dev to qa` or `scale orchard-qa-a`. */
   readonly what: string;
-  /** The slot, where one was meant; else the reference, credentials stripped. */
+  /** The slot's name, or else the reference as given, without credentials. */
   readonly target: string;
   readonly outcome: 'granted' | 'refused' | 'begun' | 'done' | 'failed';
-  /** Code and reason of a refusal, skipped rungs, notes. */
+  /** Code and reason of a refusal, skipped environments, notes. */
   readonly detail: JsonObject;
 }
 
@@ -27,7 +27,7 @@ export interface AuditLine extends AuditDraft {
   readonly schema: 'idunn.audit/v1';
   readonly sequence: number;
   readonly previous: Digest;
-  /** Over the RFC 8785 form of everything else in the line. */
+  /** The digest of the RFC 8785 form of everything else in the line. */
   readonly digest: Digest;
 }
 

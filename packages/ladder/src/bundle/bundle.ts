@@ -70,7 +70,7 @@ async function sealArchive(draft: string, staging: string, progress?: Progress):
 /** Answers two separate questions: whether the bytes are what was sealed, and whether what was sealed was complete. */
 export interface VerifyReport {
   readonly manifest: BundleManifest;
-  /** Why the bytes are not what was sealed; empty when they are. */
+  /** The differences from the sealed content. Empty if the bundle is intact. */
   readonly problems: readonly string[];
   readonly intact: boolean;
   readonly completeness: Completeness;

@@ -3,7 +3,7 @@ import { canonicalJson, type Digest } from '@idunn/kernel';
 
 /** One file or directory of a bundle. Links, devices, sockets and pipes are not allowed. */
 export interface BundleEntry {
-  /** From the root of the bundle, with slashes. */
+  /** Relative to the bundle's root, with forward slashes. */
   readonly path: string;
   readonly kind: 'file' | 'directory';
   /** Permission bits only. */
@@ -15,7 +15,7 @@ export interface BundleEntry {
 
 const PATH_LIMIT_BYTES = 4_096;
 const NAME_LIMIT_BYTES = 255;
-/** Most entries of one directory. */
+/** The limit on entries in one directory. */
 export const DIRECTORY_LIMIT = 1_000_000;
 
 /** Why a path cannot be part of a bundle, or `null` if it can. An accepted path means the same on every system. */

@@ -11,7 +11,6 @@ import { CHUNK_BYTES, type Progress } from './pack.ts';
 import { RefusedError } from './refused-error.ts';
 import { unsafe } from './walk.ts';
 
-/** Where the entries of a bundle go. */
 export interface Sink {
   directory(entry: BundleEntry): Promise<void>;
   /** Must consume all of the content. */

@@ -38,7 +38,7 @@ export function requireQuiesced(token: Quiesced, slot: Slot): Outcome<void> {
  * guard's clearance.
  */
 export interface AppData {
-  /** What this is, in a few words; it is written into every bundle. */
+  /** A short description of the data, which is written into every bundle. */
   describe(): string;
   /** Quiesces the slot: nothing writes until `resume`. */
   quiesce(clearance: Clearance, slot: Slot): Promise<Outcome<Quiesced>>;

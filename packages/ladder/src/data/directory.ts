@@ -12,7 +12,7 @@ import { copyTree, exchange, settle } from './tree.ts';
 import type { Watermark } from './watermark.ts';
 
 export interface DirectoryOptions {
-  /** What the data is, for people. */
+  /** A human-readable description of the data. */
   readonly description: string;
   /** The directory of a slot. Beside it the loading uses `<directory>.incoming` and `<directory>.previous`. */
   readonly locate: (slot: Slot) => string;
@@ -26,7 +26,7 @@ export const DIRECTORY_DUMP = 'files';
 
 /**
  * The data of an application in one directory of files. A file that changes while it is copied makes the capture
- * partial; a link or device makes it fail. What a load replaces is kept beside it until the next load.
+ * partial; a link or device makes it fail. The replaced data is kept until the next load.
  */
 export function directoryData(options: DirectoryOptions): AppData {
   return {

@@ -41,7 +41,7 @@ function reaching({ host, port, user, database }: PostgresConnection): readonly 
   return [`--host=${host}`, `--port=${port}`, `--username=${user}`, '--no-password', `--dbname=${database}`];
 }
 
-/** Nothing of our own environment reaches the programs but what they need. */
+/** PostgreSQL's programs inherit nothing from Idunn's environment. */
 const environmentFor = ({ passwordFile }: PostgresConnection): NodeJS.ProcessEnv => ({
   PATH: '/usr/bin:/bin',
   LC_ALL: 'C.UTF-8',

@@ -20,7 +20,7 @@ import { type AppControl, standing } from './standing.ts';
 import type { Watermark } from './watermark.ts';
 
 export interface PostgresOptions {
-  /** What the data is, for people. */
+  /** A human-readable description of the data. */
   readonly description: string;
   /** The database of a slot. Loading also makes `<database>_incoming` and keeps `<database>_previous`. */
   readonly locate: (slot: Slot) => PostgresConnection;
@@ -206,7 +206,7 @@ async function watermarkOf(
   return { mark: newest === undefined || newest === '' ? null : newest, magnitude };
 }
 
-/** Times as UTC instants, so that marks of two servers compare; everything else as its text. */
+/** Formats timestamps as UTC, so that two servers' values are comparable. Other types become text. */
 function newestOf({ table, column }: { readonly table: string; readonly column: string }): string {
   return `SELECT CASE WHEN pg_typeof(newest)::text LIKE 'timestamp%'
     THEN to_char(newest::text::timestamptz AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') ELSE newest::text END

@@ -5,7 +5,7 @@ import { type Watermark, watermarkSchema } from './watermark.ts';
 const detail = z.string().min(1);
 const named = {
   name: z.string().min(1),
-  /** A part that may be skipped without spoiling the verdict. It is shown all the same. */
+  /** Skipping an optional part does not make the dump incomplete. It is still reported. */
   optional: z.boolean(),
 };
 const count = z.int().min(0);
@@ -57,7 +57,6 @@ export const part = {
   skipped: (name: string, detail: string): Part => ({ name, optional: false, state: 'skipped', detail }),
   failed: (name: string, detail: string): Part => ({ name, optional: false, state: 'failed', detail }),
   unknown: (name: string, detail: string): Part => ({ name, optional: false, state: 'unknown', detail }),
-  /** Marks a part as optional. */
   optional: (of: Part): Part => ({ ...of, optional: true }),
 } as const;
 
@@ -83,7 +82,7 @@ export function completeness(parts: readonly Part[]): Completeness {
   return missing.length === 0 ? { kind: 'complete' } : { kind: 'incomplete', parts: missing.map(({ name }) => name) };
 }
 
-/** A line for each part, for people. */
+/** One human-readable line for each part. */
 export const partLines = (parts: readonly Part[]): readonly string[] => parts.map(partLine);
 
 function partLine(one: Part): string {

@@ -22,12 +22,12 @@ import { type AppControl, standing } from './standing.ts';
 import type { Watermark } from './watermark.ts';
 
 export interface SqliteOptions {
-  /** What the data is, for people. */
+  /** A human-readable description of the data. */
   readonly description: string;
   /** The database file of a slot. */
   readonly locate: (slot: Slot) => string;
   readonly standing: AppControl;
-  /** Without it the watermark is unknown, and everything that would discard asks for confirmation. */
+  /** If omitted, the time of the last write is unknown, and every overwrite needs confirmation. */
   readonly watermark?: SqliteWatermark;
   /** Named statements that remove a copy's outside effects. They run once on a loaded copy, in one transaction. */
   readonly neutralise?: readonly { readonly what: string; readonly statement: string }[];

@@ -28,10 +28,7 @@ export type Discard =
 /** The user must confirm unless it is proven that nothing is lost. */
 export const requiresConfirmation = (discard: Discard): boolean => discard.kind !== 'nothing';
 
-/**
- * What would be lost. A slot that was seen to hold no data loses nothing; whatever cannot be compared is unknown
- * (I10).
- */
+/** What a load would lose. An empty slot loses nothing, and data that cannot be compared is unknown (I10). */
 export function wouldDiscard(bundle: Watermark | null, target: Evidence<Watermark>): Discard {
   if (target.kind === 'absent') return { kind: 'nothing' };
   if (target.kind === 'unknown') return unknown(target.because);

@@ -7,7 +7,7 @@ import type { Slot } from '../ladder/model.ts';
 export interface Generation {
   readonly slot: string;
   readonly namespace: string;
-  /** The minute of its name, in milliseconds since the Unix epoch. */
+  /** The time in the generation's name, in milliseconds since the Unix epoch. */
   readonly madeAtMs: number;
 }
 

@@ -12,7 +12,7 @@ export type PlanStep =
   | { readonly kind: 'wake'; readonly namespace: string }
   | { readonly kind: 'route-host'; readonly namespace: string; readonly route: HostRoute }
   | { readonly kind: 'drop-route'; readonly namespace: string; readonly host: string }
-  /** A phase of raising that the caller carries out. */
+  /** A phase of creating a generation, which the caller carries out. */
   | { readonly kind: 'raise'; readonly namespace: string; readonly phase: RaisePhase };
 
 /** Puts a namespace to sleep, after checking that no host of the slot routes to it. */
@@ -62,7 +62,7 @@ export function switchPlan(slot: Slot, { from, to, route }: Switch): Outcome<rea
 export const RAISE_PHASES = ['access', 'namespace', 'tls', 'storage', 'secrets', 'release', 'data'] as const;
 export type RaisePhase = (typeof RAISE_PHASES)[number];
 
-/** Raises a new generation and, as the last thing, switches the host to it. */
+/** Plans a new generation. The last step switches the host name to it. */
 export function raisePlan(slot: Slot, change: Switch): Outcome<readonly PlanStep[]> {
   const switching = switchPlan(slot, change);
   if (!switching.ok) return switching;
@@ -70,7 +70,7 @@ export function raisePlan(slot: Slot, change: Switch): Outcome<readonly PlanStep
   return ok([...phases, ...switching.value]);
 }
 
-/** The plan for people, one numbered line a step: what a dry run prints. */
+/** The plan as a dry run prints it, with one numbered line for each step. */
 export const renderPlan = (steps: readonly PlanStep[]): string =>
   steps.map((step, index) => `${index + 1}. ${sentence(step)}`).join('\n');
 

@@ -6,7 +6,7 @@ import { shown, type TargetRef } from '../registry/reference.ts';
 import { missingFloor, type SlotRegistry } from '../registry/registry.ts';
 import { type GuardKeys, missingKeys } from './keys.ts';
 
-/** Known in this file only. */
+/** Not exported, so that no other file can construct a `Clearance`. */
 const KEY = Symbol('guard');
 let mint: (slot: Slot) => Clearance;
 let slotOf: (value: unknown) => Slot | null;

@@ -14,14 +14,13 @@ export interface GuardOptions {
   readonly auditing: Auditing;
 }
 
-/** A move that the ladder allows, and the rungs that it leaves out. */
+/** A move that the ladder allows, and the environments that it leaves out. */
 export interface Move {
   readonly from: Slot;
   readonly to: Slot;
   readonly skipped: readonly string[];
 }
 
-/** A move that was cleared. */
 export interface ClearedMove extends Move {
   /** The clearance for the move's destination, which is the slot that it changes. */
   readonly clearance: Clearance;

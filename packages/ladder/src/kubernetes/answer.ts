@@ -26,7 +26,7 @@ export interface OwnedField {
 export type Asked =
   | { readonly kind: 'object'; readonly body: unknown }
   | { readonly kind: 'absent' }
-  /** The object changed since it was read, or another manager owns what would be set. */
+  /** The object changed since it was read, or another field manager owns a field that would be set. */
   | { readonly kind: 'conflict'; readonly refusal: Refusal; readonly owned: readonly OwnedField[] }
   /** The resource version or continue token is too old, so read again. */
   | { readonly kind: 'expired' }

@@ -1,4 +1,3 @@
-/** What a request to the API server may carry. */
 export interface KubeRequest {
   readonly method: 'GET' | 'PATCH' | 'DELETE';
   /** As the API documents it, such as `/apis/apps/v1/namespaces/qa/deployments/web`. */

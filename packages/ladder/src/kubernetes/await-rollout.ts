@@ -5,7 +5,7 @@ import { listAll } from './list.ts';
 import { type RolloutStanding, standingOf } from './standing.ts';
 import { type WorkloadRef, workloadSchema, workloadsPath } from './workload.ts';
 
-/** From the end of one watch to the next listing. */
+/** The delay between the end of a watch and the next listing. */
 const RETRY_MS = 500;
 
 export interface RolloutPorts {

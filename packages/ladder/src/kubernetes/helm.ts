@@ -108,7 +108,7 @@ function drift(a: Json | undefined, b: Json | undefined, at: string): string[] {
 export interface ChartDrift {
   /** Includes the release name if a namespace has several releases of the chart. */
   readonly chart: string;
-  /** The version on each side; `null` where the chart is not installed. */
+  /** The version on each side; `null` if the chart is not installed. */
   readonly from: string | null;
   readonly to: string | null;
   /** Where the values differ. */

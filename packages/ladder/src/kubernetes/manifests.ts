@@ -5,7 +5,7 @@ import { ask, objectOf } from './answer.ts';
 import type { KubeApi } from './api.ts';
 import { accepted, applyFields, type FieldConflicts, MANAGERS } from './change.ts';
 
-/** Objects that one apply takes. */
+/** The limit on objects in one apply. */
 const OBJECT_LIMIT = 1_000;
 
 /** Both become parts of a URL path, so they must not be able to redirect it. */

@@ -7,7 +7,7 @@ import type { KubeApi } from './api.ts';
 import { accepted, applyFields, type FieldConflicts, MANAGERS } from './change.ts';
 import { listAll } from './list.ts';
 
-/** Marks the ingresses that were made here. */
+/** The label of the ingresses that the ladder created. */
 export const MANAGED_BY = { 'app.kubernetes.io/managed-by': 'idunn-ladder' } as const;
 
 const ingressSchema = z.object({

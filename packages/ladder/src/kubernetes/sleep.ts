@@ -52,7 +52,7 @@ export async function sleepNamespace(waiting: RolloutPorts, { namespace, deadlin
   });
 }
 
-/** Scales every workload that a sleep scaled down to what was remembered, and waits until all of them are ready. */
+/** Restores the replica counts from before the namespace slept, and waits until every workload is ready. */
 export async function wakeNamespace(waiting: RolloutPorts, { namespace, deadlineMs }: Place): Promise<Outcome<void>> {
   const woken = await eachScalable(waiting, namespace, deadlineMs, (workload) => {
     const remembered = workload.metadata.annotations[AWAKE_REPLICAS];

@@ -21,7 +21,7 @@ export const WORKLOAD_KINDS = {
 const container = z.object({ name: z.string(), image: z.string().default('') });
 const counted = z.int().nonnegative().default(0);
 
-/** What is read of a workload: the fields that are needed, as the API documents them. */
+/** The fields of a Kubernetes workload that the ladder reads. */
 export const workloadSchema = z.object({
   metadata: z.object({
     name: z.string(),

@@ -13,7 +13,7 @@ export interface LadderProblem {
   readonly path: LadderPath;
   /** In one sentence, without a full stop. */
   readonly message: string;
-  /** The other field that it disagrees with. */
+  /** The other field in the conflict. */
   readonly related?: LadderPath;
 }
 

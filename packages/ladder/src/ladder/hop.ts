@@ -5,7 +5,7 @@ import type { Ladder } from './model.ts';
 /** Whether one move between two slots is one that the ladder allows. */
 export type Hop =
   | { readonly kind: 'legal' }
-  /** The path passes through other rungs. This is the only refused hop that can be overridden. */
+  /** The path passes through other environments. This is the only refused hop that can be overridden. */
   | { readonly kind: 'skips-rungs'; readonly skipped: readonly string[] }
   | { readonly kind: 'wrong-direction' }
   /** No path connects the two slots, in either direction. */
@@ -13,10 +13,10 @@ export type Hop =
   | { readonly kind: 'same-slot' }
   | { readonly kind: 'unknown-slot'; readonly slot: string };
 
-/** Code moves up: along the edges, one at a time. */
+/** Checks that code moves up the ladder, by one environment. */
 export const checkPromotion = (ladder: Ladder, from: string, to: string): Hop => hop(edgesOf(ladder), from, to);
 
-/** Data moves down: against the edges, one at a time. */
+/** Checks that data moves down the ladder, by one environment. */
 export function checkDataFlow(ladder: Ladder, from: string, to: string): Hop {
   const upward = hop(edgesOf(ladder), to, from);
   switch (upward.kind) {
@@ -29,11 +29,11 @@ export function checkDataFlow(ladder: Ladder, from: string, to: string): Hop {
   }
 }
 
-/** Each slot's distance from the first rung, by the longest path. It is computed, never declared. */
+/** Each slot's distance from the first environment, by the longest path. It is computed, never declared. */
 export const rank = (ladder: Ladder): ReadonlyMap<string, number> => depths(edgesOf(ladder));
 
 /**
- * Checks that the hop is allowed. A skip passes only with `allowSkip`, and the skipped rungs are returned for
+ * Checks that the hop is allowed. A skip passes only with `allowSkip`, and the skipped environments are returned for
  * reporting. Nothing else can be overridden.
  */
 export function requireHop(

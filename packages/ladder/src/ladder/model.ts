@@ -20,7 +20,7 @@ export interface Slot {
   readonly name: string;
   /** Where the slot runs: a cluster's namespace, or the id of a fleet. */
   readonly namespace: string;
-  /** Every host that belongs to the slot; one that no slot lists belongs to none. */
+  /** The slot's host names. A name that no slot lists belongs to none. */
   readonly hosts: readonly string[];
   readonly role: Role;
   /**
@@ -34,7 +34,7 @@ export interface Slot {
   readonly meta?: JsonObject;
   /** Names and namespaces from a baseline that a configuration changed. They still identify this slot. */
   readonly aliases?: readonly string[];
-  /** Where it was declared; absent for a slot that was declared in code. */
+  /** The slot's position in the ladder file. Absent for a slot declared in code. */
   readonly declaredAt?: LadderLocation;
 }
 

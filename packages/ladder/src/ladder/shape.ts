@@ -6,7 +6,7 @@ import { ROLE_SPELLINGS, roleOf } from './roles.ts';
 
 /** Longest slot name: its generations, `<name>-YYYYMMDD-HHMM`, must still be one DNS label. */
 export const SLOT_NAME_LIMIT = 63 - '-YYYYMMDD-HHMM'.length;
-/** Most slots of a ladder, and most hosts of a slot. */
+/** The limit on slots in a ladder, and on hosts in a slot. */
 export const SLOT_LIMIT = 200;
 export const HOST_LIMIT = 200;
 

@@ -5,7 +5,7 @@ import type { Clearance } from '../guard/clearance.ts';
 export interface Workload {
   /** `deployment/web`, `statefulset/db`, or a fleet's target. */
   readonly name: string;
-  /** What it runs: an image reference, or a build's digest. */
+  /** The running release: an image reference, or a build's digest. */
   readonly release: string;
   readonly replicas: number;
 }
@@ -22,7 +22,6 @@ export type ReleaseSource =
   /** A build by its digest, with the signed export that carries its bytes. */
   | { readonly kind: 'build'; readonly build: Digest; readonly export: string };
 
-/** A chart as it is installed in a namespace. */
 export interface InstalledChart {
   readonly chart: string;
   readonly chartVersion: string;
@@ -38,11 +37,10 @@ export interface RolloutProgress {
   readonly updated: number;
   readonly ready: number;
   readonly wanted: number;
-  /** What it waits for, in a sentence. */
+  /** What the rollout waits for, in a sentence. */
   readonly waitingOn: string;
 }
 
-/** How waiting for a rollout ended. */
 export type RolloutEnd =
   | { readonly kind: 'ready' }
   | { readonly kind: 'failed'; readonly because: string }
@@ -52,14 +50,13 @@ export interface Placed {
   readonly namespace: string;
 }
 
-/** What can be read. Needs no clearance and changes nothing. */
+/** The read-only operations, which need no clearance from the guard. */
 export interface ReleaseReadings {
-  /** What a workload runs now. */
   currentRelease(at: Placed & { readonly workload: string }): Promise<Evidence<string>>;
   workloads(at: Placed): Promise<Outcome<readonly Workload[]>>;
   /** The charts in a namespace. Omitted by drivers that have no charts. */
   charts?(at: Placed): Promise<Outcome<readonly InstalledChart[]>>;
-  /** Every namespace there is: generations are found among them. */
+  /** All namespaces, among which the ladder searches for generations. */
   namespaces(): Promise<Outcome<readonly string[]>>;
   /**
    * What must be applied elsewhere before the release can run there, such as a build's bytes. `null` if the release is

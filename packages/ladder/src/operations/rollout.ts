@@ -7,21 +7,20 @@ export interface RolloutPlan {
   readonly namespace: string;
   readonly workload: string;
   readonly release: string;
-  /** How long the rollout may take, and how long going back may. */
+  /** The deadline for the rollout, and again for its rollback. */
   readonly deadlineMs: number;
 }
 
 /** How a rollout ended. The four results mean different things to the person on call. */
 export type RolloutOutcome =
   | { readonly kind: 'promoted'; readonly from: string | null; readonly to: string }
-  /** It failed, and what ran before runs again. */
+  /** The rollout failed, and the previous release runs again. */
   | { readonly kind: 'rolled-back'; readonly because: string; readonly to: string }
-  /** It failed, and what ran before was not seen to run again. */
+  /** The rollout failed, and the previous release was not seen to run again. */
   | { readonly kind: 'rollback-failed'; readonly because: string; readonly rollbackBecause: string }
-  /** It failed, and there was no previous release to roll back to. */
+  /** The rollout failed, and there was no previous release to roll back to. */
   | { readonly kind: 'no-anchor'; readonly because: string };
 
-/** The plan for people: what a dry run prints. */
 export const renderRollout = ({ namespace, workload, release, deadlineMs }: RolloutPlan): string =>
   [
     `1. note what ${workload} in ${namespace} runs now`,

@@ -7,7 +7,7 @@ import { type AppControl, NOTHING_RUNS } from '../data/standing.ts';
 import type { ReleaseOperations } from '../operations/port.ts';
 import type { DataPlace } from './schema.ts';
 
-/** How long a slot may take to fall asleep or wake around a load. */
+/** How long a slot may take to stop before its data is loaded, or to start afterwards. */
 export const STANDSTILL_MS = 10 * 60_000;
 
 /** The data of one slot, as its place describes it. `operations` puts the slot to sleep if the place requires that. */

@@ -7,7 +7,10 @@ import { readBytes, readBytesIfAny, realPath } from './files.ts';
 
 /** Where ladders' floors are stored. No edit of a ladder file or its places file affects them. */
 export interface Floors {
-  /** Each holds the floor of a ladder file under that file's own path, as in `<directory>/srv/shop/ladder.yaml`. */
+  /**
+   * Each holds a ladder file's stored baseline (its floor) under that file's own path, as in
+   * `<directory>/srv/shop/ladder.yaml`.
+   */
   readonly directories: readonly [first: string, ...others: string[]];
   /** Whether a places file's baseline is copied into the first directory, where it applies even without that file. */
   readonly keep: boolean;
@@ -16,11 +19,11 @@ export interface Floors {
 /** The baselines that keep a ladder's slots guarded. */
 export interface Floor {
   readonly baselines: readonly SlotRegistry[];
-  /** What was kept, or could not be, in sentences for people. */
+  /** Messages for the operator about storing the baseline. */
   readonly notes: readonly string[];
 }
 
-/** The baseline that the places file names, and whatever floor is kept for the ladder file. */
+/** Loads the baseline that the places file names, and any baseline stored for the ladder file. */
 export async function floorOf(ladder: string, named: string | undefined, floors?: Floors): Promise<Outcome<Floor>> {
   const baselines: Baseline[] = [];
   if (named !== undefined) {
@@ -46,7 +49,7 @@ export async function floorOf(ladder: string, named: string | undefined, floors?
   return ok({ baselines: baselines.map(({ registry }) => registry), notes });
 }
 
-/** The path of a ladder file's floor in a directory of floors. */
+/** The path of a ladder file's stored baseline. */
 export const keptAt = (directory: string, ladder: string): string => join(directory, realPath(ladder));
 
 interface Baseline {
@@ -64,10 +67,7 @@ function baselineOf(source: Uint8Array, file: string): Outcome<Baseline> {
   return registry.ok ? ok({ file, text, registry: registry.value }) : registry;
 }
 
-/**
- * The stored floor is replaced only by a different baseline that guards everything it does. So a floor rises
- * automatically, and only a person lowers it.
- */
+/** A stored baseline is replaced only by one that guards at least as much. Only a person can weaken it. */
 const guardsMore = (wanted: Baseline, before: Baseline | undefined): boolean =>
   before === undefined || (wanted.text !== before.text && loadOver(before.registry, wanted.registry.ladder).ok);
 

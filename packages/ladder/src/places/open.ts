@@ -15,13 +15,12 @@ import type { FleetPlace, PlacesFile, RunsPlace } from './schema.ts';
 import { accountConfig } from './service-account.ts';
 
 export interface PlacesOptions {
-  /** The ladder file. */
   readonly ladder: string;
-  /** The places file; `null` for what needs none. */
+  /** The path of the places file. `null` for a command that needs none. */
   readonly places: string | null;
   /**
-   * Where to find floors that apply whatever the places file says. If set, nothing guarded can be changed unless the
-   * ladder has a floor. A program that omits this is responsible for its own baseline.
+   * Where to find stored baselines that apply whatever the places file says. If set, nothing guarded can be changed
+   * unless the ladder has one. A program that omits this is responsible for its own baseline.
    */
   readonly floors?: Floors;
   /**
@@ -42,9 +41,9 @@ export interface OpenLadder {
   readonly registry: SlotRegistry;
   /** True if a separate baseline backs the guard. Otherwise only the ladder file defines it. */
   readonly hasBaseline: boolean;
-  /** Set if nothing guarded can be changed until the ladder has a floor. It includes the floor's path. */
+  /** Set if guarded slots are locked until a baseline is stored. Includes the path to store it at. */
   readonly floorless: Floorless | null;
-  /** What was kept of a baseline, or could not be, in sentences for people. */
+  /** Messages for the operator about storing the baseline. */
   readonly notes: readonly string[];
   /** The audit log; `null` without a places file, and then nothing may be changed. */
   readonly audit: string | null;

@@ -35,7 +35,6 @@ const runs = z.discriminatedUnion('kind', [
 /** How the slot is quiesced while its data is replaced. */
 const standstill = z.enum(['nothing-runs', 'sleep']);
 
-/** Where the data of a slot is. */
 const data = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('sqlite'), description: word, standstill, path, watermark, neutralise: statements }),
   z.strictObject({ kind: z.literal('directory'), description: word, standstill, path }),

@@ -1,12 +1,12 @@
 import { dirname } from 'node:path';
 
-/** A ladder file that has no floor, and the path that its floor would have. */
+/** A ladder file without a stored baseline, and the path where one belongs. */
 export interface Floorless {
   readonly ladder: string;
   readonly floor: string;
 }
 
-/** The command that gives the ladder file a floor. */
+/** The command that stores the ladder file as its own baseline. */
 export function floorCommand({ ladder, floor }: Floorless): string {
   const [from, to, directory] = [ladder, floor, dirname(floor)].map(shellWord);
   return `mkdir -p ${directory} && cp ${from} ${to}`;

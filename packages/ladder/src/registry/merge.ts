@@ -42,7 +42,7 @@ export function merge(baseline: readonly Slot[], config: readonly Slot[]): Merge
   return { slots: [...present, ...standing], demotions };
 }
 
-/** Whether a slot of the configuration has any identity that means the guarded slot of the baseline. */
+/** Whether a configured slot shares any identity with a guarded slot of the baseline. */
 function touches(base: Slot, slot: Slot): boolean {
   const texts = new Set(identitiesOf(base).map(({ text }) => text));
   return (

@@ -75,7 +75,7 @@ export function createRegistry(slots: readonly Slot[], meta: JsonObject = {}): O
 /** Set if the ladder file alone decides what is guarded. Nothing guarded can then be changed. */
 export const missingFloor = (registry: SlotRegistry): Floorless | null => floorlessOf(registry);
 
-/** The registry of a ladder file that has no floor. */
+/** The registry of a ladder file that has no stored baseline. */
 export const withoutFloor = ({ ladder, demotions }: SlotRegistry, floorless: Floorless): SlotRegistry =>
   new SlotRegistry(ladder, demotions, floorless);
 

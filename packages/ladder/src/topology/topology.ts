@@ -7,17 +7,17 @@ export const TOPOLOGY_VERSION = 'idunn.topology/v1';
 
 const code = z.string().regex(/^[a-z0-9]+(?:-[a-z0-9]+)*$/, 'a code in kebab case');
 const looked = {
-  /** Milliseconds since the Unix epoch; `null` when nobody noted it. */
+  /** Milliseconds since the Unix epoch; `null` if not recorded. */
   observedAtMs: z.number().nullable(),
-  /** What was seen to run; `null` when it was not seen. */
+  /** The revision that was observed running, or `null`. */
   revision: z.string().nullable(),
-  /** For people; may be empty. */
+  /** Human-readable. May be empty. */
   detail: z.string(),
 };
 
 /**
- * The observed state of one rung. "We could not look", "we looked and it had failed" and "nobody ever ran it" are
- * different facts. Every state except green has a code for programs.
+ * The observed state of one environment. "We could not look", "we looked and it had failed" and "nobody ever ran it"
+ * are different facts. Every state except green has a code for programs.
  */
 export const observationSchema = z.discriminatedUnion('state', [
   z.strictObject({ state: z.literal('green'), ...looked }),
@@ -55,7 +55,7 @@ const nodeSchema = z.strictObject({
   hosts: z.array(z.string()),
   role: z.enum(['development', 'test', 'staging', 'production']),
   guarded: z.boolean(),
-  /** The longest path from the first rung, for layouts. */
+  /** The longest path from the first environment, for layouts. */
   rank: z.int().min(0),
   promotes_to: z.array(z.string()),
   meta: z.record(z.string(), z.json()),
@@ -107,7 +107,7 @@ export function topology(registry: SlotRegistry, observations: ReadonlyMap<strin
   return { apiVersion: TOPOLOGY_VERSION, meta: structuredClone(ladder.meta) as Topology['meta'], nodes, edges, notes };
 }
 
-/** What needs attention: everything that is not green, the never run and the unknown included. */
+/** The nodes that need attention, including the unknown ones and those that never ran. */
 export const notGreen = (of: Topology): readonly TopologyNode[] =>
   of.nodes.filter((node) => node.observation.state !== 'green');
 

@@ -13,7 +13,7 @@ export const HELD_UP_MS = 2_000;
 const SHARE = { gapMs: 10, bytesPerMs: 256 } as const;
 const HANG_UP = { firstMs: 50, longestMs: 2_000 } as const;
 
-/** The agent's end. */
+/** The agent's side of the presence relay. */
 export function createRelayInlet(
   { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
   tell: (event: AgentEvent) => void,

@@ -31,9 +31,9 @@ export interface RemoteOptions {
   readonly timers: Timers;
   /** Whether the target is on this agent's machine. The agent's reports about other targets are dropped. */
   readonly isHere: (target: string) => boolean;
-  /** The observer's `presence.sock`. Without it, no presence is relayed. */
+  /** The observer's `presence.sock`. If omitted, no presence is relayed. */
   readonly presenceSocket?: string;
-  /** Without it, no stored secret is sent. */
+  /** If omitted, no stored secret is sent. */
   readonly sealSecret?: SealSecret;
   readonly routeCapabilities?: NonNullable<RoutePort['capabilitiesOf']>;
   readonly log: (line: string) => void;

@@ -79,8 +79,8 @@ const lost = { cut: maybe(count), full: maybe(count), abandoned: maybe(count) };
 const about = () => ({});
 
 /**
- * No call takes a turn. The router orders them itself, and it also finishes the calls of a local daemon that has died.
- * A hold and a share expire in the router, so a silent link keeps no client waiting.
+ * The agent does not queue these calls. The router orders them itself, and it also finishes the calls of a local daemon
+ * that has died. A hold and a share expire in the router, so a silent link keeps no client waiting.
  */
 export const route: CallRows<CarriedRoute> = {
   read: { args: z.tuple([text]), answer: evidence(served), about },

@@ -31,7 +31,7 @@ export interface ServedPorts extends Callee {
   close(): void;
 }
 
-/** Long answers that wait to be fetched. */
+/** The limit on large results that wait for the daemon to fetch them. */
 const LONG_ANSWERS_LIMIT = 16;
 
 /** Drivers may truncate a long line inside a surrogate pair, and a signed message cannot contain a lone surrogate. */

@@ -14,8 +14,8 @@ import type { CallRows, CallSubject } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
 import { count, evidence, launch, list, name, nothing, object, outcome, plan, state, text, typed } from './words.ts';
 
-// No call here holds its target's turn. Each may take hours, and the engine goes on reading the lease meanwhile.
-// The host's drivers order the work on one state themselves, so a repeat waits for the call that it repeats.
+// These calls do not block the target's other calls. Each may take hours, and the engine keeps reading the lease
+// meanwhile. The host's drivers order the work on one state themselves, so a repeat waits for the call that it repeats.
 
 const warnings = list(text).exactOptional();
 const backupRoot = text.exactOptional();

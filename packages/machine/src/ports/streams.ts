@@ -51,7 +51,7 @@ export const fromReadable = (source: Readable): ServedStream => ({ source, close
 
 export type ServedStreams = ReturnType<typeof serveStreams>;
 
-/** The agent's end. */
+/** The agent's side of the streams. */
 export function serveStreams(clock: Clock) {
   type Open = Map<string, ServedStream & { readonly chunks: AsyncIterator<Buffer> | undefined }>;
   /** The streams of the present connection; `null` while there is none. */

@@ -34,7 +34,7 @@ export const trafficRows: CallRows<CarriedTraffic> = {
   tryFirewall: { args: z.tuple([]), answer: driverTrial, about: () => ({}) },
 };
 
-/** The agent's end. */
+/** Runs in the agent. */
 export const serveAccessLog =
   (port: TrafficPort, streams: ServedStreams): CarriedTraffic['accessLog'] =>
   async (target, choice) => {

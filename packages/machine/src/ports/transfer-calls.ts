@@ -48,7 +48,7 @@ export const transferRows: CallRows<CarriedTransfers> = {
   download: { args: z.tuple([name, digest]), answer: outcome(text), about: ofTarget },
 };
 
-/** The agent's end. */
+/** Runs in the agent. */
 export const serveTransfers = (port: TransferPort, streams: ServedStreams): CarriedTransfers => ({
   prepare: (...asked) => port.prepare(...asked),
   async upload(asked, what) {

@@ -6,7 +6,6 @@ export type { AttendedProgram, ReleaseFindings, TargetFiles } from '@idunn/host'
 /** The most text in one page of a log. */
 export const LOG_PAGE_BYTES = 65_536;
 
-/** The log of one process of one launch. */
 export interface KeptLog {
   readonly activation: string;
   readonly process: string;

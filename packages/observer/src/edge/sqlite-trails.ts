@@ -6,9 +6,9 @@ import type { Trails } from '../ledger/trails.ts';
 const PREFIX = 'trails-';
 
 /**
- * Stores the trails in one database for each boot, without disk syncs. A killed process loses nothing that it handed to
- * the kernel, and a power loss starts a new boot with a new file. Files of earlier boots are deleted after their
- * readable rows are copied.
+ * Stores the last presence sequences in one database for each boot, without disk syncs. A killed process loses nothing
+ * that it handed to the kernel, and a power loss starts a new boot with a new file. Files of earlier boots are deleted
+ * after their readable rows are copied.
  */
 export function openTrails(directory: string, bootId: string): Trails {
   const name = `${PREFIX}${bootId}.sqlite`;

@@ -10,7 +10,7 @@ export interface CorrelationInput {
   readonly expected: Expected;
   /** The activation that the authority published as current, if any. */
   readonly activation: Activation | null;
-  /** What the driver observed of it, if it did. */
+  /** The driver's observation of the process, if there is one. */
   readonly observed: ObservedRuntime | null;
   /** The newest verified presence, if any. */
   readonly presence: { readonly presence: Presence; readonly digest: Digest; readonly receivedAtMs: number } | null;

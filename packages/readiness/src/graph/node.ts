@@ -32,7 +32,7 @@ export interface GraphNode<D extends Need = Dependency> {
     readonly schema: string;
     readonly compatible: readonly string[];
   }[];
-  /** Where its stable route is reached from this machine. */
+  /** Where the target's stable route is reached from this machine. */
   readonly address: Address | null;
   readonly dependencies: readonly D[];
   readonly after: readonly string[];

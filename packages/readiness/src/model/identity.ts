@@ -32,10 +32,10 @@ export const processIdentitySchema = z.strictObject({
 export interface WindowsIdentity {
   readonly kind: 'windows-process';
   readonly pid: number;
-  /** Its creation time, in units of 100 ns since 1601, as decimal text. */
+  /** The process's creation time, in units of 100 ns since 1601, as decimal text. */
   readonly startTime: string;
   readonly bootId: string;
-  /** The number of its logon session. Services have 0. */
+  /** The number of the process's logon session. Services have 0. */
   readonly session: number;
   readonly user: string;
 }

@@ -22,7 +22,7 @@ export interface Presence extends JsonObject {
   readonly endpoint: { readonly host: string; readonly port: number } | null;
   readonly stateSchema: string | null;
   readonly capabilities: readonly { readonly name: string; readonly schema: string }[];
-  /** For people; at most 1,000 characters. */
+  /** Human-readable, and at most 1,000 characters. */
   readonly detail: string;
 }
 

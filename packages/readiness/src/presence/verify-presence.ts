@@ -15,7 +15,7 @@ import { presenceSchema } from '../model/schemas.ts';
 export interface PresenceTrail {
   /** The last accepted sequence; 0 before the first. */
   readonly sequence: number;
-  /** The highest epoch that it named; 0 before the first. */
+  /** The highest epoch that the activation reported; 0 before the first. */
   readonly epoch: number;
 }
 

@@ -3,7 +3,7 @@ import { MAX_ANCHOR_KEYS } from '../link/messages.ts';
 import { activationSchema, expectedSchema, observedRuntimeSchema } from '../model/schemas.ts';
 import { keyId, publicKey, word } from '../model/words.ts';
 
-/** Most incarnations that one observer holds. */
+/** The limit on incarnations in one observer. */
 export const MAX_INCARNATIONS = 8_192;
 /** The limit on replaced activations of one incarnation that may become current again. Older ones are spent. */
 export const MAX_REPLACED = 16;

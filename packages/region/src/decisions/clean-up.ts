@@ -35,7 +35,7 @@ export function stampsToDelete(claim: Claim, data: readonly Stored[], { nowMs, k
     spans.set(stamp, { fromMs: Math.min(fromMs, modifiedMs), untilMs: Math.max(untilMs, modifiedMs) });
   }
   const isOld = (atMs: number): boolean => nowMs - atMs > keepMs;
-  // A stamp that nobody wrote to for weeks may have been in use until yesterday.
+  // A stamp's data may have been in use until yesterday, even if its last write is weeks old.
   const isGivenUp = (stamp: number): boolean =>
     isOld(claim.source?.atMs ?? nowMs) || [...spans].some(([later, { fromMs }]) => later > stamp && isOld(fromMs));
   return [...spans]

@@ -32,7 +32,7 @@ export function joined(found: RegionMember | null, self: Applicant, run: string)
   return ok(found.address === self.address ? found : { ...found, address: self.address });
 }
 
-/** The member record with this run in it. */
+/** Adds this boot to the machine's member record. */
 export function enrolled(found: RegionMember | null, self: Applicant, run: string): Outcome<RegionMember> {
   if (found === null) return refused(noSuchMember(self.name));
   // A run is one boot of one machine, so its identity needs no second check.

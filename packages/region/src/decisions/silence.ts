@@ -39,7 +39,7 @@ export interface SilenceFacts {
 
 export interface EndQuestion {
   readonly member: RegionMember;
-  /** The run under which the question is recorded. */
+  /** The boot that is suspected to have ended. */
   readonly run: string;
   /**
    * All the runs that the answer proves ended. They began before the driver is called, so they have ended if the
@@ -58,7 +58,7 @@ export interface EndQuestion {
 export const endOf = (ends: readonly KnownEnd[], member: string, run: string): KnownEnd | undefined =>
   ends.find(({ record }) => record.member === member && record.run === run);
 
-/** The runs that a member's record and the claims name, and that have no end proof. */
+/** The boots that a member's record and the claims name, and that have no end proof. */
 export function unprovenRuns(member: RegionMember, claims: readonly Claim[], ends: readonly KnownEnd[]): string[] {
   const named = claims.flatMap(({ home }) => (home?.member === member.name ? [home.run] : []));
   return [...new Set([member.run, ...named.sort()])].filter((run) => !endOf(ends, member.name, run)?.record.ended);

@@ -11,14 +11,14 @@ export interface TroubleFacts {
   /** What stops this daemon from acting, or its scale program from working. */
   readonly refusals: readonly (Refusal | null)[];
   readonly unreadable: readonly string[];
-  /** What the engine's rounds threw. */
+  /** The exceptions from the region's periodic work. */
   readonly faults: readonly (string | null)[];
-  /** Why the end driver proved nothing, by machine. */
+  /** By machine: why the provider's driver could not prove that it is off. */
   readonly endFailures: ReadonlyMap<string, { readonly because: string }>;
 }
 
 /**
- * Problems that the operator should see. No detail contains a time, so a trouble stays the same while its cause does.
+ * Problems that the operator should see. No detail contains a time, so a problem stays the same while its cause does.
  */
 export function memberTroubles(facts: TroubleFacts): Trouble[] {
   const { view, displaced, refusals, unreadable, faults, endFailures } = facts;

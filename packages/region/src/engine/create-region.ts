@@ -61,7 +61,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
   }
 
   async function look(): Promise<RegionView> {
-    // `drain` calls this several times a second. Those requests would lengthen the cut that it is waiting for.
+    // `drain` calls this several times a second. Those requests would slow down the move that it is waiting for.
     await claims.afterCuts(LOOK_WITHIN_MS);
     const read = Promise.withResolvers<unknown>();
     const withdraw = ports.timers.after(LOOK_WITHIN_MS, () => read.resolve(null));

@@ -23,9 +23,9 @@ export interface VersionedRecord<T> {
 export interface RecordWrite<T> {
   readonly key: string;
   readonly schema: Shape<T>;
-  /** With a fresh `write` id. A write that is repeated keeps it. */
+  /** Carries a fresh `write` id, which a retry keeps. */
   readonly record: T;
-  /** The version that it replaces; `null` creates. */
+  /** The version to replace. `null` creates the object. */
   readonly over: string | null;
 }
 
@@ -36,7 +36,7 @@ export type WriteResult<T> =
    * been replaced since. Decide from `found`, which is `null` if the object is gone or unreadable.
    */
   | { readonly kind: 'lost'; readonly found: VersionedRecord<T> | null }
-  /** It may have landed, and may still land. Only the same write again, or a changed object, settles it. */
+  /** The write may have been applied, or may be later. Only a retry or a changed object shows which. */
   | { readonly kind: 'unsettled'; readonly because: string };
 
 export interface WritePorts {

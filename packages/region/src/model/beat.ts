@@ -17,7 +17,7 @@ export const sendingSchema = z.strictObject({
 });
 export type Sending = z.infer<typeof sendingSchema>;
 
-/** A service whose claim names the member's run. */
+/** A service whose claim names this machine's current boot. */
 export const hostedSchema = z.strictObject({
   service: nameSchema,
   stamp: stampSchema,
@@ -37,7 +37,7 @@ export const followedSchema = z.strictObject({
   /** `ready`: the member is `next`, has this package installed, and its checked copy is at most 1 s behind. */
   state: z.enum(['fetching', 'warm', 'ready', 'unable']),
   release: nameSchema,
-  /** Why it is `unable`. */
+  /** The reason for `unable`. */
   problem: z.string().max(4_096).nullable(),
 });
 export type FollowedCopy = z.infer<typeof followedSchema>;
@@ -59,7 +59,7 @@ export const keptSchema = z.strictObject({
   service: nameSchema,
   stamp: stampSchema,
   path: z.string().max(4_096),
-  /** When it was last written: no write after that is lost. */
+  /** The time of the data's last write. */
   lastWriteMs: wallSchema.nullable(),
 });
 export type Kept = z.infer<typeof keptSchema>;
@@ -73,14 +73,14 @@ export const reportShape = {
 };
 export type BeatReport = z.infer<z.ZodObject<typeof reportShape>>;
 
-/** What a member has to offer. */
+/** The resources that a machine offers to the region. */
 export const offerSchema = z.strictObject({
   memoryBytes: z.int().nonnegative(),
-  /** What its services outside the region reserve. */
+  /** The memory reserved by the machine's services outside the region. */
   reservedBytes: z.int().nonnegative(),
   /** How many services it has outside the region. Scaling removes only a machine that reports 0. */
   ownServices: z.int().nonnegative().exactOptional(),
-  /** Of the interpreters and users that the claims name, those that it lacks. */
+  /** The interpreters and users that some claim needs and this machine lacks. */
   lacks: z.array(nameSchema).max(1_000).readonly(),
   /** An update of Idunn is in progress, so the member takes part in no move. */
   updating: z.boolean(),
@@ -95,7 +95,7 @@ export const beatSchema = z.strictObject({
   run: nameSchema,
   number: z.int().min(1),
   atMs: wallSchema,
-  /** The region formats that its daemon reads. */
+  /** The region formats that the machine's daemon reads. */
   formats: z.array(z.int().min(1)).max(16).readonly(),
   offer: offerSchema,
   ...reportShape,

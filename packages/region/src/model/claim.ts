@@ -12,7 +12,7 @@ import {
 
 /** Where a home's data comes from (R5). */
 export const sourceSchema = z.strictObject({
-  /** `released`: by the last home. `ended`: it has an end proof. `rebooted`: it was an earlier run of this member. */
+  /** How the last home lost the claim: it `released` it, was proven `ended`, or is this machine and `rebooted`. */
   how: z.enum(['released', 'ended', 'rebooted']),
   /** The machine that was home before. */
   from: nameSchema,
@@ -20,7 +20,7 @@ export const sourceSchema = z.strictObject({
   copy: copySchema.nullable(),
   /** A database that carries this marker is the source, on whichever machine it is stored (R7). */
   marker: nameSchema.nullable(),
-  /** The run whose end proof the taker cites. */
+  /** The boot whose end proof allowed the claim to be taken. */
   proof: runSchema.nullable(),
   atMs: wallSchema,
 });
@@ -38,7 +38,7 @@ export type Loss = z.infer<typeof lossSchema>;
 /** The newest losses stay in the claim; the history of the machine that took it keeps them all. */
 export const LOSSES_KEPT = 16;
 
-/** The one record that says which run may run a service. It is changed only by conditional writes. */
+/** The one record that says which boot may run a service. It is changed only by conditional writes. */
 export const claimSchema = z.strictObject({
   schema: z.literal('idunn.claim/v1'),
   ...writeShape,
@@ -59,7 +59,7 @@ export const claimSchema = z.strictObject({
   wanted: z.enum(['running', 'down', 'held', 'removed']),
   /** Members on which the program did not get ready since the release last changed. */
   avoid: z.array(nameSchema).max(64).readonly(),
-  /** Takes since the service last settled. */
+  /** How often the claim was taken since the service was last admitted. */
   attempts: z.int().nonnegative(),
   /** How long the program's start took when it last arrived. */
   startMs: z.number().exactOptional(),
@@ -75,5 +75,5 @@ export type Claim = z.infer<typeof claimSchema>;
 /** A claim before its write has an id. */
 export type ClaimDraft = Omit<Claim, 'write'>;
 
-/** A service that was removed leaves an open claim, so that its stamps never repeat. */
+/** A service that was removed leaves a claim without a home, so that its stamps never repeat. */
 export const isRemoved = (claim: ClaimDraft): boolean => claim.home === null && claim.wanted === 'removed';

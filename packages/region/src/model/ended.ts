@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { nameSchema, wallSchema, writeShape } from './words.ts';
 
-/** The question whether one run has ended, and its answer. Only `ended` is a proof (R4). */
+/** The question whether one boot has ended, and its answer. Only `ended` is a proof (R4). */
 export const endedSchema = z.strictObject({
   schema: z.literal('idunn.ended/v1'),
   ...writeShape,

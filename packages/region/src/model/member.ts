@@ -16,7 +16,7 @@ export const memberSchema = z.strictObject({
   schema: z.literal('idunn.member/v1'),
   ...writeShape,
   name: nameSchema,
-  /** The raw public key, in base64, with which it signs the builds that it exports. */
+  /** The raw public key, in base64, with which the machine signs the builds that it exports. */
   key: nameSchema,
   /** Identifies the hardware or the cloud instance. A copied disk has the same key but a different identity. */
   identity: nameSchema,

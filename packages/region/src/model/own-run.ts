@@ -2,7 +2,7 @@ import type { RecordKind } from '@idunn/kernel';
 import { z } from 'zod';
 import { nameSchema } from './words.ts';
 
-/** What a restarted daemon must know of its own run. It is written once the run has sent a beat, or is displaced. */
+/** The record of this boot, for a restarted daemon. Written once the boot has sent a beat or is displaced. */
 export const ownRunSchema = z.strictObject({
   schema: z.literal('idunn.region-run/v1'),
   run: nameSchema,

@@ -23,14 +23,13 @@ export const tenureSchema = z.strictObject({
   /** The service was admitted here, so this machine's records say what the operator wants of it. */
   ran: z.boolean(),
   /**
-   * What those records showed when the tenure began. The value may be left over from an earlier tenure, but a later
-   * change is not.
+   * The operator's intent in this machine's records when the tenure began. The value may be left over from an earlier
+   * tenure, but a later change is not.
    */
   found: claimSchema.shape.wanted.exactOptional(),
 });
 export type Tenure = z.infer<typeof tenureSchema>;
 
-/** What the daemon's record store must be opened with in a region. */
 export const REGION_RECORD_KINDS: readonly RecordKind[] = [
   { space: 'journal', kind: 'tenure', versions: { 'idunn.tenure/v1': tenureSchema } },
   OWN_RUN_KIND,

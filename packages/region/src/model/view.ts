@@ -22,9 +22,9 @@ export interface RegionView {
   };
   /** The memory that would be free after the worst loss of one member. Below zero, not every service would fit. */
   readonly headroomBytes: number | null;
-  /** By name, without those that left. */
+  /** Sorted by name, without the machines that left. */
   readonly machines: readonly RegionMachineView[];
-  /** By name, without those that were removed. */
+  /** Sorted by name, without the removed services. */
   readonly services: readonly RegionServiceView[];
   readonly troubles: readonly Trouble[];
 }
@@ -33,15 +33,17 @@ export interface RegionMachineView {
   readonly name: string;
   readonly address: string;
   readonly wanted: RegionMember['wanted'];
-  /** `joined`: it has never sent a beat. `ended`: its last run has an end proof. `unknown`: its beat cannot be read. */
+  /**
+   * `joined`: it has never sent a beat. `ended`: its last boot has an end proof. `unknown`: its beat cannot be read.
+   */
   readonly state: 'alive' | 'silent' | 'ended' | 'joined' | 'unknown';
   readonly silentForMs: number;
   /** For a silent machine, whether its router still answers. `null` if it was not asked. */
   readonly routerAnswers: boolean | null;
-  /** The question about its last run, and the proof. */
+  /** Whether the machine's last boot was suspected to have ended, and whether that was proven. */
   readonly end: Pick<EndRecord, 'asked' | 'ended'> | null;
   readonly updating: boolean;
-  /** The services whose claims name it. */
+  /** The services whose claims name this machine. */
   readonly services: readonly string[];
   readonly memoryBytes: number | null;
   /** The percentage of its memory that no service reserves. */
@@ -52,7 +54,7 @@ export interface RegionMachineView {
 export interface RegionServiceView {
   readonly service: string;
   readonly stamp: number;
-  /** `null`: the claim is open. */
+  /** `null` if no machine holds the claim. */
   readonly home: string | null;
   readonly next: string | null;
   readonly wanted: Claim['wanted'];
@@ -71,7 +73,7 @@ export interface RegionServiceView {
   readonly copyProblem: string | null;
   /** The copies that live members keep of the service. */
   readonly copies: readonly ({ readonly machine: string } & Pick<FollowedCopy, 'state' | 'problem'>)[];
-  /** How it came to its home. */
+  /** How the service came to its home. */
   readonly came: (Pick<Source, 'how' | 'from' | 'atMs'> & { readonly copiedUntilMs: number | null }) | null;
   /** For the move to this stamp: what the old home's clients experienced, and what the new home did. */
   readonly cut: Pick<Cut, 'cutMs' | 'held' | 'failed'> | null;
@@ -80,6 +82,6 @@ export interface RegionServiceView {
   readonly losses: readonly (Loss & { readonly exact: boolean })[];
   /** The living members whose routers do not have this stamp, or did not answer. `null`: they were not asked. */
   readonly routersBehind: readonly string[] | null;
-  /** It has settled, its copy is whole, and every living router has its stamp. `home` says where the move ended. */
+  /** The move is complete: the copy is whole, and every live router has the new stamp. `home` says where it ended. */
   readonly moved: boolean;
 }

@@ -19,7 +19,10 @@ export type MoveEvent = { readonly service: string; readonly stamp: number } & (
   | { readonly event: 'fenced' }
 );
 
-/** The claims' engine: it holds, releases and takes this machine's services, and keeps its copies and edges. */
+/**
+ * The claims' engine: it holds, releases and takes this machine's services, and maintains its copies and its routes to
+ * other homes.
+ */
 export interface Claims {
   readonly home: HomePort;
   /** Reads this machine's own records. After that, `home` works even without the bucket. */
@@ -31,7 +34,7 @@ export interface Claims {
   refresh(): Promise<boolean>;
   /** Services that are leaving, arriving or being prepared for on this machine. */
   moving(): readonly string[];
-  /** Resolves when this machine takes part in no cut, or after `withinMs`. */
+  /** Resolves when this machine takes part in no move that holds requests, or after `withinMs`. */
   afterCuts(withinMs: number): Promise<void>;
   troubles(): readonly Trouble[];
   subscribe(listener: (event: MoveEvent) => void): void;

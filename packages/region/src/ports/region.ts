@@ -26,7 +26,7 @@ export interface RegionPorts {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly ids: Ids;
-  /** It must know `REGION_RECORD_KINDS`. */
+  /** Must be opened with `REGION_RECORD_KINDS`. */
   readonly store: RecordStore;
   readonly bucket: Bucket;
   readonly copies: Copies;
@@ -61,16 +61,16 @@ export interface PlannedMove {
   /** The stamp that the service leaves. The move is done when the view shows a higher stamp and `moved`. */
   readonly stamp: number;
   readonly from: string;
-  /** The best machine for now; `null`: nobody is eligible, so it stays. */
+  /** The best destination at present. `null` if no machine is eligible, and the service stays. */
   readonly to: string | null;
 }
 
 /** What an operator reviews before declaring that a machine is off. */
 export interface EndFacts {
   readonly machine: string;
-  /** Its runs that have no end proof. */
+  /** The machine's boots that have no end proof. */
   readonly runs: readonly string[];
-  /** The `write` of its last beat. */
+  /** The `write` id of the machine's last beat. */
   readonly beat: string | null;
   readonly silentForMs: number;
   readonly routerAnswers: boolean;
@@ -105,7 +105,7 @@ export interface Region {
   endFacts(machine: string): Promise<Outcome<EndFacts>>;
   /** An operator's declaration, based on those facts. It is refused if the machine has sent a beat or booted since. */
   declareEnded(facts: Pick<EndFacts, 'machine' | 'runs' | 'beat'>, by: string): Promise<Outcome<'ended'>>;
-  /** Refused while a claim names a run of it that has not ended. */
+  /** Refused while a claim names a boot of the machine that has not ended. */
   leave(machine: string): Promise<Outcome<'left'>>;
   /** Deletes the data that this machine kept of a service. */
   dismiss(service: string): Promise<Outcome<'dismissed'>>;

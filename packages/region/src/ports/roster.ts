@@ -7,17 +7,17 @@ import type { Run } from '../model/words.ts';
 export interface SeenMember {
   readonly member: RegionMember;
   readonly beat: Beat | null;
-  /** Since this machine saw its beat change, by this machine's monotonic clock. */
+  /** The time since the member's beat last changed, on this machine's monotonic clock. */
   readonly silentMs: number;
-  /** The run that its member record names has an end proof. */
+  /** The member's current boot has an end proof. */
   readonly ended?: boolean;
 }
 
 export interface EndProof {
   readonly run: Run;
-  /** When the end was seen, for people. */
+  /** When the end was seen, only for display. */
   readonly seenMs: number;
-  /** Since this machine first read the proof, by its monotonic clock. */
+  /** The time since this machine first read the proof, by its monotonic clock. */
   readonly knownForMs: number;
 }
 
@@ -27,13 +27,14 @@ export interface Roster {
   peers(): readonly SeenMember[];
   proofOf(run: Run): EndProof | null;
   /**
-   * `present`: this run is the member's. `displaced`: it has an end proof, or another process beats in its name; it
-   * must stop its services, and takes nothing until a reboot. `unknown`: the bucket has not answered since the start.
+   * `present`: this boot is the member's current one. `displaced`: it has an end proof, or another process beats in its
+   * name; it must stop its services, and takes nothing until a reboot. `unknown`: the bucket has not answered since the
+   * start.
    */
   standing(): 'present' | 'displaced' | 'unknown';
   /** Whether the last request to the bucket, a few seconds ago at most, was answered within a second. */
   isBucketQuick(): boolean;
-  /** Goes into the next beat, which `urgent` sends as soon as the store allows. */
+  /** Adds the report to the next beat. `urgent` sends that beat as soon as the bucket allows. */
   report(report: BeatReport, urgent: boolean): void;
   /**
    * Passes the claims that this machine knows, so that the roster can request their homes' end proofs and check their

@@ -3,9 +3,9 @@ import type { Needs } from '../model/words.ts';
 
 /** What this machine's own records say of a service. */
 export interface LocalService {
-  /** `admitted`: a process is admitted, or is being brought back. `stopped`: it is down, has left, or never ran. */
+  /** `admitted`: a process is admitted, or is being restarted. `stopped`: it is down, has left, or never ran. */
   readonly state: 'admitted' | 'stopped';
-  /** What an operator did on this machine: `down`, `remove` or a hold. A leave is none of them. */
+  /** What an operator did on this machine: `down`, `remove` or a hold. A move does not change it. */
   readonly wanted: 'running' | 'down' | 'held' | 'removed';
   /** The plan and the sealed release that are admitted, or were last. */
   readonly admitted: SealedRef | null;

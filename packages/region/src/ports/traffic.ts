@@ -6,7 +6,7 @@ export interface Edge {
   readonly stamp: number;
   /** The package that says how the service's route listens. */
   readonly release: Digest;
-  /** The home and its router's address; `null`: the claim is open. */
+  /** The home and its router's address. `null` if no machine holds the claim. */
   readonly home: { readonly member: string; readonly address: string } | null;
   /**
    * A move is in progress, so a request that finds no server waits, within the route's limits. Otherwise it gets 503.
@@ -18,7 +18,7 @@ export interface Edge {
 export interface RouterAnswer {
   readonly member: string;
   readonly run: string;
-  /** The highest stamp that it knows of each service. */
+  /** The highest stamp that the router knows of each service. */
   readonly stamps: Readonly<Record<string, number>>;
 }
 
@@ -26,7 +26,7 @@ export interface RouterAnswer {
 export interface Traffic {
   /** The addresses of the other members' routers, with which it exchanges stamps every second. */
   setPeers(peers: readonly { readonly member: string; readonly address: string }[]): Promise<Outcome<'set'>>;
-  /** An edge with a lower stamp than the router knows is ignored (R6). */
+  /** The router ignores a destination with a lower stamp than it knows (R6). */
   setEdge(edge: Edge): Promise<Outcome<'set'>>;
   removeEdge(service: string): Promise<Outcome<'removed'>>;
   /** Asks another member's router directly. No valid answer within 2 s is `unknown`. */

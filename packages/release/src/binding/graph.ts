@@ -38,7 +38,7 @@ export const externalCapability = z.strictObject({
 export const graphShape = {
   /** The capabilities that the service may get from targets of the fleet. */
   uses: z.array(contractName).max(LIST_LIMIT).optional(),
-  /** The targets that its recipe may name in `[ordering]` and `conflicts`. */
+  /** The targets that this target's recipe may name in `[ordering]` and `conflicts`. */
   peers: z.array(target).max(LIST_LIMIT).optional(),
   /** The secrets of this binding that are given to dependent targets. */
   credential: z

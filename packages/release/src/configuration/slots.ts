@@ -5,7 +5,7 @@ const NAME =
 
 export const SLOT = new RegExp(`^${NAME}$`);
 
-/** Text, or a slot by its name. */
+/** Literal text, or a named placeholder. */
 export type TemplatePart = string | { readonly slot: string };
 
 /**

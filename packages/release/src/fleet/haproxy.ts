@@ -2,9 +2,9 @@ import { z } from 'zod';
 
 /** The paths and port of this machine's HAProxy. */
 export interface HaproxySettings {
-  /** Its master socket (`-S`). */
+  /** HAProxy's master socket (`-S`). */
   readonly socket: string;
-  /** A directory that it reads (`-f`), in which Idunn keeps its files. */
+  /** A directory that HAProxy reads (`-f`), in which Idunn keeps its files. */
   readonly directory: string;
   readonly program: string;
   /** The loopback port at which HAProxy reaches the router, for the routes of a region. */

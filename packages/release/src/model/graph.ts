@@ -42,7 +42,7 @@ export interface PlannedDependency {
   readonly provider: string | null;
   /** The provider's stable route, or the external endpoint. Omitted if there is neither. */
   readonly address?: Address;
-  /** Only a provider outside the fleet has one. */
+  /** Set only for a provider outside the fleet. */
   readonly probe?: ExternalProbe;
 }
 

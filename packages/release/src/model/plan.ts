@@ -152,9 +152,9 @@ export interface Companion {
   /** The program that a start script runs with `exec`. */
   readonly becomes?: LaunchProgram;
   readonly args: readonly LaunchValue[];
-  /** It counts as started once it has run this long, in milliseconds. */
+  /** The companion counts as started once it has run this long, in milliseconds. */
   readonly settleMs: number;
-  /** Whether a rehearsal starts it too. */
+  /** Whether a rehearsal starts the companion too. */
   readonly rehearsed: boolean;
   readonly onExit: 'restart-process' | 'restart-target';
 }

@@ -6,7 +6,7 @@ export interface BroughtArtifact {
   readonly id: string;
   /** The digest of the file as it is uploaded or downloaded. */
   readonly sha256: Digest;
-  /** `null`: it was uploaded. */
+  /** `null` if the artifact was uploaded. */
   readonly url: string | null;
 }
 

@@ -14,7 +14,7 @@ export type LaunchPart =
 interface AnyInterpreter {
   readonly kind: 'interpreter';
   readonly digest: Digest;
-  /** The packaged file that it runs. */
+  /** The packaged file that the interpreter runs. */
   readonly entry: { readonly artifact: string; readonly path: string };
   /** The interpreter's own arguments, if any, which come before the entry. */
   readonly args?: readonly LaunchValue[];

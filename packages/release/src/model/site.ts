@@ -25,7 +25,7 @@ export interface StaticPlan extends Omit<Plan, OfProcess | 'schema'> {
   readonly launch?: never;
 }
 
-/** What is built and sealed. */
+/** The plan of a service or of a static site. */
 export type AnyPlan = Plan | StaticPlan;
 
 export const isStaticPlan = (plan: AnyPlan): plan is StaticPlan => plan.schema === 'idunn.static-plan/v1';

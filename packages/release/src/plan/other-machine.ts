@@ -96,7 +96,7 @@ export function checkBindingForAgent(
     ...refusedUses(document, noRoute === null ? [...IN_BINDING, ...IN_ROUTE] : IN_BINDING, node, places),
     ...cellFaults(noRoute, document, ['route'], 'route-on-machine', `a target on ${node} can have no [route]`),
   ];
-  // The defaults lie in the daemon's own directory of releases.
+  // The defaults are in the daemon's own directory of releases.
   const { release_root: root, current_link: link } = binding.workload;
   if (faults.length === 0 && isStaticBinding(binding) && (root === undefined || link === undefined)) {
     const message = `a static release on ${node} needs workload.release_root and workload.current_link, as paths there`;

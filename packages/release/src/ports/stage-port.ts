@@ -19,7 +19,7 @@ export interface StagePort {
   spoil(stage: StageId): Promise<void>;
   /** The digest of a regular file of the tree, reached without a link; `null` for anything else. */
   fileDigest(stage: StageId, path: string): Promise<Digest | null>;
-  /** Digests what the steps left. */
+  /** Hashes an artifact that the build steps produced. */
   artifact(stage: StageId, spec: ArtifactSpec): Promise<Outcome<SealedArtifact>>;
   discard(stage: StageId): Promise<void>;
   list(): Promise<readonly StageId[]>;
@@ -39,7 +39,7 @@ export interface ReleaseStorePort {
   ): Promise<Outcome<'installed'>>;
   /** Verifies every byte against the completion record, and returns the record (F13). */
   verify(release: Digest): Promise<Outcome<SealedRelease>>;
-  /** As `ReleasePort.check`. */
+  /** See `ReleasePort.check`. */
   check(release: Digest, added?: AddedFiles): Promise<Outcome<ReleaseCheck>>;
   /** The completion record alone, unverified; `null` if there is none. */
   record?(release: Digest): Promise<SealedRelease | null>;

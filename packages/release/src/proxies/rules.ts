@@ -8,7 +8,7 @@ export type BoundRoute = NonNullable<Binding['route']>;
 export interface ProxyRules {
   /** Why the proxy cannot do what a field asks, by the field's path, such as `route.tls.acme` or `region`. */
   unmet(route: BoundRoute, said: (field: string) => boolean): Readonly<Record<string, string | false>>;
-  /** It cannot tell two builds on one port apart. */
+  /** The proxy cannot tell two builds on one port apart. */
   readonly needsSecondPort: boolean;
   /** In a region it passes requests to the router, and cannot pass h2c. */
   readonly lacksH2cInRegion?: true;

@@ -177,7 +177,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     return ok(fetchMs);
   }
 
-  /** Runs the work in the target's lane, and marks the stage as busy meanwhile. */
+  /** Runs the work in the target's queue, and marks the stage as busy meanwhile. */
   function inStage<T>(
     planned: AnyPlan,
     doing: string,

@@ -20,7 +20,7 @@ export type AccessRecord =
 /** Target names contain no dot, so this cannot collide with a target's log directory. */
 export const accessDirectory = (routerLog: string): string => join(dirname(routerLog), 'router.access');
 
-/** The file that is written, and the one before it. */
+/** The current access log and the rotated one. */
 export function accessFiles(directory: string, target: string): readonly [current: string, earlier: string] {
   const file = join(directory, `${target}.log`);
   return [file, `${file}.1`];

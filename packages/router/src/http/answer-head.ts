@@ -61,6 +61,6 @@ function framingOf({ length, coding }: Fields): Framing | 'ambiguous' {
   if (length !== null) return 'ambiguous';
   // A service that copies the head of an upstream response may send `chunked` twice but apply it once.
   if (coding === 'chunked' || listOf(coding).every((one) => one === 'chunked')) return 'chunked';
-  // Any real coding would be lost when the body is framed anew.
+  // Any real coding would be lost when the body is framed again.
   return coding.toLowerCase() === 'identity' ? null : 'ambiguous';
 }

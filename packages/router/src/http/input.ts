@@ -55,7 +55,7 @@ export class Input {
     return this.length < limitBytes ? { because: 'incomplete' } : { because: 'too-long' };
   }
 
-  /** As `takeSection`. Empty lines before a head are ignored (RFC 9112, 2.2). */
+  /** Like `takeSection`. Empty lines before a head are ignored (RFC 9112, 2.2). */
   takeHead(limitBytes: number): string | Untaken {
     while (this.first === CR || this.first === LF) this.#skip(1);
     return this.takeSection(limitBytes);

@@ -7,7 +7,7 @@ export interface RequestHead {
   readonly method: string;
   /** Path and query, or `*`. */
   readonly target: string;
-  /** Of HTTP/1.0 or 1.1. */
+  /** The minor version: HTTP/1.0 or 1.1. */
   readonly minor: 0 | 1;
   readonly host: string;
   /** The fields for the service, including the forwarding headers, without framing and connection fields. */
@@ -87,7 +87,7 @@ function framingOf({ length, coding }: Fields, minor: 0 | 1): Framing | RequestF
   // No coding beside a length, none in HTTP/1.0, and nothing after `chunked` (RFC 9112, 6.1 and 6.3).
   const codings = listOf(coding);
   if (length !== null || minor === 0 || codings.slice(0, -1).includes('chunked')) return 'request-ambiguous';
-  // Any other coding would be lost when the body is framed anew.
+  // Any other coding would be lost when the body is framed again.
   return codings.length === 1 && codings[0] === 'chunked' ? 'chunked' : 'request-unforwardable';
 }
 

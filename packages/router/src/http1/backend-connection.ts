@@ -65,7 +65,7 @@ export class BackendConnection implements Backend {
       }
     };
 
-  /** A reset destroys the socket one turn before the `close` event. */
+  /** A reset destroys the socket one tick before the `close` event. */
   get isOpen(): boolean {
     return !this.#socket.destroyed;
   }

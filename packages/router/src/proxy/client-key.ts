@@ -31,7 +31,7 @@ export function bareAddress(hop: string): string {
   return (bracketed ?? dotted ?? text).replace(/^::ffff:(?=\d+\.)/i, '');
 }
 
-/** `null` where the request has no such cookie, or an empty one. */
+/** `null` if the request has no such cookie, or an empty one. */
 export function cookieOf(lines: string, name: string): string | null {
   for (const [, list = ''] of lines.matchAll(/^cookie:([^\r]*)/gim)) {
     const pair = list.split(';').find((one) => one.trimStart().startsWith(`${name}=`));

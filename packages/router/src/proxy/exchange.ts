@@ -218,8 +218,8 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   /**
-   * A request is resent only once, except in a long hold. There, each expiring term sends it to the old member again,
-   * until its wait is over.
+   * A request is resent only once, except during a long hold. Each time that hold expires, the request goes to the old
+   * member again, until its own wait is over.
    */
   get #maySendAgain(): boolean {
     return !this.#sentAgain || this.#route.holdsLong;

@@ -28,7 +28,7 @@ export interface MemberRoute {
 export class Member implements Upstream {
   readonly identity: RouteMember;
   readonly address: BackendAddress;
-  /** Why it gets no requests; `null` while it does. */
+  /** Why this upstream gets no requests. `null` if it gets them. */
   absence: Absence | null = null;
   readonly #route: MemberRoute;
   readonly #http1: Pool;
@@ -114,7 +114,7 @@ export class Member implements Upstream {
     for (const open of Array.from(this.#open)) open.notice();
   }
 
-  /** Closes what is still open. */
+  /** Closes the member's remaining requests and streams. */
   cut(): void {
     for (const open of Array.from(this.#open)) open.cut();
   }

@@ -14,7 +14,7 @@ interface IncumbentSide {
 
 /** What a placement needs of its route's share. */
 export interface Sharer {
-  /** `null` while it gets no traffic. */
+  /** `null` while the candidate gets no traffic. */
   readonly candidate: Upstream | null;
   /** The candidate exists but cannot take another connection now. */
   readonly isFull: boolean;
@@ -24,8 +24,8 @@ export interface Sharer {
 }
 
 /**
- * One request or stream under a share: which side gets it, and how it counts for that side. If a side cannot take it,
- * that side is charged a failure and the other side gets the request.
+ * One request or stream during a rollout: whether incumbent or candidate gets it, and how it is counted. If one side
+ * cannot take it, that counts as a failure of that side, and the other side gets it.
  */
 export class Placement {
   readonly #route: IncumbentSide;

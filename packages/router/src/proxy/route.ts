@@ -37,7 +37,6 @@ import { type TrustsPeer, trustIn } from './trusted-proxies.ts';
 import type { Open, Upstream } from './upstream.ts';
 import { WaitingLine } from './waiting-line.ts';
 
-/** What every route of the router shares. */
 export interface RouteSurroundings {
   readonly clock: Clock;
   readonly timers: Timers;

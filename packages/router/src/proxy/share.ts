@@ -24,7 +24,7 @@ interface Standing {
   readonly member: Member;
   readonly counts: WindowCounts;
   readonly withdrawTerm: () => void;
-  /** 0 once the term is over. */
+  /** 0 once the share has expired. */
   percent: number;
 }
 

@@ -46,7 +46,7 @@ export interface ClientEvents {
   clientDrained(): void;
   clientHalfClosed(): void;
   clientGone(): void;
-  /** A fault of the router's own, thrown while an event was handled. */
+  /** Reports an exception in the router's own event handling. */
   faulted(error: unknown): void;
 }
 
@@ -87,7 +87,6 @@ export interface Pool {
   retire(): void;
 }
 
-/** A client's connection, as its listener sees it. */
 export interface Connection {
   /** Called every second to enforce timeouts, instead of a timer for each request. */
   sweep(nowMs: number): void;
@@ -100,6 +99,6 @@ export interface ConnectionHost extends Proxies {
   dispatch(client: ClientSide, head: RequestHead): void;
   /** The `Date` line for a response that has none (RFC 9110, 6.6.1). */
   dateLine(): string;
-  /** A fault of the router's own outside any exchange. */
+  /** Reports an exception in the router's own code, outside any request. */
   faulted(error: unknown): void;
 }

@@ -14,7 +14,7 @@ import { Waiter } from './waiter.ts';
 /** A stream that another router forwards. */
 export type PassedStream = StreamEnds & { readonly passes: number };
 
-/** Tells that router that the stream has reached a member. */
+/** Tells the forwarding router that the stream has reached a member. */
 const REACHED = Buffer.from('\n');
 
 /** An established connection is counted like an upgrade. */

@@ -7,7 +7,7 @@ import type { Backend, BackendEvents } from './sides.ts';
 
 /** A request or stream that is open to an upstream, and can be closed when the upstream's drain ends. */
 export interface Open {
-  /** Its place in its member's list, which only the member writes. */
+  /** The position in the member's list of open requests. Only the member writes it. */
   index: number;
   /** `null` for a stream, which does not end by itself and whose client connects again. */
   readonly sentAtMs: number | null;
@@ -28,7 +28,7 @@ export interface StreamEnds {
 export interface Upstream {
   /** `null`: another router. */
   readonly identity: RouteMember | null;
-  /** Why it gets no requests; `null` while it does. */
+  /** Why this upstream gets no requests. `null` if it gets them. */
   readonly absence: Absence | null;
   send(head: RequestHead, events: BackendEvents, fresh: boolean): Backend;
   /** Starts a connection, which either calls `reached` or emits an error. */

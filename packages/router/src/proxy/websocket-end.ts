@@ -16,8 +16,8 @@ function outcomeOf(code: number): CountedAs {
 
 /**
  * Reports once how a WebSocket ended, if the service ended it first: by its close code, or as `failed` without a close
- * frame. It ignores a client that closes first, because the service only echoes that code. It also ignores a cut by the
- * router, which emits neither `end` nor `error`. It only listens, so call it just before creating the tunnel.
+ * frame. It ignores a client that closes first, because the service only echoes that code. It also ignores a disconnect
+ * by the router, which emits neither `end` nor `error`. It only listens, so call it just before creating the tunnel.
  */
 export function watchWebSocketEnd(client: Detached, backend: Detached, tell: (ending: CountedAs) => void): void {
   const [fromClient, fromBackend] = [new Frames(), new Frames()];

@@ -9,7 +9,7 @@ export interface PeerSurroundings extends Pick<RouteSurroundings, 'clock' | 'tim
   readonly dial: (address: string, opening: PeerOpening) => TLSSocket;
   /** Sends this router's stamps, and receives the other's. */
   readonly exchange: (address: string) => Promise<PeerReply<News>>;
-  /** Whether it is still a peer, or the home of a service. */
+  /** Whether the address is still a peer, or the home of a service. */
   readonly isWanted: (address: string) => boolean;
   readonly forget: (address: string) => void;
 }
@@ -19,7 +19,7 @@ export class PeerRouter {
   readonly address: string;
   /** The requests and streams that are being forwarded to it. */
   readonly open = new Set<Open>();
-  /** Why it does not answer; `null` while it does. */
+  /** Why the other router does not answer. `null` if it does. */
   silence: { readonly because: string; readonly sinceMs: number } | null = null;
   readonly #surroundings: PeerSurroundings;
   #withdraw: (() => void) | null = null;

@@ -24,7 +24,6 @@ import {
 import { decideHeard, decideRemoved, decideSet, decideWay, type Self, whereaboutsOf } from './table.ts';
 import { type PeerReply, PeerWire } from './wire.ts';
 
-/** What a region needs of its router. */
 export interface RegionContext extends RouteContext, Pick<RouteSurroundings, 'clock'> {
   readonly inheritance: Inheritance;
   readonly emit: (heard: StampHeard) => void;

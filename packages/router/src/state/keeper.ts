@@ -13,7 +13,7 @@ import {
 import { type RouterState, STATE_SCHEMA } from '../model/schema.ts';
 import { type Replayed, replay } from './replay.ts';
 
-/** Largest state, or journal of it, that is read. */
+/** The size limit for reading the state file or its journal. */
 export const STATE_LIMIT_BYTES = 67_108_864;
 
 export const journalPath = (stateFile: string): string => `${stateFile}.journal`;

@@ -11,7 +11,7 @@ export const NOTHING_INHERITED: Inheritance = { take: () => Promise.resolve(fals
 
 /**
  * Resolves once the predecessor has sent `go` or died. This process is then the router. It must listen on an inherited
- * socket in the turn in which the socket arrives, or connections accepted meanwhile are lost.
+ * socket in the tick in which the socket arrives, or connections accepted meanwhile are lost.
  */
 export async function inherit(): Promise<Inheritance & { close(): void }> {
   const wanted = new Map<string, (from: Server | null) => void>();

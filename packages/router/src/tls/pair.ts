@@ -11,7 +11,6 @@ import { placeholderCredentials } from './placeholder.ts';
 /** Where a certificate with its chain, and its private key, are kept. */
 export type PairFiles = RouteTls['certificates'][number];
 
-/** A certificate as it is served. */
 export interface Pair {
   readonly credentials: SecureContextOptions;
   readonly context: SecureContext;

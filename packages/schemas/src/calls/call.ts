@@ -18,7 +18,7 @@ export interface ApiCall<
   readonly summary: string;
   readonly query: Query;
   readonly body: Body;
-  /** Of a stream: each of its messages or lines. */
+  /** For a stream, the schema of each message or line. */
   readonly answer: Answer;
   readonly as?: 'text/event-stream' | 'application/x-ndjson' | 'text/plain';
 }

@@ -195,7 +195,7 @@ export const CALL_GROUPS: Readonly<Record<string, Readonly<Record<string, ApiCal
   'Fleet and region': fleet,
 };
 
-/** What the page's gate answers itself. The operator's socket has none of these. */
+/** The calls that only the page's listener serves. The operator's socket has none of them. */
 export const LOGIN: Readonly<Record<string, ApiCall>> = {
   logIn: post('/v1/session', 'Spend a link, for a cookie and a key', 'loginRequest', 'login'),
   getSession: get('/v1/session', 'Who is logged in', 'session'),

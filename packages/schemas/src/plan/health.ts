@@ -15,7 +15,7 @@ export const health = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('idunn'),
     ...anyHealth,
-    /** While it warms, it answers `GET` and `HEAD` from the live state, and rejects what needs the lease. */
+    /** While warming, the program answers `GET` and `HEAD` from the live state, and rejects writes. */
     readsBeforeGrant: z.exactOptional(z.literal(true)),
   }),
   z.object({
@@ -30,16 +30,16 @@ export const health = z.discriminatedUnion('kind', [
         statuses: z.array(z.int()),
         /** Text that a good body contains; `null`: any body will do. */
         body: z.string().nullable(),
-        /** What a request through the route would say beside: its host, and that it came by TLS. Absent: nothing. */
+        /** Headers that make a probe look like a routed request: the host, and whether it came by TLS. */
         headers: z.exactOptional(z.record(z.string(), z.string())),
       }),
       z.object({ kind: z.literal('tcp') }),
       z.object({ kind: z.literal('command'), argv: z.array(launchValue) }),
     ]),
-    /** From the end of one probe to the begin of the next. */
+    /** The delay between the end of one probe and the start of the next. */
     intervalMs: z.number(),
     timeoutMs: z.number(),
-    /** Good readings in a row that make it `active`; at least 1. */
+    /** Consecutive successful probes that make the program `active`. At least 1. */
     successes: z.int(),
     /** Bad readings in a row that make it `degraded`; one bad reading alone is no verdict (F11). */
     failures: z.int(),

@@ -60,7 +60,7 @@ export const compiledFile = z.object({
 
 export const launch = z.object({
   program,
-  /** What a start script turns into by `exec`. */
+  /** The program that a start script execs. */
   becomes: z.exactOptional(program),
   args: z.array(launchValue),
   cwd: z.exactOptional(z.object({ artifact: z.string(), path: z.string() })),

@@ -14,7 +14,7 @@ export const fileSecret = z.object({ ...anySecret, file: z.string() });
 
 export const storedSecret = z.object({
   ...anySecret,
-  /** The target that `idunn secret set` stored it for. */
+  /** The target that `idunn secret set` stored the secret for. */
   storedFor: z.string(),
   /** The secret's name at that target, if that target is a provider. */
   storedAs: z.exactOptional(z.string()),
@@ -27,7 +27,7 @@ export const secret = z.union([
     ...anySecret,
     command: z.array(z.string()),
     environment: z.record(z.string(), z.string()),
-    /** What the command itself needs, such as the token of a vault. */
+    /** The secrets that the command itself needs, such as the token of a vault. */
     secrets: z.array(z.union([fileSecret, storedSecret])),
     timeoutMs: z.number(),
   }),

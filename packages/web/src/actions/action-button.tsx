@@ -9,7 +9,7 @@ let open: (action: Action) => void = () => undefined;
 
 export const openAction = (action: Action): void => open(action);
 
-/** Holds the one dialog, so that it outlives a button that a change of the status takes away. */
+/** Owns the dialog, so that it stays open if a status change removes its button. */
 export function ActionHost() {
   const [action, setAction] = useState<Action | null>(null);
   open = setAction;
@@ -30,7 +30,7 @@ interface ActionButtonProps {
   readonly small?: boolean;
 }
 
-/** Opens the action's dialog, and changes nothing itself. The dialog tells a session that lacks the role so. */
+/** Opens the action's dialog, and changes nothing itself. If the session lacks the role, the dialog says so. */
 export function ActionButton({ action, children, primary = false, small = false }: ActionButtonProps) {
   const classes = `${primary ? 'primary' : ''} ${small ? 'small' : ''}`;
   return (

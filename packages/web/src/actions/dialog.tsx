@@ -35,13 +35,13 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
   const [reason, setReason] = useState('');
   const [isSending, setSending] = useState(false);
   const [refusal, setRefusal] = useState<RefusalAnswer | null>(null);
-  // Only this very request may go out under the id again.
+  // A request whose result is unknown. Only that same request may be resent under its operation id.
   const [uncertain, setUncertain] = useState<Order | null>(null);
   const [note, setNote] = useState<string | null>(null);
   useEffect(() => dialog.current?.showModal(), []);
 
   const target = action.target ?? undefined;
-  // A batch touches other targets, a stop may be the operator's, and an advance overrules the operator's policy.
+  // A batch touches other targets, a freeze may be the operator's, and an advance overrules the operator's policy.
   const isWide =
     order?.path.startsWith('/v1/batches') === true ||
     action.kind === 'advance' ||
@@ -60,7 +60,7 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
     setUncertain(!answer.ok && UNCERTAIN.has(answer.refusal.code) ? request : null);
     if (!answer.ok) return;
     const { value } = answer;
-    // Whoever closed the dialog meanwhile has gone on to something else.
+    // The user has closed the dialog meanwhile.
     if (dialog.current === null) return;
     if ('transaction' in value) navigate(`/services/${target}?transaction=${value.transaction}`);
     if ('id' in value && target !== undefined) navigate(`/services/${target}?batch=${value.id}`);

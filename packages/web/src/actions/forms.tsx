@@ -83,7 +83,7 @@ function Scale({ action, onClose }: FormProps<ActionOf<'scale'>>) {
 function Stop({ action, onClose }: FormProps<ActionOf<'freeze' | 'hold'>>) {
   const { kind, verb, target } = action;
   const targets = useTargets();
-  // As it stood when the dialog opened: the daemon refuses to replace any other.
+  // The freeze or hold as it was when the dialog opened. The daemon refuses to replace any other.
   const [stop] = useState(() =>
     targets
       .flatMap(({ freezes, hold }) => [...freezes, hold])

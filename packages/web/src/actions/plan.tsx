@@ -116,7 +116,7 @@ function Difference({ difference }: { readonly difference: NonNullable<AnyPlanAn
   );
 }
 
-/** A plan has no figure for the gap. The nearest one is that of the last handover without a migration. */
+/** A plan does not predict the write gap, so this shows that of the last handover without a migration. */
 function LastGap({ target }: { readonly target: string }) {
   const history = useAnswer<History>(`/v1/history?subject=${target}&limit=200`);
   if (history === null) return null;

@@ -10,7 +10,7 @@ import { Command, Dialog, type FormProps } from './dialog.tsx';
 import { rollbackOrder, upOrder } from './orders.ts';
 import { Plan } from './plan.tsx';
 
-/** The answer to exactly this body and turn, never to an earlier one; `null` until it has come. */
+/** The plan for exactly this `body` and `turn`, never an earlier one. `null` while it loads. */
 function usePlan<T>(path: string, body: object | false, turn = 0): Answer<T> | null {
   const key = JSON.stringify([body, turn]);
   const [last, setLast] = useState<{ key: string; answer: Answer<T> } | null>(null);
@@ -31,7 +31,7 @@ interface AheadProps {
   readonly isDown?: boolean;
 }
 
-/** What a command meets before it can begin. */
+/** Shows what a command must wait for, such as a running transaction or a freeze. */
 export function Ahead({ target, isFrozen = true, isDown = false }: AheadProps) {
   const { transaction = null, freezes = [], staged } = useTarget(target) ?? {};
   const cancels = isDown && staged !== undefined && isInStages(staged);

@@ -24,7 +24,7 @@ async function enter(secret: string | null): Promise<Answer<SessionAnswer>> {
   return login.ok ? { ok: true, value: login.value.session } : login;
 }
 
-/** Spends the link in the address, and shows its children for as long as there is a session. */
+/** Redeems the login link in the URL, and shows its children while there is a session. */
 export function LoginGate({ children }: { readonly children: ReactNode }) {
   const [state, setState] = useState<{ answer: Answer<SessionAnswer>; key: string | null } | null>(null);
   useEffect(() => {
@@ -36,7 +36,7 @@ export function LoginGate({ children }: { readonly children: ReactNode }) {
       withdraw?.();
       const answer = await enter(secret);
       const isFinal = answer.ok || isLoggedOut(answer.refusal);
-      // A page that is shown says by itself that it is stale.
+      // Keep a page that is already shown. It marks itself as stale.
       setState((before) => (!isFinal && before?.answer.ok ? before : { answer, key: sessionKey() }));
       if (!isFinal && !signal.aborted) withdraw = after(RETRY_MS, () => check(secret));
     };
@@ -59,7 +59,7 @@ export function LoginGate({ children }: { readonly children: ReactNode }) {
   if (state === null) return null;
   const { answer, key } = state;
   if (answer.ok) {
-    // A new session starts every stream anew.
+    // A new session restarts every stream.
     return (
       <SessionContext key={key} value={answer.value}>
         {children}
@@ -84,7 +84,7 @@ export function LoginGate({ children }: { readonly children: ReactNode }) {
   );
 }
 
-/** Who is logged in, and the way out. */
+/** Shows the current user and the logout button. */
 export function Account() {
   const session = useSession();
   const [failure, setFailure] = useState<string | null>(null);

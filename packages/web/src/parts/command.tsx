@@ -3,7 +3,6 @@ import { useLive } from '../live/index.ts';
 import { Copy } from './copy.tsx';
 import { inFleet } from './shell-words.ts';
 
-/** A command line to copy. */
 export const CommandLine = ({ line }: { readonly line: string }) => (
   <span className="command-line">
     <code>{line}</code>

@@ -13,7 +13,7 @@ export const HEALTH_WORDS: Readonly<Record<TargetHealth, string>> = {
 };
 
 const CIRCLE = 'M8 1.5a6.5 6.5 0 1 0 0 13 6.5 6.5 0 0 0 0-13z';
-/** A filled outline with a mark cut into it, or a line alone. No two share an outline, so none needs its colour. */
+/** Each health state has its own icon shape, so that none depends on colour. */
 const SHAPES: Readonly<Record<TargetHealth, { solid?: string; mark?: string; line?: string }>> = {
   healthy: { solid: CIRCLE, mark: 'm5 8.2 2.1 2.1L11 6' },
   unhealthy: { solid: 'M1.5 1.5h13v13h-13z', mark: 'm5.2 5.2 5.6 5.6m0-5.6-5.6 5.6' },
@@ -25,7 +25,7 @@ const SHAPES: Readonly<Record<TargetHealth, { solid?: string; mark?: string; lin
   'never-run': { line: CIRCLE },
 };
 
-/** The shape alone, for a place where a word beside it says the same. */
+/** The health icon without a label, for use next to text that says the same. */
 export function Shape({ health }: { readonly health: TargetHealth }) {
   const { solid, mark, line } = SHAPES[health];
   return (

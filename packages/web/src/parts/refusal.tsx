@@ -1,6 +1,6 @@
 import type { RefusalAnswer } from '@idunn/client';
 
-/** A sentence of the daemon, with what stands between backticks as code. */
+/** Renders a message from the daemon, with the text between backticks as code. */
 export const Prose = ({ text }: { readonly text: string }) =>
   text.split(/`([^`]+)`/).map((piece, index) => (index % 2 === 0 ? piece : <code key={index}>{piece}</code>));
 

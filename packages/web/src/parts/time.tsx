@@ -14,10 +14,10 @@ function secondsText(seconds: number): string {
 
 export const Duration = ({ ms }: { readonly ms: number }) => <span className="number">{durationText(ms)}</span>;
 
-/** "3 min ago" or "in 3 min", by the daemon's clock. `bare` leaves the length of time alone. */
+/** "3 min ago" or "in 3 min", by the daemon's clock. `bare` shows only the duration. */
 export function Ago({ at, bare = false }: { readonly at: string; readonly bare?: boolean }) {
   const seconds = Math.round((useNow() - Date.parse(at)) / 1000);
-  // The clock ticks once a second, so what has just happened can seem to lie ahead.
+  // The clock ticks once a second, so a very recent time can seem to be in the future.
   const isAhead = seconds < -2;
   const length = secondsText(isAhead ? -seconds : Math.max(seconds, 0));
   return (

@@ -1,6 +1,6 @@
 import { Component, type ReactNode } from 'react';
 
-/** A view that fails leaves the shell standing. After an upgrade of the daemon, the old views' files are gone. */
+/** Keeps the navigation usable if a view fails, as when an upgrade has removed the old views' files. */
 export class Boundary extends Component<{ readonly children: ReactNode }, { readonly error: string | null }> {
   override state = { error: null };
 

@@ -22,7 +22,7 @@ const VIEWS = [
   { path: '/new', title: 'New service', View: lazy(() => import('../views/new-service/new-service.tsx')) },
 ];
 
-/** `account` stands at the end of the bar. */
+/** `account` is shown at the end of the bar. */
 export function Shell({ account }: { readonly account?: ReactNode }) {
   const [path] = useLocation();
   const [, service] = useRoute(SERVICE);

@@ -4,7 +4,7 @@ function storage(): Storage | null {
   try {
     return localStorage;
   } catch {
-    // A browser may forbid it. The choice then lasts as long as the tab.
+    // A browser may forbid local storage. The theme then lasts as long as the tab.
     return null;
   }
 }

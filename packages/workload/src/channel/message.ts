@@ -4,7 +4,7 @@ import { type Envelope, type KeyPair, readEnvelope, signEnvelope, signedBy } fro
 import type { JsonObject } from '../words/json.ts';
 import { FieldReader } from '../words/shape.ts';
 
-/** What the authority sends. */
+/** The messages that the daemon sends. */
 export type Incoming =
   | { readonly type: 'hello'; readonly challenge: string }
   | { readonly type: 'welcome'; readonly counterChallenge: string }

@@ -5,7 +5,7 @@ import { type KeyPair, publicKeyFromBase64 } from '../words/envelope.ts';
 import type { JsonObject } from '../words/json.ts';
 import { type Incoming, type OutgoingType, type Received, readMessage, signMessage } from './message.ts';
 
-/** What the program does for the authority, once both sides are proven. */
+/** The daemon's commands, which the program accepts once both sides are authenticated. */
 export interface Commands {
   readonly echo: () => Readonly<Record<string, string | null>>;
   /** Calls `done` when the writes in flight have finished. If there are none, it does so before returning. */
@@ -74,7 +74,7 @@ export class ChannelSession {
     this.#answer(received.message, received.requestId);
   }
 
-  /** A message of our own; dropped while the connection is not proven. */
+  /** Sends a message, or drops it if the connection is not authenticated yet. */
   send(type: OutgoingType, fields: JsonObject, requestId: string): void {
     const header = { requestId, sequence: ++this.#said };
     this.#transmit(signMessage(type, fields, header, this.#identity.launch, this.#identity.key));

@@ -6,9 +6,9 @@ export interface AttendedContract {
   /** From the end of one probe to the start of the next. */
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  /** Good readings in a row that make it `active`. */
+  /** Consecutive successful probes that make the program `active`. */
   readonly successes: number;
-  /** Bad readings in a row that make it `degraded`. */
+  /** Consecutive failed probes that make the program `degraded`. */
   readonly failures: number;
   /** The capabilities that the recipe declares, which the program cannot report itself. */
   readonly capabilities: readonly { readonly name: string; readonly schema: string }[];

@@ -63,5 +63,5 @@ export function onRowRefused(lease: Lease, epoch: number): Lease {
   return held > epoch ? lease : { kind: 'none', floor: epoch };
 }
 
-/** The epoch that it writes under, `null` while it may not write. */
+/** The epoch that the program writes under, `null` while it may not write. */
 export const writingEpoch = (lease: Lease): number | null => (lease.kind === 'writing' ? lease.epoch : null);

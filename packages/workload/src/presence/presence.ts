@@ -11,9 +11,9 @@ export interface Capability {
 /** What a program reports about itself at one moment. */
 export interface Word {
   readonly state: PresenceState;
-  /** The lease epoch that it writes under; `null` while it may not write. */
+  /** The lease epoch that the program writes under; `null` while it may not write. */
   readonly epoch: number | null;
-  /** Where it really listens; `null` while it does not. */
+  /** The address that the program actually listens on, or `null`. */
   readonly endpoint: Endpoint | null;
   readonly stateSchema: string | null;
   readonly capabilities: readonly Capability[];

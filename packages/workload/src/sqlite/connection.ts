@@ -10,7 +10,6 @@ export const BUSY_TIMEOUT_MS = 5_000;
 /** Prepared statements kept for each connection, by their text. */
 const STATEMENT_LIMIT = 256;
 
-/** The lease row as a store carries it. */
 export interface Row {
   readonly stateId: string;
   readonly epoch: number;
@@ -146,7 +145,7 @@ export class StoreConnection {
     return fresh;
   }
 
-  /** Closes it until `reopen`. */
+  /** Closes the connection until `reopen`. */
   shut(): void {
     this.#onlyRead = true;
     this.#statements.clear();

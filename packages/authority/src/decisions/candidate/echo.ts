@@ -12,8 +12,9 @@ interface Asked {
 }
 
 /**
- * The nonce that this engine wrote after all `readers` started, or a fresh one. An older nonce proves nothing, because
- * a program may have copied the database when it started (I1).
+ * A program proves that it uses the fenced database by reading a nonce from it. Returns the nonce that this engine
+ * wrote after all `readers` started, or a fresh one. An older nonce proves nothing, because a program may have copied
+ * the database when it started (I1).
  */
 function currentNonce(e: DeployEvidence, readers: readonly string[]): string {
   const written = e.answers[nonceKey(readers)]?.effect;

@@ -62,7 +62,7 @@ export function* awaitManager(at: CandidateContext): Steps {
   if (away !== null) yield lookAgain(at, `an answer from ${away.reason.replace(/\.$/, '')}`);
 }
 
-/** Why `awaitManager` waits. */
+/** The reason to wait while systemd, the container engine or Nomad is unreachable. */
 export function managerAway({ tx, e, plan, launch }: CandidateContext): Refusal | null {
   if (tx.request.kind === 'continuity') return null;
   const incumbents = incumbentsOf(e);
@@ -146,7 +146,7 @@ export function recordIntent(at: CandidateContext, lease: FreeLease | null, echo
   );
 }
 
-/** Continuity restarts the admitted release in the direction `back`, which needs no new Ready receipt (I4). */
+/** An automatic restart hands over in the direction `back`, which needs no new Ready receipt (I4). */
 export function directionOf(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Handover['direction'] {
   const same = e.target.admitted?.incarnation === subject.incarnation;
   return tx.request.kind === 'continuity' && same ? 'back' : 'forward';

@@ -33,7 +33,7 @@ interface LaunchContext {
   readonly alone: boolean;
 }
 
-/** What the caller records next. */
+/** The result of one launch step, which the caller records. */
 type LaunchProgress =
   | { readonly kind: 'advanced'; readonly launch: Launch }
   /** The process is current and has sent a signed `warming` presence. */

@@ -150,7 +150,7 @@ function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Adm
   if (isGone(e, admitted.document.activation)) yield restart;
 }
 
-/** `materialized`: Idunn writes the exact tree into its own stage. */
+/** `materialized`: Idunn writes the exact tree into a staging directory. */
 export function* materialize(
   tx: TransactionRecord,
   e: DeployEvidence,

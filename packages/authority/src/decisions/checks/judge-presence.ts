@@ -8,7 +8,7 @@ import { interpreterChanged } from './sealed.ts';
 export type JudgedPresence =
   | { readonly kind: 'silent' }
   | { readonly kind: 'warming' }
-  /** Active, under exactly the granted epoch where there is state. */
+  /** The process is active. If it has state, it reports exactly the granted epoch. */
   | { readonly kind: 'active' }
   | { readonly kind: 'wrong'; readonly why: Refusal };
 

@@ -7,7 +7,6 @@ export type TrustVerdict =
   | { readonly kind: 'refused'; readonly why: Refusal; readonly stops: boolean }
   | { readonly kind: 'unknown'; readonly why: Refusal };
 
-/** The verdict on the build of one plan. */
 export interface TrustEvidence {
   readonly plan: Digest;
   readonly verdict: TrustVerdict;

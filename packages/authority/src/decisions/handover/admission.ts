@@ -106,7 +106,7 @@ export function admit(h: HandoverContext, epoch: number | null, { report, warnin
   );
 }
 
-/** A return, or a restart of the admitted release, keeps the original admission. */
+/** An automatic rollback, or a restart of the admitted release, keeps the original admission. */
 function admissionOf({ kind, tx, e, handover }: HandoverContext): Pick<Admitted, 'transaction' | 'admittedAt'> {
   const { admitted } = e.target;
   const isSame = admitted?.incarnation === handover.successor.subject.incarnation;

@@ -56,7 +56,9 @@ export function swapOf({ plan, release }: Deployable, { state, deadlines }: Plan
   return { kind: 'swap', plan, move, release, stateSchema: state.schema, deadlineMs: deadlines.relinquishMs };
 }
 
-/** Stops every process of the predecessors, of the spent launches and of the activation that the row names. */
+/**
+ * Stops every process of the predecessors, of the successor's ended launches and of the activation that the row names.
+ */
 export function* stopPredecessors(h: HandoverContext): Fallible {
   const { predecessors, spent, move, successor } = h.handover;
   const holder = move?.from.activation ?? null;
@@ -91,7 +93,7 @@ function* relinquish(h: HandoverContext, activation: string): Steps {
   yield* bestEffort(h.e, effect, `${activation} to finish its writes`, 1);
 }
 
-/** The epoch fences only if both sides echoed the nonce. For a dead holder, the echo at its own grant counts. */
+/** The epoch fences only if both programs read the nonce back. For a dead holder, its read at its own grant counts. */
 function* stopUnlessEpochFences(h: HandoverContext, holder: string): Steps {
   const { echoed, spent, successor } = h.handover;
   const replica = predecessor(h, holder);

@@ -87,7 +87,7 @@ export function* awaitActive(h: HandoverContext, epoch: number | null): Fallible
   yield waitFor(h, what);
 }
 
-/** Going forward needs the observer's Ready receipt for this activation and epoch. Going back does not (I4). */
+/** A deployment needs the observer's Ready receipt for this activation and epoch. Undoing one does not (I4). */
 export function* awaitReady(h: HandoverContext, epoch: number | null): Steps {
   if (h.handover.direction === 'back' || currentReceipt(h.e, h.handover)?.epoch === epoch) return;
   yield waitFor(h, 'the observer’s Ready receipt');

@@ -4,7 +4,7 @@ import type { DeployEvidence } from '../steps/evidence.ts';
 
 /** An incumbent that wrote this recently has active clients, so the successor will write soon. */
 const RECENT_MS = 100;
-/** How long the admission waits for the report of that write. */
+/** How long the admission waits for the report of the successor's first write. */
 const PATIENCE_MS = 100;
 
 /** Time from the incumbent's last accepted write to the candidate's first. `null` if either never wrote. */

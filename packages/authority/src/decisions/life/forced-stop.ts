@@ -8,9 +8,9 @@ export const isForcedStop = ({ request, id, operation }: TransactionRecord): boo
   request.kind === 'down' && operation === id;
 
 /**
- * Begins the take-off `down`. Returns `null` while a handover or a restart owns the target. Like a restart, it runs
- * outside the queue. So it does not wait for a deployment that is before its fence, and that deployment continues
- * afterwards.
+ * Begins the `down` of a build that must not run. Returns `null` while a handover or a restart owns the target. Like a
+ * restart, it runs outside the queue. So it does not wait for a deployment that is before its fence, and that
+ * deployment continues afterwards.
  */
 export function beginForcedStop(
   record: TargetRecord,

@@ -49,8 +49,8 @@ function* permitted(tx: TransactionRecord, e: DeployEvidence): Fallible {
 }
 
 /**
- * Restarts the phase's clock while the incumbent is being taken off. Its drain may outlast the candidate's deadline,
- * which would leave nothing serving.
+ * Restarts the phase's clock while Idunn stops an incumbent that must not run. Its drain may outlast the candidate's
+ * deadline, which would leave nothing serving.
  */
 function awaitForcedStop(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const { state, clock } = tx;
@@ -63,7 +63,7 @@ function awaitForcedStop(tx: TransactionRecord, e: DeployEvidence): Decision | n
   return isHalfOver ? persist(state, { clock: 'restart' }) : null;
 }
 
-/** Ends scaling if the first replica is being taken off. */
+/** Ends scaling if Idunn is stopping the first replica because its build must not run. */
 function endScaling({ state, target }: TransactionRecord, e: DeployEvidence): Decision | null {
   const { admitted, down } = e.target;
   const why =
@@ -81,7 +81,7 @@ export function* checkPermit(h: HandoverContext): Steps {
   if (next === undefined) return yield* leaveIfStuck(h);
   if (next.kind !== 'failure') return yield next;
   if (kind === 'restart' || !h.persistent) return yield yield* abandon(h, next.why, !mayAbort(h));
-  // No rollback is possible. The transaction frees the target, and the build is then taken off the target.
+  // No rollback is possible. The transaction frees the target, and `ForcedStops` then stops the build.
   if (state.phase !== 'returning') return yield yield* supersede(h, next.why, 'operator-required');
   yield* endProcess(e, state.candidate.launch, planOf(e, state.candidate.subject.plan));
   const reason = `${state.why.reason} There is no way back: ${next.why.reason}`;

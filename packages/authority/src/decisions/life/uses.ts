@@ -16,7 +16,7 @@ type Built = Pick<Deployable, 'build' | 'plan' | 'release'>;
 export const servedBy = (target: TargetRecord): readonly Built[] =>
   [target.admitted, target.stranded, servedSite(target)].filter((one) => one !== null);
 
-/** What the target can be rolled back to, the latest first. */
+/** The builds that the target can be rolled back to, the latest first. */
 export const retainedBy = (target: TargetRecord): readonly Built[] =>
   flipsOf(target).length > 0 ? flipsOf(target) : admissionsOf(target);
 

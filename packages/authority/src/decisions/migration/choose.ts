@@ -38,7 +38,7 @@ export function isBehind({ state, transition }: Plan, found: string, left: reado
 
 /**
  * The migration that a build must run on a state with schema `from`, or `null` for none. A plan without `transition`
- * compares no schemas. `isNew`: the build is not the one on duty. `left`: the schemas that earlier migrations moved
+ * compares no schemas. `isNew`: the build is not the current one. `left`: the schemas that earlier migrations moved
  * away from.
  */
 export function chooseMigration(
@@ -145,7 +145,7 @@ export function schemaAfterRun(plan: Plan, migration: Migration): string {
   return own === -1 ? migration.to : (steps[own - 1]?.to ?? migration.from);
 }
 
-/** The time limits of the programs together, or of what the service does at its start. */
+/** Sums the time limits of the migration programs (`run`), or of the service's own migrations (`start`). */
 export const limitMs = (plan: Plan, migration: Migration, part: 'run' | 'start'): number =>
   stepsOf(plan, migration).reduce(
     (sum, one) => sum + ((one.run === null) === (part === 'start') ? one.timeoutMs : 0),

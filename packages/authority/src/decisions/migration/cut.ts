@@ -17,7 +17,7 @@ import {
   unmarked,
 } from './choose.ts';
 
-/** While a cut is open, a build starts only on a completely migrated state whose schema it accepts. */
+/** During an unfinished migration (`cut`), a build starts only on a fully migrated state that it accepts. */
 export const fitsCut = (cut: OpenCut | undefined, { state }: Plan): boolean =>
   cut === undefined || (cut.whole && state?.accepts.includes(cut.to) === true);
 
@@ -33,7 +33,7 @@ export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: M
   return refusal('migration-unfinished', reason, { remedy: waysOn(target, cut) });
 }
 
-/** The row may lack the half-migrated mark. Then only the cut protects a half-migrated state and its backup. */
+/** The lease row may not say that the state is half migrated. Then only `cut` protects the state and its backup. */
 export function whyNotForgotten({ cut, target }: TargetRecord): Refusal | null {
   if (cut?.whole !== false) return null;
   const reason = `${target} is not removed, because Idunn would forget its migration. ${describeData(cut, null)}`;

@@ -70,7 +70,7 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
   return persist(h.state, { ...changes, migration: { ...ran, failure } });
 }
 
-/** The cut is durable before the run may change anything, so that no old build starts on the result (I6). */
+/** Records the migration in `target.cut` before it runs, so that no old build starts on the result (I6). */
 function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Persist> {
   const { tx, e, plan, progress } = h;
   if (!isVacant(h)) {
@@ -103,7 +103,7 @@ function* recordSchema(h: HandoverContext, migration: Migration): Steps<Persist>
   const reached = schemaAfterRun(plan, migration);
   yield* vacate(h, reached);
   const next = { ...migration, step: 'migrated' } as const;
-  // If the service itself repairs what a program left half done, the cut still records that a program did it.
+  // If the service itself repairs what a program left half done, `target.cut` still records that a program did it.
   const untilStart = isPartial(reached) ? {} : afterRun(h, false);
   const changes = migratesAtStart(plan, migration) ? untilStart : completion(h, migration);
   return persist(h.state, { ...changes, migration: next, clock: 'restart' });

@@ -14,7 +14,7 @@ import { attempt, type Fallible, fail, failOn, repeat } from '../steps/steps.ts'
 import { chooseMigration, limitMs, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
 
-/** `planned`: what the deployment does to the state. A refusal here costs neither a build nor a gap (I7). */
+/** Plans the deployment's migration. A refusal this early costs neither a build nor downtime (I7). */
 export function* planMigration(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -47,13 +47,13 @@ export function migrationFor(
   // The state of a target that is down may have been restored or emptied since its build served.
   const { cut, migrated } = target;
   const isNew = !isCurrent || cut !== undefined;
-  // Only the cut records that the step which left the half-migrated mark may run again. The cut has no such record for
-  // a mark that was already there.
+  // Only `cut` records that the step which left the half-migrated mark may run again. It has no such record for a mark
+  // that was already there.
   const mayRepeat = cut?.whole === false && cut.once !== true;
   const schemaOf = (said: string): string => (mayRepeat && said !== cut.from ? unmarked(said) : said);
   const chosen = found === null ? ok(null) : chooseMigration(plan, schemaOf(found.schema), isNew, migrated?.left);
   if (!chosen.ok) {
-    // If no migration fits the state, an open cut gives the better explanation.
+    // If no migration fits the state, an unfinished earlier migration gives the better explanation.
     const unfit = chosen.refusal.code === 'migration-missing' ? whyUnfit(target, plan, null) : null;
     return refused(unfit ?? chosen.refusal);
   }

@@ -27,7 +27,7 @@ export function* vacate(h: HandoverContext, schema: string): Steps {
   yield { ...amend(h, { move: { from: row, to: { epoch, activation: null } } }), target: { highestEpoch: epoch } };
 }
 
-/** Repeats the recorded move until the rows show it. */
+/** Repeats the recorded lease move until the lease rows show it. */
 export function* finishMove({ e, plan, handover, untilMs }: HandoverContext, stateSchema: string): Steps {
   if (handover.move === null) throw new Error('a migration has a lease to move');
   const effect = { ...swapOf(handover.successor.subject, plan, handover.move), release: null, stateSchema };

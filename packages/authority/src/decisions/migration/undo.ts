@@ -141,8 +141,8 @@ function* halt(h: HandoverContext, migration: Migration, why: Refusal, because: 
 }
 
 /**
- * Frees the target for `idunn restore` or `idunn up`. The open cut keeps the incident open and stops continuity from
- * restarting.
+ * Frees the target for `idunn restore` or `idunn up`. `target.cut` keeps the incident open and blocks automatic
+ * restarts.
  */
 function* giveUp(h: HandoverContext, why: Refusal, cut: OpenCut): Steps<Decision> {
   const { e, plan, state } = h;

@@ -90,7 +90,7 @@ function* closeState(e: DeployEvidence): Steps {
   yield* bestEffort(e, { kind: 'close-state', plan: last.plan }, 'the state to be closed');
 }
 
-/** With no replica on duty, continuity has nothing to restart, in this boot or any later one. */
+/** With no current replica, nothing restarts automatically, in this boot or any later one. */
 function stayDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Decision {
   const last = lastServed(e.target);
   const left = isMove(tx.request) ? ({ left: true } as const) : null;

@@ -11,7 +11,7 @@ import type { Steps } from '../steps/steps.ts';
 export const isRestart = ({ request }: Pick<TransactionRecord, 'request'>): boolean =>
   request.kind === 'restart' || request.kind === 'continuity';
 
-/** Describes each engaged stop: who set it, why, since when, and how to clear it. */
+/** Describes each engaged freeze or hold: who set it, why, since when, and how to clear it. */
 export function stopNote(stop: 'freeze' | 'hold', { by, reason, since, also = [], unreadable = [] }: Freeze): string {
   const others = also.map((other) => `${stopNote(stop, other)}, cleared by: ${other.clearedBy}`);
   return [`the ${stop} of ${by}: ${reason} (since ${since})`, ...others, ...unreadable].join('; and ');

@@ -15,7 +15,7 @@ import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { type Fallible, fail, failOn } from '../steps/steps.ts';
 import { passFreeze } from './freeze.ts';
 
-/** `idunn restart`: launches the release on duty again, and then hands over to it like a deployment (I9). */
+/** `idunn restart`: launches the current release again, and then hands over to it like a deployment (I9). */
 export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
   const replica = onDuty(e.target);
   if (replica === null) return yield fail(refusal('nothing-to-restart', `Nothing of ${tx.target} is admitted.`));

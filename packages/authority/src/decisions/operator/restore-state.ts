@@ -100,7 +100,7 @@ function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist
 
 /**
  * Replaces the state once every process is gone. The target stays locked until the state is complete, either old or
- * new. Then continuity restarts the replica on duty (I9).
+ * new. Then continuity restarts the current replica (I9).
  */
 export function* replaceState(
   tx: TransactionRecord,

@@ -15,7 +15,7 @@ export interface TakeoverContext {
   readonly tx: TransactionRecord;
   readonly e: DeployEvidence;
   readonly plan: Plan;
-  /** What the operator typed. */
+  /** The confirmation that the operator typed. */
   readonly confirm: string;
   readonly untilMs: number | null;
 }

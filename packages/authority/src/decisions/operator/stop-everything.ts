@@ -60,7 +60,7 @@ export function* stopEverything(
     const graceMs = plan.deadlines[pace === 'in-the-cut' && plan.state !== null ? 'relinquishMs' : 'stopMs'];
     yield* endProcess(e, launchOf(replica), plan, { wholeTree: endIsProvable(e, replica), graceMs });
   }
-  // A take-off leaves running the candidate of a deployment that waits for the target.
+  // A forced stop spares the candidate of a deployment that waits for the target.
   if (!isForcedStop(tx)) yield* stopUnrecorded(e);
   if (empty !== null) yield* retryForever(e, empty, { what, untilMs: null });
 }

@@ -54,7 +54,7 @@ const wordFor = (tx: TransactionRecord): string =>
       ? `is in ${tx.state.phase}`
       : 'is withdrawn already';
 
-/** Before the fence, a withdrawal aborts the transaction at once. */
+/** Before the fence, `cancel` or `expire` aborts the transaction at once. */
 export function decideWithdrawn(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const withdrawn = whyWithdrawn(tx);
   return withdrawn === null ? null : decideBy(abort(e, tx.state, withdrawn.why, withdrawn.outcome));

@@ -9,7 +9,7 @@ import { type Decision, enter, type Persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { type Fallible, fail } from '../steps/steps.ts';
 
-/** Commands that end only once every replica has followed the first. */
+/** Commands that end only once every replica is updated. */
 const ROLLING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
 
 /**

@@ -35,7 +35,7 @@ const LOOK_AGAIN_MS = 1_000;
 const READ_AGAIN_MS = LOOK_AGAIN_MS / 2;
 
 /**
- * Decides continuity's next action for one target. Pure. It restarts the replica on duty indefinitely (I9), idles while
+ * Decides continuity's next action for one target. Pure. It restarts the current replica indefinitely (I9), idles while
  * a transaction owns the target, and never touches a healthy process.
  */
 export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
@@ -44,7 +44,7 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
   if (replica === null || e.target.takenBy !== null || e.target.restart !== null) return rest();
   // The engine takes a revoked build off the target.
   if (isRevoked(e, replica.build)) return rest();
-  // The cut has its own incident, which lists the ways to recover.
+  // An unfinished migration has its own incident, which lists the ways to recover.
   if (!fitsCut(e.target.cut, e.plan)) return rest();
   if (isRelaunching(e.head, replica) || isTaking(e)) return rest();
   const silent = unheard(e);
@@ -195,7 +195,7 @@ function* whileResting(resting: Rest, steps: RestartSteps): RestartSteps {
   yield next.kind === 'rest' ? { ...resting, wakeAtMs: earliest([next.wakeAtMs, resting.wakeAtMs]) } : next;
 }
 
-/** From `expected-published` on, a deployment informs the observer itself, except while it is in its stages. */
+/** From `expected-published` on, a deployment informs the observer itself, except during a rollout. */
 const hasPublished = ({ head }: ContinuityEvidence): boolean =>
   head !== null &&
   !isInStages(head) &&

@@ -33,7 +33,7 @@ export const RESTART_BASE_MS = 5_000;
 export const RESTART_CAP_MS = 300_000;
 /** A run of this length resets the back-off. */
 export const LONG_RUN_MS = 600_000;
-/** `CHARGED_LIMIT` charged attempts within this span open an incident. */
+/** `CHARGED_LIMIT` counted restarts within this span open an incident. */
 export const CHARGED_SPAN_MS = 3_600_000;
 
 export type Cause = Extract<TransactionRecord['request'], { kind: 'continuity' }>['cause'];
@@ -59,12 +59,12 @@ function* restart(
   yield* passHold(e, record, lost);
   const silent = unheard(e);
   const isSilent = silent !== null;
-  // A restore stopped it on purpose. Nothing has failed, so the wait for the machine is not charged (I10).
+  // A restore stopped the process on purpose, so the wait for the machine does not raise the back-off (I10).
   if (isSilent && free !== null && isStoppedByRestore(e.target)) {
     return rest({ concerns: [{ code: 'admitted-process-lost', detail: lost }], wait: awaitMachine(silent) });
   }
   if (free === null || isSilent) yield* awaitBackOff(e, record, lost);
-  // An attempt that finds no agent is charged like any failed attempt.
+  // An attempt that finds no agent raises the back-off like any failed attempt.
   if (isSilent) return saveRecord({ ...record, ...charge(record, e.now), anchor: e.now });
   if (cause === 'failed') yield* stopFailed(e, replica);
   yield* awaitLaunchedSpare(e, lost);
@@ -98,7 +98,7 @@ const charge = ({ streak, charged }: ContinuityRecord, now: Moment): Pick<Contin
 export const restartDelayMs = (streak: number): number =>
   streak === 0 ? 0 : Math.min(RESTART_BASE_MS * 2 ** Math.min(streak - 1, 16), RESTART_CAP_MS);
 
-/** Six charged attempts within an hour open an incident. The restarts continue. */
+/** Six counted restarts within an hour open an incident. The restarts continue. */
 export function tooOften({ record, now, target }: ContinuityEvidence): {
   readonly concerns: readonly Concern[];
   readonly wakeAtMs: number | null;
@@ -338,7 +338,7 @@ function taking(
   return { transaction, target: { takenBy: id, restart: id } };
 }
 
-/** The spare if there is one, else a fresh id. */
+/** The activation prepared in advance, if there is one, and otherwise a fresh id. */
 function nextLaunch(e: ContinuityEvidence, replica: Replica): Launch {
   const spare = spareFor(e, replica);
   if (spare === null) return { step: 'issued', id: e.fresh.activation };

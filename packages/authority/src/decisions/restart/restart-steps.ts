@@ -16,12 +16,12 @@ export interface ContinuityEvidence extends CommonEvidence {
   /** Unused identifiers. */
   readonly fresh: { readonly activation: string; readonly transaction: string };
   readonly record: ContinuityRecord;
-  /** The plan of the replica on duty. */
+  /** The plan of the current replica. */
   readonly plan: Plan;
   /** The deployment at the head of the queue. */
   readonly head: TransactionRecord | null;
   readonly process: Evidence<ObservedRuntime>;
-  /** The companions of the replica on duty. Absent if they were not read. */
+  /** The companions of the current replica. Absent if they were not read. */
   readonly companions?: Evidence<readonly CompanionRun[]>;
   readonly presence: ActivationEvidence['presence'];
   readonly word: ActivationEvidence['word'];

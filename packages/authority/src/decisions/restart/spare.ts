@@ -8,7 +8,7 @@ import { bootOf } from '../steps/evidence.ts';
 import { ask, retryAfter, retryDelayMs } from '../steps/steps.ts';
 import { type ContinuityEvidence, lookAt, type RestartSteps, rest, saveRecord } from './restart-steps.ts';
 
-/** The shortest wait before a refused mint or retirement is tried again. */
+/** The shortest wait before Idunn retries creating or retiring a spare activation. */
 const PATIENCE_MS = 5_000;
 
 /**
@@ -28,7 +28,7 @@ export function* keepSpare(e: ContinuityEvidence, replica: Replica): RestartStep
   yield saveRecord({ ...e.record, spare: { ...fresh, ...beside } });
 }
 
-/** The spare that the next restart may launch; `null` while there is none. */
+/** The activation prepared in advance for the next restart, or `null`. */
 export function spareFor(e: ContinuityEvidence, replica: Replica): string | null {
   const { spare } = e.record;
   return spare !== null && fits(e, replica) && isUntouched(e) ? spare.activation : null;

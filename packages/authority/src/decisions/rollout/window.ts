@@ -6,7 +6,9 @@ import type { EffectAnswer, EffectOf } from '../steps/effects.ts';
 
 /** Without a renewal, the router gives all traffic back to the incumbent after this time. */
 export const SHARE_TERM_MS = 30_000;
-/** How often Idunn renews the share and reads the tally. It bounds how long a broken rule goes unseen. */
+/**
+ * How often Idunn renews the candidate's share and reads the request counts. This bounds how late it sees a failure.
+ */
 const POLL_MS = 500;
 /** Most windows drain immediately. If one does not, the polling slows down. */
 const DRAINING_POLL_MS = 50;

@@ -29,7 +29,7 @@ type Flipping = StateOf<'flipping'>;
 /** `flipping`: the intent is durable. A failure aborts only while the link is confirmed unchanged. */
 export function* flip(tx: TransactionRecord, e: DeployEvidence, state: Flipping): Fallible<Decision> {
   if (state.step === 'observed') return yield* complete(e, state);
-  // After the rename the flip is recorded, and a revoked build is then taken off.
+  // After the link's rename it is too late to refuse. Idunn records the flip, and takes a revoked build down later.
   if (isUntouched(e, state)) yield* passPermit({ tx, e, subject: state.site }, 'restart');
   const untilMs = tx.clock.startedAt.monotonicMs + FLIP_PATIENCE_MS;
   const next = decideBy(renameAndObserve(tx, e, state, untilMs));

@@ -56,7 +56,7 @@ export function* beginNewState(tx: TransactionRecord, e: DeployEvidence, { state
 }
 
 /**
- * `--new-state` takes effect before the build. With a changed root, the release on duty could never start again on its
+ * `--new-state` takes effect before the build. With a changed root, the current release could never start again on its
  * own root.
  */
 function whyNotElsewhere(e: DeployEvidence, root: string): Refusal | null {

@@ -37,7 +37,7 @@ export interface Persist {
   /** The rollout's next record. The transaction's `staging` is derived from it. */
   readonly rollout?: RolloutRecord;
   readonly staging?: 'skipped';
-  /** `null` closes the target's cut. So does an admission. */
+  /** `null` clears the record of an unfinished migration. So does an admission. */
   readonly cut?: OpenCut | null;
   readonly extra?: readonly ExtraWrite[];
   readonly freeze?: {

@@ -36,7 +36,6 @@ export interface ExitDiagnostics {
   readonly reading: Json;
 }
 
-/** The target's `explicitWaits`. */
 interface Explicit {
   readonly explicit?: readonly string[] | undefined;
 }
@@ -321,6 +320,6 @@ export const companionKey = (activation: string, name: string, run: number): str
 
 export const nonceKey = (readers: readonly string[]): string => `write-nonce ${readers.join(' ')}`;
 
-/** A launcher at its gate and the program that it becomes are published one after the other. */
+/** A waiting launcher and the program that it execs are published separately, so their keys differ. */
 export const publicationKey = (activation: string, observed: Pick<ObservedRuntime, 'gate'>): string =>
   `publish-activation ${activation}${observed.gate === 'waiting' ? ' at its gate' : ''}`;

@@ -28,17 +28,17 @@ import {
   effectKey,
 } from './effects.ts';
 
-/** What was read about one activation. What was not read this time is unknown, never absent (I10). */
+/** The evidence about one activation. Anything not read for this decision is unknown, never absent (I10). */
 export interface ActivationEvidence {
   readonly found: Evidence<WorkloadHandle>;
   readonly process: Evidence<ObservedRuntime>;
-  /** Its signed presence on the lease connection. Used for leases and health, never for Ready. */
+  /** The activation's signed presence on the lease connection. Used for leases and health, never for Ready. */
   readonly presence: Evidence<{ readonly presence: Presence; readonly ageMs: number }>;
-  /** What the observer signed about its incarnation. */
+  /** The observer's signed report on the activation's incarnation. */
   readonly word: Evidence<Correlation>;
 }
 
-/** Marks of the current handover, kept only in this process's memory. */
+/** The progress of the current handover, kept only in the daemon's memory. */
 export interface Marks {
   /** When each phase of the handover was first seen reached, in monotonic milliseconds. */
   readonly reached: Readonly<Record<string, number>>;
@@ -85,7 +85,7 @@ export interface CommonEvidence {
   readonly now: Moment;
   /** The capabilities of the target's workload driver and of the route driver. Read them through `can`. */
   readonly capabilities?: DriverCapabilities;
-  /** Absent where the target is on the daemon's own machine. */
+  /** Absent if the target is on the daemon's own machine. */
   readonly machine?: MachineEvidence | undefined;
   /** Read again for each decision. Absent if the engine has no region. */
   readonly home?: HomeStanding | undefined;

@@ -64,7 +64,7 @@ export class TargetActor {
     return this.record === null || this.restarts.isGone ? null : standingOf(this.#core, this.record.value);
   }
 
-  /** A deployment is about to change the graph. */
+  /** A deployment is about to launch its candidate. */
   get isReadyToLaunch(): boolean {
     return isReadyToLaunch(this.head);
   }

@@ -117,7 +117,7 @@ function withAborted(target: TargetRecord, tx: TransactionRecord, { state }: Per
 const stagedMs = (tx: TransactionRecord, { clock }: Persist, now: Moment): number =>
   clock === 'restart' && isInStages(tx) ? Math.max(0, spanMs(tx.clock.startedAt, now) - tx.clock.pausedMs) : 0;
 
-/** A target stops being down in the commit that puts a replica on duty, or records a flip. */
+/** A target stops being down in the commit that gives it a current replica, or records a flip. */
 function upAgain(target: TargetRecord, isFlipped: boolean): TargetRecord {
   const { down, ...up } = target;
   return down === undefined || (onDuty(target) === null && !isFlipped) ? target : up;

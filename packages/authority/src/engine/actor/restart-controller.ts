@@ -34,7 +34,6 @@ export interface RestartMemory extends EffectMemory {
   readonly rest: Rest | null;
 }
 
-/** The actor that a restart controller belongs to. */
 export interface RestartHost {
   readonly target: string;
   readonly record: Versioned<TargetRecord> | null;
@@ -96,7 +95,7 @@ export class RestartController {
     this.#loaded = true;
   }
 
-  /** Observes the process on duty. The result is kept until `dropReadings`. */
+  /** Observes the current process. The result is kept until `dropReadings`. */
   async look(replica: Replica): Promise<Evidence<ObservedRuntime>> {
     this.#heardSince(replica);
     this.#asked += 1;
@@ -118,7 +117,7 @@ export class RestartController {
     this.#cancelTimer?.();
   }
 
-  /** True if the process on duty was observed to be gone. */
+  /** True if the current process was observed to be gone. */
   get isGone(): boolean {
     return this.#process.kind === 'absent';
   }
@@ -135,7 +134,7 @@ export class RestartController {
     return this.#record?.value.issued.at(-1);
   }
 
-  /** True if the process on duty is gone and its restart cannot begin yet. */
+  /** True if the current process is gone and its restart cannot begin yet. */
   get waits(): boolean {
     return this.isGone && this.waiting !== null;
   }
@@ -170,7 +169,7 @@ export class RestartController {
     }
   }
 
-  /** Taking a target down deletes continuity's record, so it is read again when a replica is on duty. */
+  /** Taking a target down deletes continuity's record, so it is read again when the target has a replica. */
   #offDuty(): void {
     if (this.#record !== null) this.#loaded = false;
     this.#record = null;

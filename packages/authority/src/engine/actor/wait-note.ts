@@ -3,7 +3,7 @@ export interface WaitNote {
   readonly what: string;
   /** ISO 8601. */
   readonly since: string;
-  /** ISO 8601, or `null` when only the remedy ends it. */
+  /** The wait's deadline in ISO 8601, or `null` if the wait lasts until an operator acts. */
   readonly until: string | null;
   /** The command or action that ends the wait. */
   readonly remedy: string;

@@ -295,7 +295,7 @@ async function restore(
   const plan = accepting(await planOf(context, effect), effect.undoes);
   if (effect.kind === 'replace-state') {
     const replaced = await machine.restore.replace({ ...effect.request, plan }, signal);
-    // The agent refused the call itself, so its driver said nothing. An earlier call may have begun the exchange (I10).
+    // The agent refused the call before its driver ran. An earlier call may have begun to replace the state (I10).
     const isUnknown = !replaced.ok && replaced.refusal.code.startsWith('agent-');
     return isUnknown ? refused({ ...replaced.refusal, code: 'restore-unfinished' }) : replaced;
   }

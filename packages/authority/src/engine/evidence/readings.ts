@@ -14,7 +14,6 @@ import { launchIn, readingsOf } from './read-evidence.ts';
 export function wantsMore(before: TransactionRecord, next: TransactionRecord): boolean {
   if (before.migration !== next.migration) return true;
   if (before.state.phase === next.state.phase) return mayRunNow(before, next);
-  // Something went wrong.
   if (next.state.phase === 'aborting' || next.state.phase === 'returning') return true;
   // If the incumbent is stopped first, the intent is based on the readings taken here.
   if (next.state.phase === 'activation-issued' || next.state.phase === 'expected-published') return true;

@@ -10,7 +10,7 @@ const LOST = {
   'file-server': 'file-server-unreachable',
 } as const satisfies Record<Helper, IncidentCode>;
 
-/** After a boot the observer is restarted like any target, beside all that a machine starts then. */
+/** After a boot the observer restarts like any target, while the machine is busy starting everything else. */
 const BOOT_GRACE_MS = 60_000;
 
 /**

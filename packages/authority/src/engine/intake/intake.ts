@@ -19,7 +19,7 @@ import { conditionsOf, whyChanged } from './preconditions.ts';
 
 /** Maximum attempts before intake refuses a command that keeps conflicting with the engine's own commits. */
 export const INTAKE_ATTEMPTS = 32;
-/** This machine's only instance; others come with `region/`. */
+/** The instance name of the daemon's own machine. */
 const INSTANCE = 'local';
 
 export interface IntakeContext {
@@ -60,7 +60,7 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
     }
     const held = await journal.read('target', command.target);
     if (command.ifGeneration !== undefined && command.ifGeneration !== (held?.generation ?? 0)) break;
-    // If the target has a replica on duty, its transaction makes this check instead.
+    // If the target has a current replica, its transaction makes this check instead.
     const home = held === null || onDuty(held.value) === null ? ports.home?.standing(command.target) : undefined;
     const away = home?.kind === 'elsewhere' ? whyNotHome(command.target, home, true) : null;
     if (away !== null) return refused(away);

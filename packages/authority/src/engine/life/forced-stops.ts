@@ -10,7 +10,6 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { put, type Versioned } from '../journal.ts';
 import type { LifeCore, ReleaseRegistry } from './release-registry.ts';
 
-/** The actor of a target. */
 interface Host {
   readonly target: string;
   readonly record: Versioned<TargetRecord> | null;

@@ -10,7 +10,6 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Causes } from '../incidents/incident-tracker.ts';
 import { MachineLiveness, SILENT_INCIDENT_MS } from './liveness.ts';
 
-/** The actor of a target. */
 interface HostedTarget {
   readonly target: string;
   readonly record: { readonly value: TargetRecord } | null;

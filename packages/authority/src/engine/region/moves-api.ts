@@ -16,7 +16,7 @@ export interface LocalStanding {
   readonly state: 'admitted' | 'stopped';
   /** The state that an operator requested. A leave does not change it. */
   readonly wanted: 'running' | 'down' | 'held' | 'removed';
-  /** The release that is on duty, or was on duty last. */
+  /** The current release, or else the last one. */
   readonly admitted: { readonly plan: Digest; readonly release: Digest } | null;
   /** True if an operator's command is in the target's queue. */
   readonly busy: boolean;

@@ -9,7 +9,7 @@ import { put } from '../journal.ts';
 import { REGION } from './move-intake.ts';
 import type { SealedPlan } from './moves-api.ts';
 
-/** One commit records what a deployment records up to `sealed`, and retains the release. A repeat writes nothing. */
+/** In one commit, retains an arriving release and records it as sealed. A repeat writes nothing. */
 export async function prepareArrival(
   { ports, options, journal }: IntakeContext,
   target: string,
@@ -23,7 +23,7 @@ export async function prepareArrival(
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     const [held, known] = await Promise.all([journal.read('target', target), journal.read('incarnation', incarnation)]);
     const record = held?.value ?? blankTarget(target, options.machine);
-    // The service is wanted elsewhere, so an operator's earlier `down` on this machine is over.
+    // The service runs on another machine, so an operator's earlier `down` on this machine no longer applies.
     const isOver = ports.home?.standing(target).kind === 'elsewhere' && record.down?.left === undefined;
     const left = isOver && record.down !== undefined ? { down: { ...record.down, left: true as const } } : null;
     if (known !== null && left === null && isKept(record, subject)) return ok(subject);

@@ -4,7 +4,7 @@ import type { Causes, IncidentTracker } from '../incidents/incident-tracker.ts';
 import type { RegionTrouble } from './moves-api.ts';
 
 /**
- * Returns a function that takes the region's complete list of troubles and updates their subjects' incidents to match.
+ * Returns a function that takes the region's complete list of problems and updates their subjects' incidents to match.
  */
 export function troubleReporter(incidents: Pick<IncidentTracker, 'report'>): (all: readonly RegionTrouble[]) => void {
   let reported: readonly string[] = [];

@@ -28,7 +28,7 @@ export interface RolloutView
   readonly waitingOn: WaitNote | null;
   /** The oldest first. */
   readonly decisions: readonly (Omit<RolloutDecision, 'at'> & { readonly at: string })[];
-  /** Why it is `aborting` or `aborted`. */
+  /** Why the rollout is `aborting` or `aborted`. */
   readonly refusal: Refusal | null;
   readonly since: string;
 }

@@ -23,7 +23,7 @@ const UNSURE = new Set(['state-gone', 'lease-row-unreadable'] as const);
 export class StateWatch {
   readonly #core: EngineCore;
   readonly #check: StateCheck;
-  /** The actors whose target has a state and a replica on duty. */
+  /** The actors whose target has a state and a current replica. */
   readonly #watched = new Set<TargetActor>();
   /** The actors whose check from an earlier round is still running. */
   readonly #busy = new Set<TargetActor>();
@@ -36,7 +36,7 @@ export class StateWatch {
     this.#check = check;
   }
 
-  /** Checks the target now, and then in every round while it is on duty. Never rejects. */
+  /** Checks the target now, and then in every round while it has a current replica. Never rejects. */
   async lookAt(actor: TargetActor | undefined): Promise<void> {
     if (actor === undefined || this.#core.stopped) return;
     await this.#look(actor).catch((fault: unknown) => this.#core.fault(fault, actor.target));

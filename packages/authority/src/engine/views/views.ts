@@ -58,7 +58,7 @@ async function neverRun(core: EngineCore, target: string): Promise<TargetView> {
 interface Unread {
   readonly code: IncidentCode | 'incumbent-unseen' | 'route-unreadable' | 'manager-unreachable';
   readonly detail: string;
-  /** On the monotonic clock, where that is known. */
+  /** On the monotonic clock, if that is known. */
   readonly sinceMs?: number | undefined;
 }
 
@@ -96,7 +96,7 @@ async function lastFailureOf({ journal }: EngineCore, { restarts }: TargetActor)
   return lastFailure === null ? {} : { lastFailure };
 }
 
-/** One target from records and live evidence; what cannot be read shows as null with an incident, never as a guess. */
+/** Builds a target's view from records and live evidence. An unreadable part is `null` and shows an incident. */
 export async function targetView(core: EngineCore, actor: TargetActor | null, target: string): Promise<TargetView> {
   const held = actor === null ? null : await core.journal.read('target', target);
   if (actor === null || held === null) return neverRun(core, target);

@@ -7,13 +7,13 @@ import { shapeOf } from '../serve.ts';
 type JsonSchema = z.core.JSONSchema.BaseSchema;
 
 const COMPONENTS = '#/components/schemas/';
-/** zod writes each of its own formats out as a long pattern, and bounds every integer by what JavaScript holds. */
+/** Removes zod's noise: a long pattern for each format, and the safe-integer bounds of each integer. */
 const brief = ({ jsonSchema }: { jsonSchema: JsonSchema }): void => {
   if (jsonSchema.format === 'date-time') delete jsonSchema.pattern;
   if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum;
   if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum;
 };
-/** `input` leaves an answer open for the fields that a later release adds. A strict request stays closed. */
+/** `input` lets a response gain fields in a later release. A strict request still rejects unknown fields. */
 const WRITING = { io: 'input', override: brief } as const;
 
 const capital = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1);

@@ -60,7 +60,7 @@ export class InitProcess {
     signal(this.#identity, 'SIGKILL', this.#from);
   }
 
-  /** Whether it was seen gone in time. */
+  /** Resolves to whether the process exited within the limit. */
   gone(timers: Timers): Promise<boolean> {
     return new Promise((resolve) => {
       let left = END_LIMIT_MS / LOOK_MS;

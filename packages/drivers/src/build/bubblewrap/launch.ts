@@ -10,7 +10,7 @@ export interface Launcher {
   /** Absolute path of `bwrap`. */
   readonly bubblewrap: string;
   readonly privilege: Privilege;
-  /** The filter of system calls; `null` where this architecture has none. */
+  /** The filter of system calls; `null` if this architecture has none. */
   readonly seccomp: Buffer | null;
 }
 

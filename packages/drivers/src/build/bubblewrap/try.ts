@@ -9,7 +9,6 @@ import { seccompFilter } from './seccomp.ts';
 import { systemView } from './view.ts';
 import { type Privilege } from './words.ts';
 
-/** What sandboxes of this machine can do. */
 export interface SandboxAbilities {
   /**
    * The limits of a binding that this machine can enforce. A step that asks for another is refused, naming the limit.

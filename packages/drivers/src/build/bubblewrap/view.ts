@@ -93,6 +93,6 @@ export async function covers(shown: readonly Shown[], hidden: readonly string[])
   );
 }
 
-/** Whether `path` is `directory` or lies in it; both without links and dots. */
+/** Whether `path` is `directory` or inside it. Both must be resolved paths. */
 export const isBelow = (path: string, directory: string): boolean =>
   path === directory || path.startsWith(directory === '/' ? '/' : `${directory}/`);

@@ -6,8 +6,8 @@ import { isBelow, type Shown } from './view.ts';
 export const DESCRIPTORS = { words: 3, status: 4, seccomp: 5, made: 6 } as const;
 
 /**
- * How the step becomes nobody. `root`: the sandbox is made by root, and the program is started as an unprivileged
- * user of the machine. `user-namespace`: the sandbox is made in a user namespace of Idunn's own user.
+ * How a build step drops its privileges. `root`: the sandbox is made by root, and the program is started as an
+ * unprivileged user of the machine. `user-namespace`: the sandbox is made in a user namespace of Idunn's own user.
  */
 export type Privilege = 'root' | 'user-namespace';
 

@@ -18,7 +18,7 @@ export async function inTree(tree: string, path: string): Promise<string | null>
   return real === tree || real?.startsWith(tree + sep) === true ? real : null;
 }
 
-/** `null` unless it is a file of the tree, of at most a mebibyte. */
+/** Reads a file of the source tree. `null` if it is not a regular file of at most 1 MiB. */
 export async function textInTree(tree: string, path: string): Promise<string | null> {
   const file = await inTree(tree, path);
   if (file === null) return null;
@@ -56,7 +56,7 @@ export function addDockerfile(tar: Pack, text: string): void {
   tar.entry({ name: '.dockerignore' }, `${BUILD_FILE}\n.dockerignore\n`);
 }
 
-/** Adds what is not ignored, with the modes of an ordinary checkout. It follows no link. */
+/** Adds the files that are not ignored, with the modes of an ordinary checkout. Follows no symlink. */
 export async function addDirectory(tar: Pack, top: string, rules: Ignoring, below = ''): Promise<void> {
   for (const child of (await readdir(join(top, below))).sort()) {
     const name = join(below, child);

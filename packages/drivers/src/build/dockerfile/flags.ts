@@ -2,7 +2,7 @@ import { DockerfileFault, expandWords, type Instruction, type Variables } from '
 
 interface FlagContext {
   readonly variables: Variables;
-  /** The engine's name for what a `from` names. */
+  /** Translates the value of a `from` flag into the container engine's name for it. */
   readonly source: (written: string) => string;
   readonly cacheScope: string;
   readonly hasHostNetwork: boolean;
@@ -82,7 +82,7 @@ function mountOf(written: string, line: number, { variables, source, cacheScope 
   return [`--mount=${[...options].map(([name, value]) => (value === '' ? name : `${name}=${value}`)).join(',')}`];
 }
 
-/** The engine itself fetches what `ADD` names, from outside the network of the build. */
+/** The container engine fetches the URLs of `ADD` itself, outside the build's network. */
 export function checkFetching({ keyword, text, line }: Instruction, hasHostNetwork: boolean): void {
   if (keyword === 'ONBUILD' && !isPlainTrigger(text)) {
     throw new DockerfileFault(line, 'ONBUILD is not supported with ADD, a flag or a here-document');

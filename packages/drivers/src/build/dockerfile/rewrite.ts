@@ -29,7 +29,7 @@ export interface Rewritten {
   readonly text: string;
   /** Files to add to the context, by name: the here-documents of `COPY`. */
   readonly files: ReadonlyMap<string, string>;
-  /** The values of the arguments that it declares. */
+  /** The values of the declared build arguments. */
   readonly args: Variables;
 }
 

@@ -6,7 +6,7 @@ import { unlinkIfThere } from '../../system/files.ts';
 import type { Repository } from './objects.ts';
 import { HEAD, unreachable } from './origin.ts';
 
-/** Replaces `file` by a Git bundle of what an object cache fetched last, with its whole history. */
+/** Replaces `file` by a Git bundle of the cache's last fetched commit, with its whole history. */
 export async function writeBundle({ git, directory, signal }: Repository, file: string): Promise<Outcome<'written'>> {
   const draft = `${file}.partial`;
   try {

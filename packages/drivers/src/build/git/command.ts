@@ -24,7 +24,7 @@ const CONFIGURATION = [
   'gc.auto=0',
   'maintenance.auto=false',
   'http.followRedirects=false',
-  // A transfer that stands still for 30 s is given up.
+  // Abort a transfer that stalls for 30 s.
   'http.lowSpeedLimit=1',
   'http.lowSpeedTime=30',
   'protocol.allow=never',

@@ -19,7 +19,6 @@ export interface TreeEntry {
   readonly path: string;
 }
 
-/** A submodule as the tree records it. */
 export interface RecordedLink {
   readonly path: string;
   readonly commit: string;

@@ -10,7 +10,7 @@ import type { Git } from './process.ts';
 export interface CommitView {
   readonly ref: string;
   readonly commit: string;
-  /** Its plain files. */
+  /** The commit's regular files. */
   readonly files: readonly TreeEntry[];
   /** One call at a time. `null`: no plain file, or larger than the limit. */
   readonly read: (path: string, limitBytes: number) => Promise<Buffer | null>;

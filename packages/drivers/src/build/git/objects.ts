@@ -85,7 +85,7 @@ export async function inspectCommit<T = null>(
 }
 
 interface Answer extends BatchHeader {
-  /** `null` when it is over the limit. */
+  /** `null` if the object exceeds the size limit. */
   readonly content: Buffer | null;
 }
 

@@ -143,7 +143,7 @@ async function unread(
 
 const isForeign = (stderr: string): boolean => /detected dubious ownership/.test(stderr);
 
-/** `reader`: the account that read, where it is not the daemon's own. */
+/** `reader` is the user that Git ran as, unless that is the daemon's user. */
 export function unreachable(origin: string, stderr: string, signal: AbortSignal, reader?: string): Outcome<never> {
   if (signal.aborted) return withdrawn(origin);
   if (isForeign(stderr)) return foreign(origin, stderr);

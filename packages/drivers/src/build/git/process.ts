@@ -53,7 +53,7 @@ export interface GitProgram {
   /** A PEM file of certificates to trust for https origins, instead of the system's. */
   readonly certificates: string | null;
   readonly reader: Reader;
-  /** Absolute path of `bwrap`; `null` where it is not installed. */
+  /** Absolute path of `bwrap`; `null` if it is not installed. */
   readonly bubblewrap: string | null;
   /** Exposes the object caches if the reader cannot reach them directly. */
   readonly opening: Opening | null;

@@ -9,7 +9,7 @@ const PARTS = ['HEAD', 'objects', 'refs'] as const;
 const POINTER_LIMIT_BYTES = 8_192;
 
 export interface FoundRepository {
-  /** The directory with its data. */
+  /** The directory with Git's data. */
   readonly repository: string;
   /** Every directory that git enters: a linked worktree, or a submodule, has its data elsewhere. */
   readonly entered: readonly string[];

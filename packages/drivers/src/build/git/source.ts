@@ -56,7 +56,7 @@ export interface GitSourceOptions {
   readonly bubblewrap?: Bubblewrap;
   /** A PEM file of certificates to trust for https origins, instead of the system's. */
   readonly certificates?: string;
-  /** Without it, no origin gets a credential, and none is read over ssh. */
+  /** If omitted, no origin gets a credential, and none is read over ssh. */
   readonly privateOrigins?: PrivateOrigins;
   /**
    * The directory of pushed commits, with one subdirectory per target. It is not a cache. If omitted, pushes are not

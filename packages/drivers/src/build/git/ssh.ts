@@ -120,7 +120,7 @@ async function notPinned(visit: Visit, { host, port }: SshOrigin, keyscan: strin
   );
 }
 
-/** As `ssh-keygen -l` prints it. */
+/** In the format of `ssh-keygen -l`. */
 const fingerprintOf = (key: string): string =>
   `SHA256:${hash('sha256', Buffer.from(key.split(' ')[1] ?? '', 'base64'), 'base64').replace(/=+$/, '')}`;
 

@@ -1,7 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { StringDecoder } from 'node:string_decoder';
 
-/** So many last lines are kept of each stream. */
+/** How many final lines are kept of each stream. */
 export const LAST_LINES = 30;
 const LINE_LIMIT_CHARACTERS = 2_000;
 

@@ -17,7 +17,7 @@ export interface StepSurroundings extends SecretSources {
   readonly timers: Timers;
 }
 
-/** Runs one step by its confinement, within its limits of time and output. */
+/** Runs one build step in its sandbox, within its limits of time and output. */
 export async function runStep<Grant extends RunnerGrant>(
   surroundings: StepSurroundings,
   confinement: Confinement<Grant>,
@@ -92,7 +92,7 @@ async function drain(from: Readable | null, redactor: Redactor, add: StepChunk, 
   try {
     for await (const chunk of redacted(from, redactor)) if ((await add(chunk)) === 'over') over();
   } catch (error) {
-    // The pipe was destroyed because somebody outside the step held it open.
+    // The pipe was destroyed because a process outside the step held it open.
     if ((error as NodeJS.ErrnoException).code !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;
   }
 }

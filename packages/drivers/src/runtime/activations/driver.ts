@@ -199,7 +199,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
       listeners.push(listener);
       supervisor.subscribe(listener);
     },
-    // The engine refuses a plan with companions where these are missing.
+    // If these methods are missing, the engine refuses a plan with companions.
     ...(supervisor.startJoined === undefined ? {} : companionPort),
     watch,
     onWatch: (listener) => void watchers.push(listener),

@@ -4,12 +4,12 @@ import type { JoinedProcess, Joining, JoinRequest } from '../supervisor/joining.
 
 type Workload = Pick<Joining, 'joined'> & { join(request: JoinRequest): Promise<Outcome<JoinedProcess>> };
 
-/** Ends that are kept for whoever asks again. */
+/** How many job results are kept for repeated requests. */
 const ENDS_LIMIT = 1_024;
 
 /** A job is a process that joins its activation under the job's name. */
 export function createJobs(workload: Workload): JobPort {
-  /** Until somebody has asked for its end: a quick job is gone before that, and its exit with it. */
+  /** Keep each job until its result is requested. Otherwise a quick job's exit status would be lost. */
   const started = new Map<string, JoinedProcess>();
   const ends = new Map<string, JobEnd>();
   const keyOf = ({ activation, job }: JobProcess): string => `${activation}/${job}`;

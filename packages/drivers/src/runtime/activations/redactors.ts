@@ -9,7 +9,9 @@ const WITHHELD: Redactor = {
   redact: (text) => text.replaceAll(/[^\n]+/g, '[withheld: secret-key-unusable]'),
 };
 
-/** Knows what to hide in the output of each activation, also after a reboot has emptied the runtime directory (F30). */
+/**
+ * Redacts the secrets in the output of each activation, also after a reboot has emptied the runtime directory (F30).
+ */
 export class Redactors {
   readonly #runtime: string;
   readonly #given: GivenSecrets | undefined;

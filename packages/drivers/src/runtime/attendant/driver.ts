@@ -189,7 +189,7 @@ class Attendants implements AttendantDriver {
     return seen({ presence, ageMs: this.#options.clock.monotonicMs() - atMs });
   }
 
-  /** The period in which the attendant was heard. Silence outside it says nothing about the program. */
+  /** The period in which the attendant was responding. Silence outside it says nothing about the program. */
   listened(activation: string): { readonly sinceMs: number; readonly untilMs: number } | null {
     if (!this.#lines.has(activation)) return null;
     const nowMs = this.#options.clock.monotonicMs();

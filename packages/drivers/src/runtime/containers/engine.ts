@@ -146,7 +146,7 @@ export class ContainerEngine {
     return call(this.socket, asked, async (answer) => ({ read: readFrames(answer, take).catch(() => undefined) }));
   }
 
-  /** Kills it and removes it with its volumes. Safe to repeat. */
+  /** Kills the container and removes it with its volumes. Safe to repeat. */
   async remove(container: string): Promise<Outcome<unknown>> {
     const path = `/containers/${container}`;
     // Podman's forced removal alone would first wait ten seconds for SIGTERM to work.

@@ -59,7 +59,7 @@ export class ReleaseImages {
     return refused(refusal('image-volume-unplaced', `The image keeps data in ${loose.join(' and ')}.`));
   }
 
-  /** Takes the images of deleted releases out of the engine. What fails is tried again the next time. */
+  /** Removes the images of deleted releases from the container engine. The next call retries any failures. */
   async collect(): Promise<void> {
     const { engine, directory, releaseDirectory } = this.#options;
     for (const hex of await namesIn(directory)) {

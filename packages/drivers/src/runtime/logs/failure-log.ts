@@ -12,7 +12,7 @@ import type { LogName } from './port.ts';
 /** The steps that can fail before a launch. Each is also the process name of its log. */
 export type FailedPart = 'build' | 'rehearsal';
 
-/** Of a longer log, half of this is kept from each end. */
+/** A longer log is cut in the middle to this size. */
 export const FAILURE_LOG_BYTES = 4 * 1_048_576;
 /** Kept for each target and part. */
 export const KEPT_FAILURE_LOGS = 5;

@@ -5,7 +5,6 @@ import { spansIn, timesOf } from '../activations/log-times.ts';
 import { absent, bytesOf, LogCursor, type Start, statsOf } from './log-cursor.ts';
 import type { LogName, LogReader, LogRequest, TimedLine } from './port.ts';
 
-/** What the workload driver offers about an activation's logs. */
 export interface LogSource {
   logTail(target: string, activation: string, lines: number): Promise<readonly string[]>;
   redact(activation: string, text: string): Promise<string>;

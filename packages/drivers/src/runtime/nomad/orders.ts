@@ -19,6 +19,6 @@ export interface StarterOrders {
 export interface StarterReceipt {
   readonly pid: number;
   readonly allocation: string;
-  /** The directory of its control group. */
+  /** The directory of the program's control group. */
   readonly group: string;
 }

@@ -55,7 +55,6 @@ export type ObserverWord =
       readonly refusal: { readonly code: string; readonly reason: string } | null;
     };
 
-/** What a session needs of a socket. */
 export interface SessionSocket {
   on(event: 'data', take: (chunk: Buffer) => void): unknown;
   write(text: string): unknown;

@@ -58,7 +58,7 @@ function isProgram({ words, cwd }: CommandLine, at: number, { file, module }: Se
 const names = (word: string, file: string, cwd: string): boolean =>
   meets(word, file, cwd) ?? (!isAbsolute(word) && file.endsWith(`/${normalize(word)}`));
 
-/** Whether a path leads to the file; `null` where it leads to none at all. */
+/** Whether a path resolves to the file. `null` if it resolves to no file at all. */
 function meets(path: string, file: string, cwd: string): boolean | null {
   const sealed = realFile(file);
   const found = ENDINGS.map((ending) => realFile(resolve(cwd, `${path}${ending}`))).filter((real) => real !== null);

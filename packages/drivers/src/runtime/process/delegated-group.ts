@@ -101,7 +101,7 @@ async function scopeOf(fleet: string, hierarchy: Hierarchy, timers: Timers): Pro
   const set = properties.map((property) => `--property=${property}`);
   const scope = [manager, '--scope', '--quiet', '--collect', `--unit=${unit}`, ...set, 'cat'];
   const [program, args] = standing === '' ? ['systemd-run', scope] : ['cat', []];
-  // The keeper exits when the daemon's death closes its input.
+  // This placeholder process exits when the daemon's death closes its input.
   const keeper = spawn(program, args, { cwd: '/', detached: true, stdio: ['pipe', 'pipe', 'ignore'] });
   const withdraw = timers.after(ANSWER_MS, () => keeper.kill('SIGKILL'));
   keeper.stdin.on('error', () => undefined);

@@ -15,7 +15,7 @@ export interface Image {
 /** What identifies the running program if it is a script or is exec'd by a start script. */
 type Marks = Pick<Ticket, 'script' | 'becomes'>;
 
-/** Resolves a command's interpreter and computes its marks. Omit `digests` for a process that is never verified. */
+/** Resolves a command's interpreter and records what will run. Omit `digests` for a process that is never verified. */
 export async function executed(
   command: LaunchWords,
   digests?: FileDigests,
@@ -27,7 +27,10 @@ export async function executed(
   return marks.ok ? ok({ words, marks: marks.value }) : marks;
 }
 
-/** Computes the marks for the ticket. `named` is the program as written; `argv` is what actually executes. */
+/**
+ * Computes the values that later verify the process. `named` is the program as written; `argv` is what actually
+ * executes.
+ */
 export async function marksOf(
   named: string,
   { argv, becomes, environment }: LaunchWords,

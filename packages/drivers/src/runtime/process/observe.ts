@@ -66,7 +66,7 @@ async function look(
     const entryPath = standing === 'waiting' && ticket.gate !== undefined ? ticket.gate.launcher.entry : ticket.entry;
     const [executable, entry] = await Promise.all([
       digests.of(executablePath),
-      // A manager may give it other mounts than the daemon has.
+      // systemd or a container may give the process other mounts than the daemon has.
       entryPath === null ? null : digests.of(`${ticket.manager ? `/proc/${identity.pid}/root` : ''}${entryPath}`),
     ]);
     const still = await stat(executablePath, { bigint: true });

@@ -13,7 +13,7 @@ export interface OthersEnded {
   readonly left: readonly ProcessIdentity[];
 }
 
-/** Between two looks at processes that were killed. */
+/** The polling interval while killed processes exit. */
 const LOOK_MS = 2;
 
 /** Kills exactly these processes, waits up to `killMs`, and reports which are gone. */

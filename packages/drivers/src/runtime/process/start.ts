@@ -28,7 +28,7 @@ import { namespaceFor } from './writable/view.ts';
 export interface ProcessHost {
   readonly from: Standpoint;
   readonly hierarchies: readonly Hierarchy[];
-  /** Where the fleet's groups are made; `null` where none can be. */
+  /** The parent of the fleet's control groups. `null` if Idunn cannot create any. */
   readonly room: { readonly hierarchy: Hierarchy; readonly path: string } | null;
   readonly prlimit: string | null;
 }
@@ -161,7 +161,7 @@ export function clearGroups(activation: string, machine: ProcessHost, group: str
   dropLimits({ hierarchies: machine.hierarchies, name: legacyName(fleet, activation) });
 }
 
-/** Where an activation's group would be; `null` where none can be made. */
+/** The path of an activation's control group. `null` if Idunn cannot create one. */
 export const groupOf = ({ room }: ProcessHost, activation: string): string | null =>
   room === null ? null : join(room.path, activation);
 

@@ -30,7 +30,7 @@ const ticketSchema = z.strictObject({
     z.custom<ManagerContract>((value) => typeof value === 'object' && value !== null && 'driver' in value),
   ),
   singleProcess: z.boolean(),
-  /** It serves on a Unix socket. */
+  /** The program serves on a Unix socket. */
   socket: z.exactOptional(z.literal(true)),
   argv: digest,
   /** The size of argv in memory, including the terminating zeros. */

@@ -9,7 +9,7 @@ export interface WindowSize {
 
 /** An operator's command, to run in the same environment as a running activation's program. */
 export interface ExecOrders extends Omit<LaunchRequest, 'requestId' | 'start'> {
-  /** Its id: one path segment. */
+  /** The id of this run. It is a valid path segment. */
   readonly run: string;
   /** Empty for a shell. */
   readonly command: readonly string[];

@@ -23,7 +23,7 @@ export interface JoinRequest extends Omit<LaunchRequest, 'requestId' | 'start'> 
 export interface Attached {
   /** The paths of input, output and errors: three fifos, or the same terminal three times. */
   readonly streams: readonly [string, string, string];
-  /** It sees the state and the activation's directory read-only. */
+  /** The process sees the state and the activation's directory read-only. */
   readonly isReadOnly: boolean;
 }
 
@@ -53,7 +53,7 @@ export interface JoinedProcess {
   wasCutOff(): boolean;
   /** What runs (I2), and the digest of the argv that it was started with. */
   observe(): Promise<Evidence<ObservedRuntime & { readonly launchedArgv: ObservedRuntime['argv'] }>>;
-  /** Ends it and its descendants, and no other process of the activation. */
+  /** Ends the joined process and its descendants, and no other process of the activation. */
   stop(graceMs: number): Promise<StopAnswer>;
   /** Like `stop`, but marks the work as interrupted. */
   cutOff(graceMs: number): Promise<StopAnswer>;

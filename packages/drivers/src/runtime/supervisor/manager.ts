@@ -19,7 +19,7 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
    * whose argv ends with them. After any wrapper, the process must have its own cgroup v2 group.
    */
   start(request: ManagedStart<Contract>): Promise<Outcome<ManagedProcess>>;
-  /** Of a manager that confines its processes: runs one to its end, or until the abort. The caller removes the name. */
+  /** Only for managers that confine processes. Runs one until it exits or is aborted. The caller removes its name. */
   run?(start: ManagedStart<Contract>, signal: AbortSignal): Promise<Outcome<Exit>>;
   /** `absent` only if the manager confirms that it has nothing under the name and will start nothing. */
   find(name: string, contract: Contract): Promise<Evidence<ManagedState>>;
@@ -30,11 +30,11 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
   /** For a manager that allocates users: reserves the target's two. Their ids stay fixed until released. */
   reserveUsers?(target: string): Promise<Outcome<WorkloadIdentity>>;
   releaseUsers?(target: string): Promise<Outcome<'released'>>;
-  /** Its processes write into their fifo `output`, which the supervisor relays to the log. */
+  /** The manager's processes write into their fifo `output`, which the supervisor relays to the log. */
   readonly writesToFifo?: true;
-  /** That relay also copies the output to systemd's journal, under the target's name. */
+  /** The log relay also copies the output to systemd's journal, under the target's name. */
   readonly copiesToJournal?: true;
-  /** It gives each process its own mounts and session. So it can make the state read-only, and attach a terminal. */
+  /** The manager gives each process its own mounts and session, which allows a read-only state and a terminal. */
   readonly isolates?: true;
   /**
    * For a manager whose output reaches the logs late: resolves when the output so far is there. `last` also ends the
@@ -77,13 +77,13 @@ export interface ManagedStart<Contract extends ManagerContract> {
   readonly runs: RunsAs | null;
   /** The host paths that the process needs, mounted at the same locations: release, activation, sockets and state. */
   readonly paths: { readonly read: readonly string[]; readonly write: readonly string[] };
-  /** The mounts that show the launch's scratch paths and stores in its artifact; absent where it has none. */
+  /** The mounts that show the launch's scratch paths and stores in its artifact; absent if it has none. */
   readonly binds?: readonly Bind[];
   /** Replaces `binds` unless the manager `isolates`: an argv prefix that enters a mount namespace with them. */
   readonly enter?: readonly string[];
   /** Of an operator's command: its streams take the place of the fifo `output`. */
   readonly attached?: Attached;
-  /** Of a migration or a rehearsal. */
+  /** Set for a migration or a rehearsal. */
   readonly isolation?: Isolation;
 }
 
@@ -91,7 +91,7 @@ export interface ManagedStart<Contract extends ManagerContract> {
 export interface Isolation {
   /** A copy of the state, which the process sees in its place. The binding's mounts are then read-only. */
   readonly copy: string | null;
-  /** It keeps the service's network. Otherwise it has only a loopback interface of its own. */
+  /** The process keeps the service's network. Otherwise it has only a loopback interface of its own. */
   readonly network: boolean;
   /** Directories, files and sockets of the machine that it must not reach. `paths` are shown all the same. */
   readonly hidden: readonly string[];
@@ -109,7 +109,7 @@ export interface ManagedProcess {
   readonly pid: number;
   /** The manager's id of this one run: an invocation, a container, an allocation. */
   readonly run: string;
-  /** The manager's name for it, as an operator would type it. */
+  /** The manager's name for the process, as an operator would type it. */
   readonly unit: string;
 }
 

@@ -42,7 +42,7 @@ export interface Supervisor<Handle extends DriverHandle = DriverHandle>
   close(): void;
 }
 
-/** Needed where `canGate` is declared. */
+/** Required if the driver declares `canGate`. */
 export interface GatedStarts<Handle> extends Pick<WorkloadPort, 'rehearse'> {
   /**
    * Lets exactly this launcher exec its program, if the lease row names its activation at this epoch. Returns once the

@@ -37,7 +37,7 @@ const BOOKMARK = '.journal';
 /** Exit codes from here on are systemd's own, and mean that setup failed before the program ran. */
 const FIRST_SETUP_CODE = 200;
 const SIGKILL = 9;
-/** Between two looks at the unit of a migration, in milliseconds. */
+/** The polling interval for a migration's unit. */
 const LOOK_MS = 25;
 
 /** Runs each activation as a transient service of the system's systemd. */
@@ -105,7 +105,7 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
     const { unit } = started.value;
     let facts = await read(unit);
     for (; facts.MainPID !== 0 && !signal.aborted; facts = await read(unit)) await pause(timers, LOOK_MS);
-    // systemd forgets a unit that somebody stopped, and its exit with it.
+    // systemd forgets a unit that was stopped from outside, including its exit status.
     return ok(exitOf(facts) ?? { code: null, signal: 'SIGTERM' });
   }
 

@@ -22,7 +22,7 @@ type Start = ManagedStart<SystemdContract>;
 
 const INFINITY = '18446744073709551615';
 const MS_REC = 0x4000;
-/** What systemd would add to the environment. `INVOCATION_ID` and `CREDENTIALS_DIRECTORY` stay. */
+/** The variables that systemd would add to the environment. `INVOCATION_ID` and `CREDENTIALS_DIRECTORY` stay. */
 const ADDED = ['PATH', 'LANG', 'USER', 'LOGNAME', 'HOME', 'SHELL', 'JOURNAL_STREAM', 'SYSTEMD_EXEC_PID'];
 
 const OFFLINE = ['PrivateNetwork', 'PrivateIPC'].map((name): UnitProperty => [name, ['b', true]]);

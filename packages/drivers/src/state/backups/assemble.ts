@@ -13,7 +13,7 @@ import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
 
 export interface AssembleRequest {
-  /** Names the work's directory and its draft. */
+  /** Names the scratch directory and the temporary file. */
   readonly id: string;
   readonly stores: readonly StateStore[];
   /** In a directory that exists. A file of that name is replaced. */

@@ -40,7 +40,7 @@ export async function backUpFor(
     return refused({ ...taken.refusal, remedy: `Remove the cause, and run idunn up ${target} again.` });
   }
   const losses = taken.ok ? (taken.value.manifest.losses ?? []) : [];
-  // Other flaws come from concurrent writes or were already in the state, and are tolerated.
+  // Other problems come from concurrent writes or were already in the state, and are tolerated.
   const lacking = losses.filter(({ kind }) => kind === 'odd-name').map(({ text }) => text);
   if (lacking.length === 0) return taken;
   await unlinkIfThere(file);

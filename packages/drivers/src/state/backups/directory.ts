@@ -6,7 +6,6 @@ import type { BackupManifest } from './manifest.ts';
 
 const ENDING = '.tar.gz';
 
-/** A backup file, and what its manifest says. */
 export interface BackupFile {
   readonly file: string;
   readonly bytes: number;

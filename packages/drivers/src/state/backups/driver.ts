@@ -22,7 +22,7 @@ export interface BackupDriver extends RestorePort {
   readonly scratch: Scratch;
   /** Runs work on a state after the backups and restores of it that are under way. */
   inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T>;
-  /** Takes the state's turn at once, also if the name of the file is not known yet. */
+  /** Queues behind other work on the state at once, even if the file's name is not known yet. */
   take(
     request: Omit<TakeRequest, 'file'> & { readonly file: string | Promise<string> },
     signal: AbortSignal,

@@ -33,7 +33,8 @@ export const manifestSchema = z.object({
   /** The first few entries of the state root that were omitted or not copied exactly. */
   flaws: z.array(z.string()),
   /**
-   * The flaws that mean a store's file is missing or may be wrong. Absent if there are no flaws, and in older backups.
+   * The `flaws` that mean a store's file is missing or may be wrong. Absent if there are no flaws, and in older
+   * backups.
    */
   losses: z.exactOptional(z.array(z.object({ kind: z.enum(LOSS_KINDS), text: z.string() }))),
   /** Warnings about an exact backup, such as a database that only its program can check. */

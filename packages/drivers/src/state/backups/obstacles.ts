@@ -8,7 +8,7 @@ import { parseMounts } from '../sqlite-lease/mounts.ts';
 import { inspectRoot } from '../sqlite-lease/store-file.ts';
 import type { BackupManifest } from './manifest.ts';
 
-/** For the lease file, the owner claim, and what the service writes until it has stopped. */
+/** Spare space for the lease file, the owner claim, and the service's writes until it stops. */
 const MARGIN = { bytes: 1_048_576, entries: 16 } as const;
 
 type Size = Pick<BackupManifest, 'entries' | 'contentBytes' | 'holeBytes'>;

@@ -24,7 +24,7 @@ export const isComplete = ({ manifest }: BackupFile): boolean =>
   manifest.unverified !== true && (manifest.losses ?? manifest.flaws).length === 0;
 
 export interface TakeRequest {
-  /** Names the work's directory and its draft. */
+  /** Names the scratch directory and the temporary file. */
   readonly id: string;
   readonly state: StateContract;
   readonly launch: LaunchContract;

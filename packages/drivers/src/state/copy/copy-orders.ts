@@ -12,7 +12,7 @@ export interface CopyOrders {
   readonly limitBytes: number;
   /** The copy is a backup and no program runs on it. Its databases are checked and all links are kept. */
   readonly isKept?: boolean;
-  /** Nothing is copied: the databases in `from`, which nobody writes, are checked. */
+  /** Copy nothing, and only check the databases in `from`, which must not be in use. */
   readonly checksOnly?: boolean;
   /** Idunn keeps its lease row in the declared databases, so none of them can be encrypted. */
   readonly carriesLease?: boolean;

@@ -64,7 +64,7 @@ export class Migrations implements MigrationPort {
         ({ manifest }) => manifest.warnings ?? [],
         () => [],
       );
-      // Run in the state's turn, so that no backup copies a half-migrated state.
+      // Queue behind other work on the state, so that no backup copies a half-migrated state.
       return this.#deps.backup.inTurn(stateOf(grant.plan).root, () => this.#runOnce(grant, before, signal));
     });
   }

@@ -54,8 +54,8 @@ interface Step {
 }
 
 /**
- * The lease port itself, blocking where SQLite and fsync block; `createSqliteLease` runs it off the main loop. Every
- * write is one `BEGIN IMMEDIATE` without a busy timeout, tried again and again until its deadline.
+ * The lease port. It blocks in SQLite and fsync, so `createSqliteLease` runs it off the main loop. Every write is one
+ * `BEGIN IMMEDIATE` without a busy timeout, retried until its deadline.
  */
 export class LeaseStores implements LeasePort {
   readonly #clock: Pick<Clock, 'monotonicMs'>;

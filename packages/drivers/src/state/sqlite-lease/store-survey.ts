@@ -41,7 +41,7 @@ export interface SurveyedRoot {
 export const identityOf = (status: BigIntStats, root: BigIntStats): string =>
   root.birthtimeNs === root.ctimeNs ? `${status.ino}` : `${status.ino}:${status.birthtimeNs}`;
 
-/** Compares one store with what the marker noted of it. */
+/** Compares one store with its entry in the state's marker file. */
 export function surveyStore(top: SurveyedRoot, store: StateStore, noted: StoreNote | undefined): StoreSurvey {
   const path = join(top.root, store.path);
   const status = statusOf(path);

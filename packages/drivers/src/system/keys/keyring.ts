@@ -83,7 +83,7 @@ export function openKeyring(state: string, clock: Clock): Keyring {
     const now = clock.wallMs();
     return createKeyFile(file, { purpose, notBeforeMs: now, notAfterMs: now + VALIDITY_MS });
   };
-  /** Only what is missing is made; a key that is there and cannot be used is refused, never replaced. */
+  /** Create only a missing key. An existing key that is unusable is refused, never replaced. */
   const ensure = async (file: string, purpose: KeyPurpose): Promise<Outcome<KeyFile>> => {
     const loaded = await load(file, purpose);
     return loaded.ok || loaded.refusal.code !== 'key-missing' ? loaded : make(file, purpose);

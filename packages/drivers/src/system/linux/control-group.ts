@@ -214,7 +214,7 @@ function readIfThere(file: string): string | null {
   }
 }
 
-/** Turns a controller on for the groups below `directory`, as far up as it is missing; true when it is there. */
+/** Enables a controller for the groups below `path`, and in its ancestors if needed. Returns whether it is on. */
 export function delegateController(hierarchy: Hierarchy, path: string, controller: string): boolean {
   const directory = join(hierarchy.mount, path);
   const has = (at: string): boolean =>

@@ -14,11 +14,11 @@ export interface LimitPlan {
 /** The means of enforcing limits on this machine. */
 export interface LimitDeps {
   readonly hierarchies: readonly Hierarchy[];
-  /** The activation's group in the unified hierarchy; `null` where there is none. */
+  /** The activation's group in the unified hierarchy; `null` if there is none. */
   readonly group: { readonly hierarchy: Hierarchy; readonly path: string } | null;
   /** Name of the version 1 groups, `idunn-FLEET/ACTIVATION`. */
   readonly name: string;
-  /** Absolute path of `prlimit`; `null` where it is not installed. */
+  /** Absolute path of `prlimit`; `null` if it is not installed. */
   readonly prlimit: string | null;
 }
 

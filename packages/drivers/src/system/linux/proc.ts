@@ -67,7 +67,7 @@ export const processIds = (): readonly number[] =>
     .filter((name) => /^\d+$/.test(name))
     .map(Number);
 
-/** The words of argv, as the process shows them now. */
+/** The process's current argv. */
 export async function readArgv(pid: number): Promise<readonly string[]> {
   const text = await readFile(`/proc/${pid}/cmdline`, 'utf8');
   return text === '' ? [] : text.replace(/\0$/, '').split('\0');

@@ -32,10 +32,10 @@ const NO_NAMESPACE = /namespace|uid map|RTM_NEWADDR|not permitted|permission den
 export interface Failure {
   /** Bubblewrap's error output. */
   readonly said: string;
-  /** Its version string, such as `bubblewrap 0.6.1`. */
+  /** Bubblewrap's version string, such as `bubblewrap 0.6.1`. */
   readonly version: string;
   readonly uid: number;
-  /** The text of a kernel setting; `null` where this kernel has none of the name. */
+  /** The text of a kernel setting; `null` if this kernel has none of the name. */
   readonly setting: (name: string) => string | null;
 }
 

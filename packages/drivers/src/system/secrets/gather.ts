@@ -14,7 +14,7 @@ export interface StoredSecrets extends Pick<SecretStore, 'read'>, Partial<Pick<S
 
 /** The dependencies for reading secrets. */
 export interface SecretSources {
-  /** Without one, no secret is stored. */
+  /** If omitted, stored secrets are unavailable. */
   readonly secretStore?: StoredSecrets;
   /** The home directory of the daemon's user, where commands find their configuration. */
   readonly home?: string;

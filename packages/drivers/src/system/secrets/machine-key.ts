@@ -10,7 +10,7 @@ export type MachineKeys = readonly Buffer[];
 
 export const freshKey = (): Buffer => randomBytes(KEY_BYTES);
 
-/** The file holds one key a line, in base64. None where there is no file. */
+/** The file holds one base64 key per line. A missing file means no keys. */
 export async function readKeys(file: string): Promise<Outcome<MachineKeys>> {
   if (!existsSync(file)) return ok([]);
   const unusable = (why: string): Outcome<never> => refused(refusal('secret-key-unusable', why));

@@ -26,7 +26,7 @@ export interface SecretChange {
 /** The secrets of each target, encrypted under the machine's key. A change and its history entry are one commit. */
 export interface SecretStore {
   read(target: string, name: string): Promise<Outcome<Buffer>>;
-  /** Of one target, or of all. */
+  /** Lists the secrets of one target, or of all. */
   list(target?: string): Promise<readonly Omit<SecretRecord, 'schema' | 'encrypted'>[]>;
   /** Stores all of the values or none. */
   set(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;

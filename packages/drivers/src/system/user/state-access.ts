@@ -8,7 +8,7 @@ import { giveEntries, setOwner } from './tree.ts';
 import type { RunsAs } from './words.ts';
 
 const ROOT = 0;
-/** Owner may write, the workload's group may read; what is made inside belongs to that group. */
+/** The owner may write, and the workload's group may read. New entries inherit that group. */
 const DIRECTORY_MODE = 0o2750;
 const CLOSED_TO_ALL_MODE = 0o700;
 const FILE_MODE = 0o640;

@@ -5,8 +5,6 @@ import { SIDE_FILES } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
 import { LEASE_FILE } from './lease-carriers.ts';
 
-/** What SQLite keeps beside a database. */
-
 /** `directory`: the state root, or one on the way to a store. `files`: a store of files. */
 export type StatePart = 'directory' | 'files' | 'database' | 'lease-file';
 

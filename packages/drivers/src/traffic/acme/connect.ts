@@ -50,7 +50,7 @@ export async function connect(
     left.repeats -= 1;
     left.waitMs -= waitMs;
     await pause(timers, waitMs);
-    // If the authority has spent the request's nonce, it answers badNonce, and the library signs the request anew.
+    // If the CA has already seen the request's nonce, it answers badNonce, and the library signs again.
     return acme.axios.request(answer.config);
   });
   let accountKey = await readIfThere(store.accountKey);

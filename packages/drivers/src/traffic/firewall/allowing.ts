@@ -7,8 +7,8 @@ import { endpointsOf } from './table.ts';
 export type MembershipPort = Pick<RoutePort, 'read' | 'stage' | 'publish' | 'remove'>;
 
 /**
- * Keeps a route's firewall allows in step with its membership, for any route driver. A failed firewall write delays no
- * handover or restart: the route then reads as not allowed, and the keeper retries.
+ * Keeps a route's firewall rules in step with its membership, for any route driver. A failed firewall write delays no
+ * handover or restart: the route then reads as not allowed, and `keeper` retries.
  */
 export function allowing(port: MembershipPort, keeper: FirewallKeeper): MembershipPort {
   /** The newest stage of each route. Every daemon stages before it publishes, so this need not be durable. */

@@ -20,7 +20,7 @@ export const runNft: Nft = (words) =>
     });
   });
 
-/** Has the kernel check a table like Idunn's, without making it. */
+/** Asks the kernel to validate a table like Idunn's, without creating it. */
 export async function tryFirewall(fleet: string): Promise<DriverTrial> {
   const version = await runNft(['--version']);
   if (!version.ok && version.refusal.reason === NOT_INSTALLED) {

@@ -300,7 +300,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
         cuts.set(key, { atMs, withdraw: timers.after(withinMs, cut) });
       }
       return open(route, incarnation).then((count) => {
-        // Cancel the cut once drained, because the same build may return and later need a new drain.
+        // Once drained, cancel the forced disconnect, because the same build may return and need a new drain.
         if (count.kind !== 'seen' || count.value > 0) return count;
         cuts.get(key)?.withdraw();
         cuts.delete(key);

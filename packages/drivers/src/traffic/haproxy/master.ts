@@ -13,7 +13,7 @@ export interface Processes {
   readonly failedReloads: number;
   /** The worker that takes new connections. */
   readonly current: number;
-  /** Workers from before a reload. They finish what they have, and their servers cannot be changed. */
+  /** Workers from before a reload. They finish their requests, and their servers cannot be changed. */
   readonly old: readonly number[];
 }
 
@@ -30,7 +30,7 @@ export class Master {
     this.#timers = timers;
   }
 
-  /** What a worker answers to the commands, as one text. `set var` counts as experimental in HAProxy 2.6. */
+  /** Sends commands to a worker and returns its output. `set var` counts as experimental in HAProxy 2.6. */
   tell(worker: number, ...commands: readonly string[]): Promise<Outcome<string>> {
     return this.#ask(['experimental-mode on', ...commands.map((command) => `@!${worker} ${command}`)].join('; '));
   }

@@ -79,7 +79,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     return written;
   }
 
-  /** Makes nginx serve what is published. Only a publication replaces an edited fragment. */
+  /** Makes nginx serve the published routes. Only a new publication overwrites a file that was edited by hand. */
   async function follow(now: ProxyRoutes): Promise<Outcome<'adopted' | 'edited'>> {
     const moved = servedIn(now).filter((snapshot) => pointAtMember(places, snapshot));
     if (moved.length > 0) await syncPath(places.links);

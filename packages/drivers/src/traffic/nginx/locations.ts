@@ -16,7 +16,7 @@ const trustOf = ({ trustedProxies = LOOPBACK }: RouteContract): string => `$idun
 const ofTrusted = (name: string, header: string, own: string, theirs = '$idunn_said'): string =>
   `map "$idunn_trusted$http_${header}" $idunn_${name} { default "${own}"; "~^1(?<idunn_said>.+)" "${theirs}"; }`;
 
-/** nginx resolves `$realpath_root` anew for each request, so renaming a link switches without a reload. */
+/** nginx resolves `$realpath_root` again for each request, so renaming a link switches without a reload. */
 export const variablesOf = (contracts: readonly RouteContract[]): string[] => [
   'map $realpath_root $idunn_member { default ""; "~/(?<idunn_at>[0-9.]+:[0-9]+)$" $idunn_at; }',
   'map $http_upgrade $idunn_upgrade { default ""; ~*^websocket$ websocket; }',

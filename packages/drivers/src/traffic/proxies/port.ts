@@ -4,7 +4,6 @@ import type { RouteContract } from '@idunn/release';
 
 export type ProxyName = 'haproxy' | 'nginx';
 
-/** What every proxy driver is given. */
 export interface ProxyOptions {
   readonly fleet: string;
   /** The driver's private, durable directory. If it exists, the daemon loads the driver at startup. */

@@ -87,7 +87,7 @@ async function opened(path: string): Promise<Reading | null> {
   }
 }
 
-/** From where the last call stopped to the file's end. */
+/** Reads from where the last call stopped to the end of the file. */
 async function* linesOf(reading: Reading | null, signal: AbortSignal): AsyncGenerator<string[]> {
   if (reading === null) return;
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES);

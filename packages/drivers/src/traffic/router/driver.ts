@@ -105,7 +105,7 @@ const DURABLE_ANSWER_MS = 15_000;
 const OBSERVE_MS = 5_000;
 /** Timeout for replacing the router. Covers the successor's startup and everything that it waits for. */
 const SUCCEED_MS = 20_000;
-/** So many fit into one line of the control socket. */
+/** The batch size that fits into one line of the control socket. */
 const IDENTIFIED_AT_ONCE = 1_000;
 const ROUTER = { name: 'router', unreachable: 'router-unreachable', lost: 'router-answer-lost' } as const;
 

@@ -17,7 +17,7 @@ export type { RouteSettings };
 export interface RouteFiles {
   /** The targets that have settings. */
   targets(): readonly string[];
-  /** It throws for a file that cannot be read. */
+  /** Throws if the file cannot be read. */
   read(target: string): RouteSettings | null;
   /** Writes durably. `null` removes the file. */
   write(target: string, settings: RouteSettings | null): Promise<Outcome<'written'>>;

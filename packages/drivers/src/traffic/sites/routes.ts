@@ -173,7 +173,7 @@ export class SiteRoutes {
     const read = await port.read(route.name);
     const before = read.kind === 'seen' ? read.value.members : [];
     if (before.some((one) => one.incarnation === incarnation)) return ok(member);
-    // Records that were restored from a backup may have brought a service back.
+    // Restored records may have given the route back to a service.
     if (hasService(before)) return taken(route);
     const staged = await port.stage(target, unstripped, [member]);
     const published = staged.ok ? await port.publish(staged.value) : staged;

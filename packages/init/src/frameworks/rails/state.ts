@@ -35,7 +35,7 @@ function yamlOf(facts: Facts, path: string): Readonly<Record<string, unknown>> |
   try {
     return document.errors.length > 0 ? null : (Table.safeParse(document.toJS()).data ?? null);
   } catch {
-    // An alias without its anchor.
+    // The YAML has an alias without an anchor.
     return null;
   }
 }

@@ -38,7 +38,7 @@ export async function show(unit: UnitName): Promise<Properties> {
   return properties;
 }
 
-/** It sorts last, so that no other drop-in resets its condition. */
+/** This name sorts last, so that no other drop-in resets its condition. */
 const DROP_IN = 'zz-idunn-adopted.conf';
 
 export function dropInOf(environment: InstallEnvironment, { name, user }: UnitName): string {

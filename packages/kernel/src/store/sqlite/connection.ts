@@ -5,8 +5,8 @@ import { type CommitResult, StoreFault } from '../port.ts';
 import type { OperationName, Operations, ThreadAnswer, ThreadData, ThreadMessage, ThreadRequest } from './protocol.ts';
 
 /**
- * The connection to the store's thread. Requests queue while the thread works on a turn, and are then sent together as
- * the next turn.
+ * The connection to the store's thread. Requests queue while the thread is busy, and are then sent together as one
+ * `turn`.
  */
 export interface ThreadConnection {
   ask<Name extends OperationName>(name: Name, details: Operations[Name]['ask']): Promise<Operations[Name]['answer']>;

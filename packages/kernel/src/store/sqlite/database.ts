@@ -10,7 +10,6 @@ import { isFull, writeFault } from './faults.ts';
 import { createPrivateFile, publishFile, removeFile } from './files.ts';
 import { openDatabase, readHead, requireEnd, type StoreHead, writeHead } from './schema.ts';
 
-/** A record as it is stored. */
 export interface RecordRow {
   readonly id: string;
   readonly generation: number;

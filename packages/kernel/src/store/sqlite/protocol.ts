@@ -3,7 +3,6 @@ import type { CommitResult, RecordKey, StoreFault } from '../port.ts';
 import type { HistoryQuery, ListQuery, RecordRow } from './database.ts';
 import type { LockHolder } from './lock.ts';
 
-/** What the store's thread is started with. */
 export interface ThreadData {
   readonly file: string;
   readonly holder: LockHolder;
@@ -45,6 +44,6 @@ export type ThreadAnswer =
 export type ThreadMessage =
   | { readonly kind: 'opened' }
   | { readonly kind: 'not-opened'; readonly fault: ThreadFault }
-  /** The thread has processed every request of the turn. Slow ones get their reply later, as `late`. */
+  /** The thread has processed every request that was sent together. Slow ones get their reply later, as `late`. */
   | { readonly kind: 'turn'; readonly answers: readonly ThreadAnswer[] }
   | { readonly kind: 'late'; readonly answer: ThreadAnswer };

@@ -6,7 +6,7 @@ import { openFault, readFault } from './faults.ts';
 import { type StoreLock, takeLock } from './lock.ts';
 import type { Operations, ThreadAnswer, ThreadData, ThreadFault, ThreadMessage, ThreadRequest } from './protocol.ts';
 
-/** The store's own thread: it takes the lock, opens the database, and runs each turn in order. */
+/** The store's own thread: it takes the lock, opens the database, and runs the requests in order. */
 if (parentPort === null) throw new Error('this module is the store’s thread');
 const port = parentPort;
 const say = (message: ThreadMessage): void => port.postMessage(message);
@@ -72,7 +72,7 @@ function commitTogether(group: readonly Commit[], store: Database): readonly Thr
   });
 }
 
-/** Replies when the slow work finishes. Other turns continue meanwhile. */
+/** Replies when the slow work finishes. Other requests continue meanwhile. */
 function answerLate(id: number, work: Promise<number | null>): void {
   void work.then(
     (value) => say({ kind: 'late', answer: { id, ok: true, value } }),

@@ -5,7 +5,7 @@ import { changed, IDLE, record, type ServiceDecision, troubled, writeClaim } fro
 import { avoiding, sendIfNeeded, successorOf } from './arriving.ts';
 import { known, type ServiceEvidence } from './evidence.ts';
 
-/** The cut: stop the program, write the marker last, and flush everything to the bucket. */
+/** Gives up the service: stop the program, write the marker last, and flush everything to the bucket. */
 export function decideLeaving(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
   const { left, finished } = e.memory.done;
   if (left === undefined) return { kind: 'leave' };

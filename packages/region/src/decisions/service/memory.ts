@@ -20,7 +20,7 @@ export interface ActionResult {
   readonly copy?: Copy;
 }
 
-/** What was done in the present phase of a tenure. */
+/** The actions completed in the tenure's current phase. */
 interface Done {
   readonly survey?: Survey & { readonly stamp: number; readonly isLast: boolean };
   readonly installed?: Installed;

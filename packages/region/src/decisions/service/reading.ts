@@ -3,7 +3,7 @@ import { isSameRun } from '../../model/words.ts';
 import { known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { followedOf } from './report.ts';
 
-/** The claim is read this often by the two machines of a cut, for `HURRY_MS` at most. */
+/** While a move holds requests, both machines read the claim this often, for at most `HURRY_MS`. */
 const CUT_READ_MS = 25;
 const HURRY_MS = 20_000;
 const WAITING_READ_MS = 250;
@@ -26,7 +26,7 @@ export function readEveryMs(e: ServiceEvidence, readyForMs: number): number | nu
   return isAtRest(e, claim) ? null : UNSETTLED_READ_MS;
 }
 
-/** Whether this machine is the old or new home in a cut, so that clients are waiting for it. */
+/** Whether this machine is the old or new home in a move, so that clients are waiting for it. */
 export function isInCut(e: ServiceEvidence): boolean {
   const claim = known(e.claim);
   if (claim === null) return false;

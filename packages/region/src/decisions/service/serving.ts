@@ -68,7 +68,7 @@ function correct(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): Ser
   return writeClaim(e, claim, { settled: true, attempts: 0, wanted, release, needs, avoid, ...start, ...took });
 }
 
-/** A deployment that failed leaves its package in the mark, and a restored backup brings an old mark or none. */
+/** Corrects the release recorded with the local data, which a failed deployment or a restore may have left wrong. */
 function correctMark(e: ServiceEvidence, stamp: number, release: Claim['release']): ServiceAction | null {
   const mark = known(e.mark);
   const isTrue = mark?.stamp === stamp && mark.release === release && mark.marker === null;

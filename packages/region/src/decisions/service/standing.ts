@@ -8,7 +8,7 @@ type Facts = Pick<ServiceEvidence, 'me' | 'standing' | 'claim' | 'heardStamp' | 
 
 export const isLive = ({ phase }: Tenure): boolean => ['arriving', 'serving', 'leaving'].includes(phase);
 
-/** The tenure under which this run may have a program. */
+/** The tenure under which this boot may run the service. */
 export function liveTenure({ tenure, me }: Facts): Tenure | null {
   return tenure?.run === me.run && isLive(tenure) ? tenure : null;
 }
@@ -20,7 +20,7 @@ export function isDeposed(e: Facts, { claim: held }: Tenure): boolean {
   return read !== null && (read.stamp !== held.stamp || !isSameRun(read.home, e.me));
 }
 
-/** What the authority may start (R1). */
+/** Whether this machine's engine may start the service (R1). */
 export function standingOf(e: Facts): HomeStanding {
   const claim = known(e.claim);
   const live = liveTenure(e);

@@ -112,7 +112,7 @@ function take(e: ServiceEvidence, claim: Claim, changes: Partial<Claim>): Servic
   });
 }
 
-/** A member takes only what it is able to start. */
+/** A machine prepares the release first, so that it claims only a service that it can start. */
 const prepared = (e: ServiceEvidence, { release }: Claim): ServiceAction | null =>
   e.memory.prepared === release ? null : { kind: 'prepare', release };
 

@@ -11,7 +11,8 @@ import type { ServiceState } from './service-state.ts';
 type Announced = Outcome<{ readonly stamp: number }>;
 
 /**
- * Implements `HomePort.announce`, in the service's turn. The package reaches the bucket before its program can write.
+ * Implements `HomePort.announce`, inside the service's actor. The package reaches the bucket before its program can
+ * write.
  */
 export async function announce(
   context: ClaimsContext,
@@ -55,7 +56,7 @@ async function claimFirst(
   const { version } = state.view;
   if (before === null || isRemoved(before)) {
     const stamp = (before?.stamp ?? 0) + 1;
-    // The mark comes first, so that the data counts even if the machine goes down right after the claim (R7).
+    // Mark the data with the stamp first, so that it counts even if the machine dies right after the claim (R7).
     const marked = await state.act({ kind: 'write-mark', mark: { stamp, marker: null, release } }, null);
     if (!marked.ok) return marked;
     const fresh = { next: null, settled: false, source: null, avoid: [], attempts: 0, losses: [] };

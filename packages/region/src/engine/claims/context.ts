@@ -9,7 +9,6 @@ export interface ClaimsPorts extends Omit<RegionPorts, 'machine'> {
   readonly roster: Roster;
 }
 
-/** What the actors of all services share. */
 export interface ClaimsContext {
   readonly ports: ClaimsPorts;
   readonly me: Run;

@@ -1,6 +1,6 @@
 import type { Claim } from '../../model/claim.ts';
 
-/** Times one cut from the leave to the admission at the new home. No clocks of two machines are compared. */
+/** Times one move, from the stop here to the admission at the new home, without comparing two machines' clocks. */
 export class CutTimer {
   readonly stamp: number;
   readonly #leftMs: number;
@@ -12,8 +12,8 @@ export class CutTimer {
   }
 
   /**
-   * The length of the cut, once the claim shows that it is over. If the new home did not report its arrival time, the
-   * cut counts until now.
+   * How long a move held requests, once the claim shows that it has ended. If the new home did not report its arrival
+   * time, this counts until now.
    */
   read(claim: Pick<Claim, 'stamp' | 'settled' | 'arrivalMs'>, nowMs: number): number | null {
     if (claim.stamp <= this.stamp) return null;

@@ -14,7 +14,7 @@ export class EdgeKeeper {
     this.#service = service;
   }
 
-  /** `undefined` leaves it as it is. Resolves when the router has answered. */
+  /** Points the router at the service's home. `undefined` changes nothing. Resolves when the router has answered. */
   keep(edge: Edge | null | undefined): Promise<void> {
     if (edge !== undefined) this.#wanted = edge;
     if (this.#work === null && this.#isBehind()) {
@@ -34,7 +34,7 @@ export class EdgeKeeper {
   async #catchUp(): Promise<void> {
     while (this.#isBehind()) {
       const edge = this.#wanted ?? null;
-      // After a refusal the router may have either edge.
+      // After a refusal the router may have either the old or the new destination.
       this.#set = null;
       const answer = await (edge === null ? this.#traffic.removeEdge(this.#service) : this.#traffic.setEdge(edge));
       if (!answer.ok) return;

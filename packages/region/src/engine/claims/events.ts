@@ -14,9 +14,7 @@ export function eventsOfClaim(me: Run, before: Claim | null, after: Claim): read
   ];
 }
 
-/**
- * A take's event comes with its first tenure record, so it is still emitted if the daemon died right after the take.
- */
+/** The event for taking a claim comes with the first tenure record, so a crash right after taking cannot lose it. */
 export function eventsOfTenure(before: Tenure | null, after: Tenure): readonly MoveEvent[] {
   const { service, stamp, source, losses } = after.claim;
   if (after.phase === 'fenced') return [{ service, stamp, event: 'fenced' }];

@@ -14,7 +14,6 @@ const done = (outcome: Outcome<unknown>): Performed => (outcome.ok ? ok({}) : ou
 const as = <T>(outcome: Outcome<T>, result: (value: T) => ActionResult): Performed =>
   outcome.ok ? ok(result(outcome.value)) : outcome;
 
-/** Turns one action into calls of the ports. */
 export async function perform(
   ports: ClaimsPorts,
   service: string,

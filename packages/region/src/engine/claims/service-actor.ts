@@ -47,8 +47,8 @@ export class ServiceActor {
   }
 
   /**
-   * Call this when something may have changed. The edge, the standing and the claim read are updated without waiting
-   * for an action.
+   * Call this when something may have changed. It updates the routing and the permission to start, and schedules the
+   * claim's next read, without waiting for a running action.
    */
   wake(): void {
     if (this.#context.isStopped()) return;
@@ -107,7 +107,7 @@ export class ServiceActor {
     this.#context.reportChanged();
   }
 
-  /** A deposed home stops its program at once, without waiting for its turn or for a record write that may fail. */
+  /** A home that lost its claim stops its program at once, before any queued action or record write. */
   #fenceAtOnce(e: ServiceEvidence): void {
     const live = liveTenure(e);
     if (live === null || live.claim.stamp === this.#fencedStamp || !isDeposed(e, live)) return;

@@ -51,7 +51,7 @@ export const wishMoves = (parts: CommandParts, from: string, wishes: readonly Mo
 export function regionCommands(parts: CommandParts): Commands {
   const { ports, members, claims } = parts;
 
-  /** A command decides on what the bucket holds now. */
+  /** Rereads the bucket, so that a command never decides on stale data. */
   async function read(): Promise<Outcome<readonly SeenMember[]>> {
     const answers = await Promise.all([members.refresh(), claims.refresh()]);
     const barred = members.reader.refusal;

@@ -45,7 +45,7 @@ export async function routerAnswers(traffic: Traffic, name: string, address: str
   return answer.kind === 'seen' && answer.value.member === name;
 }
 
-/** Turns a member's silence into a question, and the end driver's answer into an end proof. */
+/** Asks the provider's driver whether a silent machine is off, and records a yes as an end proof. */
 export class EndAsker {
   /** Why the driver's last call for a machine proved nothing. */
   readonly failures = new Map<string, { readonly because: string; readonly atMs: number }>();

@@ -6,12 +6,12 @@ import { Health } from '../../parts/index.ts';
 import type { Layout, Point } from './layout.ts';
 import { type Ahead, relationsOf } from './order.ts';
 
-/** More are too many to read, and to draw in one short task. */
+/** A larger graph is unreadable, and too slow to draw. */
 const RELATION_LIMIT = 60;
 
 type NeedsProps = Readonly<Record<'targets' | 'shown', readonly TargetStatus[]>> & { readonly ahead: Ahead };
 
-/** Who needs whom, among the services that the filter shows and their neighbours. */
+/** The dependency graph of the filtered services and their neighbours. */
 export const Needs = memo(function Needs(props: NeedsProps) {
   const { shown, all } = relationsOf(props.targets, props.ahead, props.shown, RELATION_LIMIT);
   if (all === 0) return null;
@@ -72,7 +72,7 @@ const Graph = memo(function Graph({ relations }: { readonly relations: string })
   );
 });
 
-/** Level at each point, so that it meets the arrow's head from the left. */
+/** The curve is horizontal at each point, so that it meets the arrowhead from the left. */
 const curveThrough = (points: readonly Point[]): string =>
   points
     .map(({ x, y }, index) => {

@@ -11,9 +11,8 @@ interface NoteProps {
   readonly tone?: 'bad' | 'warn' | 'wait' | 'info';
   readonly title: ReactNode;
   readonly text?: string | null | undefined;
-  /** What to do about it. */
   readonly remedy?: string;
-  /** What to press. */
+  /** The action buttons. */
   readonly children?: ReactNode;
 }
 
@@ -63,7 +62,7 @@ const timed = (before: string, at: string, after = '', bare = false) => (
   </>
 );
 
-/** What to know of a service beyond its columns, the worst first. A batch deploys `first` before it. */
+/** The notes for a service's row, the worst first. A batch deploys `first` before it. */
 export function notesOf(status: TargetStatus, first?: string): readonly ReactNode[] {
   const { target, machine, transaction, continuity, down, away, adoption, hold, replicas } = status;
   const notes: ReactNode[] = [];
@@ -114,7 +113,7 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
     add({ tone: 'warn', title: `${length} of ${replicas.wanted} replicas serve` });
   }
   for (const [kind, stop] of [...status.freezes.map((one) => ['freeze', one] as const), ['hold', hold] as const]) {
-    // A wait or an incident has said it, and the whole fleet's stands above the list.
+    // Skip a freeze or hold that a wait or an incident mentions. A fleet-wide one is shown above the list.
     if (stop === null || isFleetWide(stop) || [wait, ...incidents].some((one) => one?.remedy === stop.clearedBy))
       continue;
     notes.push(<StopNote key={notes.length} kind={kind} stop={stop} target={target} />);

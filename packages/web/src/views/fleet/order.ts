@@ -1,6 +1,6 @@
 import type { FleetStatus, TargetHealth, TargetStatus } from '@idunn/client';
 
-/** The order of the list: trouble first. */
+/** The order of the list: worst first. */
 export const HEALTHS: readonly TargetHealth[] = [
   'unhealthy',
   'degraded',

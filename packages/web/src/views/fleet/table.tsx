@@ -20,7 +20,7 @@ const COLUMNS = {
   Route: 'Where requests go',
 };
 
-/** Only the rows in sight exist, and a row is drawn again only when its own service has changed. */
+/** Renders only the visible rows, and renders a row again only when its service changes. */
 export function ServiceTable({ targets, ahead }: { readonly targets: readonly TargetStatus[]; readonly ahead: Ahead }) {
   const scroller = useRef<HTMLElement>(null);
   const list = useVirtualizer({
@@ -29,7 +29,8 @@ export function ServiceTable({ targets, ahead }: { readonly targets: readonly Ta
     getItemKey: (index) => targets[index]?.target ?? index,
     estimateSize: () => ROW_PX,
     overscan: 4,
-    // Asking a new row for its height would lay the page out inside React's commit. The observer tells it before paint.
+    // Asking a new row for its height would lay the page out inside React's commit. ResizeObserver reports it before
+    // paint.
     measureElement: (row, entry, { measurementsCache }) =>
       Math.round(
         entry?.borderBoxSize[0]?.blockSize ?? measurementsCache[Number(row.getAttribute('data-index'))]?.size ?? ROW_PX,

@@ -83,7 +83,7 @@ function Open({ incident }: { readonly incident: OpenIncident }) {
   );
 }
 
-/** The daemon searches its history for these, so they are asked for only when the open ones change. */
+/** Closed incidents cost the daemon a history search, so they are fetched only when the open ones change. */
 function Over({ openIds }: { readonly openIds: string | null }) {
   const answer = useAnswer<Recorded>('/v1/incidents?all=true', openIds);
   const over = answer?.ok ? answer.value.incidents.filter(({ closedAt }) => closedAt !== null).toReversed() : null;

@@ -5,7 +5,7 @@ import { FleetCommand } from '../../parts/command.tsx';
 import { Ago, Health } from '../../parts/index.ts';
 import { Subject } from '../../parts/subject.tsx';
 
-/** Trouble first. */
+/** Worst first. */
 const LOOKS = { silent: 'unknown', invited: 'waiting', attached: 'healthy', removed: 'down' } as const satisfies Record<
   MachineAnswer['state'],
   TargetHealth

@@ -2,7 +2,7 @@ import type { ServiceDraft } from '@idunn/client';
 import { Fragment, type ReactNode } from 'react';
 import { Copy, Digest, Prose, Refusal } from '../../parts/index.ts';
 
-/** What Idunn found, the trouble first. `children` is the button that adds it. */
+/** Shows the draft of a new service, problems first. `children` is the button that adds the service. */
 export function Draft({ draft, children }: { readonly draft: ServiceDraft; readonly children: ReactNode }) {
   const { target, ref, commit, recipe, binding, obstacles, faults, doubts, guesses, grants } = draft;
   return (

@@ -49,14 +49,14 @@ export default function NewService() {
     const answer = await post<ServiceDraft>('/v1/services', { wishes, digest });
     setBusy(null);
     if (!answer.ok) return setRefusal(answer.refusal);
-    // Whoever has left the view meanwhile has gone on to something else.
+    // The user has left the view meanwhile.
     if (form.current === null) return;
     added.set(target, new FormData(form.current));
     navigate(`/services/${target}`);
     openAction({ kind: 'up', target });
   }
 
-  // A committed recipe says these itself.
+  // A committed recipe already sets these fields.
   const isSaid = seen?.draft.recipe.committed === true;
   const isBarred = seen !== null && seen.draft.faults.length + seen.draft.obstacles.length > 0;
   return (

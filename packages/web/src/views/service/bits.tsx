@@ -21,11 +21,11 @@ export const Facts = ({ of }: { readonly of: Readonly<Record<string, ReactNode>>
 interface TableProps<Row> {
   readonly title: string;
   readonly rows: readonly Row[] | undefined;
-  /** By its heading, what a column shows of a row. */
+  /** Maps each column's heading to the function that renders its cell. */
   readonly columns: Readonly<Record<string, (row: Row) => ReactNode>>;
 }
 
-/** A card with a table; nothing where there are no rows. */
+/** A card with a table. Renders nothing without rows. */
 export function Table<Row>({ title, rows = [], columns }: TableProps<Row>) {
   if (rows.length === 0) return null;
   const cells = Object.entries(columns);
@@ -54,6 +54,6 @@ export function Table<Row>({ title, rows = [], columns }: TableProps<Row>) {
   );
 }
 
-/** Its parts with a space between them; those that are not there are left out. */
+/** Joins the parts with spaces, and skips the empty ones. */
 export const words = (...parts: readonly ReactNode[]): ReactNode =>
   parts.filter(Boolean).map((part, index) => <span key={index}>{part} </span>);

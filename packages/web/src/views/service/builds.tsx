@@ -8,7 +8,7 @@ const ROLES = { admitted: 'Admitted', candidate: 'Candidate', draining: 'Drainin
 const TONES = { active: 'good', warming: 'info', degraded: 'warn', failed: 'bad' };
 const UNKNOWN = <Tag tone="warn">unknown</Tag>;
 
-/** A card for each build. Of the further replicas, only those that change or disagree. */
+/** A card for each build. Replicas other than the first appear only if they are changing or disagree. */
 export function Builds({ status }: { readonly status: TargetStatus }) {
   const { incarnations, target } = status;
   const unsettled = incarnations.filter((one) => one.role !== 'admitted' || one.disagreements.length > 0);

@@ -91,7 +91,7 @@ export function Details({ status }: { readonly status: TargetStatus }) {
   );
 }
 
-/** The open batches that name the target, and the one of the link even after its end. */
+/** The target's open batches, plus the batch named in the URL even if it has ended. */
 export function Batches({ target, linked }: { readonly target: string; readonly linked: string | null }) {
   const open = useFleet()?.batches ?? [];
   const own = open.filter(({ targets }) => targets.some((one) => one.target === target));

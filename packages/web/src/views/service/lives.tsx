@@ -5,7 +5,7 @@ import { useNow } from '../../clock.ts';
 import { Ago, Digest, Refusal } from '../../parts/index.ts';
 import { Table, Tag, words } from './bits.tsx';
 
-/** A change of a build that does not run changes no status, so the list is read again in turn. */
+/** The list is polled, because a change to a build that is not running changes no status. */
 const READ_EVERY_MS = 2_000;
 const TONES = { admitted: 'good', retired: 'warn', revoked: 'bad' };
 const VERBS = { admitted: ['retire', 'revoke'], retired: ['admit', 'revoke'], revoked: ['admit'] } as const;

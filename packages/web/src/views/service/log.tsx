@@ -18,7 +18,7 @@ const Row = memo(({ line: { at, source, text } }: { readonly line: ShownLine }) 
   </div>
 ));
 
-/** Draws only the lines in sight, and stays at its end while the reader does. */
+/** Renders only the visible lines, and follows new ones while the user is scrolled to the end. */
 export function Lines({ lines, label }: { readonly lines: readonly ShownLine[]; readonly label: string }) {
   const box = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);

@@ -84,7 +84,7 @@ const SIDES = [
 ] as const;
 const TONES: Readonly<Record<string, string>> = { pass: 'good', broken: 'bad', advanced: 'warn', paused: 'wait' };
 
-/** A stage that an operator skipped or advanced did not pass, and does not say so. */
+/** A stage that an operator skipped or advanced is not shown as passed. */
 function Stages({ rollout }: { readonly rollout: StagedStatus }) {
   const { rules, stage, state, window, decisions } = rollout;
   const wordOf = (number: number): string => {

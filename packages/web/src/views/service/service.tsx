@@ -104,13 +104,13 @@ function Actions({ status }: { readonly status: TargetStatus }) {
   );
 }
 
-/** Shows the transaction of the link, else the one at work, else the latest. */
+/** Shows the transaction named in the URL, else the running one, else the latest. */
 function Overview({ status, version }: { readonly status: TargetStatus; readonly version: string }) {
   const { target, transaction } = status;
   const [query] = useSearchParams();
   const linked = query.get('transaction');
   const history = useAnswer<Entries>(`/v1/history?subject=${target}&limit=200`, version);
-  // Keeps the one that has just ended on the screen until the history has been read again.
+  // Keeps the transaction that has just ended on the screen until the history has been read again.
   const [seen, setSeen] = useState<{ id: string; history: unknown } | null>(null);
   if (transaction !== null && (seen?.id !== transaction.id || seen.history !== history))
     setSeen({ id: transaction.id, history });

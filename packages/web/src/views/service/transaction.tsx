@@ -76,7 +76,7 @@ function Wait({
           Until: until === null ? 'no limit' : words('at the latest', <Ago at={until} />),
           'What to do': words(
             <Prose text={remedy} />,
-            // Cancel and expire stand above already.
+            // The buttons for cancel and expire are already shown above.
             ...actionsIn(remedy, target).map((one) => !('transaction' in one) && <ActionButton action={one} small />),
           ),
         }}
@@ -89,7 +89,7 @@ function Measures({ result }: { readonly result: TransactionResultAnswer }) {
   const { durationMs, ownMs, writeGapMs, requests, outcome } = result;
   const counted = (text: string | number) => (requests.measured === false ? 'not counted' : text);
   const hasMoved = ['admitted', 'restored', 'rolled-back'].includes(outcome) && result.static === undefined;
-  // A gap longer than the deployment began before it: nobody wrote meanwhile.
+  // A gap longer than the deployment only means that the service was idle.
   const gap = writeGapMs === null ? 'not measured' : writeGapMs > durationMs ? 'none seen' : durationText(writeGapMs);
   const figures = {
     Took: durationText(durationMs),

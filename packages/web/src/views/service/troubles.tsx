@@ -5,7 +5,7 @@ import { RemedyButtons } from '../../actions/action-button.tsx';
 import { Ago, Copy, Prose, Refusal } from '../../parts/index.ts';
 import { Silence } from '../../parts/silence.tsx';
 
-/** What stops the target or needs a person, each with what ends it. */
+/** Shows everything that blocks the target or needs an operator, each with its remedy. */
 export function Troubles({ status }: { readonly status: TargetStatus }) {
   const { target, machine, freezes, hold, down, away, adoption, continuity } = status;
   const stops = [

@@ -8,7 +8,7 @@ const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin';
 
 type Command = Pick<ExecOrders, 'run' | 'command' | 'terminal'>;
 
-/** It is not the activation: nobody takes it for the program, and the SDK will not speak for the program from it. */
+/** The command gets its own activation id, so that neither Idunn nor the SDK mistakes it for the service. */
 const ownVariables = ({ run, terminal }: Command) => ({
   IDUNN_ACTIVATION: run,
   ...(terminal === null ? {} : { TERM: terminal.type }),

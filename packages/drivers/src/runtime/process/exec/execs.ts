@@ -73,7 +73,7 @@ export class Execs implements Executing {
     const { from } = this.#context.machine;
     const spawned = identify(started.pid, null, from);
     const lives = (): boolean => spawned.kind === 'seen' && vital(spawned.value, from).kind === 'seen';
-    // Its children die too, with its pid namespace or its control group.
+    // The command's children die too, with its pid namespace or its control group.
     const kill = (): void => void (lives() && send(started.pid, 'SIGKILL'));
     const signal = (name: NodeJS.Signals): void => {
       if (!lives()) return;

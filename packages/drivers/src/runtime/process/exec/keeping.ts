@@ -13,7 +13,10 @@ const KILL_MS = 5_000;
 export interface KeeperOrders {
   /** The directories of the control groups that may contain the command. */
   readonly groups: { readonly unified: readonly string[]; readonly legacy: readonly string[] };
-  /** The keeper holds these open, because a read-only command cannot create their `-wal` and `-shm` files. */
+  /**
+   * The process that watches the command holds these open, because a read-only command cannot create their `-wal` and
+   * `-shm` files.
+   */
   readonly databases: readonly string[];
   readonly runs: RunsAs | null;
 }

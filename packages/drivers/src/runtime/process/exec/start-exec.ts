@@ -46,7 +46,7 @@ interface SpawnedCommand {
 
 export type StartedExec = SpawnedCommand & {
   readonly streams: OpenedStreams;
-  /** It has joined the activation, so the lease moves only after its end. */
+  /** The command is a joined process, so the lease moves only after it ends. */
   readonly isJoined: boolean;
 };
 
@@ -62,7 +62,10 @@ export function groupsOf({ options, machine }: ExecContext, run: string, activat
   };
 }
 
-/** Starts a command and its keeper. `undo` collects cleanup steps that the caller must run in every case. */
+/**
+ * Starts a command and the process that watches it. `undo` collects cleanup steps that the caller must run in every
+ * case.
+ */
 export async function startCommand(
   request: ExecOrders,
   context: ExecContext,

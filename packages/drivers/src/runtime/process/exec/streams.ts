@@ -32,7 +32,7 @@ export function giveDescriptor(descriptor: number, runs: RunsAs | null): void {
 export const openPipes = (runs: RunsAs | null): OpenedStreams =>
   streamsOver([pipe(runs), pipe(runs), pipe(runs)], true);
 
-/** Fifos whose paths begin with `stem`, which lies in a private directory. */
+/** Fifos whose paths begin with `stem`, which is in a private directory. */
 export async function openFifos(stem: string): Promise<OpenedStreams> {
   const paths = [`${stem}.stdin`, `${stem}.stdout`, `${stem}.stderr`] as const;
   for (const path of paths) {

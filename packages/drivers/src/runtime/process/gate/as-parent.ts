@@ -4,7 +4,7 @@ import { constants as system } from 'node:os';
 import { isatty } from 'node:tty';
 import type { GateOrders } from './orders.ts';
 
-/** As a shell ends when it cannot execute a program. */
+/** The exit status that a shell uses for a program that it cannot execute. */
 const NOT_EXECUTABLE = 126;
 
 /** Makes fifos or a terminal the standard streams. A terminal also becomes the controlling one of this session. */

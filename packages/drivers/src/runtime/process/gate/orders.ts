@@ -3,7 +3,7 @@ export interface GateOrders {
   readonly schema: 'idunn.gate-orders/v1';
   readonly activation: string;
   readonly stateId: string;
-  /** Where it listens for its grant. */
+  /** Where the launcher listens for its grant. */
   readonly socket: string;
   /** Created exclusively by the launcher before it becomes the program: a gate opens once (I1). A task has none. */
   readonly opened?: string;

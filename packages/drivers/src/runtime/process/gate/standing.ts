@@ -40,7 +40,7 @@ const openedSchema = z.strictObject({
   epoch: z.int(),
 });
 
-/** The epoch that the gate was opened for; `null` while it is closed. */
+/** The epoch that the launcher was granted. `null` while it still waits. */
 export async function openedFor(files: ProcessFiles): Promise<number | null> {
   const text = await readIfThere(files.opened);
   return text === null ? null : openedSchema.parse(JSON.parse(text)).epoch;

@@ -174,7 +174,7 @@ export class Joins implements Joining {
     await removeJoined(files);
   }
 
-  /** An empty name means all of them. */
+  /** An empty name means all joined processes. */
   async #stop(activation: string, name: string, graceMs: number): Promise<StopAnswer> {
     if (this.#isManaged(activation)) return (await this.#context.managed()).joins.stop(activation, name, graceMs);
     const { machine, options } = this.#context;

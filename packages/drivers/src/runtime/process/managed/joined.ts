@@ -74,7 +74,7 @@ export class ManagedJoins {
     return absent;
   }
 
-  /** An empty name means all of them. */
+  /** An empty name means all joined processes. */
   async stop(activation: string, name: string, graceMs: number): Promise<StopAnswer> {
     const names =
       name === '' ? await joinedNames(processFiles(this.#context.options.roots.runtime, activation)) : [name];

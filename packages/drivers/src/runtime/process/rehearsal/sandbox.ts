@@ -20,7 +20,7 @@ export interface SandboxView {
   readonly cwd: string;
   /** The bubblewrap arguments for the artifact's writable paths. */
   readonly writable?: readonly string[];
-  /** It keeps the machine's network. */
+  /** Whether the sandbox shares the machine's network. */
   readonly network?: boolean;
 }
 

@@ -3,11 +3,11 @@ import { dirname } from 'node:path';
 import { READ_ONLY_MACHINE } from '../rehearsal/sandbox.ts';
 import { type View, viewWords } from '../writable/mounts.ts';
 
-/** What a migration sees. All paths are absolute. */
+/** The paths visible in a migration's sandbox, all absolute. */
 export interface MigrationSight {
   /** The state, or its copy, and the path under which it is shown. */
   readonly state: { readonly source: string; readonly root: string };
-  /** Holds the files of its secrets. */
+  /** Holds the files of the task's secrets. */
   readonly activationDirectory: string;
   /** On a disk, because SQLite sorts a large index there. */
   readonly temporary: string;
@@ -74,7 +74,7 @@ function cover(path: string, temporary: string): readonly string[] {
   return statSync(path).isDirectory() ? ['--tmpfs', path] : ['--ro-bind', '/dev/null', path];
 }
 
-/** An interpreter in a covered directory is shown with the directory above its own, where its libraries are. */
+/** If the sandbox hides an interpreter, it mounts the parent of the interpreter's directory, with the libraries. */
 function interpreterPaths(interpreter: string | null, covered: readonly string[]): readonly string[] {
   const files = interpreter === null ? [] : [...new Set([interpreter, realpathSync(interpreter)])];
   return files.flatMap((file) => {
