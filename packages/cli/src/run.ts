@@ -53,8 +53,8 @@ export async function run(environment: Environment): Promise<number> {
 const unusable = ({ message }: Error) => refusal('files-unusable', message);
 
 /**
- * `--fleet` normally names a directory. For a stop, a backup or a restore, `--fleet` without a value means the whole
- * fleet.
+ * `--fleet` normally names a directory. For a freeze, a hold, a backup or a restore, `--fleet` without a value means
+ * the whole fleet.
  */
 export function wholeFleet(argv: readonly string[]): readonly string[] {
   const isStop = argv.some((word, index) => (word === 'freeze' || word === 'hold') && VERBS.has(argv[index + 1] ?? ''));

@@ -240,7 +240,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
   return ok(parts);
 }
 
-/** Paths that no runner's mount may expose (I11): the authority's files, every target's state, and secret files. */
+/** Paths that no runner's mount may expose (I11): Idunn's files, every target's state, and secret files. */
 export function hiddenFromSteps(fleet: Fleet): readonly string[] {
   const { root, directories, bindings } = fleetOn(fleet, MACHINE);
   const bound = [...bindings.values()].flatMap(({ binding: { state, secret } }) => [

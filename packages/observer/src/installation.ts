@@ -7,7 +7,7 @@ import { z } from 'zod';
 export interface Installation {
   /** The program's entry, relative like `to`. */
   readonly entry: string;
-  /** Every file that it needs at run time, in order of `to`; `from` is absolute. */
+  /** Every file that the observer needs at run time, in order of `to`; `from` is absolute. */
   readonly files: readonly { readonly from: string; readonly to: string }[];
 }
 

@@ -51,7 +51,7 @@ interface Heard {
 /** A presence that came over one connection; `answer` is a hint for the sender. */
 export interface IncomingPresence {
   readonly envelope: unknown;
-  /** The activation that it claims to come from. This is not verified yet. */
+  /** The activation that the presence claims to come from. This is not verified yet. */
   readonly claimed: string;
   readonly sequence: number;
   readonly receivedAtMs: number;
@@ -81,7 +81,7 @@ export interface Observer {
    * the newest for later.
    */
   hear(incoming: IncomingPresence): 'heard' | 'unknown-activation';
-  /** Applies a verified request from the authority. The signed reply is sent once the change is durable. */
+  /** Applies a verified request from the daemon. The signed reply is sent once the change is durable. */
   instruct(request: ObserverRequest, header: Header, answer: (line: SignedLine) => void): void;
   /** The observer's full state, as signed lines. */
   roster(): readonly SignedLine[];
@@ -90,7 +90,7 @@ export interface Observer {
   stop(): void;
 }
 
-/** Correlates what the authority published with what the workloads report, and pushes every change at once. */
+/** Correlates what the daemon published with what the workloads report, and pushes every change at once. */
 export function createObserver(ports: ObserverPorts): Observer {
   const { clock, timers, audience, ledger, trails, voice } = ports;
   const byActivation = new Map<string, Heard>();

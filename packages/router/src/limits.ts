@@ -98,7 +98,7 @@ export const LIMITS = {
   /** How long responses and streams in progress survive while their home is silent. */
   peerSilenceMs: 10_000,
   peerLineBytes: 4_194_304,
-  /** The limit on forwarding hops: from an edge to the old home, and from there to the new one. */
+  /** The limit on forwarding hops: from the first router to the old home, and from there to the new one. */
   passes: 2,
   /** The limit for a client's head plus the headers that the first router added. */
   passedHeaderBytes: 65_536,

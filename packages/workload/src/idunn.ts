@@ -65,7 +65,7 @@ export class Idunn {
   #unsaidFirstWrite: { readonly epoch: number; readonly atMs: number } | null = null;
 
   /**
-   * Connects to the Idunn that started this program: reads the activation directory, listens for the authority and
+   * Connects to the Idunn that started this program: reads the activation directory, listens for the daemon and
    * connects to the observer. Throws `IdunnError`: `workload-not-managed` outside Idunn, or `workload-launch-invalid`
    * and similar codes for a directory that cannot be trusted.
    */
@@ -157,7 +157,7 @@ export class Idunn {
 
   /**
    * Opens a guarded SQLite store of the state contract. Call it once, before `warm()`: each call opens another
-   * connection. Throws `IdunnError` if the file might not be the database that the authority means.
+   * connection. Throws `IdunnError` if the file might not be the database that the daemon means.
    */
   store(id: string, options: { readonly driver?: SqliteDriver } = {}): GuardedStore {
     return this.#shelf.take(id, this.#lease, options.driver);

@@ -28,9 +28,9 @@ const LEASE_TABLES = `
   INSERT OR IGNORE INTO idunn_lease VALUES (1, '${STATE_ID}', 0, NULL, NULL, '');`;
 
 /**
- * Acts as the authority for one development process. It creates fresh keys, and a lease row that names the process
- * under the next epoch, so that an older development process stops writing. A database that Idunn manages is refused,
- * never taken over (I1).
+ * Acts as the daemon for one development process. It creates fresh keys, and a lease row that names the process under
+ * the next epoch, so that an older development process stops writing. A database that Idunn manages is refused, never
+ * taken over (I1).
  */
 export function prepareStandalone(
   options: StandaloneOptions,

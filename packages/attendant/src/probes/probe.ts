@@ -36,5 +36,5 @@ export async function lookAt(
   }
 }
 
-/** The same probe for the daemon, which checks providers outside the fleet. */
+/** Runs one probe for the daemon, which checks providers outside the fleet. */
 export const probeAddress = (probing: Probing): Promise<ProbeResult> => lookAt(probing, realMachine);

@@ -26,7 +26,7 @@ export interface StopName {
   readonly steward: string | null;
 }
 
-/** The current content of a stop's file, engaged or clear. */
+/** The current content of a freeze or hold file, engaged or clear. */
 export interface StandingStop extends StopName {
   /** Who controls the freeze or hold, according to the file's owner: the steward or the fleet's user. */
   readonly holder: string;
@@ -46,6 +46,6 @@ export interface FreezePort {
    * reach the history.
    */
   standing?(known: readonly StopName[]): Promise<readonly StandingStop[]>;
-  /** Calls `changed` whenever a stop's file may have changed. Returns a function that unsubscribes. */
+  /** Calls `changed` whenever a freeze or hold file may have changed. Returns a function that unsubscribes. */
   watch?(changed: () => void): () => void;
 }

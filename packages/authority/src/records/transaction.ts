@@ -54,7 +54,7 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
   z.strictObject({
     phase: z.enum(HANDOVER_PHASES),
     passage: handoverSchema,
-    /** Set once the deadline has passed and a rollback is barred. Relaunching continues. */
+    /** Set once the deadline has passed and a rollback is forbidden. Relaunching continues. */
     stuck: refusalSchema.nullable(),
   }),
   /**
@@ -81,7 +81,7 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
     ...phase('stopping'),
     plan: digestSchema.exactOptional(),
     gone: z.boolean(),
-    /** For a leave: nothing can write any more, although the program may still be exiting. */
+    /** In a move to another machine: nothing can write any more, although the program may still be exiting. */
     fenced: z.literal(true).exactOptional(),
     restore: restoreIntentSchema.exactOptional(),
   }),

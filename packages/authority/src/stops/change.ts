@@ -3,13 +3,13 @@ import type { StandingStop } from '../ports/freeze-port.ts';
 import type { StopSeen } from '../records/stop-seen.ts';
 
 export interface StopTransition {
-  /** The new remembered value of the stop. `null` if its file is gone. */
+  /** The new remembered value of the freeze or hold. `null` if its file is gone. */
   readonly seen: StopSeen | null;
   readonly entry: HistoryDraft;
 }
 
 /**
- * The history entry for a reading of a stop, or `null` if the stop is unchanged. The actor is the file's owner. The
+ * The history entry for a reading of a freeze or hold, or `null` if it is unchanged. The actor is the file's owner. The
  * record's own `by` is only reported and decides nothing. Changes that were missed while no daemon ran are counted.
  */
 export function stopChange(

@@ -20,7 +20,7 @@ export const unreadableStop = (because: string, clear: string): string => `${bec
 
 export interface StopPlaces {
   readonly state: string;
-  /** The owner of the fleet's own stop files: the user that the daemon runs as. */
+  /** The owner of the fleet's own freeze and hold files: the user that the daemon runs as. */
   readonly uid: number;
   /** Looks up the current uid of a login on this machine. */
   readonly uidOf: (login: string) => Promise<Evidence<number>>;
@@ -62,7 +62,7 @@ export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
   }
 }
 
-/** Reads a stop for a deployment or a restart. A cleared stop is returned as absent. */
+/** Reads a deployment's freeze or a restart's hold. A cleared one is returned as absent. */
 async function gate(about: StopFile, clear: string, holder: string | null): Promise<Evidence<Freeze>> {
   const stop = await readStop(about);
   if (stop.kind === 'absent') return absent;

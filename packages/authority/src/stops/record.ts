@@ -5,13 +5,13 @@ import { z } from 'zod';
 /** A freeze blocks deployments. A hold blocks automatic restarts. */
 export type StopKind = 'freeze' | 'hold';
 
-/** Maximum size of a stop file. People and small programs write stops, so a larger file counts as unreadable. */
+/** The size limit of a freeze or hold file. A larger file counts as unreadable. */
 export const STOP_LIMIT_BYTES = 16_384;
 /** Represents every target of a fleet. No target can have this name. */
 export const WHOLE_FLEET = '_fleet';
 
 const shape = {
-  /** The target that the stop applies to, so that a copied file stops no other target. */
+  /** The target that the freeze or hold applies to, so that a copied file stops no other target. */
   target: z.string().min(1).max(255),
   state: z.enum(['engaged', 'clear']),
   by: z.string().min(1).max(255),

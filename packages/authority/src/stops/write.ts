@@ -16,10 +16,10 @@ export interface StopChange {
 }
 
 /**
- * Engages or clears a stop. The new record replaces the whole file, even an unreadable one. The directory must exist,
- * and its write permission decides who can set the stop. Writes nothing if the record would not count as its owner's.
- * After `stop-not-written` the earlier record is in effect. After `stop-not-durable` the new one is, at least until a
- * power loss.
+ * Engages or clears a freeze or hold. The new record replaces the whole file, even an unreadable one. The directory
+ * must exist, and its write permission decides who can set it. Writes nothing if the record would not count as its
+ * owner's. After `stop-not-written` the earlier record is in effect. After `stop-not-durable` the new one is, at least
+ * until a power loss.
  */
 export async function writeStop(about: StopFile, change: StopChange): Promise<Outcome<StopRecord>> {
   const { file, kind, target, ownerUid } = about;

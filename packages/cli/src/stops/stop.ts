@@ -41,8 +41,8 @@ interface Found {
 }
 
 /**
- * `idunn freeze|hold engage|clear|status`: reads and writes the record directly, so that a stop can be engaged without
- * a daemon. After a write, it reads the record back as the daemon will.
+ * `idunn freeze|hold engage|clear|status`: reads and writes the record directly, so that it works without a daemon.
+ * After a write, it reads the record back as the daemon will.
  */
 export async function changeStop(
   environment: Environment,
@@ -143,9 +143,9 @@ async function ownerOf({ user }: Environment, ...directories: readonly string[])
 }
 
 /**
- * Refuses a stop on an unknown target, because the operator would rely on it and it would stop nothing. If the bindings
- * cannot be listed, the stop is written anyway. An existing stop can always be cleared. A target whose binding is gone
- * is recognized by its logs or by the daemon.
+ * Refuses a freeze or hold on an unknown target, because the operator would rely on it and it would stop nothing. If
+ * the bindings cannot be listed, it is written anyway. An existing one can always be cleared. A target whose binding is
+ * gone is recognized by its logs or by the daemon.
  */
 async function unknownTarget(
   { located, directories, client }: Context,

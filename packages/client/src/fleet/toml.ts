@@ -5,7 +5,7 @@ import { parse, TomlError } from 'smol-toml';
 export interface LenientToml {
   /** Empty if the file cannot be read. */
   readonly value: Readonly<Record<string, unknown>>;
-  /** Where and why it cannot be read: `FILE:LINE:COLUMN: cause`. */
+  /** Where and why the file cannot be read: `FILE:LINE:COLUMN: cause`. */
   readonly wrong: string | null;
 }
 

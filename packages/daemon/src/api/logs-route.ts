@@ -54,7 +54,7 @@ export function logsRoutes(
   });
 }
 
-/** Answers with the text of each item, as fast as the client reads. */
+/** Streams the text of each item, as fast as the client reads. */
 export async function streamLog<Item>(
   { request, reply, signal }: Pick<ParsedRequest<'readLogs'>, 'request' | 'reply' | 'signal'>,
   type: string,

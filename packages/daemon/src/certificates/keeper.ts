@@ -10,7 +10,7 @@ const LOOK_AGAIN_MS = 600_000;
 const AFTER_FAULT_MS = 10_000;
 
 export interface KeeperDeps {
-  /** Each call throws `MachineSilent` while the machine is away. */
+  /** Each call throws `MachineSilent` while the machine is silent. */
   readonly acme: Pick<CertificatePort, 'read' | 'order' | 'noteFailure'> & { close?(): void };
   /** From the last reading of `fleet.toml`. */
   readonly authority: () => AcmeAuthority | null;

@@ -61,7 +61,7 @@ export function whyMachineRefuses(
   });
 }
 
-/** The same for the machine that the target's binding named when it was last read. */
+/** The refusal of the machine that the target's binding named when it was last read. */
 export function whyBoundMachineRefuses(
   context: Machines & Pick<DaemonContext, 'fleet'>,
   target: string,

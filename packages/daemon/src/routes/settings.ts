@@ -74,7 +74,7 @@ export class RouteSettingsKeeper {
     }).catch((err: unknown) => this.#context.log.warn({ err, target }, 'the settings of a route were not renewed'));
   }
 
-  /** Call it when a machine may be back. */
+  /** Resends the settings that a silent machine missed. Call it when the machine may be back. */
   sendMissed(): void {
     for (const target of this.#missed) void this.follow(target);
   }

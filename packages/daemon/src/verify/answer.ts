@@ -8,7 +8,7 @@ import type { Dossier } from './dossier.ts';
 
 const PATIENCE_MS = 2_000;
 
-/** A dossier in the API's shape, with the process as the host observes it now. */
+/** An incarnation's records in the API's shape, with the process as the host observes it now. */
 export async function dossierAnswer(
   { record, plan, body, ready }: Dossier,
   hosts: Drivers['hosts'],

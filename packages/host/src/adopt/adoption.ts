@@ -79,7 +79,7 @@ export const createAdoption = (
     return packed.ok ? ok({ file }) : packed;
   },
 
-  /** Replaces the originals by the state's stores. Answers where the replaced ones are kept. */
+  /** Replaces the originals by the state's stores. Returns where the replaced ones are kept. */
   giveBack: (request: Parameters<typeof returnStores>[0], signal: AbortSignal) =>
     backup.inTurn(request.root, () => returnStores(request, backup.scratch.contextOf(request.id, signal))),
 });

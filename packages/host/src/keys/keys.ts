@@ -8,7 +8,7 @@ export interface HostKeys {
   newest(target: string): Promise<Outcome<ListedKey>>;
   /** Makes a signer that follows `keyId`. If a newer one exists already, it answers that one, so it can be repeated. */
   rotate(target: string, keyId: string): Promise<Outcome<ListedKey>>;
-  /** Deletes all signers but the newest and `inUse`. Answers the ids of those that remain. */
+  /** Deletes all signers but the newest and `inUse`. Returns the ids of those that remain. */
   retire(target: string, inUse: string): Promise<readonly string[]>;
 }
 

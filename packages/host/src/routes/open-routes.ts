@@ -81,7 +81,7 @@ export async function openRoutes(host: HostOptions, { workload, linux, onHelper 
       if (started?.ok === false) host.warn('router', started.refusal.reason);
       siteRoutes.resume();
     },
-    /** Stops the file server and the router. Answers the file server's process id, if it ran. */
+    /** Stops the file server and the router. Returns the file server's process id, if it ran. */
     async stop(): Promise<Outcome<number | null>> {
       const serving = await fileServer.stop();
       if (!serving.ok) return serving;

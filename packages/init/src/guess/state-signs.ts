@@ -104,7 +104,7 @@ export const serverDoubt = ({ name, because }: { readonly name: string; readonly
 
 export const DECLARE = 'Declare it with --state files:DIRECTORY or --state sqlite:FILE; otherwise nothing is kept.';
 
-/** A doubt about a package that stores data, for a program in which neither a store nor a server was found. */
+/** A warning about a package that stores data, for a program in which neither a store nor a server was found. */
 export function unplacedState(facts: Facts): readonly Doubt[] {
   return SIGNS.flatMap(([does, names]) => {
     const because = named(facts, names);

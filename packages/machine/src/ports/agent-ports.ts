@@ -24,7 +24,7 @@ export interface AgentReleasePort
   accepts(plan: AnyPlan): Promise<Outcome<'accepted'>>;
 }
 
-/** The ports that an agent serves to the daemon. Planning is not among them, because the authority plans. */
+/** The ports that an agent serves to the daemon. Planning is not among them, because the daemon plans. */
 export interface AgentPorts {
   readonly release: AgentReleasePort;
   /** Calling `look` for a granted target creates its signer, if it has none. */

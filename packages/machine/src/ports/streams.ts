@@ -17,7 +17,7 @@ const STREAMS_LIMIT = 256;
 export interface StreamCalls {
   /** `false`: the agent no longer has the stream. */
   read(id: string): Promise<string | null | false>;
-  /** Answers once the chunk is taken; `false` if the stream takes no more. */
+  /** Resolves once the chunk is written. `false` if the stream accepts no more. */
   write(id: string, chunk: string | null): Promise<boolean>;
   close(id: string): Promise<void>;
 }

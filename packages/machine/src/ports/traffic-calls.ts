@@ -8,7 +8,7 @@ import { count, driverTrial, list, name, object, routeContract, text } from './w
 type Choice = Parameters<TrafficPort['accessLog']>[1];
 
 export interface CarriedTraffic extends Omit<TrafficPort, 'accessLog'> {
-  /** Answers the id of a stream with one line of JSON for each entry. */
+  /** Returns the id of a stream with one line of JSON for each entry. */
   accessLog(target: string, choice: Choice): Promise<string>;
 }
 

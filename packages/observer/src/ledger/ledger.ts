@@ -17,7 +17,7 @@ import {
 } from '@idunn/readiness';
 import { type ProgressRecord, recordKey } from './records.ts';
 
-/** What the authority has published to the observer, in memory and on disk. */
+/** What the daemon has published to the observer, in memory and on disk. */
 export interface ObserverLedger {
   readonly era: number;
   readonly requestSequence: number;

@@ -2,7 +2,7 @@ import type { RecordKey, RecordKind } from '@idunn/kernel';
 import { anchorRecordSchema, incarnationRecordSchema } from '@idunn/readiness';
 import { z } from 'zod';
 
-/** The observer's own progress: the number of its run, and the last request that it accepted from the authority. */
+/** The observer's own progress: the number of its run, and the last request that it accepted from the daemon. */
 export const progressRecordSchema = z.strictObject({
   schema: z.literal('idunn.observer-progress/v1'),
   era: z.int().nonnegative(),

@@ -7,7 +7,7 @@ import type { SignedLine, Voice } from '../voice/voice.ts';
 
 interface Link {
   readonly socket: Socket;
-  /** True once the authority's hello was answered. Only then are requests accepted and updates pushed. */
+  /** True once the daemon's hello was answered. Only then are requests accepted and updates pushed. */
   welcomed: boolean;
 }
 

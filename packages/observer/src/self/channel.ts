@@ -30,7 +30,7 @@ export function channel(own: {
   const { launch, authority, log } = own;
   const { audience } = launch.header;
   const sockets = new Set<Socket>();
-  /** The connection on which the authority authenticated most recently. */
+  /** The connection on which the daemon authenticated most recently. */
   let open: Socket | null = null;
 
   function converse(socket: Socket): (type: string, envelope: unknown) => void {

@@ -8,7 +8,7 @@ import { disagreements } from './disagreements.ts';
 export interface CorrelationInput {
   readonly key: IncarnationKey;
   readonly expected: Expected;
-  /** The activation that the authority published as current, if any. */
+  /** The activation that the daemon published as current, if any. */
   readonly activation: Activation | null;
   /** The driver's observation of the process, if there is one. */
   readonly observed: ObservedRuntime | null;

@@ -20,7 +20,7 @@ export const SILENCE_MS = 15_000;
 
 const challenge = z.string().regex(/^[0-9a-f]{64}$/);
 
-/** The authority's requests to the observer. The trust anchor is keyed by target, everything else by incarnation. */
+/** The daemon's requests to the observer. The trust anchor is keyed by target, everything else by incarnation. */
 export const observerRequestSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('anchor'),
@@ -40,13 +40,13 @@ export const observerRequestSchema = z.discriminatedUnion('kind', [
 ]);
 export type ObserverRequest = Readonly<z.infer<typeof observerRequestSchema>>;
 
-/** Signed by the authority; `header.sequence` rises over all requests of the fleet. */
+/** Signed by the daemon; `header.sequence` rises over all requests of the fleet. */
 export const signedRequestSchema = z.strictObject({ header: headerSchema, request: observerRequestSchema });
 
-/** Signed by the authority, first on each connection; the welcome answers its challenge. */
+/** Signed by the daemon, first on each connection; the welcome answers its challenge. */
 export const helloSchema = z.strictObject({ header: headerSchema, challenge });
 
-/** Signed by the observer: its own identity, and the last sequence that it accepted from the authority. */
+/** Signed by the observer: its own identity, and the last sequence that it accepted from the daemon. */
 export const welcomeSchema = z.strictObject({
   header: headerSchema,
   challenge,

@@ -9,7 +9,7 @@ export const MAX_DETAIL_LENGTH = 1000;
 
 /**
  * A string that is safe to publish. It begins with a letter or digit and contains no `..`, so it cannot be an absolute
- * path, a home directory or a URL with a password. Only sanitized facts leave the authority (I4).
+ * path, a home directory or a URL with a password. Only sanitized facts leave the daemon (I4).
  */
 export const word = z.string().regex(/^(?!.*\.\.)[A-Za-z0-9][A-Za-z0-9._:+/-]{0,199}$/);
 

@@ -21,7 +21,7 @@ export type PublicationChange =
 
 const NONE = ok<PublicationChange>({ kind: 'none' });
 
-/** Decides on a signed request from the authority. Pure. Repeating a request is harmless (I6). */
+/** Decides on a signed request from the daemon. Pure. Repeating a request is harmless (I6). */
 export function decidePublication(view: PublicationView, request: ObserverRequest): Outcome<PublicationChange> {
   switch (request.kind) {
     case 'anchor':

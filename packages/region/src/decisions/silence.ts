@@ -7,7 +7,9 @@ import type { SeenMember } from '../ports/roster.ts';
 export const ROUTER_QUIET_MS = 10_000;
 /** For this long, a question is reserved for the member that asked it. */
 export const QUESTION_MS = 300_000;
-/** The asker calls its end driver only this early in that period, so that the call finishes within it. */
+/**
+ * The asking machine calls the provider's driver only this early in that period, so that the call finishes within it.
+ */
 const LAST_CALL_MS = 230_000;
 /**
  * After that period, the asker lets the others go first, because one of them may reach a power switch that it cannot.
@@ -64,7 +66,7 @@ export function unprovenRuns(member: RegionMember, claims: readonly Claim[], end
   return [...new Set([member.run, ...named.sort()])].filter((run) => !endOf(ends, member.name, run)?.record.ended);
 }
 
-/** The one machine whose end proof this member should request now. Silence starts a question, never a take (R4). */
+/** The one machine whose end proof this member should request now. Silence alone never lets it take a claim (R4). */
 export function questionToAsk(facts: SilenceFacts): EndQuestion | null {
   const waitedMs = ({ open }: EndQuestion): number => open?.ageMs ?? Number.MAX_SAFE_INTEGER;
   // Every member sorts the same way, so that askers compete for one record, and a machine that cannot be ended starves

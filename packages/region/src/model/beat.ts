@@ -78,7 +78,7 @@ export const offerSchema = z.strictObject({
   memoryBytes: z.int().nonnegative(),
   /** The memory reserved by the machine's services outside the region. */
   reservedBytes: z.int().nonnegative(),
-  /** How many services it has outside the region. Scaling removes only a machine that reports 0. */
+  /** How many services the machine has outside the region. Scaling removes only a machine that reports 0. */
   ownServices: z.int().nonnegative().exactOptional(),
   /** The interpreters and users that some claim needs and this machine lacks. */
   lacks: z.array(nameSchema).max(1_000).readonly(),

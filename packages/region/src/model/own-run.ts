@@ -6,7 +6,7 @@ import { nameSchema } from './words.ts';
 export const ownRunSchema = z.strictObject({
   schema: z.literal('idunn.region-run/v1'),
   run: nameSchema,
-  /** Why this run no longer takes any service. */
+  /** Why this boot no longer takes any service. */
   displaced: z.string().max(4_096).nullable(),
 });
 

@@ -16,8 +16,8 @@ import { auditProvenance } from './provenance.ts';
 import type { AuditRequest } from './request.ts';
 
 /**
- * Rechecks an installed release from its bytes (I2). It uses no cached digests, and takes the plan from the authority's
- * own record. It changes nothing.
+ * Rechecks an installed release from its bytes (I2). It uses no cached digests, and takes the plan from Idunn's own
+ * record. It changes nothing.
  */
 export async function auditRelease(request: AuditRequest): Promise<readonly AuditCheck[]> {
   const { directory, release, plan } = request;

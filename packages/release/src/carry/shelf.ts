@@ -63,7 +63,7 @@ export interface BuildShelf extends CarriedBuilds {
   take(directory: string, builders: readonly string[]): Promise<Outcome<TakenBuild>>;
   /** Finds an imported build by digest. Returns `null` if there is none. */
   find(build: Digest): Promise<TakenBuild | null>;
-  /** Where a build that was taken in is kept; `null` if it is not. */
+  /** The directory of an imported build, or `null` if there is none. */
   directoryOf(build: Digest): Promise<string | null>;
 }
 

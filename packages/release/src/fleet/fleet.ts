@@ -24,7 +24,7 @@ export interface AcmeAuthority {
   readonly caFile: string | null;
 }
 
-/** A fleet as the authority uses it: every directory resolved, every binding valid. */
+/** A fleet as the daemon uses it: every directory resolved, every binding valid. */
 export interface Fleet {
   readonly id: string;
   /** The fleet directory, absolute. */

@@ -31,7 +31,7 @@ import type { SourceFacts } from './source-facts.ts';
 export type * from '@idunn/schemas/plan-types';
 export * from './program.ts';
 
-/** Recipe, binding and source facts, compiled and frozen. Private to the authority: it holds host paths. */
+/** Recipe, binding and source facts, compiled and frozen. Private to the daemon: it holds host paths. */
 export interface Plan {
   readonly schema: 'idunn.plan/v1';
   readonly fleet: string;

@@ -6,10 +6,7 @@ import { type Fleet, ownDirectories } from '../fleet/fleet.ts';
 import type { HostFacts } from './host-facts.ts';
 import { overlap, problem } from './lineages.ts';
 
-/**
- * I1, I11: no step may see the authority's data or any target's state, and no workload may write to them through a
- * mount.
- */
+/** I1, I11: no step may see Idunn's data or any target's state, and no workload may write to them through a mount. */
 export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   const kept = [
     ...ownDirectories(fleet).map(

@@ -154,8 +154,8 @@ export function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocum
     );
   }
   for (const [name, path] of ownDirectories(fleet)) {
-    // A state root may be inside the fleet directory, next to its files, but never inside the authority's own
-    // directories there.
+    // A state root may be inside the fleet directory, next to its files, but never inside Idunn's own directories
+    // there.
     const found = overlap(own.value, host.directories[path]);
     if (found === null || (name === 'fleet' && found === 'is inside')) continue;
     const message = `state.root ${root} ${found} Idunn's own ${name} directory ${path}`;

@@ -19,8 +19,7 @@ const UNSUPPORTED = 'feature-not-yet-supported';
 const IN_REGION = 'in a region: not yet supported';
 
 /**
- * Whether a migration between two schemas is needed depends on the state, so the authority checks the permissions for
- * it.
+ * Whether a migration between two schemas is needed depends on the state, so the engine checks the permissions for it.
  */
 export function checkTransition(asked: RecipeDocument, bound: BindingDocument, host: HostFacts): ConfigFault[] {
   const { binding, document } = bound;

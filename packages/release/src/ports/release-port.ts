@@ -73,8 +73,8 @@ export interface ReleasePort {
   /** Like `plan`, but also accepts a static release. */
   planAny?(request: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned<AnyPlan>>>;
   /**
-   * Copies the exact tree and the pinned inputs to the authority's stage and verifies them. Returns the tree's digest,
-   * and the time spent fetching inputs over the network, which does not count as Idunn's own time.
+   * Copies the exact tree and the pinned inputs to Idunn's stage and verifies them. Returns the tree's digest, and the
+   * time spent fetching inputs over the network, which does not count as Idunn's own time.
    */
   materialize(
     plan: AnyPlan,

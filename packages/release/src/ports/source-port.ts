@@ -45,5 +45,5 @@ export interface SourcePort {
   stage(target: string, facts: SourceFacts, stage: StageId, signal: AbortSignal): Promise<Outcome<Digest>>;
 }
 
-/** Names one stage under the authority's stage directory: a target, a dash and the 64 digits of a plan's digest. */
+/** Names one stage under Idunn's stage directory: a target, a dash and the 64 digits of a plan's digest. */
 export type StageId = string;

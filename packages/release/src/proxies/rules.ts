@@ -10,7 +10,7 @@ export interface ProxyRules {
   unmet(route: BoundRoute, said: (field: string) => boolean): Readonly<Record<string, string | false>>;
   /** The proxy cannot tell two builds on one port apart. */
   readonly needsSecondPort: boolean;
-  /** In a region it passes requests to the router, and cannot pass h2c. */
+  /** In a region the proxy passes requests to the router, and cannot pass h2c. */
   readonly lacksH2cInRegion?: true;
   /** Called only for a route with no unmet fields. */
   contract(route: BoundRoute): ProxyContract;

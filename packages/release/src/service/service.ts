@@ -42,7 +42,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
   const lanes = createLanes();
   const collector = createCollector(ports);
   const installedOf = (target: string) => ports.installed?.find(({ binding }) => binding.binding.target === target);
-  // A target's source has its own lane, so reading a declaration never waits for a build.
+  // A target's source has its own queue, so reading a declaration never waits for a build.
   const inTurn = createLanes();
   const source: SourcePort = {
     resolve: (request, signal) => inTurn(request.target, () => ports.source.resolve(request, signal)),

@@ -14,8 +14,8 @@ interface Expected {
 }
 
 /**
- * Records which member answered a request that the authority itself sent through the stable endpoint. A nonce is valid
- * once, and only if it was registered over the control socket for this route. So a client cannot forge one.
+ * Records which member answered a request that Idunn itself sent through the stable endpoint. A nonce is valid once,
+ * and only if it was registered over the control socket for this route. So a client cannot forge one.
  */
 export class Observations {
   readonly #clock: Clock;

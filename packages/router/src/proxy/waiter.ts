@@ -34,7 +34,7 @@ export class Waiter {
     this.#placement = placement;
   }
 
-  /** `null` while it is not queued. */
+  /** `null` while the request is not queued. */
   get awaits(): Waiting['awaits'] | null {
     return this.#waiting?.awaits ?? null;
   }

@@ -26,7 +26,7 @@ export type OutgoingType = 'proof' | 'echoed' | 'relinquished' | 'withdrawn' | '
 const CHALLENGE = /^[0-9a-f]{64}$/;
 
 /**
- * Parses one line. Throws unless the signature, schema, audience and subject show a message from the authority to this
+ * Parses one line. Throws unless the signature, schema, audience and subject show a message from the daemon to this
  * activation on this fleet and machine (I5). The session checks the sequence.
  */
 export function readMessage(line: unknown, launch: LaunchDocument, authority: KeyObject): Received {

@@ -30,7 +30,7 @@ export interface SessionIdentity {
 type Stage = 'silent' | 'challenged' | 'proven';
 
 /**
- * One connection from the authority, from its first message on. Commands are accepted only after the mutual proof (I5).
+ * One connection from the daemon, from its first message on. Commands are accepted only after the mutual proof (I5).
  */
 export class ChannelSession {
   readonly #identity: SessionIdentity;

@@ -29,7 +29,7 @@ export class StoreConnection {
   readonly #without: Without;
   readonly #statements = new Map<string, SqlStatement>();
 
-  /** Opens the file and refuses every way in which it might not be the database that the authority means. */
+  /** Opens the file and refuses every way in which it might not be the database that the daemon means. */
   constructor(path: string, driver: SqliteDriver, without: Without = EVERY_RULE) {
     this.path = path;
     this.#without = without;
@@ -62,7 +62,9 @@ export class StoreConnection {
     }
   }
 
-  /** Repeats every check made at opening. Called before `warming` and before an echo. Throws `IdunnError`. */
+  /**
+   * Repeats every check made at opening. Called before `warming` and before reading a nonce back. Throws `IdunnError`.
+   */
   inspect(): void {
     retryTornIndex(() => this.#inspect(this.#raw));
   }

@@ -56,7 +56,7 @@ export class StoreShelf {
 
   /**
    * The nonce of each SQLite store, read through every connection to it. It is `null` if no connection is open, if one
-   * cannot be trusted, or if they disagree and so are not all on the authority's database (I1).
+   * cannot be trusted, or if they disagree and so are not all on the daemon's database (I1).
    */
   nonces(): Readonly<Record<string, string | null>> {
     const sqlite = this.#locations.filter((location) => location.kind === 'sqlite');

@@ -5,7 +5,7 @@ import { type EffectAnswer, nonceKey } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, retryForever, type Steps } from '../steps/steps.ts';
 
-/** The activations that must echo one nonce, and the plan whose stores hold it. */
+/** The activations that must read one nonce back, and the plan whose stores hold it. */
 interface Asked {
   readonly plan: Digest;
   readonly readers: readonly string[];
@@ -28,8 +28,8 @@ export const NONCE_WAIT = 'the nonce beside the lease rows';
 
 /**
  * The effect that writes the nonce. Returns `null` if one of the displaced `holders` hangs with the database locked. No
- * process can echo then, so the fence stops that holder. If an unknown process holds the lock, Idunn waits and stops
- * nothing (I7).
+ * process can read the nonce back then, so the fence stops that holder. If an unknown process holds the lock, Idunn
+ * waits and stops nothing (I7).
  */
 export function nonceWrite(e: DeployEvidence, { plan, readers }: Asked, holders: readonly Replica[]) {
   const effect = { kind: 'write-nonce', plan, nonce: currentNonce(e, readers), readers } as const;
@@ -54,7 +54,7 @@ export function* echo(e: DeployEvidence, { plan, readers }: Asked, activation: s
 }
 
 /**
- * Writes the nonce and collects the echo for a launch inside a handover, where a refusal cannot abort the deployment.
+ * Writes the nonce and has it read back for a launch inside a handover, where a refusal cannot abort the deployment.
  */
 export function* echoOf(
   e: DeployEvidence,

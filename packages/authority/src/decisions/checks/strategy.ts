@@ -10,7 +10,7 @@ export const standsAlone = (plan: Plan): boolean => plan.rollout.strategy === 's
 /** A launcher waits for the grant before it starts the program. */
 export const isGated = (plan: Plan): boolean => startKindOf(plan) === 'gated';
 
-/** The program implements the lease protocol: it can relinquish the lease and echo a nonce. */
+/** The program implements the lease protocol: it can give up the lease and read a nonce back. */
 export const checksLeaseRow = (plan: Plan): boolean => plan.state?.lease === 'rows';
 
 /**

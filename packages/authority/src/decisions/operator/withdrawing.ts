@@ -22,7 +22,7 @@ function whyNotCancelled(tx: TransactionRecord): Refusal | null {
   if (tx.ended || tx.withdrawal !== null || phase === 'aborting') {
     return refusal('nothing-to-cancel', `${tx.id} ${wordFor(tx)}.`);
   }
-  // Only a hold suspends restarts (I9), and a leave may be needed to stop a second writer.
+  // Only a hold suspends restarts (I9), and a move to another machine may be needed to stop a second writer.
   const endsReplica = tx.request.kind === 'remove' && isFurther(tx.target);
   if (tx.request.kind === 'continuity' || tx.request.kind === 'leave' || endsReplica) {
     return refusal('too-late-to-cancel', `${tx.id} is a ${tx.request.kind}, which cannot be cancelled.`);

@@ -52,8 +52,8 @@ export const callOperator = (state: HandoverContext['state'], build: Deployable 
   persist({ ...state, stuck: why }, { result: { outcome: 'operator-required', ...resultAbout(build, why) } });
 
 /**
- * A rollback is barred if the candidate may have written a schema that the incumbent does not accept. A candidate that
- * the lease row never named wrote nothing (I1, I9).
+ * A rollback is forbidden if the candidate may have written a schema that the incumbent does not accept. A candidate
+ * that the lease row never named wrote nothing (I1, I9).
  */
 export function whyBarred(e: DeployEvidence, handover: Handover): string | null {
   const incumbent = handover.predecessors[0];

@@ -13,8 +13,8 @@ import { answerTo, can, type DeployEvidence, planOf } from '../steps/evidence.ts
 import { ask, bestEffort, type Steps } from '../steps/steps.ts';
 
 /**
- * `stopping` for a leave. Requests wait once the hold begins, so only the fencing steps follow the hold. A program that
- * its epoch fences gets its usual time to exit, and the move does not wait for the exit.
+ * Stops a service that moves to another machine. Requests wait once the hold begins, so only the fencing steps follow
+ * the hold. A program that its epoch fences gets its usual time to exit, and the move does not wait for the exit.
  */
 export function* stopToLeave(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Steps {
   if (state.fenced === true) return yield* stopEverything(tx, e, 'drained');

@@ -116,9 +116,9 @@ export interface EffectShapes extends SiteEffectShapes {
   'stage-route': { asks: { plan: Digest; members: readonly RouteMember[] }; answers: Staged };
   /** `over`: the claim that was read and that this one replaces. */
   'write-claim': { asks: { plan: Digest; claim: OwnerClaim; over: OwnerClaim | null }; answers: 'written' };
-  /** `readers`: the running activations that will be asked to echo the nonce. */
+  /** `readers`: the running activations that will be asked to read the nonce back. */
   'write-nonce': { asks: { plan: Digest; nonce: string; readers: readonly string[] }; answers: 'written' };
-  /** Returns whether the nonce of every store was echoed. */
+  /** Returns whether the program read the nonce back from every store. */
   echo: { asks: { plan: Digest; activation: string; nonce: string }; answers: boolean };
   'end-process': { asks: { activation: string; handle: WorkloadHandle | null; graceMs: number }; answers: StopAnswer };
   'hold-route': { asks: { route: string; termMs: number } & HoldOptions; answers: 'held' };

@@ -9,8 +9,9 @@ import { put, type Versioned } from '../journal.ts';
 export const REGION = { actor: 'region', tenant: 'local' } as const;
 
 /**
- * Stores a move and returns its transaction id, or `null` for a leave with nothing to stop. A move needs no receipt,
- * because the region repeats any request that it still needs. A move is queued ahead of commands that have not started.
+ * Stores a move and returns its transaction id, or `null` for a departure with nothing to stop. A move needs no
+ * receipt, because the region repeats any request that it still needs. A move is queued ahead of commands that have not
+ * started.
  */
 export async function takeInMove(
   context: IntakeContext,

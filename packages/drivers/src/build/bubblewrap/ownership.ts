@@ -26,7 +26,7 @@ async function give(path: Buffer, user: StepUser): Promise<void> {
   }
 }
 
-/** Lets steps read the pinned inputs, which the authority still owns. */
+/** Lets steps read the pinned inputs, which Idunn still owns. */
 export const showToSteps = (directory: string): Promise<void> => chmod(directory, 0o755);
 
 /** Lets other users traverse a directory of the daemon without listing it. */

@@ -37,7 +37,8 @@ export function createBubblewrapRunner(options: BubblewrapRunnerOptions): Runner
     async endAll(stage) {
       const { root } = stagePaths(stages, stage);
       const init = await InitProcess.leftIn(root, clock);
-      // Without a record, the mark is enough to find any running sandbox, so skip the control group.
+      // Without a record, the step's environment variable is enough to find any running sandbox, so skip the control
+      // group.
       const group = init === null ? null : new StepGroup(deps(), stage);
       group?.kill();
       init?.kill();

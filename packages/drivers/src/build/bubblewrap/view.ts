@@ -6,7 +6,7 @@ import { PLACES } from './places.ts';
 export type Shown =
   | { readonly kind: 'read-only'; readonly source: string; readonly destination: string }
   | { readonly kind: 'link'; readonly target: string; readonly destination: string }
-  /** Hides a path of the authority that a mount would otherwise expose. */
+  /** Hides a path of Idunn that a mount would otherwise expose. */
   | { readonly kind: 'cover'; readonly what: 'directory' | 'file'; readonly destination: string };
 
 /** Links into /usr on most systems, directories of their own on others. */
@@ -70,7 +70,7 @@ export async function placeProgram(name: string, path: string, view: readonly Sh
   return { path: destination, shown: [readOnly(destination, real)] };
 }
 
-/** Masks every hidden path that a mount would expose: the authority's own directories, states and secrets (I11). */
+/** Masks every hidden path that a mount would expose: Idunn's own directories, states and secrets (I11). */
 export async function covers(shown: readonly Shown[], hidden: readonly string[]): Promise<readonly Shown[]> {
   const found: Shown[] = [];
   for (const path of new Set(hidden)) {

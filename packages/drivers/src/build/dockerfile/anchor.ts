@@ -9,7 +9,7 @@ import { forwarderIn } from '../container-runner/spec.ts';
 import { tarOf } from './context.ts';
 
 const EMPTY_IMAGE = 'localhost/idunn-empty:1';
-/** The anchor's minimum memory limit. Node needs this much, even if the build's limit is lower. */
+/** The helper container's minimum memory limit. Node needs this much, even if the build's limit is lower. */
 const LEAST_BYTES = 134_217_728;
 
 export interface AnchorContext {
@@ -36,7 +36,7 @@ export async function startAnchor(engine: ContainerEngine, context: AnchorContex
   const node = ownNode();
   const forwarder = egress === null ? null : forwarderIn(egress.socket);
   const shown = forwarder?.shown.flatMap((one) => (one.kind === 'read-only' ? { ...one, writable: false } : []));
-  // Apply the build's limits to the anchor too, to detect an engine that would silently drop one.
+  // Apply the build's limits to the helper container too, to detect an engine that would silently drop one.
   const held = { ...limits, memoryBytes: limits.memoryBytes && Math.max(limits.memoryBytes, LEAST_BYTES) };
   const made = await createLimited(engine, name, {
     Image: image.value.Id,

@@ -64,7 +64,7 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
   const write = (text: string): void => void stdout.write(text);
   const done = build({ ...site, signal: over.signal }, surroundings, prepared.value, options.value, write);
   // If the connection closes while a command writes, Podman can hang and keep the build's containers forever. So kill
-  // the command first by removing the anchor, and let Podman fail the build itself.
+  // the command first by removing the helper container, and let Podman fail the build itself.
   const windDown = async (): Promise<void> => {
     const cancel = timers.after(WIND_DOWN_MS, () => over.abort());
     await engine.remove(name);

@@ -17,7 +17,7 @@ const HARMLESS: Readonly<Record<string, readonly string[]>> = {
   ADD: ['chown', 'chmod', 'checksum', 'exclude', 'keep-git-dir', 'unpack'],
   HEALTHCHECK: ['interval', 'timeout', 'start-period', 'retries'],
 };
-/** Older engines lack them, and the image has the same files without them. */
+/** Flags that older container engines lack, and that do not change the image's files. */
 const DROPPED = ['link', 'start-interval'];
 const MOUNT_OPTIONS = new Set([
   'type',

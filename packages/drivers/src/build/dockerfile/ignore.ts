@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 
 export interface Ignoring {
-  /** For a path from the top of the context. */
+  /** Tests a path relative to the build context. */
   readonly ignores: (path: string) => boolean;
   /** Whether a pattern with `!` may bring back something below an ignored directory. */
   readonly hasExceptions: boolean;

@@ -154,7 +154,7 @@ export class Git {
       call.program === undefined ? [program, ...gitArguments(directory, transport, certificates)] : [call.program];
     const { argv, as } = this.#asReader([...first, ...words], way, cwd);
     const child = spawn(argv[0] ?? program, argv.slice(1), {
-      // Node changes directory before it switches to the reader.
+      // Node changes directory before it switches to the user that runs Git.
       cwd,
       env: {
         ...GIT_ENVIRONMENT,

@@ -6,7 +6,7 @@ import type { RunnerGrant, RunRequest, StageId, StagePaths } from '@idunn/releas
  */
 export const stepMark = (stage: StageId, requestId = ''): string => `IDUNN_STEP=${stepRun(stage, requestId)}`;
 
-/** The value of the mark. */
+/** The value of the environment variable that identifies a step's processes. */
 export const stepRun = (stage: StageId, requestId: string): string => `${stage}/${requestId}`;
 
 /** The whole environment of a step: what the binding grants and Idunn's own directories; nothing is inherited. */

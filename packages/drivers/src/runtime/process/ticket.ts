@@ -47,7 +47,7 @@ const ticketSchema = z.strictObject({
   becomes: z.exactOptional(
     z.strictObject({ runs: digest, file: z.string().nullable(), module: z.exactOptional(z.string()) }),
   ),
-  /** The user that it runs as, if not the daemon's. */
+  /** The user that the program runs as, if not the daemon's. */
   runs: z.exactOptional(z.strictObject({ uid: z.int(), gid: z.int(), stateGid: z.int().nullable() })),
   state: z.exactOptional(stateSchema),
   /** No other activation of its target runs as this user at the same time. */

@@ -16,7 +16,7 @@ export interface AssembleRequest {
   /** Names the scratch directory and the temporary file. */
   readonly id: string;
   readonly stores: readonly StateStore[];
-  /** In a directory that exists. A file of that name is replaced. */
+  /** The output file, whose directory must exist. An existing file is replaced. */
   readonly file: string;
   /** Writes one store into the empty directory `work`, and returns its path. */
   fetch(store: StateStore, work: string): Promise<Outcome<string>>;

@@ -123,7 +123,7 @@ export class Migrations implements MigrationPort {
     return this.#close(grant, { ...account, tookMs: Math.round(clock.monotonicMs() - beganMs) });
   }
 
-  /** How the run of a spent grant ended. */
+  /** The result of a migration whose single-use grant was already used. */
   async #endOf(grant: MigrationGrant): Promise<Outcome<MigrationEnd>> {
     const { end } = this.#grants.read(grant);
     if (end !== null) return ok(end);

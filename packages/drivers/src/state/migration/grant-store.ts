@@ -41,7 +41,7 @@ export class GrantStore {
     this.#directory = directory;
   }
 
-  /** Throws if the file is unreadable, because the grant may be spent (I10). */
+  /** Throws if the file is unreadable, because the grant may have been used (I10). */
   read({ id, plan }: MigrationGrant): GrantUse {
     const text = readPlainFileSync(grantFile(this.#directory, plan.target), { limitBytes: FILE_LIMIT_BYTES });
     const use = text === null ? null : useSchema.parse(JSON.parse(text.toString('utf8')));

@@ -32,7 +32,7 @@ export interface TaskRun {
 export interface PreparedTasks {
   /** The number of programs. */
   readonly count: number;
-  /** Runs them in order, and stops at the first that fails. */
+  /** Runs the tasks in order, and stops at the first that fails. */
   run(signal: AbortSignal): Promise<TasksEnd>;
 }
 

@@ -15,16 +15,13 @@ const PATIENCE = { repeats: 8, waitMs: 90_000 };
 
 export interface AcmeSession {
   readonly client: Client;
-  /**
-   * Polls until the result is `done`, honouring the authority's Retry-After. The process's time limit bounds the
-   * polling.
-   */
+  /** Polls until the result is `done`, honouring the CA's Retry-After. The process's time limit bounds the polling. */
   readonly poll: <T>(read: () => Promise<T>, done: (seen: T) => boolean) => Promise<T>;
 }
 
 export const freshKey = async (): Promise<string> => (await acme.crypto.createPrivateEcdsaKey()).toString();
 
-/** Signs in at the authority; the account is made on first use. It configures the library for the whole process. */
+/** Signs in at the CA; the account is made on first use. It configures the library for the whole process. */
 export async function connect(
   { directory, contact, caFile }: AcmeAuthority,
   store: AcmeStore,

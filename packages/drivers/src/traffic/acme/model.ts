@@ -22,7 +22,7 @@ export interface OrderFault {
 
 /** The last of a series of consecutive failed orders. */
 export interface OrderFailure extends OrderFault {
-  /** The directory URL of the authority that was asked. Empty if the fleet names none. */
+  /** The directory URL of the CA that was asked. Empty if the fleet names none. */
   readonly directory: string;
   readonly atMs: number;
   readonly count: number;

@@ -71,7 +71,7 @@ async function place({ client, store, asked }: Work, challenge: ChallengeType): 
   return { open, order };
 }
 
-/** Returns `null` once the authority has validated the name. */
+/** Returns `null` once the CA has validated the name. */
 async function validate(work: Work, order: Order, type: ChallengeType): Promise<{ readonly problem: unknown } | null> {
   const { client, store, asked, poll } = work;
   const read = async (): Promise<Authorization | undefined> => (await client.getAuthorizations(order))[0];

@@ -38,7 +38,7 @@ export function retryAfterMs(header: unknown, nowMs: number): number | null {
   return atMs > nowMs ? Math.min(atMs, nowMs + LONGEST_WAIT_MS) : null;
 }
 
-/** For an answer of the authority with a status of 400 or more. */
+/** The error for a response from the CA with a status of 400 or more. */
 export function errorOfAnswer(status: number, document: unknown, retryAfter: unknown, nowMs: number): OrderError {
   const { type, detail } = problemOf(document);
   const notBeforeMs = retryAfterMs(retryAfter, nowMs);

@@ -22,7 +22,7 @@ const openOrderSchema = z.object({ directory: z.string(), url: z.string(), key: 
 /** An order that was placed and whose certificate is not stored yet. */
 export type OpenOrder = z.infer<typeof openOrderSchema>;
 
-/** Distinguishes a full or damaged disk from a failure of the authority. */
+/** Distinguishes a full or damaged disk from a failure of the CA. */
 export class NotStored extends Error {}
 
 /** The files of ACME in a state directory. Each is replaced whole, and only the daemon's user can read it. */

@@ -14,7 +14,7 @@ const LEAST_START_MS = 15_000;
 const UNKNOWN_START_MS = 60_000;
 const FAILOVER_START_MS = 600_000;
 
-/** The claim names this run, and no program has run under its stamp yet. Installs the data from the claim's source. */
+/** The claim names this boot, and no program has run under its stamp yet. Installs the data from the claim's source. */
 export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecision {
   const { source, stamp, release } = claim;
   const found = known(e.local)?.wanted ?? 'removed';
@@ -27,7 +27,7 @@ export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecis
   if (installed !== undefined) {
     // A tenure that had already ended is irrelevant to this one.
     const before = source.how === 'rebooted' && e.tenure !== null && isLive(e.tenure) ? e.tenure : null;
-    // After an ordinary reboot, the authority restarts its own process and finishes any transaction in progress.
+    // After an ordinary reboot, the engine restarts its own process and finishes any transaction in progress.
     const isUnbroken = source.marker !== null && !installed.fetched && before?.claim.stamp === stamp - 1;
     const phase = isUnbroken && before.phase === 'serving' ? 'serving' : 'arriving';
     return record(tenure, { phase, ran: before?.ran ?? false });

@@ -22,7 +22,10 @@ export function decideLeaving(e: ServiceEvidence, tenure: Tenure, claim: Claim):
   return record(tenure, { phase: 'releasing', claim: changed(e, claim, { home: null, source, ...failed }) });
 }
 
-/** What a machine must still do for a claim that it held. Returns `null` if nothing has to happen before a take. */
+/**
+ * What a machine must still do for a claim that it held. Returns `null` if nothing has to happen before it takes a
+ * claim.
+ */
 export function decideFormerHome(e: ServiceEvidence, tenure: Tenure, claim: Claim | null): ServiceDecision | null {
   if (tenure.phase === 'gone') return null;
   const { done } = e.memory;

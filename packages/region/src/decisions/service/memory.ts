@@ -117,7 +117,8 @@ export function afterFailure(before: ServiceMemory, action: ServiceAction, why: 
  */
 export function restMs(kind: ActionKind, count: number): number {
   if (kind === 'finish') return Math.min(10_000 * 2 ** (count - 1), 600_000);
-  // Cloudflare R2 refuses a take for one second after the release, and the old home takes the claim back after two.
+  // Cloudflare R2 refuses a write to the claim for one second after the release, and the old home takes the claim back
+  // after two.
   if (kind === 'write-claim' && count <= 10) return Math.min(50 * 2 ** (count - 1), 200);
   if (kind === 'write-claim' || kind === 'record' || kind === 'leave') return Math.min(50 * 2 ** (count - 1), 1_000);
   return Math.min(500 * 2 ** (count - 1), 30_000);

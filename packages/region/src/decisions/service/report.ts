@@ -30,7 +30,7 @@ const whyStuck = (e: ServiceEvidence): Trouble | null =>
     ? null
     : refusalOf(e, ['leave', 'halt', 'set-aside', 'record'], REPEATS);
 
-/** What the beat reports about a service whose claim names this run. */
+/** What the beat reports about a service whose claim names this boot. */
 export function hostedOf(e: ServiceEvidence): Hosted | null {
   const claim = known(e.claim) ?? liveTenure(e)?.claim ?? null;
   if (claim === null || !isSameRun(claim.home, e.me)) return null;

@@ -13,7 +13,7 @@ export function liveTenure({ tenure, me }: Facts): Tenure | null {
   return tenure?.run === me.run && isLive(tenure) ? tenure : null;
 }
 
-/** Whether this run was declared ended, or another run has taken the service without a release by this one. */
+/** Whether this boot was declared ended, or another boot has taken the service without a release by this one. */
 export function isDeposed(e: Facts, { claim: held }: Tenure): boolean {
   const read = known(e.claim);
   if (e.standing === 'displaced' || e.heardStamp > held.stamp) return true;

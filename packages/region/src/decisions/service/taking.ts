@@ -77,7 +77,7 @@ function takeOver(e: ServiceEvidence, claim: Claim, proof: EndProof): ServiceDec
 function takeAfterReboot(e: ServiceEvidence, claim: Claim, home: Run): ServiceDecision {
   const wanted = e.tenure?.claim.stamp === claim.stamp ? wantedHere(e, e.tenure, claim) : claim.wanted;
   const bare: Source = { how: 'rebooted', from: home.member, copy: null, marker: null, proof: null, atMs: e.wallMs };
-  // Check this before preparing anything, because preparing would recreate the authority's record of the service.
+  // Check this before preparing anything, because preparing would recreate the engine's record of the service.
   if (wanted === 'removed') return take(e, claim, { source: bare, wanted });
   // A package that cannot be prepared must not keep the operator from deploying a better one.
   const preparation = e.mark.kind === 'seen' || e.resting.includes('prepare') ? null : prepared(e, claim);

@@ -3,7 +3,7 @@ import type { Tenure } from '../../model/tenure.ts';
 import { isSameRun, type Run } from '../../model/words.ts';
 import type { MoveEvent } from '../../ports/claims.ts';
 
-/** The events for this run's changes to a claim that it held. */
+/** The events for this boot's changes to a claim that it held. */
 export function eventsOfClaim(me: Run, before: Claim | null, after: Claim): readonly MoveEvent[] {
   const { service, stamp, next } = after;
   if (before?.stamp !== stamp || !isSameRun(before.home, me)) return [];

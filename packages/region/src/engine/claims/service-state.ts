@@ -70,7 +70,7 @@ export class ServiceState {
     };
   }
 
-  /** Call this after the authority acted. Only its actions on a serving home can change the mark. */
+  /** Call this after the engine acted. Only its actions on a serving home can change the mark. */
   localChanged(): void {
     this.#stale = { local: true, mark: this.#stale.mark || this.#tenure?.phase === 'serving' };
   }
@@ -154,7 +154,7 @@ export class ServiceState {
       this.#memory = claim.source === null ? NO_MEMORY : forNewStamp(this.#memory);
       this.#restUntilMs.clear();
     }
-    // A take by this run continues with `install`, which reads the mark itself.
+    // If this boot takes the claim, it continues with `install`, which reads the mark itself.
     const isEarlierRun = claim?.home?.member === this.#context.me.member && claim.home.run !== this.#context.me.run;
     if (isEarlierRun || claim?.source === null) this.#stale.mark = true;
     for (const event of claim === null ? [] : eventsOfClaim(this.#context.me, before, claim)) this.#context.tell(event);

@@ -23,21 +23,21 @@ const STEADY_GAP_MS = 8_000;
 export type BeaterPorts = Pick<RegionPorts, 'clock' | 'timers' | 'ids' | 'store' | 'bucket' | 'traffic' | 'machine'>;
 
 /**
- * Enrols this run in the member record, sends its beats, and detects another machine that beats under the same name.
+ * Enrols this boot in the member record, sends its beats, and detects another machine that beats under the same name.
  */
 export class Beater {
   report: BeatReport = { services: [], copies: [], cuts: [], kept: [] };
   isUpdating = false;
-  /** Why this run no longer takes any service. Only a reboot clears it. */
+  /** Why this boot no longer takes any service. Only a reboot clears it. */
   displaced: string | null = null;
-  /** Why this run could not be enrolled as the member. */
+  /** Why this boot could not be enrolled as the member. */
   refusal: Refusal | null = null;
   /** The last beat of this daemon that the bucket accepted. */
   accepted: { readonly beat: Beat; readonly atMs: number; readonly steadySinceMs: number } | null = null;
   readonly #ports: BeaterPorts;
   readonly #self: Applicant;
   readonly #key: RecordKey;
-  /** Whether this run has sent a beat, perhaps from an earlier daemon. */
+  /** Whether this boot has sent a beat, perhaps from an earlier daemon. */
   #hasBeaten = false;
   #isEnrolled = false;
   #spacedUntilMs = Number.NEGATIVE_INFINITY;

@@ -16,7 +16,7 @@ const READ_EVERY_MS = 1_000;
 
 export type MembersPorts = BeaterPorts & { readonly bucket: TimedBucket };
 
-/** The members' engine: it reads which members are present, and reports this run's own presence. */
+/** The members' engine: it reads which members are present, and reports this boot's own presence. */
 export class Members implements Roster {
   readonly reader: RegionReader;
   readonly beater: Beater;

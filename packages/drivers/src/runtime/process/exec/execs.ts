@@ -13,7 +13,7 @@ const load = () => Promise.all([import('./start-exec.ts'), import('./keeping.ts'
 interface Entry {
   readonly request: ExecOrders;
   cause: ExecCause | null;
-  /** Whether a fence ends it. */
+  /** Whether the command is stopped before the lease moves. */
   isJoined: boolean;
   /** Stops the command. It does nothing until the command has started. */
   end: (cause: ExecCause) => void;
