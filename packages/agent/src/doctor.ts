@@ -25,9 +25,7 @@ export async function examine(home: AgentHome): Promise<readonly AgentCheck[]> {
       : good('targets', targets.join(', ')),
     good('powers', powers.join(', ') || 'none'),
     ...Object.entries(programs).map(([name, path]) =>
-      existsSync(path)
-        ? good('program', path)
-        : bad('program', `${path} is missing`, `Mend ${name} in ${config.file}.`),
+      existsSync(path) ? good('program', path) : bad('program', `${path} is missing`, `Fix ${name} in ${config.file}.`),
     ),
     judged('fleet', enrolment, ({ machine, fleet }) => `joined ${fleet} as ${machine}; files in ${home.directory}`),
   ];

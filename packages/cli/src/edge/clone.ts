@@ -54,7 +54,7 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
   ];
   const status = looks ? await git(words) : { out: '', failure: null };
   if (status.failure !== null)
-    return unusable(`${directory}: ${status.failure}`, 'Mend the clone until git status works.');
+    return unusable(`${directory}: ${status.failure}`, 'Fix the clone until git status works.');
   const entries = status.out.split('\0').filter((entry) => entry !== '');
   const files = (untracked: boolean): readonly string[] =>
     entries.filter((entry) => entry.startsWith('??') === untracked).map((entry) => entry.slice(STATUS_LETTERS));

@@ -22,7 +22,7 @@ export async function addService(
   if (obstacles[0] !== undefined) return refused(obstacles[0] as ReturnType<typeof refusal>);
   if (seen !== digest) return refused(refusal('service-draft-changed', `The draft of ${target} is another one now.`));
   if (faults[0] !== undefined)
-    return refused(refusal('init-not-written', faults[0].message, { remedy: 'Mend the faults of the draft.' }));
+    return refused(refusal('init-not-written', faults[0].message, { remedy: 'Fix the faults of the draft.' }));
   const record = async (kind: string): Promise<void> => {
     const entry = askedEntry(by, { kind, subject: target, atMs: machine.clock.wallMs(), body: { commit, digest } });
     const result = await store.commit({ mutations: [], history: [entry] });
@@ -46,7 +46,7 @@ export async function addService(
     if (replaces) await rename(file, binding.path);
   } catch (error) {
     await record('binding.failed');
-    const remedy = 'Mend that on the daemon’s machine and add it again, or use idunn init there.';
+    const remedy = 'Fix that on the daemon’s machine and add it again, or use idunn init there.';
     return refused(refusal('init-not-written', error instanceof Error ? error.message : String(error), { remedy }));
   }
   await fleet.read();

@@ -39,7 +39,7 @@ export class TenantSockets {
         const detail = `${open}; a program that they deploy runs as the daemon’s user, and can act as the operator`;
         return { check, verdict: 'note', detail, remedy: 'To keep tenants apart, run the daemon as root.' };
       }
-      const remedy = 'Mend what is named, and restart the daemon; services keep running.';
+      const remedy = 'Fix what is named, and restart the daemon; services keep running.';
       return { check, verdict: 'bad', detail: `${path} is not open: ${problem}`, remedy };
     });
   }

@@ -19,7 +19,7 @@ export const agentErrors = entries({
   }),
   'agent-install-failed': systemFinal({
     reason: 'The system did not take the unit or task that starts the agent.',
-    remedy: 'Mend what the message names, or start the agent’s run command by your own means.',
+    remedy: 'Fix what the message names, or start the agent’s run command by your own means.',
   }),
   'agent-folder-occupied': userFinal({
     reason: 'The directory holds other files, and is no agent’s folder.',

@@ -7,6 +7,6 @@ export const contractsErrors = entries({
   }),
   'contract-uncomparable': userFinal({
     reason: 'A contract document is missing or unreadable, has no checker, or its checker gave no verdict.',
-    remedy: 'Mend the checker or the document, or repeat the command with --allow-breaking and the pair that it names.',
+    remedy: 'Fix the checker or the document, or repeat the command with --allow-breaking and the pair that it names.',
   }),
 });

@@ -3,7 +3,7 @@ import { entries, systemRetryable, userFinal } from './entry.ts';
 export const lifeErrors = entries({
   'release-revoked': userFinal({
     reason: 'The build is revoked, so it gets no launch, no traffic and no lease.',
-    remedy: 'Deploy a mended commit, or roll back with --to. idunn release admit BUILD takes the revocation back.',
+    remedy: 'Deploy a corrected commit, or roll back with --to. idunn release admit BUILD takes the revocation back.',
   }),
   'release-retired': userFinal({
     reason: 'The build is retired: it may go on running, but it is not deployed again.',
@@ -11,7 +11,7 @@ export const lifeErrors = entries({
   }),
   'source-revoked': userFinal({
     reason: 'A build of the same source tree and recipe is revoked.',
-    remedy: 'Commit the mend and deploy that. idunn release admit BUILD takes the revocation back.',
+    remedy: 'Commit the fix and deploy that. idunn release admit BUILD takes the revocation back.',
   }),
   'release-in-use': userFinal({
     reason: 'A target serves the build.',
@@ -23,7 +23,7 @@ export const lifeErrors = entries({
   }),
   'release-not-replaced': userFinal({
     reason: 'A target has no other build that can take over, so the build is not revoked.',
-    remedy: 'Deploy a mended build and revoke again, or revoke now with --stop.',
+    remedy: 'Deploy a corrected build and revoke again, or revoke now with --stop.',
   }),
   'release-still-running': systemRetryable({
     reason: 'The build is not yet seen to be gone from every target.',

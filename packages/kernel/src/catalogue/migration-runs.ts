@@ -3,7 +3,7 @@ import { entries, systemFinal, systemRetryable, userFinal } from './entry.ts';
 export const migrationRunsErrors = entries({
   'migration-rehearsal-failed': userFinal({
     reason: 'A migration failed on a copy of the state. The state and the service are untouched.',
-    remedy: 'Mend the migration and deploy again. To try it by hand, take a copy of the state with idunn backup.',
+    remedy: 'Fix the migration and deploy again. To try it by hand, take a copy of the state with idunn backup.',
   }),
   'migration-backup-incomplete': userFinal({
     reason: 'A store holds something that a backup cannot hold, so a migration would have no way back.',

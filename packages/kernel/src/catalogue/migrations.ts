@@ -15,10 +15,10 @@ export const migrationsErrors = entries({
   }),
   'migration-failed': userFinal({
     reason: 'The migration failed or was interrupted after the fence.',
-    remedy: 'Mend the migration, commit it, and run idunn up again.',
+    remedy: 'Fix the migration, commit it, and run idunn up again.',
   }),
   'migration-unfinished': userFinal({
     reason: 'An earlier migration has left the state in a form that this build cannot open.',
-    remedy: 'Run idunn restore with the backup that idunn incidents names, or idunn up with a mended build.',
+    remedy: 'Run idunn restore with the backup that idunn incidents names, or idunn up with a corrected build.',
   }),
 });

@@ -15,7 +15,7 @@ export const rolloutsErrors = entries({
   }),
   'rollout-broken': userFinal({
     reason: 'The candidate broke a rule of its policy, and Idunn gave all traffic back to the incumbent.',
-    remedy: 'Read both sides’ counts in idunn rollout status TARGET. Mend the build, and run idunn up again.',
+    remedy: 'Read both sides’ counts in idunn rollout status TARGET. Fix the build, and run idunn up again.',
   }),
   'rollout-cannot-steer': userFinal({
     reason: 'The state of the rollout does not allow this command.',

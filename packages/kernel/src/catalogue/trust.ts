@@ -39,11 +39,11 @@ export const trustErrors = entries({
   }),
   'policy-unreadable': userFinal({
     reason: 'The target’s policy cannot be read, or has a fault. Idunn deploys nothing under it, and stops nothing.',
-    remedy: 'Mend the file; idunn plan TARGET shows its faults.',
+    remedy: 'Fix the file; idunn plan TARGET shows its faults.',
   }),
   'trust-lapsed': userFinal({
     reason: 'The build that a target serves no longer passes its policy.',
-    remedy: 'Deploy a build that passes, or mend the policy.',
+    remedy: 'Deploy a build that passes, or fix the policy.',
   }),
   'trust-unjudged': systemFinal({
     reason: 'The trusted root or the documents of a package cannot be read, so Idunn cannot judge the build.',

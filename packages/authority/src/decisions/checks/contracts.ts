@@ -53,7 +53,7 @@ function whyRefused(
     ...('allowBreaking' in request ? ['--allow-breaking names another pair.'] : []),
   ].join(' ');
   const words = failed.flatMap(({ id, words: lines }) => (lines.length === 0 ? [] : [[id, [...lines]] as const]));
-  const fix = isBreaking ? 'Keep what clients rely on' : 'Mend the checker or the document';
+  const fix = isBreaking ? 'Keep what clients rely on' : 'Fix the checker or the document';
   // A revocation may have triggered the rollback, so the remedy gives the full command.
   const advice =
     request.kind === 'rollback'

@@ -53,7 +53,7 @@ export function whySourceRevoked({ barred }: Barred, { source }: AnyPlan): Refus
   const record = barred === undefined ? undefined : Object.values(barred).find(isSame);
   if (record === undefined) return null;
   const reason = `Commit ${source.commit.slice(0, 12)} has the tree and recipe of a revoked build. ${describeState(record)}`;
-  const remedy = `Commit the mend and deploy that, or take the revocation back: ${admitCommand(record.build)}`;
+  const remedy = `Commit the fix and deploy that, or take the revocation back: ${admitCommand(record.build)}`;
   return refusal('source-revoked', reason, { remedy });
 }
 

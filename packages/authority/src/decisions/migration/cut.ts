@@ -95,7 +95,7 @@ const shellWord = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 function waysOn(target: string, { backup, once, from }: OpenCut): string {
-  const build = once ? `a [[migration]] with from = ["${partial(from)}"]` : 'a mended build';
+  const build = once ? `a [[migration]] with from = ["${partial(from)}"]` : 'a corrected build';
   return (
     `To go back, run: idunn restore ${target} --from ${shellWord(backup)} ; to go on with the state as it is ` +
     `now, commit ${build} and run: idunn up ${target} ; idunn logs ${target} shows the output.`

@@ -59,7 +59,7 @@ export function whyBarred(e: DeployEvidence, handover: Handover): string | null 
   const incumbent = handover.predecessors[0];
   const written = planFor(e, handover).state;
   if (incumbent !== undefined && !fitsCut(e.target.cut, planOf(e, incumbent.plan))) {
-    return 'The incumbent cannot open the migrated state: deploy a mended build, or restore the backup.';
+    return 'The incumbent cannot open the migrated state: deploy a corrected build, or restore the backup.';
   }
   if (incumbent === undefined || written === null || !mayHaveMoved(progressOf(e, handover), handover.origin))
     return null;

@@ -39,7 +39,7 @@ function* checkCandidate(at: RolloutContext): Fallible {
 function* awaitPolicy(at: CandidateContext): Steps {
   const policy = at.e.rollout?.policy;
   if (policy?.kind !== 'unknown') return;
-  const remedy = `mend the policy file; idunn plan ${at.tx.target} shows its faults`;
+  const remedy = `fix the policy file; idunn plan ${at.tx.target} shows its faults`;
   yield { ...lookAgain(at, `a policy that can be read: ${policy.because}`), remedy };
 }
 

@@ -17,7 +17,7 @@ import { checkStores } from './stores.ts';
 const EPOCH = 1;
 
 const COMMAND_REMEDY =
-  'Mend the release command and deploy again. It has no network: if it needs one, as for a database server, take ' +
+  'Fix the release command and deploy again. It has no network: if it needs one, as for a database server, take ' +
   '[release_command] out and run the command by idunn exec.';
 
 /**

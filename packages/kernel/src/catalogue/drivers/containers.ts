@@ -8,7 +8,7 @@ export const containersErrors = entries({
   }),
   'container-engine-refused': systemRetryable({
     reason: 'The container engine refused a request.',
-    remedy: 'Mend what the engine names, in the binding or in the engine, and try again.',
+    remedy: 'Fix what the engine names, in the binding or in the engine, and try again.',
   }),
   'container-needs-user': userFinal({
     reason: 'Idunn runs as root, and the binding names no user for the container.',

@@ -11,7 +11,7 @@ export const haproxyErrors = entries({
   }),
   'haproxy-not-reloaded': systemRetryable({
     reason: 'HAProxy does not run the configuration that Idunn wrote.',
-    remedy: 'Run journalctl -u haproxy and mend what it names; idunn doctor checks that it reads Idunn’s directory.',
+    remedy: 'Run journalctl -u haproxy and fix what it names; idunn doctor checks that it reads Idunn’s directory.',
   }),
   'haproxy-busy': systemRetryable({
     reason: 'HAProxy needs a reload, and another route’s requests are held.',
@@ -19,7 +19,7 @@ export const haproxyErrors = entries({
   }),
   'haproxy-configuration-invalid': userFinal({
     reason: 'HAProxy’s check refuses the configuration of the routes; what serves is unchanged.',
-    remedy: 'Mend the field of the binding or the certificate that the message names, and run idunn up again.',
+    remedy: 'Fix the field of the binding or the certificate that the message names, and run idunn up again.',
   }),
   'haproxy-file-edited': systemRetryable({
     reason: 'Idunn’s file in HAProxy’s directory was edited by hand, and a new build would overwrite the edit.',

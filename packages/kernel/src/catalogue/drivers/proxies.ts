@@ -19,7 +19,7 @@ export const proxiesErrors = entries({
   }),
   'proxy-lagging': systemRetryable({
     reason: 'The proxy does not serve what Idunn published.',
-    remedy: 'Read the log of the proxy, mend its configuration, and reload it. Waiting work then resumes.',
+    remedy: 'Read the log of the proxy, fix its configuration, and reload it. Waiting work then resumes.',
   }),
   'proxy-edited': systemRetryable({
     reason: 'Somebody changed what Idunn keeps in the proxy.',

@@ -46,7 +46,7 @@ export const bucketErrors = entries({
   'files-not-stored': systemRetryable({
     reason: 'A store of files could not be copied to the bucket.',
     remedy:
-      'Mend what the reason names: the bucket, or a file that the daemon may not read. The service stays where it is meanwhile.',
+      'Fix what the reason names: the bucket, or a file that the daemon may not read. The service stays where it is meanwhile.',
   }),
   'files-not-fetched': systemRetryable({
     reason: 'A store of files could not be fetched from the bucket.',

@@ -26,7 +26,7 @@ export const movesErrors = entries({
     remedy: 'Nothing: the region reads the claim again and goes on. idunn status shows where the service is.',
   }),
   'region-trouble': systemRetryable({
-    reason: 'Something is amiss with a service or a machine of the region.',
+    reason: 'Something is wrong with a service or a machine of the region.',
     remedy: 'The detail says what to do; idunn status shows the region.',
   }),
 });
