@@ -6,7 +6,7 @@ const LOOK_MS = 1_000;
 
 /**
  * Polls whether a listening socket's file is still the original, because no event reports its deletion. A cleaner of
- * old files could otherwise leave a program running but unreachable. `relisten` listens again, and is retried if it fails.
+ * old files could otherwise leave a program running but unreachable. `relisten` is retried if it fails.
  * Call this right after listening. Returns a function that stops the polling.
  */
 export function keepSocket(path: string, timers: Timers, relisten: () => Promise<void>): () => void {

@@ -52,7 +52,8 @@ export function whySourceRevoked({ barred }: Barred, { source }: AnyPlan): Refus
     one.state === 'revoked' && one.source.tree === source.tree && one.source.recipe === source.recipeDigest;
   const record = barred === undefined ? undefined : Object.values(barred).find(isSame);
   if (record === undefined) return null;
-  const reason = `Commit ${source.commit.slice(0, 12)} has the tree and recipe of a revoked build. ${describeState(record)}`;
+  const commit = source.commit.slice(0, 12);
+  const reason = `Commit ${commit} has the tree and recipe of a revoked build. ${describeState(record)}`;
   const remedy = `Commit the fix and deploy that, or take the revocation back: ${admitCommand(record.build)}`;
   return refusal('source-revoked', reason, { remedy });
 }
