@@ -140,7 +140,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
   region.watch(() => {
     if (isStopped) return;
     const view = answerOf(region.view());
-    // Status lists only incidents of targets and of the fleet, so report a machine's troubles under the fleet.
+    // Status lists only incidents of targets and of the fleet, so report a machine's problems under the fleet.
     const isService = (subject: string): boolean => view.services.some(({ service }) => service === subject);
     engine.reportRegion(view.troubles.map((one) => (isService(one.subject) ? one : { ...one, subject: WHOLE_FLEET })));
   });

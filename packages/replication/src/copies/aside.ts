@@ -27,7 +27,7 @@ interface Aside extends Kept {
 
 const SWEEP_MS = 600_000;
 
-/** Sets data aside, proves that what was released is in the bucket, and deletes only what is proven or dismissed. */
+/** Moves a former home's data aside. Deletes it only if the bucket provably has it, or an operator dismisses it. */
 export class Asides {
   readonly #options: CopiesOptions;
   readonly #copierOf: (store: CopiedStore) => StoreCopier;

@@ -5,7 +5,7 @@ import type { StoreCopier } from './store-copier.ts';
 
 /** A service's state, according to the plan of its installed package. */
 export interface ServiceStores {
-  /** `null`: it has no state. */
+  /** `null` if the service has no state. */
   readonly root: string | null;
   readonly stores: readonly StateStore[];
   /** How often stores of files are copied, in milliseconds. */

@@ -10,10 +10,10 @@ export interface CopiedStore extends StorePlace {
   readonly kind: 'sqlite' | 'files';
 }
 
-/** Where the data of one service lies on this machine. */
+/** Where the data of one service is on this machine. */
 export interface StorePlaces {
   readonly service: string;
-  /** `null`: it has no state. */
+  /** `null` if the service has no state. */
   readonly root: string | null;
   /** A private directory for the mark and for notes on work in progress. */
   readonly directory: string;

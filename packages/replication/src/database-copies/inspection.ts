@@ -17,7 +17,7 @@ export interface Comparison {
   readonly kind: 'compare-database' | 'compare-piece';
   /** A restored copy. */
   readonly file: string;
-  /** A database that nobody writes, or a full piece. */
+  /** A database that is not in use, or a full snapshot of one. */
   readonly source: string;
 }
 

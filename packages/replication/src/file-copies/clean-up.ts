@@ -104,7 +104,7 @@ async function readNaming(
 const listed = async (bucket: BlobBucket, prefix: string): Promise<readonly Listed[]> =>
   found(await bucket.list(prefix)) ?? [];
 
-/** In batches, so that a daemon's end waits for one at most. */
+/** Deletes in batches, so that a shutdown waits for at most one. */
 async function remove(bucket: BlobBucket, keys: readonly string[], signal: AbortSignal): Promise<void> {
   const batch = 100;
   for (let from = 0; from < keys.length; from += batch) {

@@ -18,7 +18,7 @@ export interface FollowerPorts {
   readonly tell: () => void;
 }
 
-/** Keeps a private tree up to date with the newest list of a stamp. */
+/** Keeps a private tree up to date with the newest file list of a stamp. */
 export class FileFollower {
   readonly stamp: number;
   /** The position of the list that the tree matches, or `null` while the tree is being updated. */
@@ -27,7 +27,7 @@ export class FileFollower {
   readonly #store: StorePlace;
   readonly #loop: Loop;
   #pace: FollowPace;
-  /** When the tree last held the newest list that was seen. */
+  /** When the tree last held the newest file list that was seen. */
   #currentMs: number | null = null;
   #problem: string | null = null;
 

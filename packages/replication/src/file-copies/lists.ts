@@ -85,7 +85,7 @@ export async function readList(bucket: BlobBucket, key: string, signal?: AbortSi
   }
 }
 
-/** The numbered lists of one store under one stamp. */
+/** The numbered file lists of one store under one stamp. */
 export class Lists {
   readonly #bucket: BlobBucket;
   readonly #prefix: string;

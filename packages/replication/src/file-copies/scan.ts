@@ -15,7 +15,7 @@ const SLICE = 500;
 /** The metadata of one entry in a tree. */
 export interface Found {
   readonly kind: 'directory' | 'file' | 'link';
-  /** As in a list. */
+  /** The path in the form that the bucket's file lists use. */
   readonly path: string;
   /** Excludes a file's setuid and setgid bits, because on another machine the file has another owner. */
   readonly mode: number;

@@ -7,7 +7,7 @@ import { Watches } from './watches.ts';
 
 /** `continuous` writes a full list for each change, so it supports only this many files. */
 export const CONTINUOUS_FILES_LIMIT = 20_000;
-/** Writes that follow the first within this time go into the same list. */
+/** Writes that follow the first within this time go into the same upload. */
 const GATHER_MS = 250;
 const UNWATCHED_EVERY_MS = 1_000;
 const WATCHED_EVERY_MS = 600_000;

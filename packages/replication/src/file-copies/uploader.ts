@@ -33,10 +33,10 @@ export interface Round {
 
 type RoundOptions = Pick<ScanOptions, 'onDirectory'> & { readonly signal: AbortSignal };
 
-/** Writes the lists of one store under one stamp. One round runs at a time. */
+/** Writes the file lists of one store under one stamp. One round runs at a time. */
 export class Uploader {
   readonly stamp: number;
-  /** The newest list that the bucket is known to have. */
+  /** The newest file list that the bucket is known to have. */
   position: number | null = null;
   untilMs: number | null = null;
   /** The progress of the current round, by bytes read. */

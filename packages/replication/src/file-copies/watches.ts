@@ -10,7 +10,7 @@ export class Watches {
   readonly #watchers: FSWatcher[] = [];
   #isWhole = true;
 
-  /** `onChange` gets a path as in a list. */
+  /** `onChange` gets a path in the form that the bucket's file lists use. */
   constructor(onChange: (path: string) => void) {
     this.#onChange = onChange;
   }

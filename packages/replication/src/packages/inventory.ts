@@ -5,7 +5,7 @@ import { filesOf, keepText, readText } from './files.ts';
 /** A package that this machine stored or installed. */
 export interface HeldPackage {
   readonly package: Digest;
-  /** This machine's own plan for it. */
+  /** This machine's own plan for the package. */
   readonly plan: Plan;
   /**
    * The releases sealed from it on this machine, starting with the one for `plan`. There are several after an

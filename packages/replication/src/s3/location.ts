@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { isPrivateAddress, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
-/** Where a region's objects lie, as its URL says. */
+/** Where a region's objects are, according to its URL. */
 export interface BucketLocation {
   /** Scheme, host and port of the store, without the bucket's name. */
   readonly endpoint: string;

@@ -21,7 +21,7 @@ export class Cutter {
   /** The log index as of the last cut. */
   index: LogIndex | null = null;
   untilMs = 0;
-  /** When the last piece was cut, by the monotonic clock. */
+  /** When the last piece was spooled, by the monotonic clock. */
   changedMs = 0;
   readonly #place: HeldStore;
   readonly #clock: Clock;
@@ -75,7 +75,7 @@ export class Cutter {
     this.#isUnbroken = true;
   }
 
-  /** Spools what was committed since the last cut. `fullAt`: the position of a full piece, should one be needed. */
+  /** Spools what was committed since the last call. `fullAt`: the position of a full piece, should one be needed. */
   async cut(fullAt: number | null): Promise<void> {
     const untilMs = this.#clock.wallMs();
     const database = await this.open();

@@ -24,7 +24,7 @@ export interface CutOrder extends HoldOrder {
   /** The newest position that the bucket can restore under `stamp`, and the highest that any of its pieces names. */
   readonly stored: number;
   readonly highest: number;
-  /** If true, the WAL reader may checkpoint and restart the log after the cut. */
+  /** If true, the WAL reader may checkpoint and restart the log after spooling it. */
   readonly mayTidy: boolean;
   readonly logLimitBytes: number;
 }
@@ -39,7 +39,7 @@ export type CutAnswer =
       readonly position: number;
       readonly untilMs: number;
       readonly waiting: readonly Span[];
-      /** The cut was made for an earlier order, and may lack commits made before this order. */
+      /** The piece was made for an earlier request, and may lack commits made before this request. */
       readonly isEarlier?: true;
     }
   /** `percent` is the progress of a full copy. */

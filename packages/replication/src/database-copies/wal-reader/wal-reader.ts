@@ -9,7 +9,7 @@ import { settleLog, tidyLog } from './new-log.ts';
 import { type CutAnswer, type CutOrder, type HeldStore, type HoldOrder, LOG_LIMIT_BYTES } from './protocol.ts';
 import { type Cursor, changesIn, dropPieces, pruneSpool, readCursor, waitingIn } from './spool.ts';
 
-/** A cut that takes longer is reported as `at-work`. */
+/** A request that takes longer is answered with `at-work`. */
 const ANSWER_MS = 1_000;
 /**
  * After this long without an order, e.g. while the daemon or the bucket is unreachable, the WAL reader cuts on its own
