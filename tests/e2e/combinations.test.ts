@@ -11,7 +11,7 @@ import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { NO_HAPROXY, startHaproxy } from './lib/haproxy.ts';
 import { NO_MINIO, startMinio } from './lib/minio.ts';
 import { NO_NGINX, startNginx } from './lib/nginx.ts';
-import { CREDENTIALS, makeSite, NO_REGION } from './lib/region.ts';
+import { CREDENTIALS, makeRegionFixture, NO_REGION } from './lib/region.ts';
 import { makeFleetWithAgent, NODE } from './lib/routed-agent.ts';
 import { ghostlightBinding, makeRepositories } from './lib/set-up.ts';
 
@@ -91,7 +91,7 @@ test('commands on several replicas', async (t) => {
 });
 
 test('commands in a region', { skip: NO_REGION }, async (t) => {
-  const site = await makeSite(t, ['web1']);
+  const site = await makeRegionFixture(t, ['web1']);
   const web1 = site.host('web1');
   await Promise.all([web1.sh('idunn setup --yes'), makeRepositories(web1.path('/srv/src'))]);
   await web1.sh(`idunn region init ${site.minio.url}/region --name fra --address ${web1.address} < ${CREDENTIALS}`);
