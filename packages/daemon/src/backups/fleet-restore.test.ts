@@ -40,6 +40,8 @@ test('a backup from before the region brings back no unclaimed service, batch or
   const batch = keyOf('batch', golden('batch').id);
   keys.push(batch);
   await store.commit({ mutations: keys.map((key) => ({ key, expect: 'any', next: golden(key.kind) })) });
+  const remote = { ...golden('target'), target: 'far', machine: 'raven', state: { id: 'state-1' } };
+  await store.commit({ mutations: [{ key: keyOf('target', 'far'), expect: 'any', next: remote }] });
   const session = JSON.parse(readFileSync(new URL('../../golden/page-session-v1.json', import.meta.url), 'utf8'));
   const login = { space: 'journal', kind: 'page-session', id: session.id } as const;
   await store.commit({ mutations: [{ key: login, expect: 'any', next: session }] });
@@ -76,7 +78,9 @@ test('a backup from before the region brings back no unclaimed service, batch or
     clock: context.clock,
   });
   const target = await readRecord(anew, 'target', 'app');
+  const far = await readRecord(anew, 'target', 'far');
   await anew.close();
+  assert.deepEqual([far?.admitted, far?.machine, far?.state], [null, 'raven', remote.state]);
   assert.deepEqual([target?.admitted, target?.state], [null, {}]);
 
   put(binding, `node = "raven"\n${local}`);

@@ -126,7 +126,7 @@ const hasRelease = async (store: RecordStore, releases: string): Promise<boolean
 async function forgetDeployments(store: RecordStore): Promise<void> {
   const mutations: Mutation[] = [];
   for (const { target, machine, state } of await listRecords(store, 'target', null)) {
-    if (machine !== MACHINE || target === OBSERVER_TARGET) continue;
+    if (target === OBSERVER_TARGET) continue;
     const plan = (await servedLast(store, target))?.plan;
     // A region brings the data of its services itself.
     if (plan?.region !== undefined || (state === undefined && !plan?.state)) continue;
