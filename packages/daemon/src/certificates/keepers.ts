@@ -61,10 +61,14 @@ export function certificateKeepers({ fleet, machine, store, log }: DaemonContext
       }
       for (const keeper of keepers.values()) keeper.follow(targets, isDeployed);
     },
-    /** The names of a silent machine are left out. */
+    /** The names of a silent machine are left out. Throws `MachineSilent` if `renew` may be one of them. */
     async look(renew?: string): Promise<readonly KeptName[]> {
-      const unlessSilent = (fault: unknown) => (fault instanceof MachineSilent ? [] : Promise.reject(fault));
-      return (await Promise.all([...keepers.values()].map((one) => one.look(renew).catch(unlessSilent)))).flat();
+      const orSilence = (fault: unknown) => (fault instanceof MachineSilent ? fault : Promise.reject(fault));
+      const answers = await Promise.all([...keepers.values()].map((one) => one.look(renew).catch(orSilence)));
+      const kept = answers.flatMap((one) => (one instanceof MachineSilent ? [] : one));
+      const silence = answers.find((one) => one instanceof MachineSilent);
+      if (silence && renew !== undefined && !kept.some(({ name }) => name === renew)) throw silence;
+      return kept;
     },
     async stop(): Promise<void> {
       await Promise.all([...keepers.values()].map((keeper) => keeper.stop()));

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MachineSilent } from '@idunn/authority';
 import type { HistoryDraft } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
 import { CertificateKeeper } from './keeper.ts';
@@ -22,4 +23,13 @@ test('a renewal that is asked for stands in the history of each target of the na
     entries.map(({ subject, kind, actor }) => `${subject} ${kind} ${actor}`),
     kept.targets.map((target) => `${target} certificate.asked ${by.actor}`),
   );
+});
+
+test('a renewal on a silent machine is not refused as an unknown name', async (t) => {
+  t.mock.method(CertificateKeeper.prototype, 'look', () => Promise.reject(new MachineSilent('raven')));
+  const context = { fleet: { read: () => ({ faults: [] }) }, machine: new FakeTime() };
+  const certificates = composeCertificates(context as never, {} as never, { machineOf: () => 'raven' } as never);
+  certificates.hear({ event: 'outcome', outcome: 'admitted', target: 'shop' } as never);
+  await assert.rejects(certificates.renew('shop.example', { actor: 'ada', tenant: 'local' }), MachineSilent);
+  assert.deepEqual(await certificates.doctor(), []);
 });
