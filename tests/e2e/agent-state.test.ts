@@ -101,6 +101,25 @@ test('remove backs up a state on an agent’s machine before it deletes it, and 
   assert.equal((await readdir(backups)).length, 1);
 });
 
+test('a backup moves a target to the machine that its binding names', async (t) => {
+  const { fleet, root, succeeds, fails, grant, stop, write, ids } = await ghostlightOnRaven(t);
+  await grant(['ghostlight'], ['backups']);
+  await succeeds('up', 'ghostlight');
+  await write('kept');
+  await succeeds('down', 'ghostlight');
+  const { file } = JSON.parse(await succeeds('backup', 'ghostlight', '--json'));
+  await stop('SIGKILL');
+  const here = join(fleet.work, 'moved');
+  await mkdir(here, { mode: 0o700 });
+  await fleet.bind((text) => text.replace('node = "raven"\n', '').replace(root, here));
+  assert.match(await fails('up', 'ghostlight'), /machine-changed[^]*idunn restore/);
+  await succeeds('restore', 'ghostlight', '--from', file);
+  const { stores } = must(await fleet.client.removal('ghostlight', { deleteState: true }));
+  assert.doesNotMatch(stores.join(), /raven:/);
+  await succeeds('up', 'ghostlight');
+  assert.deepEqual(await ids(), ['kept']);
+});
+
 test('a state on an agent’s machine is migrated, a failure is undone, and old backups are pruned', {
   skip: needsGroups,
 }, async (t) => {

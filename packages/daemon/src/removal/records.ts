@@ -26,6 +26,9 @@ export async function recordedPlan(store: RecordReader, target: string): Promise
   if (record === null) return null;
   const newest = async () =>
     (await listRecords(store, 'incarnation', target)).toSorted((a, b) => a.sealedAt.wallMs - b.sealedAt.wallMs).at(-1);
-  const plan = (lastServed(record) ?? (await newest()))?.plan;
-  return plan === undefined ? null : readServicePlan(store, plan);
+  const served = lastServed(record);
+  const digest = (served ?? (await newest()))?.plan;
+  const plan = digest === undefined ? null : await readServicePlan(store, digest);
+  // The state that a move left behind must not be deleted: a removal backs up only the one on the new machine.
+  return served !== null || plan?.machine === record.machine ? plan : null;
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { oneWriter } from '../checkers/one-writer.ts';
+import { BACKUPS } from '../ports/restore.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
 import type { TargetShape } from '../world/sources.ts';
 import { apart, courseOf, THERE } from './testing/course.ts';
@@ -12,6 +13,8 @@ const ASKED = {
   down: { kind: 'down' },
   remove: { kind: 'remove', deleteState: false },
   rollback: { kind: 'rollback', to: null },
+  restore: { kind: 'restore', file: BACKUPS.good },
+  restoreDamaged: { kind: 'restore', file: BACKUPS.damaged },
   scale: { kind: 'scale', replicas: 2 },
 } as const;
 
@@ -83,6 +86,30 @@ test('a target with state moves only to where its state was copied', async () =>
   assert.deepEqual([await run('up'), sim.engine?.machineOf('app')], ['machine-changed', 'raven']);
   sim.world.stateOf('app').machine = 'local';
   assert.deepEqual([await run('up'), living(), oneWriter(sim.world)], ['admitted', ['local'], []]);
+});
+
+test('a restore moves a target only once it is down, and only with a good backup', async () => {
+  const { sim, run, bind, living } = await serving(THERE);
+  bind(null);
+  assert.deepEqual([await run('restore'), living(), await run('down')], ['done', ['raven'], 'done']);
+  assert.deepEqual([await run('restoreDamaged'), sim.engine?.machineOf('app')], ['backup-damaged', 'raven']);
+  assert.deepEqual([await run('restore'), sim.engine?.machineOf('app'), living()], ['done', 'local', []]);
+});
+
+test('the target of a destroyed machine is restored on another, also if the daemon dies meanwhile', async () => {
+  for (const afterMs of EVERY_POINT ? Array.from({ length: 30 }, (_, at) => at * 2) : [0, 10, 20]) {
+    const { sim, network, submit, run, bind, living } = await serving(THERE);
+    sim.world.reboot('raven');
+    network.remove(true);
+    sim.world.states.delete('app');
+    sim.world.stateOf('app').machine = 'local';
+    bind(null);
+    await submit('restore');
+    await sim.pass(afterMs);
+    sim.crash('in the restore');
+    await sim.pass(2_000);
+    assert.deepEqual([await run('up'), living(), sim.faults], ['admitted', ['local'], []], `after ${afterMs} ms`);
+  }
 });
 
 test('a new machine under a destroyed name does not begin with an empty state', async () => {

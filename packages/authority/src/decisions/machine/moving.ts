@@ -1,6 +1,7 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import { type AnyPlan, isStaticPlan, type Plan } from '@idunn/release';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Persist } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 
@@ -11,6 +12,10 @@ export const mayMove = (target: TargetRecord): boolean =>
   target.draining.length === 0 &&
   target.scale === undefined &&
   target.flips === undefined;
+
+/** The commands that move a target to the machine of its binding. */
+export const followsBinding = ({ request }: TransactionRecord): boolean =>
+  request.kind === 'up' || request.kind === 'restore';
 
 /** A binding that names another machine is refused while the target may have a process on the old one (I1). */
 export function whyNotMoved({ boundTo, target, machine: there }: DeployEvidence): Refusal | null {
@@ -42,7 +47,9 @@ export function whyNotThere(e: DeployEvidence, plan: AnyPlan): Refusal | null {
   if (epoch >= target.highestEpoch) return null;
   const has = claim.kind === 'seen' ? 'an older one' : 'none';
   const reason = `The state of ${name} is on ${machine}, and ${plan.state.root} on ${boundTo} has ${has}.`;
-  const remedy = `Copy the whole state there. To go on with what is there, run idunn remove ${name} first.`;
+  const remedy =
+    `Copy the whole state there, or run idunn restore ${name} --from BACKUP with a file on ${boundTo}. ` +
+    `To go on with what is there, run idunn remove ${name} first, which also deletes its stored secrets.`;
   return refusal('machine-changed', reason, { remedy });
 }
 

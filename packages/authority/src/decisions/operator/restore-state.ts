@@ -8,6 +8,7 @@ import { planRecord } from '../candidate/preparing.ts';
 import { isOwnClaim, judgeClaim } from '../checks/claim.ts';
 import { incumbentsOf, unprovableEnd } from '../checks/lease-check.ts';
 import { checkServingFiles } from '../checks/release-files.ts';
+import { mayMove, moved } from '../machine/moving.ts';
 import { unpublish } from '../recovery/clearing.ts';
 import { acceptState } from '../state/steps.ts';
 import { deadlineMs, isPast, unplanned } from '../steps/deadline.ts';
@@ -23,6 +24,10 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   if (digest === undefined) return yield* choosePlan(tx, e);
   const plan = planOf(e, digest);
   if (plan.state === null) yield fail(refusal('backup-not-accepted', `${tx.target} keeps no state.`));
+  if (isMoving(e) && plan.machine !== e.boundTo) {
+    const reason = `The restore was planned for ${plan.machine}, and the binding now names ${e.boundTo}.`;
+    yield fail(refusal('machine-changed', reason, { remedy: 'Run the command again.' }));
+  }
   const claimedEpoch = yield* checkClaim(tx, e, plan);
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
   const verifying = { what: `the check of ${file}`, untilMs: null, failFast: true };
@@ -46,10 +51,13 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
     ...taking,
     state: { phase: 'stopping', plan: digest, gone: false, restore },
     entered: [{ phase: 'stopping', note: `to restore the state of ${backup.takenAt}${doubt}` }],
-    target: { ...taking.target, highestEpoch: restore.epoch },
+    target: { ...taking.target, ...(isMoving(e) && moved(e, plan).target), highestEpoch: restore.epoch },
     ...(backup.warnings && { warnings: backup.warnings }),
   };
 }
+
+/** A target that is down is restored on the machine of its binding, because its old machine may be lost. */
+const isMoving = ({ boundTo, target }: DeployEvidence): boolean => boundTo !== undefined && mayMove(target);
 
 /**
  * Schemas from before a migration, which the plan need not accept. No build starts on them, because the target is down
@@ -84,12 +92,12 @@ function intentOf(
   return { digest: backup.digest, stateSchema: backup.stateSchema, epoch, over };
 }
 
-/** The release that served last opens the state next. In a fresh fleet, that is what `idunn up` would deploy. */
+/** The release that served last opens the state next. On a new machine, that is what `idunn up` would deploy. */
 function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist> {
   // A candidate that failed after its migration may hold the lease, but the restore uses the plan of the previous
   // build.
   const last = e.target.cut?.plan ?? lastServed(e.target)?.plan;
-  if (last !== undefined) return persist({ phase: 'planned', plan: last });
+  if (last !== undefined && !isMoving(e)) return persist({ phase: 'planned', plan: last });
   const untilMs = deadlineMs(tx, 'planned', null);
   if (isPast(e, untilMs)) yield fail(unplanned(tx.target));
   const what = 'the source and its plan';

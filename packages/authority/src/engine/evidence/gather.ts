@@ -1,6 +1,7 @@
 import { moment } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import { isForcedStop } from '../../decisions/life/forced-stop.ts';
+import { followsBinding } from '../../decisions/machine/moving.ts';
 import type { DeployEvidence, Marks } from '../../decisions/steps/evidence.ts';
 import { capabilitiesFor } from '../../ports/capabilities.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
@@ -50,7 +51,7 @@ export async function gather(
   const slots = words(context, run, target, readings);
   run.hear(slots);
   const beside = target.restart === null || target.restart === run.tx.id ? undefined : runs.get(target.restart);
-  const isPlanning = phase === 'planned' && run.tx.request.kind === 'up';
+  const isPlanning = phase === 'planned' && followsBinding(run.tx);
   return {
     ...readings,
     ...stop,

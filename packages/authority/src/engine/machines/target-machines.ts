@@ -1,5 +1,5 @@
 import { isRevoked } from '../../decisions/checks/permit.ts';
-import { mayMove } from '../../decisions/machine/moving.ts';
+import { followsBinding, mayMove } from '../../decisions/machine/moving.ts';
 import { silenceOf } from '../../decisions/machine/silence.ts';
 import { hiddenBy, type IncidentCode } from '../../model/incident-code.ts';
 import { targetOf } from '../../model/replica-name.ts';
@@ -92,7 +92,7 @@ export class TargetMachines {
     for (const liveness of this.#byLink.values()) liveness.stop();
   }
 
-  /** A deployment plans for the binding's machine if the target may move; its first commit then moves the record. */
+  /** A deployment or a restore plans for the binding's machine if the target may move, and then moves the record. */
   #placeOf(target: string): string {
     const actor = this.#around.actors.get(target);
     const record = actor?.record?.value;
@@ -102,4 +102,4 @@ export class TargetMachines {
 }
 
 const isPlanning = (head: TransactionRecord | null): boolean =>
-  head?.request.kind === 'up' && (head.state.phase === 'queued' || head.state.phase === 'planned');
+  head !== null && followsBinding(head) && (head.state.phase === 'queued' || head.state.phase === 'planned');
