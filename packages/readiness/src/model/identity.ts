@@ -81,14 +81,20 @@ export const provesAllProcessesGone = (identity: RuntimeIdentity): boolean =>
   identity.kind === 'windows-process' || (identity.kind === 'linux-process' && identity.controlGroup !== null);
 
 /** The pid that the program names in its presence and in its proof on the channel. */
-export const reportedPid = (identity: RuntimeIdentity): number | null =>
-  (identity.kind === 'linux-process' ? identity.inner : undefined) ?? mainProcess(identity)?.pid ?? null;
+export function reportedPid(identity: ProcessIdentity | WindowsIdentity): number;
+export function reportedPid(identity: RuntimeIdentity): number | null;
+export function reportedPid(identity: RuntimeIdentity): number | null {
+  return (identity.kind === 'linux-process' ? identity.inner : undefined) ?? mainProcess(identity)?.pid ?? null;
+}
+
+type MainProcess = Pick<ProcessIdentity, 'pid' | 'startTime' | 'controlGroup'>;
 
 /** The program's main process as its machine sees it. It owns the program's sockets and locks; `status` shows it. */
-export const mainProcess = (
-  identity: RuntimeIdentity,
-): Pick<ProcessIdentity, 'pid' | 'startTime' | 'controlGroup'> | null =>
-  identity.kind === 'opaque' ? null : { controlGroup: null, ...identity };
+export function mainProcess(identity: ProcessIdentity | WindowsIdentity): MainProcess;
+export function mainProcess(identity: RuntimeIdentity): MainProcess | null;
+export function mainProcess(identity: RuntimeIdentity): MainProcess | null {
+  return identity.kind === 'opaque' ? null : { controlGroup: null, ...identity };
+}
 
 /** What names a run that has no main process. */
 export const instanceOf = (identity: RuntimeIdentity): string | null =>
