@@ -30,6 +30,7 @@ export const FEATURES = {
   'own-user': 'a user of its own',
   'open-files': 'the limit open_files',
   cpu: 'the limit cpu_millis',
+  processes: 'the limit processes',
   dependencies: 'dependencies, ordering and conflicts',
   'loopback-provider': 'an external provider on loopback',
   contracts: 'contracts',

@@ -10,7 +10,7 @@ const MIGRATE_AT_START = 'Let the program migrate its state when it starts.';
 const START_SCRIPT = 'Run the command in the start script, before the server.';
 
 /** All that a Windows agent can do. It refuses every other feature, so also each new one. */
-const ON_WINDOWS: readonly Feature[] = ['h2c', 'command-probe', 'dependencies', 'package', 'signer'];
+const ON_WINDOWS: readonly Feature[] = ['h2c', 'command-probe', 'processes', 'dependencies', 'package', 'signer'];
 
 /**
  * What combines: for each place, the features that it refuses, each with its way out. Planning, the daemon's commands,
@@ -19,7 +19,7 @@ const ON_WINDOWS: readonly Feature[] = ['h2c', 'command-probe', 'dependencies', 
 export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Feature, string>>>>> = {
   systemd: {},
   container: {},
-  nomad: {},
+  nomad: { processes: 'Take limits.processes out of the binding, or use another driver.' },
   agent: {
     // What belongs to the daemon's own machine
     'loopback-provider': 'Bind the provider to an address that the daemon can reach.',

@@ -109,6 +109,7 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   'own-user': { binding: { workload: { user: 'web' } } },
   'open-files': { binding: { limits: { open_files: 1_024 } } },
   cpu: { binding: { limits: { cpu_millis: 1_000 } } },
+  processes: { binding: { limits: { processes: 64 } } },
   dependencies: { recipe: { ordering: { after: ['db'] } }, binding: { peers: ['db'] } },
   'loopback-provider': {
     binding: {
