@@ -129,7 +129,7 @@ async function keepKeys(state: string, { credentials, key }: Wish, isMember: boo
     if (!written.ok) return written;
   }
   const present = await readRegionKey(state);
-  // An existing member keeps its key, which may be newer than the one in an old code.
+  // An existing member keeps its key, which may be newer than the one in an old join code.
   if (present.ok && (key === null || isMember)) return present;
   return writeRegionKey(state, key ?? createRegionKey());
 }

@@ -29,7 +29,7 @@ export interface RequestCounts {
   readonly failed: number;
 }
 
-/** This machine's authority. Every call is safe to repeat: a repeat joins the work in progress, or finds it done. */
+/** This machine's engine. Every call is safe to repeat: a repeat joins the work in progress, or finds it done. */
 export interface Services {
   /** `absent`: the machine has no record of the service. */
   read(service: string): Promise<Evidence<LocalService>>;

@@ -42,7 +42,7 @@ export function buildContent(plan: AnyPlan, artifacts: readonly SealedArtifact[]
 export const buildDigest = (plan: AnyPlan, artifacts: readonly SealedArtifact[]): Digest =>
   digestJson(buildContent(plan, artifacts));
 
-/** Build + binding + launch contract as one record, named by its own digest. */
+/** Records the build, the binding and how to start the program. The record's digest names the release. */
 export function sealRelease(
   plan: AnyPlan,
   artifacts: readonly SealedArtifact[],

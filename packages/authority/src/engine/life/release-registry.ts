@@ -192,7 +192,7 @@ interface WriteOptions {
 const IDUNN = { actor: 'idunn', tenant: 'local' } as const;
 /** Number of concurrent commits, which share one disk sync. */
 const ADDS_AT_ONCE = 64;
-/** Maximum number of targets whose history records one change of a build. */
+/** When an operator revokes, retires or admits a build, at most this many targets get a history entry. */
 const SUBJECT_LIMIT = 256;
 
 const creation = (record: ReleaseRecord): Mutation => put('release', record.build, record, 'absent');

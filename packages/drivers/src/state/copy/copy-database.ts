@@ -20,7 +20,7 @@ const held: DatabaseSync[] = [];
 /**
  * Takes a snapshot of a SQLite database without any lock that could delay or fail the program's writes (I7). An open
  * WAL database is copied in a read transaction; any other as bytes, while it is not changing. The copy is `exact`
- * unless a log or journal had to be applied. The lease row in a store's copy has no holder.
+ * if it was made as bytes and has no log or journal. The lease row in a store's copy has no holder.
  */
 export async function copyDatabase(from: SourceFile, to: string, isStore: boolean): Promise<'exact' | 'consistent'> {
   const encrypted = isEncrypted(from);
