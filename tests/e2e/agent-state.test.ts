@@ -92,7 +92,6 @@ test('remove backs up a state on an agent’s machine before it deletes it, and 
   const { home, root, succeeds, fails, grant } = await ghostlightOnRaven(t);
   await succeeds('up', 'ghostlight');
   const remove = ['remove', 'ghostlight', '--confirm', 'ghostlight', '--delete-state'];
-  assert.match(await fails(...remove), /Add --backup or --no-backup/);
   assert.match(await fails(...remove, '--backup'), /has not granted the power backups/);
 
   await grant(['ghostlight'], ['backups']);

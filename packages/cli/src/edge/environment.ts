@@ -25,7 +25,9 @@ export interface Environment extends InstallEnvironment {
   every(intervalMs: number, fire: () => void): () => void;
   /** Exits as if from an unhandled interrupt. */
   endInterrupted(): void;
-  /** Prompts the user. Returns `null` if there is no terminal. */
+  /** True if standard input is no terminal, as in a script. */
+  isUnattended?(): boolean;
+  /** Prompts the user. Returns `null` if there is no terminal, or after Ctrl-C. */
   ask(question: string): Promise<string | null>;
   /**
    * Reads standard input up to just past the limit. On a terminal, prompts without echo. Returns `null` if the user
@@ -88,6 +90,7 @@ export function processEnvironment(): Environment {
     freshId: (prefix) => `${prefix}-${Date.now().toString(16).padStart(12, '0')}-${randomBytes(16).toString('hex')}`,
     secretInput: async (prompt, limitBytes) =>
       (await import('./secret-input.ts')).readSecretInput(process.stdin, prompt, limitBytes),
+    isUnattended: () => !process.stdin.isTTY,
     ask: async (question) => {
       if (!process.stdin.isTTY) return null;
       const reader = createInterface({ input: process.stdin, output: process.stderr });

@@ -31,3 +31,29 @@ test('a place that cannot take the backup is refused before the target is stoppe
   await remove('last.tar.gz');
   assert.equal(isStopped(), true);
 });
+
+test('without a backup option, a script deletes only a state on an agent, and Ctrl-C deletes none', async (t) => {
+  for (const [store, isScript, removes, message] of [
+    ['raven:/srv/app.db', true, true, /without a backup/],
+    ['raven:/srv/app.db', false, false, /Add --backup or --no-backup/],
+    ['/srv/app.db', true, false, /Add --backup or --no-backup/],
+  ] as const) {
+    const removal = {
+      schema: 'idunn.removal/v1',
+      target: 'ghostlight',
+      deleteState: true,
+      stores: [store],
+      leaves: [],
+    };
+    const { environment, asked, err } = await stage(t, {
+      'GET /v1/targets/ghostlight/removal?deleteState=true': removal,
+    });
+    const words = ['remove', 'ghostlight', '--confirm', 'ghostlight', '--delete-state'];
+    await run(environment(words, { isUnattended: () => isScript }));
+    assert.match(err.join(''), message);
+    assert.equal(
+      asked.some(({ what }) => what.startsWith('POST')),
+      removes,
+    );
+  }
+});

@@ -1,7 +1,7 @@
 import type { Removal } from '@idunn/client';
 import { refusal } from '@idunn/kernel';
 import { takeBackup } from '../backups/backup.ts';
-import { whyNoPlace } from '../backups/backup-place.ts';
+import { isOnAgent, whyNoPlace } from '../backups/backup-place.ts';
 import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { OperationOptions } from '../deploy/restart.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -48,7 +48,7 @@ export async function remove(environment: Environment, target: string, options: 
   if (!removal.ok) return refuse(environment, json, removal.refusal);
   if (json) printJson(environment, removal.value);
   const code = await run(context, request, options);
-  const head = code === EXIT.done ? 'Left on this machine:' : 'The removal will leave:';
+  const head = code === EXIT.done ? 'The removal left:' : 'The removal will leave:';
   const isTaken = code === EXIT.done || code === EXIT.going;
   if (!json && isTaken) printLines(environment.out, renderLeftovers(head, removal.value.leaves));
   return code;
@@ -57,12 +57,18 @@ export async function remove(environment: Environment, target: string, options: 
 /** Returns `null` if the state is to be deleted and the user did not say whether to back it up. */
 async function wantsBackup(
   { environment }: Context,
-  { stores, deleteState }: Removal,
+  removal: Removal,
   { backup, backupTo, confirm }: RemoveOptions,
 ): Promise<boolean | null> {
+  const { target, stores, deleteState } = removal;
   if (stores.length === 0) return false;
   if (backupTo !== undefined || backup !== undefined) return backup ?? true;
   if (confirm !== undefined && !deleteState) return false;
+  if (environment.isUnattended?.() === true && isOnAgent(removal)) {
+    // Scripts that were written for agents without backups pass neither option, and must keep working.
+    environment.err.write(`Deleting the state of ${target} without a backup, because --backup was not given.\n`);
+    return false;
+  }
   const answer = await environment.ask(`Back up its state first? ${deleteState ? '[Y/n]' : '[y/N]'} `);
   if (answer === null) return null;
   return deleteState ? !/^no?$/i.test(answer.trim()) : /^y/i.test(answer.trim());
