@@ -126,7 +126,9 @@ export class Grants {
       ...(programs.length === 0 ? [] : ['[programs]', ...this.#programLines(programs)]),
     ];
     return refusal('agent-not-granted', `The owner of ${machine} has not granted ${lacking.join(', ')}.`, {
-      remedy: `On ${machine}, grant that in ${file}. A line replaces the one with the same key, and [programs] stands only once. The agent needs no restart.`,
+      remedy:
+        `On ${machine}, grant that in ${file}. ` +
+        'A line replaces the one with the same key, and [programs] stands only once. The agent needs no restart.',
       detail: { lines },
     });
   }
