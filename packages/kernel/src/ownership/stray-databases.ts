@@ -53,6 +53,17 @@ export async function strayDatabases(
   return [...found.values()].toSorted().slice(0, FOUND_LIMIT);
 }
 
+/** Finds the SQLite files among the first `limit` files below a directory. The upper levels come first. */
+export async function databasesBelow(directory: string, limit: number): Promise<readonly string[]> {
+  const found: string[] = [];
+  let files = 0;
+  for await (const file of filesBelow('', directory, () => Promise.resolve(false))) {
+    if (++files > limit) break;
+    if (await hasSqliteHeader(file)) found.push(file);
+  }
+  return found;
+}
+
 /** The likeliest come first, because the search may be cut short. */
 async function* candidates(
   { own, shared, uid }: DatabaseSearch,

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { text } from 'node:stream/consumers';
+import { databasesBelow } from '@idunn/kernel/ownership';
 import type { KeeperOrders } from './keeping.ts';
 
 /**
@@ -11,6 +12,8 @@ const orders = JSON.parse(process.argv[2] ?? '') as KeeperOrders;
 
 /** The busy timeout for a locked database. */
 const PATIENCE_MS = 1_000;
+/** A store may hold millions of uploads, and the command waits for the search. */
+const SEARCHED_FILES = 1_000;
 
 /**
  * SQLite reads a WAL database on a read-only mount only while its `-wal` and `-shm` files exist. A connection that is
@@ -34,7 +37,8 @@ if (runs !== null) {
   process.setegid?.(runs.gid);
   process.seteuid?.(runs.uid);
 }
-const held = orders.databases.filter((file) => existsSync(file)).map(holdOpen);
+const found = await Promise.all(orders.directories.map((directory) => databasesBelow(directory, SEARCHED_FILES)));
+const held = [...orders.databases, ...found.flat()].filter((file) => existsSync(file)).map(holdOpen);
 if (runs !== null) process.seteuid?.(0);
 process.stdout.on('error', () => {}).write('ready\n');
 

@@ -18,6 +18,8 @@ export interface KeeperOrders {
    * `-shm` files.
    */
   readonly databases: readonly string[];
+  /** The stores of files. The keeper also holds the databases that it finds there, as in an image's volume. */
+  readonly directories: readonly string[];
   readonly runs: RunsAs | null;
 }
 

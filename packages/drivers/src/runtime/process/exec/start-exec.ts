@@ -88,9 +88,11 @@ export async function startCommand(
   const confined = isJoined ? ok(null) : await confine(request, context, files.directory, runs);
   if (!confined.ok) return confined;
 
-  const sqlite = (withLease ? [] : (state?.stores ?? [])).filter(({ kind }) => kind === 'sqlite');
-  const databases = sqlite.map(({ path }) => join(state?.root ?? '', path));
-  const keeper = await startKeeper({ groups: groupsOf(context, run, activation), databases, runs });
+  const stores = withLease ? [] : (state?.stores ?? []);
+  const pathsOf = (wanted: 'sqlite' | 'files'): readonly string[] =>
+    stores.filter(({ kind }) => kind === wanted).map(({ path }) => join(state?.root ?? '', path));
+  const [databases, directories] = [pathsOf('sqlite'), pathsOf('files')];
+  const keeper = await startKeeper({ groups: groupsOf(context, run, activation), databases, directories, runs });
   if (!keeper.ok) return keeper;
   undo.push(keeper.value.dismiss);
   if (context.isStopping(activation)) return notServing;
