@@ -51,7 +51,8 @@ export function descendants(identity: ProcessIdentity, from: Standpoint): readon
   });
 }
 
-function descendsFrom(pid: number, ancestor: number): boolean {
+/** Also true of the ancestor itself. */
+export function descendsFrom(pid: number, ancestor: number): boolean {
   for (let at = pid; at > 1; ) {
     if (at === ancestor) return true;
     const stat = readStat(at);

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { members } from '../../../system/linux/control-group.ts';
+import { descendsFrom } from '../others.ts';
 
 const SIGTERM_BIT = 1n << 14n;
 
@@ -13,7 +14,11 @@ const isOwnHelper = (pid: number): boolean =>
 export function isDeaf(pid: number, group: string): boolean {
   try {
     const status = readFileSync(`/proc/${pid}/status`, 'utf8');
-    if (!/^NSpid:.*\s1$/m.test(status) || members(group).some((one) => one !== pid && !isOwnHelper(one))) return false;
+    if (!/^NSpid:.*\s1$/m.test(status)) return false;
+    const others = members(group).filter((one) => one !== pid);
+    const helpers = others.filter(isOwnHelper);
+    // A probe command that happens to run needs no grace period either.
+    if (!others.every((one) => helpers.some((helper) => descendsFrom(one, helper)))) return false;
     const masks = status.matchAll(/^Sig(?:Blk|Ign|Cgt):\s*(\w+)/gm);
     return [...masks].every(([, mask]) => (BigInt(`0x${mask}`) & SIGTERM_BIT) === 0n);
   } catch {
