@@ -58,6 +58,18 @@ test('F5, F11: one bad reading changes nothing; the verdict names how many it re
   assert.equal(stage.states, 'active degraded active');
 });
 
+test('a program whose probe server has ended has failed, also if it was never healthy', async (t) => {
+  for (const verdict of ['good', 'unproven'] as const) {
+    const stage = new ProberFixture(t, { record: { verdict } });
+    stage.finds = bad('the probe server has ended', { isHelperGone: true });
+    stage.prober.begin(0);
+    await stage.pass(10);
+    assert.equal(stage.states, '');
+    await stage.pass(3_000);
+    assert.equal(stage.states, 'failed');
+  }
+});
+
 test('a program that hangs lets its presence lapse: nothing is repeated without a new good reading', async (t) => {
   const stage = new ProberFixture(t, { presenceEveryMs: 2_000, contract: { failures: 100 } });
   stage.prober.begin(0);

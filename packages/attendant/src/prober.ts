@@ -16,6 +16,7 @@ import { LIMITS } from './limits.ts';
 import { healthOf, judge, type ProbeHealth, type ProbeVerdict, stateOf } from './model/health.ts';
 import { type ProbeReading, type ProbeResult, sentenceOf } from './model/reading.ts';
 import type { AttendedRecord } from './model/record.ts';
+import { endedPortRelay } from './probes/ended-helper.ts';
 import { ofItself } from './probes/of-itself.ts';
 import { lookAt, type Probing } from './probes/probe.ts';
 import { withSecrets } from './probes/with-secrets.ts';
@@ -65,6 +66,8 @@ export class Prober {
   #last: ProbeReading | null = null;
   #said: { readonly state: PresenceState; readonly envelope: Envelope; readonly atMs: number } | null = null;
   #sequence = 0;
+  /** How many probes in a row found that the probe server or the port relay has ended. */
+  #withoutHelper = 0;
   #quickMs: number;
   #cancel = (): void => undefined;
   #stopped = false;
@@ -147,6 +150,8 @@ export class Prober {
   }
 
   get #state(): PresenceState | null {
+    // Idunn restarts a `failed` program. A `degraded` one would stay without its helper for ever.
+    if (this.#withoutHelper >= this.#contract.failures) return 'failed';
     return stateOf(this.#health, { stateful: this.#stateful, epoch: this.#epoch });
   }
 
@@ -161,14 +166,16 @@ export class Prober {
       this.#repeat();
       return this.#later(this.#activation.launch.presenceEveryMs);
     }
-    const { probe, timeoutMs } = this.#contract;
+    const { probe, timeoutMs, hasPortRelay } = this.#contract;
     const { endpoint, socket = null } = this.#activation.launch;
     const probing: Probing = { probe: withSecrets(probe, this.#activation), timeoutMs, endpoint, socket };
     const { machine } = this.#parts;
     let fromMs = machine.monotonicMs();
-    const finding = await this.#parts.turn(this.#kind, () => {
+    const finding = await this.#parts.turn(this.#kind, async () => {
       fromMs = machine.monotonicMs();
-      return lookAt(probing, machine);
+      const result = await lookAt(probing, machine);
+      if (result.good || !hasPortRelay || socket === null) return result;
+      return (await endedPortRelay(socket)) ?? result;
     });
     // The first good reading, or the first after a bad one, counts only if the response came from this program.
     const isNew = this.#health.run?.good !== true;
@@ -180,7 +187,8 @@ export class Prober {
     this.#later(this.#pauseMs(judged.good));
   }
 
-  async #take(finding: ProbeResult, fromMs: number): Promise<void> {
+  async #take({ isHelperGone, ...finding }: ProbeResult, fromMs: number): Promise<void> {
+    this.#withoutHelper = isHelperGone ? this.#withoutHelper + 1 : 0;
     const atMs = this.#parts.machine.monotonicMs();
     this.#last = { ...this.#shown(finding), atMs, tookMs: Math.round(atMs - fromMs) };
     const before = this.#health.verdict;

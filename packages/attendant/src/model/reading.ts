@@ -5,10 +5,12 @@ export interface ProbeResult {
   readonly status: number | null;
   /** The start of the response body or the command's output. `null` if there is none. */
   readonly body: string | null;
+  /** The probe server or the port relay inside the service has ended. Only a restart of the service brings it back. */
+  readonly isHelperGone?: true;
 }
 
 /** A probe result with its time on the monotonic clock. Secrets are redacted (F30). */
-export interface ProbeReading extends ProbeResult {
+export interface ProbeReading extends Omit<ProbeResult, 'isHelperGone'> {
   readonly atMs: number;
   readonly tookMs: number;
 }

@@ -4,6 +4,7 @@ import type { Machine } from '@idunn/workload/attending';
 import { z } from 'zod';
 import { LIMITS } from '../limits.ts';
 import type { ProbeResult } from '../model/reading.ts';
+import { endedHelper } from './ended-helper.ts';
 
 /** The service could have replaced the probe server, so its reply is checked and limited. */
 const replySchema = z.object({
@@ -13,7 +14,7 @@ const replySchema = z.object({
   body: z.string().nullable(),
 });
 
-/** Has the probe server inside a service run the probe command once. Throws if no valid reply arrives. */
+/** Has the probe server inside a service run the probe command once. Throws if the outcome is unknown. */
 export async function askProbeServer(path: string, timeoutMs: number, machine: Machine): Promise<ProbeResult> {
   const socket = connectPinned(path);
   const fail = (why: string): void => void socket.destroy(new Error(`the probe server ${why}`));
@@ -22,6 +23,9 @@ export async function askProbeServer(path: string, timeoutMs: number, machine: M
   socket.on('data', () => socket.bytesRead > LIMITS.reply.bytes && fail('sent too much'));
   // A parser's message would quote a part of the reply, and a part of a secret cannot be redacted (F30).
   const { data } = replySchema.safeParse(await reply.catch(() => null));
-  if (data === undefined) throw socket.errored ?? new Error('the probe server sent no result');
-  return data;
+  if (data !== undefined) return data;
+  const error = socket.errored ?? new Error('the probe server sent no result');
+  const ended = endedHelper('probe server', error);
+  if (ended === null) throw error;
+  return ended;
 }

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net';
@@ -7,6 +9,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type AttendedProbe, realMachine } from '@idunn/workload/attending';
 import { sentenceOf } from '../model/reading.ts';
+import { endedPortRelay } from './ended-helper.ts';
 import { lookAt } from './probe.ts';
 import { Turnstile } from './turnstile.ts';
 
@@ -119,6 +122,32 @@ test('a command that does not end, or writes without end, is ended, and so is ev
   assert.match(stateOf(pid), /gone|Z|X/);
   const flood = await command('setInterval(() => process.stdout.write("x".repeat(1e5)), 0)');
   assert.match(flood.said, /wrote more than 1048576 bytes/);
+});
+
+function socketPath(t: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), 'idunn-probe-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return join(directory, 'socket');
+}
+
+test('a command passes only once the program listens on its socket', async (t) => {
+  const probe = { kind: 'command', argv: ['/bin/true'], environment: {}, cwd: '/' } as const;
+  const probing = { probe, endpoint: { host: '127.0.0.1', port: 0 }, socket: socketPath(t), timeoutMs: 10_000 };
+  assert.equal((await lookAt(probing, realMachine)).good, false);
+  await using server = createTcpServer().listen(probing.socket);
+  await once(server, 'listening');
+  assert.equal((await lookAt(probing, realMachine)).good, true);
+});
+
+test('a probe server or port relay that was killed is gone, and one that has not started is not', async (t) => {
+  const probe = { kind: 'command', argv: [], environment: {}, cwd: '/', socket: socketPath(t) } as const;
+  const probing = { probe, endpoint: null, timeoutMs: 10_000 };
+  assert.equal((await lookAt(probing, realMachine)).isHelperGone, undefined);
+  assert.equal(await endedPortRelay(probe.socket), null);
+  const killed = 'net.createServer().listen(process.argv[1], () => process.kill(process.pid, 9))';
+  spawnSync(process.execPath, ['-e', killed, probe.socket]);
+  assert.equal((await lookAt(probing, realMachine)).isHelperGone, true);
+  assert.equal((await endedPortRelay(probe.socket))?.isHelperGone, true);
 });
 
 test('only so many probes run at once; the others wait in line', async () => {

@@ -25,8 +25,15 @@ export async function lookAt(
   machine: Machine,
 ): Promise<ProbeResult> {
   try {
-    if (probe.kind === 'command' && probe.socket) return await askProbeServer(probe.socket, timeoutMs, machine);
-    if (probe.kind === 'command') return await probeCommand(probe, timeoutMs, machine);
+    if (probe.kind === 'command') {
+      const result = await (probe.socket
+        ? askProbeServer(probe.socket, timeoutMs, machine)
+        : probeCommand(probe, timeoutMs, machine));
+      if (!result.good || endpoint === null || socket === null) return result;
+      // An image's health check may pass long before the program listens, and the route must not move until then.
+      const { good: listens } = await probeTcp({ ...endpoint, socket }, timeoutMs, machine);
+      return listens ? result : bad(`${result.said}, but the program accepts no connection`);
+    }
     if (endpoint === null) return bad('the program has no endpoint to probe');
     return await (probe.kind === 'http'
       ? probeHttp(probe, { ...endpoint, socket }, timeoutMs, machine)

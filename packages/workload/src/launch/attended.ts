@@ -10,6 +10,8 @@ export interface AttendedContract {
   readonly successes: number;
   /** Consecutive failed probes that make the program `degraded`. */
   readonly failures: number;
+  /** The port relay listens on the program's socket in its place. */
+  readonly hasPortRelay?: true;
   /** The capabilities that the recipe declares, which the program cannot report itself. */
   readonly capabilities: readonly { readonly name: string; readonly schema: string }[];
 }
@@ -43,6 +45,7 @@ export function readAttended(shape: FieldReader, expected: FieldReader): Attende
     timeoutMs: shape.integer('timeoutMs', 1),
     successes: shape.integer('successes', 1),
     failures: shape.integer('failures', 1),
+    ...(shape.raw('hasPortRelay') === true && { hasPortRelay: true }),
     capabilities: expected.list('capabilities', (item, path) => {
       const capability = new FieldReader(item, path);
       return { name: capability.text('name'), schema: capability.text('schema') };

@@ -70,7 +70,11 @@ function attended({ health, launch }: MintRequest, probe: ProbeWords | null): Js
   const named = probe.kind === 'command' && bound.length > 0 ? { secretVariables: Object.fromEntries(bound) } : {};
   // An older attendant ignores `socket`, and must not run the command outside the service.
   const withheld = 'socket' in probe ? { argv: [] } : {};
-  return { attended: { probe: { ...probe, ...named, ...withheld }, intervalMs, timeoutMs, successes, failures } };
+  const { manager } = launch;
+  const relay = manager && 'port' in manager && manager.port !== undefined ? { hasPortRelay: true } : {};
+  return {
+    attended: { probe: { ...probe, ...named, ...withheld }, intervalMs, timeoutMs, successes, failures, ...relay },
+  };
 }
 
 /** The activation record, signed, so that a later daemon can answer a repeated mint from it. */
