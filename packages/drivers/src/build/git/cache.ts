@@ -1,4 +1,4 @@
-import { chmod, chown, mkdir, writeFile } from 'node:fs/promises';
+import { chmod, chown, constants, mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { letThrough } from '../bubblewrap/ownership.ts';
@@ -29,7 +29,8 @@ export async function cacheFor(root: string, account: ReaderAccount | null): Pro
   await mkdir(directory, { recursive: true, mode: 0o700 });
   if (account !== null) for (const path of [dirname(root), root, directory]) await letThrough(path);
   const trusting = join(directory, 'trusted-origins');
-  await writeFile(trusting, TRUSTED);
+  // Without truncation, because the git of another deployment may be reading the file.
+  await writeFile(trusting, TRUSTED, { flag: constants.O_WRONLY | constants.O_CREAT });
   // The reader must be able to read this file, whatever the umask.
   await chmod(trusting, 0o644);
   return { directory, trusting };
