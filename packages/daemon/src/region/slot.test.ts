@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ok, refusal, refused } from '@idunn/kernel';
+import { refusal } from '@idunn/kernel';
 import type { RegionDeps } from './membership.ts';
 import { RegionSlot } from './slot.ts';
 
 /** Opens the slot of a daemon whose fleet.toml has no `[region]`. `plan`: what shop runs here. */
-async function opened(isRouterInRegion: boolean, plan: object | null) {
-  const [calls, troubles]: [string[], { detail: string }[]] = [[], []];
-  const report = isRouterInRegion ? ok({ stamps: { shop: 1 } }) : refused(refusal('router-without-region', 'None.'));
-  const call = async (op: string) => (calls.push(op) === 1 ? report : ok('left'));
+async function opened(plan: object | null) {
+  const troubles: { detail: string }[] = [];
+  const releaseStrayRouter = async (runsHere: (service: string) => Promise<boolean>) =>
+    (await runsHere('shop')) ? refusal('region-missing', 'shop runs here.') : null;
   const records: Record<string, object | null> = {
     target: plan && { admitted: { incarnation: 'shop@1', document: { activation: 'one' } } },
     incarnation: { target: 'shop', plan: 'plan' },
@@ -17,18 +17,14 @@ async function opened(isRouterInRegion: boolean, plan: object | null) {
   const store = { get: async ({ kind }: { kind: string }) => (records[kind] ? { value: records[kind] } : null) };
   const deps = {
     context: { store, fleet: { last: { fleet: {} } }, machine: { timers: { after: () => () => undefined } } },
-    drivers: { hosts: { local: { drivers: { traffic: { router: { driver: { region: { call } } } } } } } },
+    drivers: { hosts: { local: { region: { releaseStrayRouter } } } },
     engine: { reportRegion: (all: typeof troubles) => troubles.push(...all) },
   };
   await new RegionSlot(() => deps as unknown as RegionDeps).open();
-  return { hasLeft: calls.includes('region-leave'), said: troubles.map(({ detail }) => detail).join() };
+  return troubles.map(({ detail }) => detail).join();
 }
 
-test('the router leaves a region that was deleted from fleet.toml, unless a service of it runs here', async () => {
-  assert.deepEqual(await opened(false, null), { hasLeft: false, said: '' });
-  assert.deepEqual(await opened(true, null), { hasLeft: true, said: '' });
-  assert.deepEqual(await opened(true, {}), { hasLeft: true, said: '' });
-  const { hasLeft, said } = await opened(true, { region: {} });
-  assert.equal(hasLeft, false);
-  assert.match(said, /no \[region\], but shop runs here/);
+test('without [region], the daemon reports a service that still runs here as a service of one', async () => {
+  assert.deepEqual([await opened(null), await opened({})], ['', '']);
+  assert.match(await opened({ region: {} }), /shop runs here/);
 });
