@@ -67,6 +67,7 @@ export type * from './model/drivers.ts';
 export { PROTECTIONS } from './model/drivers.ts';
 export type * from './model/graph.ts';
 export { nodeOf } from './model/graph.ts';
+export { loginVariables } from './model/login.ts';
 export type * from './model/migration.ts';
 export { migrationRuns } from './model/migration.ts';
 export { hasDynamicUser, hasOwnUser } from './model/own-user.ts';

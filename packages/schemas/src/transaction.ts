@@ -14,6 +14,28 @@ export const migrationAnswer = z.object({
   expectedGapMs: z.number().nullable(),
   tookMs: z.number().nullable(),
   backup: z.string().nullable(),
+  /** What the rehearsal found on a copy of a PostgreSQL database. */
+  database: z.exactOptional(
+    z.object({
+      /** The size of the tables that were copied with their rows, and the time for dump and load. */
+      copiedBytes: z.number(),
+      copyMs: z.number(),
+      /** The tables that were copied without their rows. */
+      leftOut: z.array(z.string()),
+      /** The time of the migration programs on the copy. */
+      migrationMs: z.number(),
+      /** False only if the deployment is known to change nothing, so that it needs no backup. */
+      changesState: z.boolean(),
+      /** Each change of the schema, such as `adds shop_order.coupon`. */
+      changes: z.array(z.string()),
+      /** Why the old build would fail after these changes. Empty if no cause was found. */
+      breaksOld: z.array(z.string()),
+      /** The changes since this build was first deployed that would make it fail, as in a rollback. */
+      breaksNew: z.array(z.string()),
+    }),
+  ),
+  /** The old build serves during the migration and the new build's start. */
+  overlap: z.exactOptional(z.literal(true)),
 });
 
 /** The old version stops before the new one starts, and requests wait meanwhile. */

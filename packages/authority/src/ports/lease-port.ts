@@ -32,6 +32,11 @@ export interface SwapRequest {
     readonly release: Digest | null;
     readonly stateSchema: string;
   };
+  /**
+   * PostgreSQL only: the service roles stay open, and only the holder's lease role is locked out. Without this, every
+   * role of the state is locked out, except the service role of `to.activation` (P1).
+   */
+  readonly overlap?: true;
   /** How long to keep trying the database, in milliseconds from the call. */
   readonly deadlineMs: number;
 }
@@ -41,7 +46,7 @@ export type SwapAnswer =
   | { readonly kind: 'swapped' }
   /** A row had a different value. Nothing was written to that store. */
   | { readonly kind: 'differs'; readonly rows: LeaseRows }
-  /** Another process held the database lock until the deadline. */
+  /** Another process held the database lock until the deadline, or a session of a locked role outlasted it. */
   | { readonly kind: 'busy'; readonly store: string }
   | { readonly kind: 'unknown'; readonly because: string };
 
@@ -89,6 +94,19 @@ export interface LeasePort {
    * some stores.
    */
   swap(state: StateContract, request: SwapRequest): Promise<SwapAnswer>;
+  /**
+   * PostgreSQL only: opens the service role of an activation that starts without the lease. `swap` opens the roles of a
+   * new holder. Refused as `lease-row-unexpected` unless the row has `epoch`, and as `activation-spent` if the role was
+   * ever locked (P2).
+   */
+  openRole?(state: StateContract, activation: string, epoch: number): Promise<Outcome<'open'>>;
+  /**
+   * PostgreSQL only: locks every role of the activation for good, also one that is not open yet, and confirms that
+   * their sessions have ended (P2). Refused as `fence-not-proven` after `deadlineMs`. The row does not change.
+   */
+  lockOut?(state: StateContract, activation: string, deadlineMs: number): Promise<Outcome<'locked-out'>>;
+  /** PostgreSQL only: the activations that can log in, or still have a session. */
+  writers?(state: StateContract): Promise<Evidence<readonly string[]>>;
   /**
    * Adopts a state that came from another machine. Called only while no process of the target runs. Removes the owner
    * claim, regardless of its owner. Every row gets this state's id and no holder, under one epoch that is at least

@@ -1,6 +1,7 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
+import type { DatabaseFindings } from '../records/migration.ts';
 
 /** One change of a state's schema by one sealed release. */
 export interface StateChange {
@@ -12,6 +13,8 @@ export interface StateChange {
   readonly migrations: readonly number[];
   /** The directory for the backup. Without it, the machine uses its own directory for the target. */
   readonly backupRoot?: string;
+  /** PostgreSQL only: the build that serves now. A rehearsal checks whether it survives the change. */
+  readonly incumbent?: { readonly plan: Plan; readonly release: Digest };
 }
 
 /**
@@ -22,6 +25,10 @@ export interface MigrationGrant extends StateChange {
   readonly incarnation: IncarnationKey;
   /** The lease has no holder under this epoch. Under any other epoch the grant is invalid. */
   readonly epoch: number;
+  /** PostgreSQL only: the incumbent keeps the lease under `epoch`, and serves during the backup and the run. */
+  readonly overlap?: true;
+  /** PostgreSQL only: the rehearsal changed nothing, so the run needs no backup. */
+  readonly withoutBackup?: true;
   /** The schema does not change, so retention may delete the backup later. */
   readonly keepsSchema: boolean;
   /** The commit that served last, for the backup's manifest. Without it, the plan's commit is recorded. */
@@ -50,6 +57,8 @@ export interface MigrationEnd {
 
 export interface MigrationRehearsal {
   readonly expectedGapMs: number;
+  /** Set for a state in PostgreSQL. */
+  readonly database?: DatabaseFindings;
   /** Warnings from the start on the migrated copy. */
   readonly warnings?: readonly string[];
 }

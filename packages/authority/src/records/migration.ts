@@ -24,6 +24,30 @@ export type OpenCut = z.infer<typeof cutSchema>;
 /** The schemas that migrations have moved away from, and the one that they reached. */
 export const migratedSchema = z.strictObject({ left: z.array(nameSchema).max(64).readonly(), to: nameSchema });
 
+/** The most entries in a list of findings. If there are more, the last entry counts the rest. */
+export const FINDINGS_LIMIT = 32;
+const findings = z.array(z.string().max(1_000)).max(FINDINGS_LIMIT).readonly();
+
+/** What a rehearsal found on a copy of a PostgreSQL database. */
+export const databaseFindingsSchema = z.strictObject({
+  /** The size of the tables that were copied with their rows, and the time for dump and load. */
+  copiedBytes: z.number(),
+  copyMs: z.number(),
+  /** The tables that were copied without their rows. */
+  leftOut: findings,
+  /** The time of the migration programs on the copy. */
+  migrationMs: z.number(),
+  /** False only if the deployment is known to change nothing, so that it needs no backup. */
+  changesState: z.boolean(),
+  /** Each change of the schema, such as `adds shop_order.coupon`. */
+  changes: findings,
+  /** Why the old build would fail after these changes. Empty if no cause was found. */
+  breaksOld: findings,
+  /** The changes since this build was first deployed that would make it fail, as in a rollback. */
+  breaksNew: findings,
+});
+export type DatabaseFindings = z.infer<typeof databaseFindingsSchema>;
+
 /** The view of a deployment's migration that is shown to users. */
 export const migrationViewSchema = z.strictObject({
   kind: z.enum(['migrate', 'fresh-root']),
@@ -37,6 +61,9 @@ export const migrationViewSchema = z.strictObject({
   expectedGapMs: z.number().nullable(),
   tookMs: z.number().nullable(),
   backup: pathSchema.nullable(),
+  database: databaseFindingsSchema.exactOptional(),
+  /** The incumbent serves during the migration and the candidate's start. Decided after the rehearsal. */
+  overlap: z.literal(true).exactOptional(),
 });
 export type MigrationView = z.infer<typeof migrationViewSchema>;
 
@@ -60,9 +87,10 @@ export type Migration = z.infer<typeof migrationSchema>;
 
 export function migrationView(migration: Migration | undefined): { readonly migration?: MigrationView } {
   if (migration === undefined) return {};
-  const { kind, from, to, reversible, step, expectedGapMs, tookMs, earlier } = migration;
+  const { kind, from, to, reversible, step, expectedGapMs, tookMs, earlier, database, overlap } = migration;
   // A backup of a half-migrated state is useless for recovery, so show the earlier backup.
   const backup = earlier?.whole === false ? earlier.backup : migration.backup;
   const command = migration.releaseCommand === true ? ({ releaseCommand: true } as const) : {};
-  return { migration: { kind, from, to, reversible, ...command, step, expectedGapMs, tookMs, backup } };
+  const postgres = { ...(database && { database }), ...(overlap && { overlap }) };
+  return { migration: { kind, from, to, reversible, ...command, step, expectedGapMs, tookMs, backup, ...postgres } };
 }

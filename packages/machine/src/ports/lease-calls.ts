@@ -37,7 +37,15 @@ export const lease: CallRows<LeasePort> = {
   read: { args: z.tuple([state]), answer: evidence(rows), about, turn: 'waits' },
   writeNonce: { args: z.tuple([state, text]), answer: done('written'), about, turn: 'holds' },
   swap: {
-    args: z.tuple([state, object({ from: object(position), to: object(holder), deadlineMs: z.number() })]),
+    args: z.tuple([
+      state,
+      object({
+        from: object(position),
+        to: object(holder),
+        overlap: z.literal(true).exactOptional(),
+        deadlineMs: z.number(),
+      }),
+    ]),
     answer: z.union([
       object({ kind: z.literal('swapped') }),
       object({ kind: z.literal('differs'), rows }),
@@ -47,6 +55,15 @@ export const lease: CallRows<LeasePort> = {
     about,
     turn: 'holds',
   },
+  openRole: { args: z.tuple([state, text, count]), answer: done('open'), about, turn: 'holds', optional: true },
+  lockOut: {
+    args: z.tuple([state, text, z.number()]),
+    answer: done('locked-out'),
+    about,
+    turn: 'holds',
+    optional: true,
+  },
+  writers: { args: z.tuple([state]), answer: evidence(list(text)), about, optional: true },
   adopt: { args: z.tuple([state, count]), answer: outcome(rows), about, turn: 'holds', optional: true },
   look: { args: z.tuple([state]), answer: evidence(sight), about, optional: true },
   mark: { args: z.tuple([state, marking]), answer: outcome(stateId), about, turn: 'waits', optional: true },

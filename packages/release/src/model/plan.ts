@@ -206,12 +206,12 @@ export interface ContinuityContract {
 
 /**
  * How the program's start relates to its lease. `embedded`: it implements the workload protocol. `overlapping`: it is
- * attended and stateless, so incumbent and candidate run side by side. `gated`: it is attended and stateful, so a
- * launcher waits and runs the program only once the lease is granted.
+ * attended, and stateless or in PostgreSQL with `overlap`, so incumbent and candidate may run side by side. `gated`: it
+ * is attended and stateful, so a launcher waits and runs the program only once the lease is granted.
  */
 export type StartKind = 'embedded' | 'overlapping' | 'gated';
 
 export const startKindOf = (plan: Pick<Plan, 'health' | 'state'>): StartKind => {
   if (plan.health.kind === 'idunn') return 'embedded';
-  return plan.state === null ? 'overlapping' : 'gated';
+  return plan.state === null || plan.state.postgres?.overlap === true ? 'overlapping' : 'gated';
 };

@@ -1,11 +1,27 @@
 import { z } from 'zod';
 import { namedGroup } from './launch.ts';
+import { secret } from './secret.ts';
 
 export const stateStore = z.object({
   id: z.string(),
   kind: z.enum(['sqlite', 'files', 'postgres']),
   /** Relative to the state root. */
   path: z.string(),
+});
+
+/** A store in a PostgreSQL server. Its database is named after the state's id. */
+export const postgresStore = z.object({
+  id: z.string(),
+  /** Holds Idunn's own URL of the server. No program gets it. */
+  secret,
+  /** `HOST:PORT` of a connection pooler. Programs connect there; Idunn and migrations connect directly. */
+  pooler: z.exactOptional(z.string()),
+  /** The variables that carry a program's login, each as a text with slots such as `{state-url:db}`. */
+  variables: z.record(z.string(), z.string()),
+  /** Two builds of the service may write side by side, if the rehearsal finds that the old one survives. */
+  overlap: z.exactOptional(z.literal(true)),
+  /** Every deployment takes a backup, even if it changes nothing in the database. */
+  backupOnDeploy: z.exactOptional(z.literal(true)),
 });
 
 export const state = z.object({
@@ -15,7 +31,9 @@ export const state = z.object({
   /** Schemas that this build can open; the schema itself is always among them. */
   accepts: z.array(z.string()),
   root: z.string(),
+  /** The stores in the root. */
   stores: z.array(stateStore),
+  postgres: z.exactOptional(postgresStore),
   /**
    * The group of the state's files. Defaults to the workload's own group. Set only if the workload has its own user.
    */
@@ -25,8 +43,11 @@ export const state = z.object({
    * claim, because the program would never check it. In that case only the exit of every process is a fence.
    */
   lease: z.enum(['rows', 'file']),
-  /** The strongest proof that any of the stores needs. */
-  fence: z.enum(['epoch-raised', 'tree-empty']),
+  /**
+   * The strongest proof that any of the stores needs. `sessions-ended`: PostgreSQL is the only store, and its server
+   * locks the old processes out.
+   */
+  fence: z.enum(['epoch-raised', 'tree-empty', 'sessions-ended']),
 });
 
 export const rehearsal = z.object({

@@ -16,7 +16,7 @@ import type { health } from './health.ts';
 import type { compiledFile, launchValue, limits, namedGroup, writablePaths } from './launch.ts';
 import type { listenAddress, route, routeLimits, routeTls, site, siteHeaders } from './route.ts';
 import type { fileSecret, secret, storedSecret } from './secret.ts';
-import type { region, rehearsal, state, stateStore } from './state.ts';
+import type { postgresStore, region, rehearsal, state, stateStore } from './state.ts';
 
 // The parts of a plan as `@idunn/release` and the engine see them. Each field is described at its schema.
 
@@ -86,6 +86,7 @@ export type Probe =
   | { readonly kind: 'command'; readonly argv: readonly [Word, ...Word[]] };
 
 export type StateContract = Planned<typeof state>;
+export type PostgresStore = Planned<typeof postgresStore>;
 export type StateStore = Planned<typeof stateStore>;
 export type RehearsalContract = Planned<typeof rehearsal>;
 /** How a service takes part in a region. */

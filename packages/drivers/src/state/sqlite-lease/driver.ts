@@ -13,7 +13,7 @@ const READ_LIMIT_MS = 5_000;
 const REMEMBERED_ROOTS = 10_000;
 
 /** The lease port on SQLite in WAL mode. */
-export interface SqliteLease extends Required<LeasePort> {
+export interface SqliteLease extends Required<Omit<LeasePort, 'openRole' | 'lockOut' | 'writers'>> {
   /** Runs the steps of `exchange.ts` in the disk's thread, so that no read opens a store between two renames. */
   exchange(state: StateContract, request: ExchangeRequest): Promise<Outcome<boolean>>;
   finishExchange(state: StateContract, request: FinishRequest): Promise<Outcome<boolean>>;

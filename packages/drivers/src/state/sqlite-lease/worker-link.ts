@@ -3,7 +3,11 @@ import { Worker } from 'node:worker_threads';
 import type { LeasePort } from '@idunn/authority';
 import type { StateContract } from '@idunn/release';
 
-export type WorkerMethod = keyof LeasePort | 'exchange' | 'finishExchange' | 'release';
+export type WorkerMethod =
+  | Exclude<keyof LeasePort, 'openRole' | 'lockOut' | 'writers'>
+  | 'exchange'
+  | 'finishExchange'
+  | 'release';
 
 export interface WorkerCall {
   readonly id: number;

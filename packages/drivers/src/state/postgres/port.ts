@@ -1,0 +1,39 @@
+import type { Outcome } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+
+/** Who logs in to a state's database. Each has a role of its own. */
+export type Login =
+  /** The main process of an activation. */
+  | { readonly kind: 'service'; readonly activation: string }
+  /** The companions, jobs and `exec --with-lease` of the activation that holds the lease. */
+  | { readonly kind: 'holder'; readonly activation: string }
+  /** One run of a migration. */
+  | { readonly kind: 'migration'; readonly grant: string }
+  /** A role that cannot write, for `idunn postgres shell`. */
+  | { readonly kind: 'reader' };
+
+/** Gives programs their URLs. */
+export interface DatabaseLogins {
+  /**
+   * The URL of a login, with its password. For a service or a migration it needs no server, and works only once the
+   * role is open. For a holder, it is refused unless the lease row names that activation.
+   */
+  urlOf(state: StateContract, login: Login): Promise<Outcome<string>>;
+}
+
+/** One connection. A failed statement throws. */
+export interface Session {
+  query<Row>(text: string, values?: readonly unknown[]): Promise<readonly Row[]>;
+}
+
+/** What backups, rehearsals and migrations need of a state's server. */
+export interface PostgresServers extends DatabaseLogins {
+  /** Idunn's own URL. With `database`, it names that database instead of the one that has the lease table. */
+  adminUrl(state: StateContract, database?: string): Promise<Outcome<string>>;
+  /** Opens the role of a migration, if the row still has `epoch`. */
+  openMigration(state: StateContract, grant: string, epoch: number): Promise<Outcome<'open'>>;
+  /** Locks that role for good, and confirms that its sessions have ended. */
+  lockOutMigration(state: StateContract, grant: string): Promise<Outcome<'locked-out'>>;
+  /** Locks every role of the state, and confirms that their sessions have ended. */
+  lockOutAll(state: StateContract): Promise<Outcome<'locked-out'>>;
+}
