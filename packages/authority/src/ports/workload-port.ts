@@ -54,6 +54,18 @@ export interface RehearsalRequest {
   readonly rehearsal: RehearsalContract;
   /** A directory whose stores are copied instead of the state's. */
   readonly copyOf?: string;
+  /** The copy of a PostgreSQL store. A rehearsal never gets a login of the live server (P5). */
+  readonly database?: DatabaseAccess;
+}
+
+/** How a rehearsal or a migration reaches its PostgreSQL database. It holds a password, so it enters no record. */
+export interface DatabaseAccess {
+  readonly url: string;
+  /**
+   * The Unix socket of a temporary server, in a directory that any user may enter. The runtime relays a loopback port
+   * of the sandbox to it, and puts that address into the URL.
+   */
+  readonly socket?: string;
 }
 
 export type StopAnswer =

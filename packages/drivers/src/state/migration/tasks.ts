@@ -1,4 +1,4 @@
-import type { MigrationEnd, StateChange } from '@idunn/authority';
+import type { DatabaseAccess, MigrationEnd, StateChange } from '@idunn/authority';
 import type { Outcome, Refusal } from '@idunn/kernel';
 import { companionLaunch, type LaunchContract, type Plan } from '@idunn/release';
 import type { RunsAs } from '../../system/user/words.ts';
@@ -27,6 +27,8 @@ export interface TaskRun {
   readonly log: string;
   /** A copy of the state, which the programs see in its place. */
   readonly copy?: string;
+  /** Without a `socket` this is the live database, and the programs get the network. */
+  readonly database?: DatabaseAccess;
 }
 
 export interface PreparedTasks {
