@@ -216,7 +216,7 @@ function checkBackups(document: Document, { state }: Sections<BindingShape>): Co
   if (state === undefined) return [];
   const not = (field: string, message: string): ConfigFault =>
     faultAt(document, ['state', field], 'invalid-value', `state.${field}: ${message}`);
-  const deploys = state.backup_on_deploy === true || state.transition === 'migrate';
+  const deploys = state.backup_on_deploy === true || state.transition === 'migrate' || state.postgres !== undefined;
   const idle = (['backup_time_zone', 'backup_keep'] as const).filter(
     (field) =>
       state[field] !== undefined && state.backup_schedule === undefined && !(field === 'backup_keep' && deploys),

@@ -152,9 +152,19 @@ const roots = z.strictObject({
   runtime: absolutePath.optional(),
 });
 
+const isHostAndPort = (text: string): boolean => /:\d+$/.test(text) && URL.parse(`postgres://${text}`)?.host === text;
+
 const state = z.strictObject({
   id: id.optional(),
   root: machinePath,
+  /** The server of the recipe's PostgreSQL store. The secret holds Idunn's own URL. */
+  postgres: z
+    .strictObject({
+      secret: secretName,
+      pooler: z.string().refine(isHostAndPort, 'a host and a port, such as "127.0.0.1:6432"').optional(),
+    })
+    .optional(),
+  overlap: z.boolean().optional(),
   transition: z.enum(['none', 'migrate', 'fresh-root']).default('none'),
   irreversible_cut: z.enum(['refuse', 'permit']).default('refuse'),
   backup_on_deploy: z.boolean().optional(),

@@ -19,6 +19,7 @@ export const FEATURES = {
   backup: 'backups and restores',
   offsite: 'off-site backups',
   gated: 'an unmodified program with state',
+  postgres: 'a PostgreSQL store',
   'stored-secret': 'stored secrets',
   exec: 'idunn exec',
   companions: 'companions',

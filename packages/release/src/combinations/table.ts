@@ -39,6 +39,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     maintenance: NO_REGION,
     migration: MIGRATE_AT_START,
     'release-command': START_SCRIPT,
+    postgres: NO_REGION,
     dependencies: NO_REGION,
     package: 'Deploy the service from commits.',
     signer: 'Take [signer] out of the binding.',

@@ -137,7 +137,7 @@ export const slotName = z
   .string()
   .regex(
     SLOT,
-    'a slot is state-root, state-path:ID, endpoint-host, endpoint-port, endpoint-socket, ' +
+    'a slot is state-root, state-path:ID, state-url:ID, endpoint-host, endpoint-port, endpoint-socket, ' +
       'activation-directory, artifact:ID, operator:ID, secret-file:NAME, secret-directory, ' +
       'dependency-host:NAME, dependency-port:NAME, dependency-secret:NAME',
   );

@@ -54,7 +54,7 @@ export interface Plan {
   readonly state: StateContract | null;
   /** Omitted if the recipe has no migration and the binding permits no transition. */
   readonly transition?: TransitionContract;
-  /** A gated program is rehearsed on a copy of its state before its fence. `null` for any other program. */
+  /** An attended program with state is rehearsed on a copy of that state. `null` for any other program. */
   readonly rehearsal: RehearsalContract | null;
   readonly route: RouteContract | null;
   /** An artifact directory with error pages that the router serves on the service's behalf, if any. */

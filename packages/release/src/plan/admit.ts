@@ -113,7 +113,7 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
   checkSealedInterpreter(recipe, binding, not);
   checkBecomes(recipe, binding, not);
   const declared = {
-    state: recipe.state?.store.map((store) => store.id) ?? [],
+    state: recipe.state?.store ?? [],
     artifacts: recipe.artifact.map((artifact) => artifact.id),
     endpoint: service.protocol !== undefined,
     socket: service.socket === true,

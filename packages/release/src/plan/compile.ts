@@ -13,9 +13,7 @@ import {
   type PlannedStep,
   type RehearsalContract,
   type RolloutContract,
-  type StateContract,
   type Steward,
-  startKindOf,
 } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
@@ -35,12 +33,14 @@ import { compileHealth } from './health.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
 import { checkManager, compileManager, isManaged } from './managers/managers.ts';
+import { checkPostgres, checkServerSecret } from './postgres.ts';
 import { compileRegion } from './region.ts';
 import { withReplicas } from './replicas.ts';
 import { compileRoute } from './route.ts';
 import { compileRunners } from './runners.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 import { checkCarry, checkKind, compileSite } from './site.ts';
+import { compileState } from './state.ts';
 import { checkTransition, compileTransition } from './transition.ts';
 import { checkWritableHere } from './writable.ts';
 
@@ -85,6 +85,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
     ...checkCompanions(asked, bound, hostFacts),
     ...checkRelations(asked, bound),
     ...checkErrorPages(asked, bound),
+    ...checkPostgres(asked, bound),
     ...checkTransition(asked, bound, hostFacts),
     ...checkWritableHere(asked, bound, hostFacts),
     ...checkManager({ fleet, bound, asked, host: hostFacts }),
@@ -106,9 +107,10 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
   const health = compileHealth(recipe.health, launch, binding);
   const state = compileState(recipe, binding);
   const rollout = compileRollout(binding);
-  const endless = checkEnd(bound, { launch, rollout, state }, hostFacts);
-  if (endless.length > 0) return refusedFaults(endless);
-  const rehearsal = startKindOf({ health, state }) === 'gated' ? compileRehearsal(binding) : null;
+  const given = plannedSecrets({ launch, runners }).map(({ name }) => name);
+  const unfenced = [...checkEnd(bound, { launch, rollout, state }, hostFacts), ...checkServerSecret(bound, given)];
+  if (unfenced.length > 0) return refusedFaults(unfenced);
+  const rehearsal = state !== null && health.kind !== 'idunn' ? compileRehearsal(binding) : null;
   const exposed = rehearsal === null ? [] : checkRehearsal(bound, launch, state, hostFacts);
   if (exposed.length > 0) return refusedFaults(exposed);
   const plan: Plan = {
@@ -125,7 +127,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
     ...compileErrorPages(recipe),
     rollout,
     ...compileRegion(binding),
-    ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners }))),
+    ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners, state }))),
   };
   const replicated = withReplicas(bound, plan);
   return replicated.ok ? withGraph(replicated.value, inputs) : replicated;
@@ -215,29 +217,6 @@ function compileStep(step: Recipe['step'][number], { retention }: Binding): Plan
     timeoutMs: step.timeout_ms,
     outputLimitBytes: step.output_limit_bytes,
     ...(step.cache === undefined || limitBytes === 0 ? {} : { cache: { ...step.cache, limitBytes } }),
-  };
-}
-
-function compileState(
-  { state: asked, health, process = [] }: Recipe,
-  { state: granted, target }: Binding,
-): StateContract | null {
-  if (asked === undefined || granted === undefined) return null;
-  const kept = health?.kind === 'idunn' && asked.store.some(({ kind }) => kind === 'sqlite');
-  return {
-    // F20: the identity belongs to the target and outlives every release.
-    stateId: granted.id ?? target,
-    schema: asked.schema,
-    accepts: [...new Set([asked.schema, ...asked.accepts])],
-    root: granted.root,
-    stores: asked.store.map(({ id, kind, path }) => ({ id, kind, path })),
-    ...(granted.group === undefined ? {} : { group: granted.group }),
-    lease: kept ? 'rows' : 'file',
-    // A companion does not check the lease row, even if the main program does.
-    fence:
-      kept && process.length === 0 && asked.store.every(({ kind }) => kind === 'sqlite')
-        ? 'epoch-raised'
-        : 'tree-empty',
   };
 }
 

@@ -7,7 +7,8 @@ import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 
 /** A plan, or the parts of it that one call to an agent carries. */
 export type PlanParts = Partial<
-  Pick<Plan, 'runners' | 'transition' | 'route' | 'contracts' | 'source' | 'prebuilt'> & Pick<StaticPlan, 'site'>
+  Pick<Plan, 'runners' | 'state' | 'transition' | 'route' | 'contracts' | 'source' | 'prebuilt'> &
+    Pick<StaticPlan, 'site'>
 > & { readonly launch?: LaunchContract | undefined };
 
 /** Whether one of these runners needs the container engine. */
@@ -16,9 +17,9 @@ export const buildsInContainers = (runners: Readonly<Record<string, { readonly k
 
 /** The features that a plan needs from its machine, as rows of the table of combinations. */
 export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
-  const { launch, runners = {}, transition, route, contracts, source, prebuilt, site } = parts;
+  const { launch, runners = {}, state = null, transition, route, contracts, source, prebuilt, site } = parts;
   const places = placesOfDrivers(launch?.manager?.driver, route?.proxy?.driver);
-  const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]);
+  const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners, state })]);
   const used: Partial<Record<Feature, boolean>> = {
     systemd: places.includes('systemd'),
     nomad: places.includes('nomad'),
@@ -31,6 +32,7 @@ export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
     compiled: launch?.compiled !== undefined,
     // A recipe may list migrations that its binding does not permit. Those never run.
     migration: transition !== undefined && (transition.kind !== 'none' || transition.everyRelease !== undefined),
+    postgres: state?.postgres !== undefined,
     'stored-secret': secrets.some((one) => 'storedFor' in one),
     route: Boolean(route),
     acme: route?.tls?.acme === true,

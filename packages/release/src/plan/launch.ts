@@ -6,6 +6,7 @@ import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue } from '../
 import { hasSocket, IMAGE_ARTIFACT, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileIdentity } from './identity.ts';
+import { carriesLogin } from './postgres.ts';
 import { compileSecrets, withoutSecrets } from './secrets.ts';
 import { compileWritable } from './writable.ts';
 
@@ -35,10 +36,9 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
   const { limits } = binding;
   const identity = compileIdentity(binding, host);
   const variables = Object.fromEntries(
-    givenVariables(service.required_environment, binding.environment).map((name) => [
-      name,
-      granted(binding.environment, name),
-    ]),
+    givenVariables(service.required_environment, binding.environment)
+      .map((name) => [name, granted(binding.environment, name)] as const)
+      .filter(([, value]) => !carriesLogin(value)),
   );
   const command = (asked: AskedProgram & Pick<typeof service, 'becomes' | 'args'>) => {
     const { becomes } = asked;

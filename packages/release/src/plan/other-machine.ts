@@ -39,6 +39,7 @@ const IN_BINDING: readonly Use[] = [
   ['compiled', { at: ['interpreter', '*', 'compile'], when: isNot(false), feature: 'compiled files' }],
   ['migration', { at: ['state', 'transition'], when: isNot('none'), feature: 'migrations' }],
   ['migration', { at: ['state', 'backup_on_deploy'], when: isNot(false), feature: 'backups' }],
+  ['postgres', { at: ['state', 'postgres'], feature: 'PostgreSQL stores' }],
   ['backup', { at: ['state', 'backup_root'], feature: 'backups' }],
   ['backup', { at: ['state', 'backup_schedule'], feature: 'backups' }],
   [

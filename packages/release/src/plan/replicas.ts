@@ -31,8 +31,12 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
   const { state, launch, rollout } = plan;
   if (count === 1) return null;
   if (count > REPLICA_LIMIT) return `a target has at most ${REPLICA_LIMIT} replicas`;
-  if (state !== null) return 'it has [state], which only one process may write';
+  if (state !== null && state.fence !== 'sessions-ended') {
+    return `it has ${state.postgres ? 'files beside its database' : '[state]'}, which only one process may write`;
+  }
   if (rollout.strategy === 'stop-then-start') return 'its rollout is stop-then-start, so two never run side by side';
+  if (state !== null && !state.postgres?.overlap)
+    return 'its PostgreSQL store needs overlap = true in [state] for that';
   const cell = refusedCell('replicas', placesOfPlan(plan));
   if (cell !== null) return whyAt(cell.place);
   if (hasOwnUser(launch) && plan.health.kind === 'idunn' && count > REPLICAS_OF_ONE_USER) {

@@ -1,7 +1,7 @@
 import { digestJson } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isSecretReference, type SecretReference } from '../binding/secrets.ts';
-import type { SecretGrant } from '../model/plan.ts';
+import type { Plan, SecretGrant } from '../model/plan.ts';
 import type { AnyPlan } from '../model/site.ts';
 
 const COMMAND_TIMEOUT_MS = 15_000;
@@ -33,7 +33,7 @@ export function compileSecrets(
   });
 }
 
-function sourceOf(binding: Binding, name: string): SecretGrant {
+export function sourceOf(binding: Binding, name: string): SecretGrant {
   const table = Object.hasOwn(binding.secret, name) ? binding.secret[name] : undefined;
   const carried = binding.region === undefined ? {} : { carriedFor: binding.target };
   if (table?.file !== undefined) return { name, file: table.file, ...carried };
@@ -50,8 +50,9 @@ export function boundSecrets(binding: Binding): readonly SecretGrant[] {
   const origins = [binding.source, ...binding.source.submodule];
   const credentials = origins.flatMap(({ deploy_key: key, token }) => (key ?? token)?.secret ?? []);
   const given = [...binding.external_capability, ...(binding.credential ?? [])].flatMap(({ secret }) => secret ?? []);
+  const server = binding.state?.postgres === undefined ? [] : [binding.state.postgres.secret];
   return compileSecrets(binding, {}, [
-    ...new Set([...Object.keys(binding.secret), ...referred, ...credentials, ...given]),
+    ...new Set([...Object.keys(binding.secret), ...referred, ...credentials, ...given, ...server]),
   ]);
 }
 
@@ -62,9 +63,14 @@ export function stillGrantsSecret(binding: Binding, secret: SecretGrant): boolea
   return offered.includes(secret.name) && digestOf(sourceOf(binding, secret.name)) === digestOf(secret);
 }
 
-/** The secrets of a plan's service and build steps. */
-export const plannedSecrets = ({ launch, runners }: Pick<AnyPlan, 'launch' | 'runners'>): readonly SecretGrant[] => [
+/** The secrets of a plan's service, build steps and database server. */
+export const plannedSecrets = ({
+  launch,
+  runners,
+  state,
+}: Pick<AnyPlan, 'launch' | 'runners'> & Partial<Pick<Plan, 'state'>>): readonly SecretGrant[] => [
   ...(launch?.secrets ?? []),
+  ...(state?.postgres === undefined ? [] : [state.postgres.secret]),
   ...Object.values(runners).flatMap(({ secrets = [] }) => secrets),
 ];
 

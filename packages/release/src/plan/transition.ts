@@ -78,7 +78,9 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   if (state === undefined || service === undefined || binding.state === undefined) return {};
   const { transition: kind, irreversible_cut: cut, backup_on_deploy: backsUp = false } = binding.state;
   const asked: Recipe['migration'] = [...migrationsAsked(recipe)];
-  if (backsUp && asked.every(({ from }) => from !== undefined)) asked.push(BACKUP_ONLY);
+  // Any program may change its PostgreSQL schema when it starts. This step has the rehearsal look for that.
+  const needsStep = backsUp || binding.state.postgres !== undefined;
+  if (needsStep && asked.every(({ from }) => from !== undefined)) asked.push(BACKUP_ONLY);
   if (kind === 'none' && asked.length === 0) return {};
   const migrations = asked.map((one): PlannedMigration => {
     const run = migrationProgram(one, service);

@@ -15,7 +15,7 @@ import type { HostFacts } from './host-facts.ts';
 import { checkIdentity, compileIdentity } from './identity.ts';
 import { stillGrantsManager } from './managers/managers.ts';
 import { compileRoute } from './route.ts';
-import { stillGrantsSecret } from './secrets.ts';
+import { sourceOf, stillGrantsSecret } from './secrets.ts';
 import { sitePlaces } from './site-places.ts';
 
 /** A field of the binding, whether it still grants what the release uses, and a description of that use. */
@@ -41,6 +41,7 @@ export function withdrawnGrants(
           ...launchGrants(plan, fleet, binding, host),
           ...graphGrants(plan, fleet, binding),
           ...placeGrants(plan, fleet, binding),
+          ...postgresGrants(plan, binding),
           ...processControls(plan, binding),
         ]),
     ...routeGrants(plan, bound),
@@ -108,6 +109,16 @@ const graphGrants = ({ graph }: Plan, fleet: Fleet, binding: Binding): readonly 
 
 const sourceIn = (secret: SecretGrant): string =>
   'file' in secret ? secret.file : 'command' in secret ? secret.command.join(' ') : 'the stored secrets';
+
+function postgresGrants({ state }: Plan, binding: Binding): readonly Grant[] {
+  const [used, bound] = [state?.postgres, binding.state?.postgres];
+  if (used === undefined) return [[['state', 'postgres'], bound === undefined, 'has no PostgreSQL store']];
+  const isSame = bound !== undefined && isEqual(sourceOf(binding, bound.secret), used.secret);
+  return [
+    [['state', 'postgres'], isSame, `reaches its server with the secret ${used.secret.name}`],
+    [['state', 'overlap'], binding.state?.overlap === true || !used.overlap, 'may write beside another build'],
+  ];
+}
 
 function placeGrants(
   { machine, state, launch: { endpoint } }: Plan,

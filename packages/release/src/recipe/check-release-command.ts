@@ -8,15 +8,15 @@ export const IN_START_SCRIPT = 'take it out, and run the command in the start sc
 
 /** A release command is rehearsed without a network, on a copy of the stores, so its data must be in the stores. */
 export function checkReleaseCommand(document: Document, recipe: Sections<RecipeShape>): ConfigFault[] {
-  const { release_command: command, service, state, migration = [] } = recipe;
+  const { release_command: command, service, migration = [] } = recipe;
   if (command === undefined || service === undefined) return [];
   const fault = (code: ConfigFault['code'], message: string, related?: ConfigFault['related']): ConfigFault[] => [
     faultAt(document, ['release_command'], code, `[release_command] ${message}`, related),
   ];
-  if (!Object.hasOwn(document.value, 'state') || state?.store.some(({ kind }) => kind === 'postgres')) {
+  if (!Object.hasOwn(document.value, 'state')) {
     const message =
-      'for data in a database server: not yet supported, because it is tried on a copy of the stores, without a ' +
-      `network; ${IN_START_SCRIPT}. If the data is in files, declare them with [[state.store]]`;
+      'is tried on a copy of the stores, and the recipe has none. Declare the data with [[state.store]], of kind ' +
+      `"postgres", "sqlite" or "files". For another database server it is not yet supported: ${IN_START_SCRIPT}`;
     return fault('feature-not-yet-supported', message);
   }
   if (migrationProgram(command, service) === null) {

@@ -3,12 +3,14 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import { fieldName, type Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
 import { slotsOf, type TemplatePart } from '../configuration/slots.ts';
+import { isLoginSlot } from '../model/login.ts';
 import { checkAttended } from './check-attended.ts';
 import { checkDocuments } from './check-documents.ts';
 import { checkImage } from './check-image.ts';
 import { checkMigrations } from './check-migrations.ts';
 import { checkReleaseCommand } from './check-release-command.ts';
 import { checkStatic } from './check-static.ts';
+import { checkStores } from './check-stores.ts';
 import { checkWritable } from './check-writable.ts';
 import { programsAsked, type RecipeShape } from './schema.ts';
 
@@ -25,6 +27,7 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
     ...checkJobNames(document, recipe),
     ...duplicates(document, ['state', 'store'], recipe.state?.store),
     ...duplicates(document, ['state', 'store'], recipe.state?.store, 'path'),
+    ...checkStores(document, recipe),
     ...duplicates(document, ['capability'], recipe.capability, 'name'),
     ...duplicates(document, ['dependency'], recipe.dependency, 'capability'),
     ...checkProduct(document, recipe),
@@ -51,7 +54,7 @@ export function duplicates<Key extends string = 'id'>(
   const first = new Map<string, number>();
   return (entries ?? []).flatMap((entry, index) => {
     const earlier = first.get(entry[key]);
-    if (earlier === undefined) {
+    if (earlier === undefined || entry[key] === '') {
       first.set(entry[key], index);
       return [];
     }
@@ -167,10 +170,12 @@ function checkService(document: Document, recipe: Sections<RecipeShape>): Config
   return faults;
 }
 
+const IN_VARIABLE = 'a variable in [environment] of the binding, because any user can read arguments';
+
 function checkSlots(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
   const { service, state, artifact, health } = recipe;
   const declared = {
-    state: Object.hasOwn(document.value, 'state') ? (state?.store.map((store) => store.id) ?? 'unreadable') : [],
+    state: Object.hasOwn(document.value, 'state') ? (state?.store ?? 'unreadable') : [],
     artifacts: artifact?.map((entry) => entry.id) ?? 'unreadable',
     endpoint: service?.protocol !== undefined,
     socket: service?.socket === true,
@@ -180,7 +185,7 @@ function checkSlots(document: Document, recipe: Sections<RecipeShape>): readonly
   const filled = (words: readonly TemplatePart[], at: Path): readonly ConfigFault[] =>
     words.flatMap((word, index) =>
       slotsOf(word).flatMap((slot) => {
-        const missing = slotNeeds(slot, declared);
+        const missing = isLoginSlot(slot) ? IN_VARIABLE : slotNeeds(slot, declared);
         const where = typeof word === 'string' ? [...at, index] : [...at, index, 'slot'];
         const message = `slot "${slot}" needs ${missing}`;
         return missing === null ? [] : [faultAt(document, where, 'undefined-reference', message)];
@@ -199,7 +204,7 @@ function checkSlots(document: Document, recipe: Sections<RecipeShape>): readonly
 export function slotNeeds(
   slot: string,
   declared: {
-    readonly state: readonly string[] | 'unreadable';
+    readonly state: readonly { readonly id: string; readonly kind: string }[] | 'unreadable';
     readonly artifacts: readonly string[] | 'unreadable';
     readonly endpoint: boolean;
     readonly socket: boolean;
@@ -209,11 +214,16 @@ export function slotNeeds(
 ): string | null {
   const [kind = '', name = ''] = slot.split(':');
   const lacks = (names: readonly string[] | 'unreadable'): boolean => names !== 'unreadable' && !names.includes(name);
+  const store = declared.state === 'unreadable' ? null : declared.state.find(({ id }) => id === name);
+  if (isLoginSlot(slot) && store !== null && store?.kind !== 'postgres') {
+    return `a [[state.store]] with the id "${name}" and kind = "postgres"`;
+  }
   switch (kind) {
     case 'state-root':
       return declared.state.length === 0 ? 'a [state] table in the recipe' : null;
     case 'state-path':
-      return lacks(declared.state) ? `a [[state.store]] with the id "${name}"` : null;
+      if (store?.kind === 'postgres') return `a store with files: use the slot "state-url:${name}"`;
+      return store === undefined ? `a [[state.store]] with the id "${name}"` : null;
     case 'artifact':
       return lacks(declared.artifacts) ? `an [[artifact]] with the id "${name}"` : null;
     case 'secret-file':

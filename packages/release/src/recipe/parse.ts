@@ -1,11 +1,9 @@
 import { type Digest, digestBytes, type Outcome, ok } from '@idunn/kernel';
 import { type Document, isFault, parseDocument } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
-import { unsupportedFaults } from '../configuration/features.ts';
 import { parseSections, type Sections } from '../configuration/sections.ts';
 import { checkRecipe } from './checks.ts';
 import { type Recipe, type RecipeShape, recipeShape } from './schema.ts';
-import { unsupportedInRecipe } from './unsupported.ts';
 
 /** A valid recipe, with its source file for reporting faults that are found later. */
 export interface RecipeDocument {
@@ -21,7 +19,7 @@ export function parseRecipe(source: string | Uint8Array, file: string): Outcome<
   if (isFault(document)) return refusedFaults([document]);
   const { sections: written, faults } = parseSections(recipeShape, document);
   const sections = withStateSchema(written);
-  const all = [...faults, ...unsupportedFaults(document, unsupportedInRecipe), ...checkRecipe(document, sections)];
+  const all = [...faults, ...checkRecipe(document, sections)];
   if (all.length > 0) return refusedFaults(all);
   return ok({ recipe: sections as Recipe, document, digest: digestBytes(source) });
 }

@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { faultsOf, renderFaults } from '../configuration/fault.ts';
 import { change, docsExample, faultLines, recipe, refusalOf, valueOf } from '../testing/documents.ts';
 import { parseRecipe } from './parse.ts';
-import { unsupportedInRecipe } from './unsupported.ts';
 
 const example = docsExample('recipe');
 const faults = (text: string): string[] => faultLines(parseRecipe(text, 'recipe.toml'));
@@ -42,7 +41,7 @@ test('all faults come at once, each with its line, and faults of one table do no
     'path = "same.db"',
     '[[state.store]]',
     'id = "b"',
-    'kind = "postgres"',
+    'kind = "files"',
     'path = "same.db"',
   ].join('\n');
   assert.deepEqual(faults(text), [
@@ -52,10 +51,10 @@ test('all faults come at once, each with its line, and faults of one table do no
     '9:1 unknown-field unknown field step[0].timeout',
     '12:1 invalid-value artifact[0].path: ' +
       'a relative path that stays inside, without "..", ".", // or a slash at its end',
-    '16:11 invalid-value service.args[0].slot: a slot is state-root, state-path:ID, endpoint-host, endpoint-port, ' +
+    '16:11 invalid-value service.args[0].slot: a slot is state-root, state-path:ID, state-url:ID, ' +
+      'endpoint-host, endpoint-port, ' +
       'endpoint-socket, activation-directory, artifact:ID, operator:ID, secret-file:NAME, secret-directory, ' +
       'dependency-host:NAME, dependency-port:NAME, dependency-secret:NAME',
-    '25:1 feature-not-yet-supported stores in PostgreSQL: not yet supported',
     '26:1 duplicate-name path "same.db" is used twice',
     '1:1 no-health-contract [health] is missing',
   ]);
@@ -110,33 +109,6 @@ test('I11: an input is https without credentials, an environment name is never o
   }
   assert.match(faults(change(example, '"LOG_LEVEL"', '"IDUNN_ACTIVATION"')).join(), /belong to Idunn/);
 });
-
-const asks: Readonly<Record<string, string>> = {
-  'runner.*.network': '[runner.net]\nprograms = ["node"]\nnetwork = "registry"\n',
-};
-const swaps: Readonly<Record<string, readonly [string, string]>> = {
-  'service.protocol': ['protocol = "http"', 'protocol = "tcp"'],
-  'state.store.*.kind': ['kind = "sqlite"', 'kind = "postgres"'],
-};
-
-for (const { at, feature } of unsupportedInRecipe) {
-  test(`asked for and not acted on yet, so refused by name: ${at.join('.')}`, () => {
-    const swap = swaps[at.join('.')];
-    const addition = asks[at.join('.')];
-    assert.ok(swap !== undefined || addition !== undefined, 'no example of the feature');
-    const text = swap === undefined ? `${example}\n${addition}` : change(example, ...swap);
-    const found = faultsOf(refusalOf(parseRecipe(text, 'recipe.toml')));
-    const named = found.filter(
-      ({ code, message }) => code === 'feature-not-yet-supported' && message.startsWith(feature),
-    );
-    assert.equal(named.length, 1);
-    // It is the vocabulary all the same: nothing of it is unknown or malformed.
-    assert.deepEqual(
-      found.filter(({ code }) => code !== 'feature-not-yet-supported').map(({ code, field }) => `${code} ${field}`),
-      [],
-    );
-  });
-}
 
 test('all six kinds of dependency are vocabulary', () => {
   for (const kind of ['bootstrap', 'required', 'optional', 'shared-infrastructure', 'private', 'external']) {

@@ -202,7 +202,8 @@ const state = z.strictObject({
       z.strictObject({
         id,
         kind: z.enum(['sqlite', 'files', 'postgres']),
-        path: relativePath,
+        /** Empty only for a PostgreSQL store. */
+        path: relativePath.optional().transform((path) => path ?? ''),
         mount: writablePath.optional(),
       }),
     )

@@ -90,6 +90,18 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   backup: withState({ backup_schedule: '0 3 * * *' }),
   offsite: null,
   gated: withState({}, { health: { kind: 'http' } }),
+  postgres: {
+    recipe: {
+      health: { kind: 'http' },
+      state: { store: [{ id: 'db', kind: 'postgres' }] },
+      service: { required_environment: ['DATABASE_URL'] },
+    },
+    binding: {
+      state: { root: '/srv/web', postgres: { secret: 'postgres' } },
+      environment: { DATABASE_URL: '{state-url:db}' },
+    },
+    needs: ['gated', 'stored-secret'],
+  },
   'stored-secret': {
     recipe: { service: { required_environment: ['TOKEN'] } },
     binding: { environment: { TOKEN: { secret: 'token' } } },

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { stringify } from 'smol-toml';
+import { parseBinding } from '../binding/parse.ts';
+import { loginVariables } from '../model/login.ts';
+import { startKindOf } from '../model/plan.ts';
+import { parseRecipe } from '../recipe/parse.ts';
+import { PLAIN } from '../testing/combination-examples.ts';
+import { binding, factsFor, faultLines, fleetOf, hostFacts, recipe, valueOf } from '../testing/documents.ts';
+import { compilePlan } from './compile.ts';
+import { plannedSecrets } from './secrets.ts';
+import { withdrawnGrants } from './withdrawn-grants.ts';
+
+const DATABASE = { id: 'db', kind: 'postgres' };
+const FILES = { id: 'media', kind: 'files', path: 'media' };
+
+const recipeText = (store: object[] = [DATABASE], service = {}, kind = 'http') =>
+  stringify({
+    ...PLAIN.recipe,
+    service: { ...PLAIN.recipe.service, required_environment: ['DATABASE_URL'], ...service },
+    health: { kind },
+    state: { store },
+  });
+
+const bindingText = (state = {}, rest = {}) =>
+  stringify({
+    ...PLAIN.binding,
+    state: { root: '/srv/web', postgres: { secret: 'postgres' }, ...state },
+    environment: { DATABASE_URL: '{state-url:db}' },
+    ...rest,
+  });
+
+function compiled(boundText = bindingText(), askedText = recipeText(), host = {}) {
+  const [asked, bound] = [recipe(askedText), binding(boundText)];
+  const inputs = { machine: 'local', binding: bound, recipe: asked, facts: factsFor(asked) };
+  return compilePlan({ ...inputs, fleet: fleetOf(bound), hostFacts: hostFacts(host) });
+}
+const faults = (...args: Parameters<typeof compiled>) => faultLines(compiled(...args)).join('\n');
+
+test('the server fences a PostgreSQL store, so it needs no control groups', () => {
+  const plan = valueOf(compiled(bindingText(), recipeText(), { endsProvable: false }));
+  assert.deepEqual([plan.state?.fence, plan.state?.stores, startKindOf(plan)], ['sessions-ended', [], 'gated']);
+  assert.deepEqual(plan.state?.postgres?.variables, { DATABASE_URL: '{state-url:db}' });
+  assert.deepEqual([plan.launch.environment, plan.launch.secrets, plan.unasked], [{}, [], undefined]);
+  assert.deepEqual(plannedSecrets(plan), [{ name: 'postgres', storedFor: 'web' }]);
+  assert.equal(plan.transition?.everyRelease, 0);
+});
+
+test('overlap permits replicas, and files beside the database rule out both', () => {
+  const replicated = bindingText({ overlap: true }, { replicas: 2 });
+  const plan = valueOf(compiled(replicated));
+  assert.deepEqual([startKindOf(plan), plan.replicas, plan.rehearsal === null], ['overlapping', 2, false]);
+  assert.match(faults(bindingText({}, { replicas: 2 })), /needs overlap = true/);
+  assert.match(faults(replicated, recipeText([DATABASE, FILES])), /files beside its database/);
+  const mixed = valueOf(compiled(bindingText({ overlap: true }), recipeText([DATABASE, FILES])));
+  assert.deepEqual([mixed.state?.fence, mixed.state?.stores, startKindOf(mixed)], ['tree-empty', [FILES], 'gated']);
+});
+
+test('a fault in a recipe’s stores names its cause', () => {
+  const of = (...args: Parameters<typeof recipeText>) => faultLines(parseRecipe(recipeText(...args), 'r.toml')).join();
+  assert.match(of([DATABASE, { ...DATABASE, id: 'other' }]), /^[^,]*at most one PostgreSQL store$/);
+  assert.match(of([{ ...DATABASE, path: 'db' }]), /has no files/);
+  assert.match(of([{ id: 'db', kind: 'sqlite' }]), /missing-field state\.store\[0\]\.path is missing/);
+  assert.match(of([DATABASE], {}, 'idunn'), /needs health\.kind/);
+  assert.match(of([DATABASE], { args: ['{state-url:db}'] }), /any user can read arguments/);
+});
+
+test('a binding that does not fit the store is refused with the line to write', () => {
+  const given = (value: unknown, more = {}) => bindingText({}, { environment: { DATABASE_URL: value, ...more } });
+  assert.match(faults(bindingText({ postgres: undefined })), /needs postgres = \{ secret/);
+  assert.match(faults(bindingText(), recipeText([FILES])), /state\.postgres needs a \[\[state\.store\]\]/);
+  assert.match(faults(bindingText({ id: 'a'.repeat(31) })), /at most 30 characters/);
+  assert.match(faults(bindingText({ transition: 'fresh-root' })), /use "migrate"/);
+  assert.match(faults(given('postgres://elsewhere')), /gets no login/);
+  assert.match(faults(given('{state-path:db}')), /use the slot "state-url:db"/);
+  assert.match(faults(given('{state-url:db}{state-root}')), /mixes a login/);
+  const both = recipeText([DATABASE], { required_environment: ['DATABASE_URL', 'ADMIN'] });
+  assert.match(faults(given('{state-url:db}', { ADMIN: { secret: 'postgres' } }), both), /no program may get it/);
+  for (const pooler of ['host', 'postgres://host:6432', 'user@host:6432', 'host:70000']) {
+    const text = bindingText({ postgres: { secret: 'postgres', pooler } });
+    assert.match(faultLines(parseBinding(text, 'web.toml')).join(), /a host and a port/);
+  }
+});
+
+test('I11: a rollback does not bring back an overlap or a server that the binding has withdrawn', () => {
+  const plan = valueOf(compiled(bindingText({ overlap: true })));
+  const withdrawn = (state: object) => {
+    const bound = binding(bindingText(state));
+    return withdrawnGrants(plan, fleetOf(bound), bound, hostFacts()).map(({ field }) => field);
+  };
+  assert.deepEqual(withdrawn({ overlap: true }), []);
+  assert.deepEqual(withdrawn({ postgres: { secret: 'other' } }), ['state.postgres', 'state.overlap']);
+});
+
+test('a login fills a URL with further parameters, and separate variables', () => {
+  const variables = {
+    URL: '{state-url:db}?schema=app',
+    PARTS: '{state-user:db} {state-password:db} {state-host:db} {state-port:db} {state-database:db}',
+  };
+  assert.deepEqual(loginVariables({ variables }, 'postgres://me:a%40b@[::1]/shop?sslmode=require'), {
+    URL: 'postgres://me:a%40b@[::1]/shop?sslmode=require&schema=app',
+    PARTS: 'me a@b ::1 5432 shop',
+  });
+  assert.equal(loginVariables({ variables }, 'postgres://me@db/shop').URL, 'postgres://me@db/shop?schema=app');
+});

@@ -1,0 +1,102 @@
+import { type BoundVariable, givenVariables, slotsOfVariable } from '../binding/environment.ts';
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
+import { placesOfBinding } from '../combinations/places.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { Path } from '../configuration/path.ts';
+import { isLoginSlot } from '../model/login.ts';
+import type { StateContract } from '../model/plan.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+import type { Recipe } from '../recipe/schema.ts';
+import { sourceOf } from './secrets.ts';
+
+/** A role's name has at most 63 bytes, and also holds an activation and an epoch. */
+const STATE_ID_LIMIT = 30;
+
+export const carriesLogin = (value: BoundVariable): boolean => slotsOfVariable(value).some(isLoginSlot);
+
+/** The variables of the service that carry its login. */
+function variablesOf({ service }: Recipe, { environment }: Binding): [name: string, text: string][] {
+  return givenVariables(service?.required_environment ?? [], environment).flatMap((name): [string, string][] => {
+    const value = Object.hasOwn(environment, name) ? environment[name] : undefined;
+    if (value === undefined || !carriesLogin(value)) return [];
+    return [[name, typeof value === 'string' ? value : `{${slotsOfVariable(value).join()}}`]];
+  });
+}
+
+/** The recipe's PostgreSQL store and the binding's server must both be there, or neither (I11). */
+export function checkPostgres(asked: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
+  const { recipe } = asked;
+  const { state } = binding;
+  if (recipe.state === undefined || state === undefined) return [];
+  const index = recipe.state.store.findIndex(({ kind }) => kind === 'postgres');
+  const store = recipe.state.store[index];
+  const at = ['state', 'store', index];
+  const notAdmitted = (message: string, grant: Path): ConfigFault =>
+    faultAt(asked.document, at, 'not-admitted', message, document.place(grant));
+  const invalid = (path: Path, message: string): ConfigFault => faultAt(document, path, 'invalid-value', message);
+  if (store === undefined) {
+    return (['postgres', 'overlap'] as const).flatMap((field) => {
+      const message = `state.${field} needs a [[state.store]] with kind = "postgres" in the recipe`;
+      return state[field] ? [faultAt(document, ['state', field], 'not-requested', message)] : [];
+    });
+  }
+  if (state.postgres === undefined) {
+    return [
+      notAdmitted('a PostgreSQL store needs postgres = { secret = "postgres" } in [state] of the binding', ['state']),
+    ];
+  }
+  const cell = refusedCell('postgres', placesOfBinding(binding));
+  const inRegion = 'a PostgreSQL store in a region: not yet supported';
+  const faults = cellFaults(cell, document, ['state', 'postgres'], 'feature-not-yet-supported', inRegion);
+  if ((state.id ?? binding.target).length > STATE_ID_LIMIT) {
+    const message = `state.id names the database, and has at most ${STATE_ID_LIMIT} characters: set a shorter one`;
+    faults.push(invalid(['state', 'id'], message));
+  }
+  if (state.transition === 'fresh-root') {
+    faults.push(invalid(['state', 'transition'], 'a PostgreSQL store has no root to set aside: use "migrate"'));
+  }
+  const variables = variablesOf(recipe, binding);
+  if (variables.length === 0) {
+    const message =
+      `the program gets no login: write DATABASE_URL = "{state-url:${store.id}}" in [environment] of the binding, ` +
+      'and list DATABASE_URL in service.required_environment';
+    faults.push(notAdmitted(message, ['environment']));
+  }
+  for (const [name, text] of variables) {
+    const other = slotsOfVariable(text).find((slot) => !isLoginSlot(slot));
+    if (other !== undefined) faults.push(invalid(['environment', name], `${name} mixes a login with slot "${other}"`));
+  }
+  return faults;
+}
+
+/** Omitted without a PostgreSQL store, so the digests of other plans are unaffected. */
+export function compilePostgres(recipe: Recipe, binding: Binding): Pick<StateContract, 'postgres'> {
+  const stores = recipe.state?.store ?? [];
+  const store = stores.find(({ kind }) => kind === 'postgres');
+  const { state, rollout } = binding;
+  if (store === undefined || state?.postgres === undefined) return {};
+  const { secret, pooler } = state.postgres;
+  // Only one process may write files or SQLite (I1).
+  const overlap = state.overlap === true && stores.length === 1 && rollout.strategy !== 'stop-then-start';
+  return {
+    postgres: {
+      id: store.id,
+      secret: sourceOf(binding, secret),
+      ...(pooler !== undefined && { pooler }),
+      variables: Object.fromEntries(variablesOf(recipe, binding)),
+      ...(overlap && { overlap }),
+      ...(state.backup_on_deploy === true && { backupOnDeploy: true }),
+    },
+  };
+}
+
+/** Idunn's own URL can open any role, so a program that had it could never be locked out (P1). */
+export function checkServerSecret({ binding, document }: BindingDocument, given: readonly string[]): ConfigFault[] {
+  const name = binding.state?.postgres?.secret;
+  if (name === undefined || !given.includes(name)) return [];
+  const message = `the secret "${name}" is Idunn's own login, and no program may get it: use "{state-url:ID}" instead`;
+  return [faultAt(document, ['state', 'postgres'], 'invalid-value', message)];
+}
