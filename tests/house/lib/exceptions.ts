@@ -141,6 +141,8 @@ export const EXCEPTIONS: readonly Exception[] = [
     because: 'opens the fifo that takes the output',
   },
   { path: `${drivers}/runtime/process/gate/launcher.ts`, rule: 'environment', because: 'passes on what systemd set' },
+  { path: `${drivers}/state/postgres/programs.ts`, rule: 'environment', because: 'finds programs on the PATH' },
+  { path: 'packages/ladder/src/postgres/dump.ts', rule: 'write', because: 'lists what pg_restore loads' },
   { path: `${drivers}/runtime/process/gate/as-parent.ts`, rule: 'write', because: 'opens the streams of a command' },
   { path: `${drivers}/runtime/process/gate/port-relay.ts`, rule: 'write', because: 'removes its own earlier socket' },
   {

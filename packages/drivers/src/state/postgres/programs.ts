@@ -1,0 +1,70 @@
+import { existsSync } from 'node:fs';
+import { readdir, realpath } from 'node:fs/promises';
+import { basename, delimiter, dirname, join } from 'node:path';
+import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { runProgram } from '@idunn/ladder/postgres';
+import type { Session } from './port.ts';
+
+/** One installation of PostgreSQL. */
+export interface Programs {
+  /** Holds the programs. It has no symbolic links. */
+  readonly directory: string;
+  readonly major: number;
+}
+
+const CLIENT = ['pg_dump', 'pg_restore', 'psql'];
+const NEEDED = { client: CLIENT, server: [...CLIENT, 'initdb', 'postgres'] } as const;
+type Need = keyof typeof NEEDED;
+
+/** Where packages put each version: Debian and Ubuntu, postgresql.org's for RHEL, and SUSE. */
+const LAYOUTS = [
+  ['/usr/lib/postgresql', /^\d+$/],
+  ['/usr', /^pgsql-\d+$/],
+  ['/usr/lib', /^postgresql\d+$/],
+] as const;
+
+export async function majorOf(session: Session): Promise<number> {
+  const [row] = await session.query<{ server_version_num: string }>('SHOW server_version_num');
+  return Math.floor(Number(row?.server_version_num) / 10_000);
+}
+
+/**
+ * Finds the programs for a server of this major version. A `server` must have that version, to behave the same. As a
+ * `client`, the next newer one will do. Each use looks again, so that a later installation is noticed.
+ */
+export async function findPrograms(major: number, need: Need, path?: string): Promise<Outcome<Programs>> {
+  const installed = await installedPrograms(need, path);
+  const found = installed.find((one) => (need === 'server' ? one.major === major : one.major >= major));
+  if (found !== undefined) return ok(found);
+  const others = [...new Set(installed.map((one) => one.major))].join(' and ');
+  const reason = `This machine lacks the ${need} programs of PostgreSQL ${major}${others && `; it has ${others}`}.`;
+  return refused(refusal('postgres-programs-missing', reason, { remedy: howToInstall(major, need) }));
+}
+
+/** Every installation on the PATH or in a known layout, oldest first. */
+export async function installedPrograms(need: Need, path = process.env['PATH'] ?? ''): Promise<readonly Programs[]> {
+  const places = [...path.split(delimiter), '/usr/bin', '/usr/local/pgsql/bin'];
+  for (const [parent, pattern] of LAYOUTS) {
+    const names = await readdir(parent).catch(() => []);
+    places.push(...names.filter((name) => pattern.test(name)).map((name) => join(parent, name, 'bin')));
+  }
+  const links = places.flatMap((place) => findProgram('pg_dump', place) ?? []);
+  const files = [...new Set(await Promise.all(links.map((link) => realpath(link))))];
+  // On Debian, /usr/bin/pg_dump leads to a wrapper that chooses a version by itself.
+  const directories = files.filter((file) => basename(file) === 'pg_dump').map((file) => dirname(file));
+  const complete = directories.filter((one) => NEEDED[need].every((name) => findProgram(name, one) !== null));
+  return (await Promise.all(complete.map(identify))).flat().toSorted((a, b) => a.major - b.major);
+}
+
+async function identify(directory: string): Promise<readonly Programs[]> {
+  const version = await runProgram(join(directory, 'pg_dump'), ['--version'], { deadlineMs: 30_000 }).catch(() => '');
+  const major = /\(PostgreSQL\) (\d+)/.exec(version)?.[1];
+  return major === undefined ? [] : [{ directory, major: Number(major) }];
+}
+
+function howToInstall(major: number, need: Need): string {
+  const command = existsSync('/usr/bin/dnf')
+    ? `dnf install postgresql${major}${need === 'server' ? `-server postgresql${major}-contrib` : ''}`
+    : `apt install postgresql${need === 'server' ? '' : '-client'}-${major}`;
+  return `Run sudo ${command}. If it is not found, add the repository from https://www.postgresql.org/download/.`;
+}

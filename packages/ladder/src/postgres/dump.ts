@@ -1,0 +1,59 @@
+import { unlink, writeFile } from 'node:fs/promises';
+import { CONNECT, PostgresError, type ProgramRun, runProgram } from './run.ts';
+
+export interface DumpRun extends ProgramRun {
+  readonly file: string;
+  /** More arguments for the program. */
+  readonly argv?: readonly string[];
+}
+
+export interface LoadRun extends DumpRun {
+  /** Chooses among the entries of `contentsOf`. Without it, all are loaded. */
+  readonly keeps?: (entry: string) => boolean;
+}
+
+/** The ids at the start of a line of `pg_restore --list`. */
+const IDS = /^\d+; \d+ \d+ /;
+/** Every database has the schema `public`. It and the extensions may belong to a superuser, who alone may comment. */
+const NOT_THE_OWNERS = /^(?:COMMENT - EXTENSION |COMMENT - SCHEMA public |SCHEMA - public )/;
+/** What belongs to the source's server. A subscription would also make the copy read from its publisher. */
+const PORTABLE = ['--no-owner', '--no-privileges', '--no-tablespaces', '--no-subscriptions'];
+/** `pg_restore` 17 and newer begin with this setting, which older servers lack. */
+const UNKNOWN_SETTING = 'SET transaction_timeout = 0;';
+
+/** Writes one snapshot of a database to a file in the custom format. Throws `PostgresError`. */
+export async function dump(pgDump: string, { file, argv = [], ...run }: DumpRun): Promise<void> {
+  await runProgram(pgDump, [...CONNECT, '--format=custom', `--file=${file}`, ...argv], run);
+}
+
+const linesOf = async (pgRestore: string, run: DumpRun): Promise<readonly string[]> =>
+  (await runProgram(pgRestore, ['--list', run.file], run)).split('\n').filter((line) => IDS.test(line));
+
+/** The objects of a dump, each as `KIND SCHEMA NAME OWNER`, such as `TABLE DATA public orders shop`. */
+export const contentsOf = async (pgRestore: string, run: DumpRun): Promise<readonly string[]> =>
+  (await linesOf(pgRestore, run)).map((line) => line.replace(IDS, ''));
+
+/**
+ * Loads a dump into a new database. The objects belong to the role that loads them. The dump's directory must be
+ * writable. Throws `PostgresError`, and then leaves a part of the dump in the database.
+ */
+export async function load(pgRestore: string, run: LoadRun): Promise<void> {
+  const { file, argv = [], keeps = () => true } = run;
+  const isLoaded = (entry: string): boolean => !NOT_THE_OWNERS.test(entry) && keeps(entry);
+  const lines = (await linesOf(pgRestore, run)).filter((line) => isLoaded(line.replace(IDS, '')));
+  const list = `${file}.list`;
+  await writeFile(list, lines.join('\n'));
+  const restore = (...more: readonly string[]): Promise<unknown> =>
+    runProgram(pgRestore, [...CONNECT, ...PORTABLE, `--use-list=${list}`, ...argv, ...more, file], run);
+  try {
+    await restore('--exit-on-error');
+  } catch (error) {
+    if (!(error instanceof PostgresError && error.message.endsWith(UNKNOWN_SETTING))) throw error;
+    await restore().catch(({ message }: PostgresError) => {
+      const rest = message.replace(error.message, '').trim();
+      if (rest !== 'pg_restore: warning: errors ignored on restore: 1') throw new PostgresError(rest);
+    });
+  } finally {
+    await unlink(list);
+  }
+}

@@ -1,0 +1,2 @@
+export { contentsOf, type DumpRun, dump, type LoadRun, load } from './dump.ts';
+export { CONNECT, PostgresError, type ProgramRun, runProgram } from './run.ts';

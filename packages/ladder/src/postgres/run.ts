@@ -1,0 +1,42 @@
+import { execFile } from 'node:child_process';
+import { basename } from 'node:path';
+
+/** Room for the table of contents of a dump with about a million objects. */
+const OUTPUT_LIMIT_BYTES = 128 * 1024 * 1024;
+export const STDERR_LIMIT = 4_000;
+export const PROGRAM_DEADLINE_MS: number = 6 * 3_600_000;
+
+/** The error output of a PostgreSQL program that failed. */
+export class PostgresError extends Error {}
+
+export interface ProgramRun {
+  /** libpq's variables, such as `PGHOST`. They name the database, so that no password is an argument. */
+  readonly variables?: Readonly<Record<string, string>>;
+  readonly signal?: AbortSignal;
+  readonly deadlineMs?: number;
+}
+
+/** The arguments that make a program connect as its variables say. */
+export const CONNECT: readonly string[] = ['--no-password', '--dbname=postgresql://'];
+
+/** PostgreSQL's programs inherit nothing from Idunn's environment. */
+export const environmentOf = ({ variables }: ProgramRun): NodeJS.ProcessEnv => ({
+  PATH: '/usr/bin:/bin',
+  LC_ALL: 'C.UTF-8',
+  PGTZ: 'UTC',
+  PGCONNECT_TIMEOUT: '10',
+  PGAPPNAME: 'idunn',
+  ...variables,
+});
+
+/** Runs one program to its end, and returns its output. Throws `PostgresError` with the start of its error output. */
+export function runProgram(program: string, argv: readonly string[], run: ProgramRun = {}): Promise<string> {
+  const { signal, deadlineMs: timeout = PROGRAM_DEADLINE_MS } = run;
+  const options = { env: environmentOf(run), timeout, signal, maxBuffer: OUTPUT_LIMIT_BYTES };
+  return new Promise((resolve, reject) => {
+    execFile(program, argv, options, (error, stdout, stderr) => {
+      if (error === null) resolve(stdout);
+      else reject(new PostgresError(stderr.trim().slice(0, STDERR_LIMIT) || `${basename(program)}: ${error.message}`));
+    });
+  });
+}
