@@ -10,5 +10,7 @@ export {
 } from '../runtime/observer-link/testing/observer-process.ts';
 export { supervisorContract } from '../runtime/supervisor/testing/contract.ts';
 export { managerContract } from '../runtime/supervisor/testing/manager-contract.ts';
+export { NO_PGBOUNCER, startPgBouncer } from '../state/postgres/testing/pooler.ts';
+export { noPostgres, startPostgres, type TestPostgres } from '../state/postgres/testing/server.ts';
 export { lostBecause, stands } from '../system/helper/testing/stands.ts';
 export { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from './golden.ts';

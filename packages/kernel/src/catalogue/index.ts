@@ -23,6 +23,7 @@ import { offsiteErrors } from './offsite.ts';
 import { optionalDriversErrors } from './optional-drivers.ts';
 import { pageErrors } from './page.ts';
 import { policiesErrors } from './policies.ts';
+import { postgresErrors } from './postgres.ts';
 import { preconditionsErrors } from './preconditions.ts';
 import { readinessErrors } from './readiness.ts';
 import { regionErrors } from './region.ts';
@@ -57,6 +58,7 @@ export const catalogueByRoom = {
   offsite: offsiteErrors,
   'static releases': { ...sitePlansErrors, ...sitesErrors, ...siteFlipErrors, ...siteServerErrors },
   migrations: { ...migrationsErrors, ...migrationRunsErrors },
+  postgres: postgresErrors,
   graph: graphErrors,
   batches: batchesErrors,
   replicas: replicasErrors,
@@ -99,6 +101,7 @@ const parts = {
   ...siteServerErrors,
   ...migrationsErrors,
   ...migrationRunsErrors,
+  ...postgresErrors,
   ...graphErrors,
   ...batchesErrors,
   ...replicasErrors,

@@ -1,0 +1,3 @@
+export { identifier, inSession, literal, orRefusal, PostgresError } from './connection.ts';
+export { databaseOf } from './names.ts';
+export type * from './port.ts';

@@ -1,0 +1,24 @@
+import { entries, systemRetryable, userFinal } from './entry.ts';
+
+export const postgresErrors = entries({
+  'postgres-unfit': userFinal({
+    reason: 'Idunn cannot manage a database with this PostgreSQL URL.',
+    remedy:
+      'Store the URL of a primary server of version 14 or newer with idunn secret set. Its role needs CREATEROLE and ' +
+      'CREATEDB. For a server on this machine, sudo idunn postgres setup TARGET does that.',
+  }),
+  'postgres-login-unfit': userFinal({
+    reason: 'A new role cannot log in as itself at the address that the program would use.',
+    remedy:
+      'Let every role log in with a password in pg_hba.conf. A pooler must look roles up (auth_query in PgBouncer) ' +
+      'and must not connect as a fixed user.',
+  }),
+  'postgres-programs-missing': userFinal({
+    reason: 'The machine lacks the programs of the server’s major version, or an extension that the database uses.',
+    remedy: 'Install the PostgreSQL package that the message names.',
+  }),
+  'postgres-unavailable': systemRetryable({
+    reason: 'The PostgreSQL server cannot be reached, or a statement failed there.',
+    remedy: 'Check that the server runs and that this machine reaches it. The server’s log may say more.',
+  }),
+});
