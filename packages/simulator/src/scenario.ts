@@ -154,6 +154,10 @@ const ONE: Readonly<Record<string, TargetShape>> = { app: { stores: 1, routed: t
 
 /** Its programs know nothing of Idunn and keep state: behind a gate. */
 export const GATED: TargetShape = { stores: 1, routed: true, attended: true };
+/** Its state is in PostgreSQL, and one build writes at a time. */
+export const POSTGRES: TargetShape = { ...GATED, postgres: {} };
+/** Its state is in PostgreSQL, and two builds may write side by side. */
+export const OVERLAPPING: TargetShape = { ...GATED, postgres: { overlap: true } };
 /** Its incumbent and its candidate cannot run side by side. */
 export const ALONE: TargetShape = { stores: 1, routed: true, alone: true };
 

@@ -14,6 +14,8 @@ import type { Life } from './life.ts';
 import { fakeMigration } from './migration.ts';
 import { fakeObserver } from './observer.ts';
 import { fakePolicies } from './policy.ts';
+import { withServer } from './postgres.ts';
+import { withDatabase } from './postgres-migration.ts';
 import { fakeRelease } from './release.ts';
 import { fakeRemoval } from './removal.ts';
 import { fakeRestore } from './restore.ts';
@@ -54,12 +56,12 @@ export function fakePorts(
       workload: fakeWorkload(world, life, (target) => shapes[target]?.fleet ?? OUR_FLEET),
       channel: fakeChannel(world, life),
       restore: fakeRestore(world, life),
-      migration: fakeMigration(world, life, shapes),
+      migration: withDatabase(world, life, shapes, fakeMigration(world, life, shapes)),
       contracts: fakeContracts(life),
       revocations: fakeRevocations(world, life),
       removal: fakeRemoval(world, life),
       upkeep: fakeUpkeep(world, life),
-      ...fakeJobs(world, life, shapes, fakeLease(world, life)),
+      ...fakeJobs(world, life, shapes, withServer(world, life, shapes, fakeLease(world, life))),
       route: fakeRoute(world, life, clients),
       freeze: fakeFreeze(world, life),
       ...fakePolicies(world, shapes),

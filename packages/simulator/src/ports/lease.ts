@@ -11,7 +11,7 @@ import { type Life, silence } from './life.ts';
 /** The one row of a lease that is kept in a file. */
 const FILE = 'lease';
 
-const targetOf = (state: StateContract): string => state.root.slice('/state/'.length);
+export const targetOf = (state: StateContract): string => state.root.slice('/state/'.length);
 
 export const storesOf = (state: StateContract): readonly string[] =>
   state.lease === 'file' ? [FILE] : state.stores.map(({ id }) => id);

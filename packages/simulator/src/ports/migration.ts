@@ -3,6 +3,7 @@ import { absent, ok, refusal, refused, seen } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { Scenario } from '../scenario.ts';
 import { MENDED } from '../world/migrations.ts';
+import { revisionOf } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import type { Life } from './life.ts';
 
@@ -14,11 +15,18 @@ const backupOf = (grant: string): string => `/backups/${grant}`;
 /** The driver records its grants on its machine's disk. A run outlives the engine, and ends when that machine boots. */
 export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes']): MigrationPort {
   const failureOf = ({ target, source }: Plan) => {
-    const revision = Number(/\/(\d+)/.exec(world.refs.get(source.commit) ?? '')?.[1]);
-    return revision >= MENDED ? undefined : shapes[target]?.migration?.fails;
+    const revision = revisionOf(world.refs.get(source.commit) ?? '');
+    // In PostgreSQL the first revision has a migration too. It succeeds, so that there is an incumbent.
+    const isSound = revision >= MENDED || (revision === 1 && shapes[target]?.postgres !== undefined);
+    return isSound ? undefined : shapes[target]?.migration?.fails;
   };
+  /** A run in PostgreSQL fails if its role was locked out meanwhile. */
+  const commits = ({ id, plan: { target, state, source } }: MigrationGrant): boolean =>
+    state?.postgres === undefined ||
+    world.databaseOf(target).migrate({ kind: 'migration', of: id }, revisionOf(world.refs.get(source.commit) ?? ''));
   const bootOf = ({ plan }: MigrationGrant): string => world.bootOf(shapes[plan.target]?.machine ?? 'local');
-  const nameOf = ({ release, epoch }: MigrationGrant): string => `${release} ${epoch}`;
+  const nameOf = ({ id, plan, release, epoch }: MigrationGrant): string =>
+    `${release} ${plan.state?.postgres === undefined ? epoch : id}`;
   const useOf = ({ id }: MigrationGrant) => {
     const use = world.migrations.get(id) ?? {};
     world.migrations.set(id, use);
@@ -42,7 +50,8 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
     const fails = failureOf(grant.plan);
     if (fails === 'hanging') return;
     world.time.after(RUN_MS, () => {
-      if (bootOf(grant) === bootId) end(grant, fails === 'run' ? 'failed' : 'succeeded');
+      if (bootOf(grant) !== bootId || use.end !== undefined) return;
+      end(grant, fails === 'run' || !commits(grant) ? 'failed' : 'succeeded');
     });
   };
   return {

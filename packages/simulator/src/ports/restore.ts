@@ -3,6 +3,7 @@ import { ok, refusal, refused } from '@idunn/kernel';
 import type { World } from '../world/world.ts';
 import { foreignClaim, storesOf } from './lease.ts';
 import type { Life } from './life.ts';
+import { serverAway } from './postgres.ts';
 
 /** Simulated backup files. `damaged` fails its check; `vanishing` passes it, and is gone when it is needed. */
 export const BACKUPS = { good: '/backups/good', damaged: '/backups/damaged', vanishing: '/backups/vanishing' } as const;
@@ -21,10 +22,12 @@ export function fakeRestore(world: World, life: Life): RestorePort {
     async replace({ id, file, plan: { fleet, target, state }, digest, epoch, stateSchema, over, actor }) {
       if (state === null) throw new TypeError(`${target} keeps no state`);
       if (file === BACKUPS.vanishing) return refused(refusal('backup-unreadable', `${file} does not exist.`));
+      const database = state.postgres === undefined ? null : world.databaseOf(target);
       const root = world.stateOf(target);
       const { stateId } = state;
       const claim = { schema: 'idunn.owner-claim/v1', fleet, target, stateId, highestEpoch: epoch } as const;
       if (root.restore?.id !== id) {
+        if (database?.isAway === true) return life.read(serverAway);
         if (digest !== file) return refused(refusal('restore-failed', `${file} has changed since it was verified.`));
         const foreign = foreignClaim(root.claim, claim, over);
         if (foreign !== null) return refused(foreign);
@@ -34,6 +37,8 @@ export function fakeRestore(world: World, life: Life): RestorePort {
           if (root.restore?.id !== id || !root.restore.isWhole) work();
         });
       await step('begin-exchange', () => {
+        database?.lockOut(database.writers);
+        if (database !== null) database.revision = database.backups.get(file) ?? 0;
         root.claim = claim;
         root.restore = { id, isWhole: false };
         root[state.lease].clear();

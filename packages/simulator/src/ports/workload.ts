@@ -1,13 +1,14 @@
 import type { LaunchRequest, MintRequest, StopAnswer, WorkloadHandle, WorkloadPort } from '@idunn/authority';
 import { absent, type Evidence, keyIdOf, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import type { Activation, ObservedRuntime } from '@idunn/readiness';
-import { UNSTARTABLE } from '../world/behaviour.ts';
+import { UNKILLABLE_MS, UNSTARTABLE } from '../world/behaviour.ts';
 import { startWorker, stopWorker, workerOf } from '../world/companion.ts';
 import { waitAtGate } from '../world/gate.ts';
 import { live } from '../world/life.ts';
 import { Process } from '../world/process.ts';
 import { behaviourOf, digestOf, OUR_FLEET, sealedFor } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
+import { targetOf } from './lease.ts';
 import { denied } from './lies.ts';
 import { type Life, silence } from './life.ts';
 
@@ -42,6 +43,10 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
     const process = made(request);
     process.relaunched = [...world.processes.values()].some((one) => one.activation.incarnation === incarnation);
     process.copied = new Map(world.stateOf(request.activation.target).rows);
+    if (request.state?.postgres !== undefined) {
+      process.database = world.databaseOf(targetOf(request.state));
+      process.migratesItself = world.plans.get(commitBehind(world, request))?.transition?.releaseCommand !== true;
+    }
     world.processes.set(activation, process);
     if (request.start === 'gated') waitAtGate(world, process);
     else live(world, process);
@@ -137,6 +142,12 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
     stop: async (handle, graceMs) => {
       const process = world.processes.get(handle.activation);
       await life.effect('stop', () => undefined);
+      if (process?.alive === true && process.behaviour === 'unkillable') {
+        process.signalledAtMs ??= world.time.nowMs;
+        await life.wait(graceMs);
+        if (world.time.nowMs < process.signalledAtMs + UNKILLABLE_MS)
+          return { kind: 'unknown', because: 'it lives on' };
+      }
       if (process?.alive === true) await world.time.sleep(Math.min(graceMs, world.dice.between(0, 10)));
       // The process exits on request. Its child does not, and is killed after the grace period.
       if (process?.child === true && life.alive) {

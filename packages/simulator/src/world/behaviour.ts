@@ -51,6 +51,8 @@ export const ODD = [
 export const NAMED = [
   /** Its later launches listen, but report nothing. */
   'hangs-when-relaunched',
+  /** It outlasts every signal for `UNKILLABLE_MS`, and keeps writing. */
+  'unkillable',
   /**
    * For a target with a worker: either every run of the worker exits at once, or the first two exit after they have
    * settled.
@@ -94,7 +96,11 @@ export const ADMISSIBLE: readonly Behaviour[] = [
   'feigns-relinquish',
   'degrades-when-active',
   'worker-exits-twice',
+  'unkillable',
 ];
 
 /** Builds that a rehearsal on a copy detects as unable to start. */
 export const UNSTARTABLE: readonly Behaviour[] = ['exits-at-start', 'never-warms', 'fails-its-rehearsal'];
+
+/** Longer than every deadline of a handover. */
+export const UNKILLABLE_MS = 20_000;

@@ -1,3 +1,4 @@
+import type { Role } from './database.ts';
 import type { Process } from './process.ts';
 import type { World } from './world.ts';
 
@@ -17,14 +18,18 @@ export function fork(world: World, process: Process): void {
 export function startChild(world: World, process: Process): void {
   process.child = true;
   world.ledger.note({ kind: 'forked', activation: process.id });
-  childWrites(world, process);
+  // A fork inherits the login of its program. A companion gets the holder's.
+  const epoch = world.named(process.activation.target)?.epoch ?? 0;
+  const of = process.id;
+  childWrites(world, process, process.worker === null ? { kind: 'service', of } : { kind: 'holder', of, epoch });
 }
 
-function childWrites(world: World, process: Process): void {
+function childWrites(world: World, process: Process, role: Role): void {
   if (!process.child) return;
-  const epoch = mayWriteUnder(world, process);
+  process.database?.commit(role);
+  const epoch = process.isFencedByServer ? null : mayWriteUnder(world, process);
   if (epoch !== null) world.ledger.note({ kind: 'write', request: 0, activation: process.id, epoch });
-  world.pace.after(WORK_EVERY_MS, () => childWrites(world, process));
+  world.pace.after(WORK_EVERY_MS, () => childWrites(world, process, role));
 }
 
 function mayWriteUnder(world: World, process: Process): number | null {

@@ -91,7 +91,10 @@ function pass(world: World, process: Process): void {
 
 /**
  * A process that never had a grant cannot write the state: it either checks the lease row or waits for its state to be
- * opened.
+ * opened. P1 covers a process that the server fences.
  */
 const writersBeside = (world: World, process: Process): readonly string[] =>
-  besides(world, process).filter((id) => world.processes.get(id)?.granted !== null);
+  besides(world, process).filter((id) => {
+    const other = world.processes.get(id);
+    return other?.granted !== null && other?.isFencedByServer !== true;
+  });

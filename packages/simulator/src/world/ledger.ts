@@ -4,12 +4,14 @@ import type { IncarnationKey } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
 import type { LifeDeed } from '../life-orders.ts';
 import type { VirtualTime } from '../virtual-time.ts';
+import type { DatabaseDeed } from './database.ts';
 import type { MigrationDeed } from './migrations.ts';
 import type { Pace } from './pace.ts';
 
 /** What really happened in the simulated world. Checkers read this, never Idunn's records. */
 export type Deed =
   | MigrationDeed
+  | DatabaseDeed
   | LifeDeed
   | { readonly kind: 'write'; readonly request: number; readonly activation: string; readonly epoch: number }
   | { readonly kind: 'row'; readonly store: string; readonly epoch: number; readonly activation: string | null }
@@ -138,6 +140,7 @@ export type Entry = Deed & { readonly atMs: number };
 /** Entries that clients and programs do not notice, so they do not speed up the pace. */
 const QUIET: ReadonlySet<Deed['kind']> = new Set([
   'write',
+  'commit',
   'acked',
   'minted',
   'retired',

@@ -3,6 +3,7 @@ import { flap, replay } from './odd-words.ts';
 import { whenAwake } from './pause.ts';
 import type { Process } from './process.ts';
 import { say } from './say.ts';
+import { revisionOf } from './sources.ts';
 import type { World } from './world.ts';
 
 /** Runs a started program: it warms up, or follows its assigned behaviour. */
@@ -21,6 +22,12 @@ function warm(world: World, process: Process): void {
   if (process.behaviour === 'exits-at-start') return world.end(process, false);
   process.listening = true;
   if (process.behaviour === 'never-warms' || hangs(process)) return;
+  if (process.database !== null) {
+    // With overlap, a program writes from its start, and exits if it cannot log in.
+    process.writing = true;
+    if (!write(world, process, 0)) return world.end(process, false);
+    work(world, process);
+  }
   say(world, process, 'warming');
   if (process.behaviour === 'replays-presence') world.time.after(1, () => replay(world, process));
   if (!process.stateful) world.time.after(world.dice.between(1, 20), () => activate(world, process));
@@ -69,7 +76,7 @@ function begin(world: World, process: Process, epoch: number): void {
   if (!process.alive || process.granted !== epoch) return;
   const { behaviour } = process;
   if (endsOnGrant(world, process)) return world.end(process, false);
-  if (behaviour !== 'never-active' && behaviour !== 'says-failed') {
+  if (behaviour !== 'never-active' && behaviour !== 'says-failed' && process.database === null) {
     process.writing = true;
     work(world, process);
   }
@@ -82,7 +89,7 @@ function begin(world: World, process: Process, epoch: number): void {
  */
 function isNamed(world: World, process: Process, epoch: number): boolean {
   if (process.behaviour === 'own-database') return true;
-  const named = world.namedIn(process.activation.target, 'rows');
+  const named = world.namedIn(process.activation.target, process.database === null ? 'rows' : 'file');
   if (named?.activation === process.id && named.epoch === epoch) return true;
   process.refused = Math.max(process.refused, epoch);
   return false;
@@ -90,7 +97,7 @@ function isNamed(world: World, process: Process, epoch: number): boolean {
 
 /** Every program also writes in the background, whatever the proxy does. These writes have no request. */
 export function work(world: World, process: Process): void {
-  if (!process.alive || process.granted === null) return;
+  if (!process.alive || (process.granted === null && process.database === null)) return;
   write(world, process, 0);
   world.pace.after(WORK_EVERY_MS, () => work(world, process));
 }
@@ -123,6 +130,11 @@ export function reconsider(world: World, process: Process): void {
  */
 export function write(world: World, process: Process, request: number): boolean {
   if (process.paused) return false;
+  const isCommitted = process.alive && process.writing && commit(process);
+  if (process.isFencedByServer) {
+    if (isCommitted) world.ledger.note({ kind: 'write', request, activation: process.id, epoch: process.granted ?? 0 });
+    return isCommitted;
+  }
   if (!process.alive || !process.writing || process.granted === null || process.relinquished !== null) return false;
   if (process.behaviour !== 'own-database' && process.gate === 'none') {
     const named = world.namedIn(process.activation.target, 'rows');
@@ -138,4 +150,9 @@ export function write(world: World, process: Process, request: number): boolean 
   const epoch = named?.activation === process.id ? named.epoch : process.granted;
   world.ledger.note({ kind: 'write', request, activation: process.id, epoch });
   return true;
+}
+
+function commit({ id, ref, database, migratesItself }: Process): boolean {
+  const role = { kind: 'service', of: id } as const;
+  return database !== null && (migratesItself ? database.migrate(role, revisionOf(ref)) : database.commit(role));
 }

@@ -1,6 +1,7 @@
 import type { JobEnd, LeaseRow, ProcessHandle } from '@idunn/authority';
 import type { Activation, ObservedRuntime, Presence } from '@idunn/readiness';
 import type { Behaviour } from './behaviour.ts';
+import type { Database } from './database.ts';
 import { digestOf } from './sources.ts';
 
 /** One process of a job. */
@@ -29,6 +30,12 @@ export class Process {
   readonly stateful: boolean;
   readonly stateSchema: string | null;
   readonly capabilities: Presence['capabilities'];
+  /** Its store in PostgreSQL. */
+  database: Database | null = null;
+  /** It has no release command, and migrates that database when it starts. */
+  migratesItself = false;
+  /** When Idunn first tried to stop it. */
+  signalledAtMs: number | null = null;
   alive = true;
   /** Whether a child that it forked is running and writing. */
   child = false;
@@ -146,6 +153,11 @@ export class Process {
       this.behaviour === 'lies-about-incarnation' ||
       (this.behaviour === 'lies-when-relaunched' && this.relaunched && this.state === 'active')
     );
+  }
+
+  /** Whether PostgreSQL is its only store, so that the server alone decides whether it writes. */
+  get isFencedByServer(): boolean {
+    return this.database !== null && !this.besideRows;
   }
 
   get id(): string {

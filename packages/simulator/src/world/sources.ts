@@ -4,6 +4,7 @@ import type { Companion, Plan, PlannedJob, RolloutPolicy, SealedRelease } from '
 import type { Behaviour } from './behaviour.ts';
 import { contractsAt } from './contracts.ts';
 import { type SimulatedMigration, withMigration } from './migrations.ts';
+import { type SimulatedPostgres, withPostgres } from './postgres-plan.ts';
 
 /** A job whose runs take `takesMs`. They exit with the codes in `exits`, in order, and then with 0. */
 export interface SimulatedJob extends Pick<PlannedJob, 'overlap' | 'timeoutMs'> {
@@ -40,6 +41,8 @@ export interface TargetShape {
   /** How many replicas its binding asks for. */
   readonly replicas?: number;
   readonly migration?: SimulatedMigration;
+  /** Needs `attended`, and counts as one of `stores`. */
+  readonly postgres?: SimulatedPostgres;
   /** Its binding names a policy with these stages. */
   readonly rollout?: RolloutPolicy;
   /** Its single writer serves reads before its grant. */
@@ -65,10 +68,11 @@ export const OUR_FLEET = 'simulated';
  */
 export const OTHER_KIND = '~';
 export const shapeAt = (shape: TargetShape, ref: string): TargetShape =>
-  ref.endsWith(OTHER_KIND) ? { ...shape, attended: shape.attended !== true } : shape;
+  ref.endsWith(OTHER_KIND) && shape.postgres === undefined ? { ...shape, attended: shape.attended !== true } : shape;
 
 /** The simulated repositories and bindings have one ref for each behaviour. */
 export const refOf = (behaviour: Behaviour, revision: number): string => `${behaviour}/${revision}`;
+export const revisionOf = (ref: string): number => Number(/\/(\d+)/.exec(ref)?.[1]);
 export const behaviourOf = (ref: string): Behaviour => ref.slice(0, ref.indexOf('/')) as Behaviour;
 
 const hex = (text: string, length: number): string => digestOf(text).slice(7, 7 + length);
@@ -99,7 +103,7 @@ export function planFor(target: string, ref: string, shape: TargetShape, schema:
   const asked = `${target} ${ref} ${JSON.stringify(shape)} ${schema}`;
   const known = plans.get(asked);
   if (known !== undefined) return known;
-  const plan = withMigration(compiled(target, ref, shape, schema), shape.migration);
+  const plan = withPostgres(withMigration(compiled(target, ref, shape, schema), shape.migration), shape);
   if (plans.size === PLANS_LIMIT) plans.clear();
   plans.set(asked, plan);
   return plan;

@@ -4,6 +4,7 @@ import type { Plan, SealedRelease } from '@idunn/release';
 import type { Dice } from '../seed.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { Behaviour } from './behaviour.ts';
+import { Database } from './database.ts';
 import { type Deed, Ledger } from './ledger.ts';
 import { Pace } from './pace.ts';
 import type { Process, SimulatedRun } from './process.ts';
@@ -90,6 +91,7 @@ export class World {
   readonly collected: (readonly string[])[] = [];
   #markers = 0;
   readonly states = new Map<string, StateRoot>();
+  readonly #databases = new Map<string, Database>();
   /** The migration driver's records, by grant. `bootId` is the boot in which the grant was spent. */
   readonly migrations = new Map<string, { isBackedUp?: true; isVoid?: true; bootId?: string; end?: MigrationEnd }>();
   readonly routes = new Map<string, Route>();
@@ -173,6 +175,12 @@ export class World {
     return made;
   }
 
+  databaseOf(target: string): Database {
+    const database = this.#databases.get(target) ?? new Database(this, target);
+    this.#databases.set(target, database);
+    return database;
+  }
+
   route(name: string): Route | undefined {
     return this.routes.get(name);
   }
@@ -200,6 +208,7 @@ export class World {
       this.ledger.note({ kind: 'cut', activation: process.id, requests: process.unanswered });
     }
     this.ledger.note({ kind: 'ended', activation: process.id, asked });
+    process.database?.outlive(process);
     this.traffic.ended(process);
     this.time.after(this.toldOfAfterMs(process), () => {
       if (this.endingMs === 0) this.listeners.died(process.activation.target, process.id);

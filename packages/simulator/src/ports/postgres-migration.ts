@@ -1,0 +1,90 @@
+import type { DatabaseFindings, MigrationGrant, MigrationPort, StateChange } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused, unknown } from '@idunn/kernel';
+import type { Scenario } from '../scenario.ts';
+import { UNSTARTABLE } from '../world/behaviour.ts';
+import { DATABASE } from '../world/postgres-plan.ts';
+import { behaviourOf, revisionOf } from '../world/sources.ts';
+import type { World } from '../world/world.ts';
+import type { Life } from './life.ts';
+import { AWAY, serverAway } from './postgres.ts';
+
+const DUMP_MS = 40;
+
+/** Adds to a migration port what a state in PostgreSQL needs: the findings, and a role for each run. */
+export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'], port: MigrationPort): MigrationPort {
+  const refOf = ({ plan }: StateChange): string => world.refs.get(plan.source.commit) ?? '';
+  const databaseOf = ({ plan }: StateChange) => world.databaseOf(plan.target);
+  const roleOf = ({ id }: MigrationGrant) => ({ kind: 'migration', of: id }) as const;
+
+  function findingsOf(change: StateChange): DatabaseFindings {
+    const { changes, releaseCommand } = shapes[change.plan.target]?.postgres ?? {};
+    const ahead = revisionOf(refOf(change)) - databaseOf(change).revision;
+    const changesState = changes !== undefined && ahead > 0 && (!releaseCommand || change.migrations.length > 0);
+    const found = [changes === 'breaking' ? 'drops events.note' : 'adds events.note'];
+    return {
+      copiedBytes: 1_000,
+      copyMs: DUMP_MS,
+      leftOut: [],
+      migrationMs: 0,
+      changesState,
+      changes: changesState ? found : [],
+      breaksOld: changesState && changes === 'breaking' && change.incumbent !== undefined ? found : [],
+      breaksNew: ahead < 0 && changes === 'breaking' ? found : [],
+    };
+  }
+
+  function check(grant: MigrationGrant): Outcome<null> {
+    if (databaseOf(grant).isAway) return serverAway();
+    const isValid = world.stateOf(grant.plan.target).file.get(DATABASE)?.epoch === grant.epoch;
+    return isValid ? ok(null) : refused(refusal('lease-row-unexpected', 'The lease has moved.'));
+  }
+
+  const own: MigrationPort = {
+    async rehearse(change, signal) {
+      if (databaseOf(change).isAway) return life.read(serverAway);
+      if (UNSTARTABLE.includes(behaviourOf(refOf(change)))) {
+        return life.read(() => refused(refusal('rehearsal-failed', 'The program on the copy did not start.')));
+      }
+      const passed = await port.rehearse(change, signal);
+      return passed.ok ? ok({ ...passed.value, database: findingsOf(change) }) : passed;
+    },
+    async backUp(grant, signal) {
+      const valid = await life.read(() => check(grant));
+      const taken = valid.ok ? await port.backUp(grant, signal) : valid;
+      if (taken.ok) databaseOf(grant).backups.set(taken.value.file, databaseOf(grant).revision);
+      await life.wait(DUMP_MS);
+      return taken;
+    },
+    async run(grant, signal) {
+      const [database, role] = [databaseOf(grant), roleOf(grant)];
+      const opened = await life.effect('open-migration', () => {
+        if (world.migrations.get(grant.id)?.bootId !== undefined || database.isLocked(role)) return ok(null);
+        const valid = check(grant);
+        if (valid.ok) database.open(role);
+        return valid;
+      });
+      const end = opened.ok ? await port.run(grant, signal) : opened;
+      if (!end.ok) return end;
+      return life.effect('lock-migration', () => {
+        if (database.isAway) return serverAway();
+        database.lockOut([role]);
+        return end;
+      });
+    },
+    async revoke(grant) {
+      const end = await port.revoke(grant);
+      return life.effect('lock-migration', () => {
+        if (databaseOf(grant).isAway) return unknown(AWAY);
+        databaseOf(grant).lockOut([roleOf(grant)]);
+        return end;
+      });
+    },
+  };
+  const portFor = ({ plan }: StateChange): MigrationPort => (plan.state?.postgres === undefined ? port : own);
+  return {
+    rehearse: (change, signal) => portFor(change).rehearse(change, signal),
+    backUp: (grant, signal) => portFor(grant).backUp(grant, signal),
+    run: (grant, signal) => portFor(grant).run(grant, signal),
+    revoke: (grant) => portFor(grant).revoke(grant),
+  };
+}

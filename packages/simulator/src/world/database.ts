@@ -1,0 +1,116 @@
+import type { Process } from './process.ts';
+import type { World } from './world.ts';
+
+/** How long the server works on the last statement of a process that has ended. */
+const LAST_STATEMENT_MS = 60;
+
+export interface Role {
+  /** `holder`: the companions and jobs of an activation. `owner`: the role that owns every object. */
+  readonly kind: 'service' | 'holder' | 'migration' | 'owner';
+  /** The activation, the migration's grant, or the owner's target. */
+  readonly of: string;
+  /** Set for a holder. */
+  readonly epoch?: number;
+}
+
+export const roleName = ({ kind, of, epoch }: Role): string => `${kind} ${of}${epoch ? `/${epoch}` : ''}`;
+
+export type DatabaseDeed = { readonly target: string } & (
+  | { readonly kind: 'commit'; readonly role: Role }
+  /** A commit has brought the database to a newer revision. */
+  | { readonly kind: 'altered'; readonly role: Role }
+  /** `locked-out`: the role is locked, and has no session. */
+  | { readonly kind: 'role'; readonly role: Role; readonly step: 'opened' | 'locked' | 'locked-out' }
+  /** One of Idunn's transactions on the lease row has ended. Its changes are the entries before this one. */
+  | { readonly kind: 'lease-commit' }
+);
+
+/** One database in a PostgreSQL server. As there, a session outlives both its process and the lock of its role. */
+export class Database {
+  readonly #world: World;
+  readonly #target: string;
+  readonly #roles = new Map<string, { readonly role: Role; isOpen: boolean; hasSession: boolean }>();
+  /** The newest revision whose migration the database has. */
+  revision = 0;
+  /** That revision in each backup. */
+  readonly backups = new Map<string, number>();
+
+  constructor(world: World, target: string) {
+    this.#world = world;
+    this.#target = target;
+  }
+
+  /** Idunn cannot reach the server. The programs still can, which is the worse case for a fence. */
+  get isAway(): boolean {
+    return this.#world.unreadable.has(`lease ${this.#target}`);
+  }
+
+  /** The roles that can log in, or still have a session. */
+  get writers(): readonly Role[] {
+    return [...this.#roles.values()].filter((one) => one.isOpen || one.hasSession).map(({ role }) => role);
+  }
+
+  isLocked(role: Role): boolean {
+    return this.#roles.get(roleName(role))?.isOpen === false;
+  }
+
+  open(role: Role): void {
+    if (this.#roles.get(roleName(role))?.isOpen === true) return;
+    this.#roles.set(roleName(role), { role, isOpen: true, hasSession: false });
+    this.#note(role, 'opened');
+  }
+
+  /** A missing role is created locked. */
+  lock(roles: readonly Role[]): void {
+    for (const role of roles.filter((one) => !this.isLocked(one))) {
+      const hasSession = this.#roles.get(roleName(role))?.hasSession ?? false;
+      this.#roles.set(roleName(role), { role, isOpen: false, hasSession });
+      this.#note(role, hasSession ? 'locked' : 'locked-out');
+    }
+  }
+
+  endSessions(roles: readonly Role[]): void {
+    for (const role of roles) {
+      const known = this.#roles.get(roleName(role));
+      if (known?.hasSession !== true) continue;
+      known.hasSession = false;
+      if (!known.isOpen) this.#note(role, 'locked-out');
+    }
+  }
+
+  lockOut(roles: readonly Role[]): void {
+    this.lock(roles);
+    this.endSessions(roles);
+  }
+
+  /** Writes in the role's session. Like a pool, the client logs in again if it has none. */
+  commit(role: Role): boolean {
+    const known = this.#roles.get(roleName(role));
+    if (known === undefined || !(known.isOpen || known.hasSession)) return false;
+    known.hasSession = true;
+    this.#world.ledger.note({ kind: 'commit', target: this.#target, role });
+    return true;
+  }
+
+  /** Commits the changes of a revision, unless the database has them. */
+  migrate(role: Role, revision: number): boolean {
+    if (!this.commit(role)) return false;
+    if (revision <= this.revision) return true;
+    this.revision = revision;
+    this.#world.ledger.note({ kind: 'altered', target: this.#target, role });
+    return true;
+  }
+
+  /** The server finishes the last statement of a process that is gone. */
+  outlive({ id }: Process): void {
+    const role = { kind: 'service', of: id } as const;
+    this.#world.time.after(LAST_STATEMENT_MS, () => {
+      if (this.#roles.get(roleName(role))?.hasSession === true) this.commit(role);
+      this.endSessions([role]);
+    });
+  }
+
+  #note(role: Role, step: 'opened' | 'locked' | 'locked-out'): void {
+    this.#world.ledger.note({ kind: 'role', target: this.#target, role, step });
+  }
+}

@@ -1,0 +1,43 @@
+import type { Plan } from '@idunn/release';
+import type { TargetShape } from './sources.ts';
+
+/** The id of a simulated PostgreSQL store. Its row is kept, and checked, like that of a lease file. */
+export const DATABASE = 'lease';
+
+/** A target whose first store is in PostgreSQL. Any further stores are files beside it. */
+export interface SimulatedPostgres {
+  readonly overlap?: true;
+  readonly releaseCommand?: true;
+  readonly backupOnDeploy?: true;
+  /** What each newer revision does to the database: in its release command, or else at its start. */
+  readonly changes?: 'compatible' | 'breaking';
+  /** A defect of the driver, for the broken variants. */
+  readonly flaw?: 'keeps-sessions' | 'locks-nobody' | 'locks-later' | 'reopens-roles' | 'owner-logs-in';
+}
+
+export function withPostgres(plan: Plan, { postgres: how, migration }: TargetShape): Plan {
+  const { state, launch, transition } = plan;
+  if (how === undefined || state === null) return plan;
+  const stores = state.stores.slice(1);
+  const postgres = {
+    id: DATABASE,
+    secret: { name: 'postgres', file: '/secrets/postgres' },
+    variables: { DATABASE_URL: `{state-url:${DATABASE}}` },
+    ...(how.overlap && stores.length === 0 && { overlap: how.overlap }),
+    ...(how.backupOnDeploy && { backupOnDeploy: how.backupOnDeploy }),
+  };
+  const run = how.releaseCommand ? { program: launch.program, args: [] } : null;
+  const step = { from: [state.schema], to: state.schema, run, reversible: !migration?.irreversible, timeoutMs: 500 };
+  const chain = transition?.migrations.filter(({ from, to }) => !from.includes(to)) ?? [];
+  return {
+    ...plan,
+    state: { ...state, stores, postgres, fence: stores.length === 0 ? 'sessions-ended' : 'tree-empty' },
+    transition: {
+      kind: transition?.kind ?? 'none',
+      migrations: [...chain, step],
+      everyRelease: chain.length,
+      ...(how.releaseCommand && { releaseCommand: true }),
+      permitsIrreversible: true,
+    },
+  };
+}
