@@ -146,13 +146,14 @@ export class Prober {
 
   /** The launcher is still waiting, so there is no program to probe yet. */
   get #waitsForGrant(): boolean {
-    return this.#stateful && this.#epoch === null;
+    return this.#stateful && this.#epoch === null && this.#contract.runsBeforeGrant !== true;
   }
 
   get #state(): PresenceState | null {
     // Idunn restarts a `failed` program. A `degraded` one would stay without its helper for ever.
     if (this.#withoutHelper >= this.#contract.failures) return 'failed';
-    return stateOf(this.#health, { stateful: this.#stateful, epoch: this.#epoch });
+    const { runsBeforeGrant = false } = this.#contract;
+    return stateOf(this.#health, { stateful: this.#stateful, runsBeforeGrant, epoch: this.#epoch });
   }
 
   #later(delayMs: number): void {
@@ -233,7 +234,8 @@ export class Prober {
    */
   #speak(): void {
     const state = this.#state;
-    if (this.#stopped || state === null || (state === 'active' && this.#last?.good !== true)) return;
+    const vouches = state === 'active' || (state === 'warming' && this.#contract.runsBeforeGrant === true);
+    if (this.#stopped || state === null || (vouches && this.#last?.good !== true)) return;
     // Checked last: never sign for a process that has exited, even if another process responds in its place (I5, F12).
     if (this.#life() !== 'yes') return;
     const { launch, keys } = this.#activation;

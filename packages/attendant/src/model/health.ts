@@ -32,6 +32,7 @@ export function judge(health: ProbeHealth, good: boolean, { successes, failures 
 /** The inputs to a program's presence state other than its health. */
 export interface WritePermission {
   readonly stateful: boolean;
+  readonly runsBeforeGrant?: boolean;
   /** The granted epoch. `null` before the grant, and always for a stateless program. */
   readonly epoch: number | null;
 }
@@ -39,15 +40,20 @@ export interface WritePermission {
 /**
  * The presence state to sign for the program, or `null` if there is none yet. A stateless program gets no presence
  * until it is proven healthy, because `warming` would mean that it may take over the traffic (I7). A stateful program
- * waits in its launcher, so it is `warming` from the start and becomes active only after its grant.
+ * waits in its launcher, so it is `warming` from the start and becomes active only after its grant. One that runs
+ * before its grant must be proven healthy first, and is `warming` from then until the grant.
  */
-export function stateOf(health: ProbeHealth, { stateful, epoch }: WritePermission): PresenceState | null {
-  if (stateful && epoch === null) return 'warming';
+export function stateOf(
+  health: ProbeHealth,
+  { stateful, runsBeforeGrant, epoch }: WritePermission,
+): PresenceState | null {
+  const isGated = stateful && runsBeforeGrant !== true;
+  if (isGated && epoch === null) return 'warming';
   switch (health.verdict) {
     case 'unproven':
-      return stateful ? 'warming' : null;
+      return isGated ? 'warming' : null;
     case 'good':
-      return 'active';
+      return stateful && epoch === null ? 'warming' : 'active';
     case 'bad':
       return 'degraded';
   }

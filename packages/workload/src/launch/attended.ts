@@ -12,6 +12,8 @@ export interface AttendedContract {
   readonly failures: number;
   /** The port relay listens on the program's socket in its place. */
   readonly hasPortRelay?: true;
+  /** The program has state, and yet no launcher holds it back until its grant. */
+  readonly runsBeforeGrant?: true;
   /** The capabilities that the recipe declares, which the program cannot report itself. */
   readonly capabilities: readonly { readonly name: string; readonly schema: string }[];
 }
@@ -46,6 +48,7 @@ export function readAttended(shape: FieldReader, expected: FieldReader): Attende
     successes: shape.integer('successes', 1),
     failures: shape.integer('failures', 1),
     ...(shape.raw('hasPortRelay') === true && { hasPortRelay: true }),
+    ...(shape.raw('runsBeforeGrant') === true && { runsBeforeGrant: true }),
     capabilities: expected.list('capabilities', (item, path) => {
       const capability = new FieldReader(item, path);
       return { name: capability.text('name'), schema: capability.text('schema') };

@@ -1,9 +1,12 @@
+import { refusal } from '@idunn/kernel';
+import { postgresState } from '../../model/replica-plan.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { type StateOf, type TransactionRecord } from '../../records/transaction.ts';
 import { passPromotionGate, passStartGate } from '../checks/graph.ts';
 import { heldBySomebody, unrecordedRefusal } from '../checks/lease-check.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { standsAlone } from '../checks/strategy.ts';
+import { chooseOverlap, migratesAlone } from '../database/overlap.ts';
 import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
@@ -12,7 +15,7 @@ import { acceptState } from '../state/steps.ts';
 import { deadlineMs, isPast, overdue, overdueIn } from '../steps/deadline.ts';
 import { type Decision, enter, type Persist } from '../steps/decision.ts';
 import { effectKey, publicationKey } from '../steps/effects.ts';
-import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { type DeployEvidence, NOT_READ, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, together } from '../steps/steps.ts';
 import { candidateContext, managerAway } from './intent.ts';
 import { advanceLaunch, issuedBy, neverWarmed } from './launch.ts';
@@ -62,8 +65,9 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   const { subject, plan, untilMs } = at;
   if (state.phase === 'activation-issued') {
     yield* passStartGate(at);
+    if (!isPast(e, untilMs)) yield* chooseOverlap(at);
     // For these deployments, the handover begins in this phase.
-    if (tx.migration !== undefined || stopsFirst(tx, e, plan)) {
+    if (migratesAlone(tx) || stopsFirst(tx, e, plan)) {
       yield* passStages({ ...at, phase: state.phase });
       yield* passPromotionGate(at);
     }
@@ -92,11 +96,15 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   const silent = state.phase === 'activation-issued' ? managerAway(candidateContext(tx, e, state)) : null;
   const held = heldBySomebody(tx, e, plan, id) ?? apart ?? silent ?? observerAway(e, id);
   if (held !== null) return held;
+  if (postgresState(plan) !== null && e.rows.kind === 'unknown' && e.rows !== NOT_READ) {
+    return refusal('lease-row-unreadable', `The lease cannot be read: ${e.rows.because}`);
+  }
   const steps = [
     `stage-route ${TRIAL}`,
     'prepare-lease',
     'announce',
     `mint ${id}`,
+    `open-role ${id}`,
     `start ${id}`,
     publicationKey(id, {}),
     publicationKey(id, { gate: 'waiting' }),

@@ -7,6 +7,7 @@ import { judgePresence } from '../checks/judge-presence.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { otherThanLaunched } from '../checks/sealed.ts';
 import { isGated } from '../checks/strategy.ts';
+import { openRole } from '../database/roles.ts';
 import { spend } from '../recovery/clearing.ts';
 import { isPast, LOOK_AGAIN_MS, overdue } from '../steps/deadline.ts';
 import { act, earliest, type Wait, wait } from '../steps/decision.ts';
@@ -94,9 +95,11 @@ function* start(at: LaunchContext, launch: Extract<Launch, { step: 'minted' }>):
   if (found.kind === 'unknown') return yield unseen(at, found.because);
   if (found.kind === 'absent') {
     const effect = { kind: 'start', subject, document: launch.document } as const;
-    const started = yield* outcomeOf(e, effect, { what: 'the start of the candidate', untilMs });
-    if (started.ok) return yield fail(exited(launch.id));
-    if (started.refusal.code !== 'activation-spent') yield fail(started.refusal);
+    if (yield* openRole(e, subject, launch.id, untilMs)) {
+      const started = yield* outcomeOf(e, effect, { what: 'the start of the candidate', untilMs });
+      if (started.ok) return yield fail(exited(launch.id));
+      if (started.refusal.code !== 'activation-spent') yield fail(started.refusal);
+    }
     yield* spend(e, launch, plan, { graceMs: 0 });
     return { kind: 'spent' };
   }

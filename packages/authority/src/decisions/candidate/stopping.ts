@@ -1,7 +1,7 @@
 import type { Plan } from '@idunn/release';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf, runsBeside, unprovableEnd, unrecordedBlocker, untakeable } from '../checks/lease-check.ts';
-import { standsAlone } from '../checks/strategy.ts';
+import { runsBeforeGrant, standsAlone } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { announce } from '../region/announce.ts';
 import type { Persist } from '../steps/decision.ts';
@@ -21,10 +21,11 @@ import { prepareLease } from './launch.ts';
 
 /**
  * True if the candidate cannot overlap with another process, and an incumbent or an unknown process runs or holds the
- * lease.
+ * lease. In PostgreSQL, a role may be open without either.
  */
 export const stopsFirst = (tx: TransactionRecord, e: DeployEvidence, plan: Plan): boolean =>
-  (tx.stopsFirst ?? standsAlone(plan)) && (incumbentsOf(e).length > 0 || isHeldBySomebody(e) || runsBeside(e) !== null);
+  (tx.stopsFirst ?? standsAlone(plan)) &&
+  (runsBeforeGrant(plan) || incumbentsOf(e).length > 0 || isHeldBySomebody(e) || runsBeside(e) !== null);
 
 const isHeldBySomebody = ({ rows }: DeployEvidence): boolean =>
   rows.kind === 'seen' && Object.values(rows.value).some(({ activation }) => activation !== null);

@@ -8,10 +8,10 @@ import { DRAINING_LIMIT } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { whyForeign } from '../migration/cut.ts';
 import { leastEpoch } from '../region/home.ts';
-import type { DeployEvidence } from '../steps/evidence.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { judgeClaim } from './claim.ts';
 import { readRows } from './rows.ts';
-import { endIsProvable, endsFirst } from './strategy.ts';
+import { endIsProvable, endsFirst, isFencedByServer } from './strategy.ts';
 
 /** The replicas that a deployment would displace: first a stranded lease holder, then the admitted replica. */
 export const incumbentsOf = (e: Pick<DeployEvidence, 'target'>): readonly Replica[] =>
@@ -157,7 +157,7 @@ export function unprovableEnd(
   e: DeployEvidence,
   replicas: readonly Pick<Replica, 'plan' | 'handle'>[],
 ): Refusal | null {
-  const odd = replicas.find((replica) => !endIsProvable(e, replica));
+  const odd = replicas.find((replica) => !endIsProvable(e, replica) && !isFencedByServer(planOf(e, replica.plan)));
   if (odd === undefined) return null;
   const { activation } = odd.handle;
   return refusal('fence-not-proven', `${activation} has no control group, and nothing says that it never forks.`);

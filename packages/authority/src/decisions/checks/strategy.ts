@@ -1,4 +1,5 @@
 import { type Plan, startKindOf } from '@idunn/release';
+import { postgresState, usedState } from '../../model/replica-plan.ts';
 import { provesAllProcessesGone } from '../../ports/handle.ts';
 import type { Handover } from '../../records/handover.ts';
 import type { Replica } from '../../records/replica.ts';
@@ -10,15 +11,22 @@ export const standsAlone = (plan: Plan): boolean => plan.rollout.strategy === 's
 /** A launcher waits for the grant before it starts the program. */
 export const isGated = (plan: Plan): boolean => startKindOf(plan) === 'gated';
 
+/** The program has state, and yet starts without a gate. Its PostgreSQL role lets it write from its start. */
+export const runsBeforeGrant = (plan: Plan): boolean => plan.state?.postgres?.overlap === true;
+
+/** PostgreSQL is the only store. Its server proves that a process cannot write, so the process need not be gone. */
+export const isFencedByServer = (plan: Plan): boolean => usedState(plan)?.fence === 'sessions-ended';
+
 /** The program implements the lease protocol: it can give up the lease and read a nonce back. */
 export const checksLeaseRow = (plan: Plan): boolean => plan.state?.lease === 'rows';
 
 /**
  * True if the epoch cannot fence: a store or a program checks no lease row, or the two plans keep their rows in
- * different places.
+ * different places. In PostgreSQL, two builds write side by side only if both plans permit it.
  */
 function fencedByTree(successor: Plan, predecessor: Plan): boolean {
   if (successor.state === null || predecessor.state === null) return false;
+  if (postgresState(successor) || postgresState(predecessor)) return ![successor, predecessor].every(runsBeforeGrant);
   const strongest = [successor.state.fence, predecessor.state.fence].includes('tree-empty');
   return strongest || successor.state.lease !== predecessor.state.lease;
 }
@@ -27,16 +35,27 @@ function fencedByTree(successor: Plan, predecessor: Plan): boolean {
 export const endsFirst = (e: DeployEvidence, plan: Plan, predecessors: readonly Replica[]): boolean =>
   standsAlone(plan) ||
   plan.state?.fence === 'tree-empty' ||
+  (isFencedByServer(plan) && isGated(plan)) ||
   predecessors.some((replica) => {
     const other = planOf(e, replica.plan);
     return standsAlone(other) || fencedByTree(plan, other);
   });
+
+/** A build serves or has served, and the plans let the candidate write to PostgreSQL beside it. */
+export function mayOverlap(e: DeployEvidence, plan: Plan): boolean {
+  const incumbents = [e.target.stranded, e.target.admitted].filter((replica) => replica !== null);
+  return runsBeforeGrant(plan) && incumbents.length > 0 && !endsFirst(e, plan, incumbents);
+}
 
 /** `endsFirst` for a handover in either direction. */
 export const handoverEndsFirst = (
   e: DeployEvidence,
   { successor, predecessors, migrates, stopsFirst }: Handover,
 ): boolean => migrates ?? stopsFirst ?? endsFirst(e, planOf(e, successor.subject.plan), predecessors);
+
+/** The services of both sides write to PostgreSQL during the handover. The lease covers only companions and jobs. */
+export const handoverOverlaps = (e: DeployEvidence, handover: Handover): boolean =>
+  runsBeforeGrant(planOf(e, handover.successor.subject.plan)) && !handoverEndsFirst(e, handover);
 
 /** Successor and predecessors may not even start side by side. */
 export const handoverStandsAlone = (

@@ -1,6 +1,7 @@
 import { seen } from '@idunn/kernel';
 import { longestSettleMs, startKindOf } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
+import { usedState } from '../../model/replica-plan.ts';
 import type { Handover } from '../../records/handover.ts';
 import type { ReadyProofRecord } from '../../records/proof.ts';
 import { type Replica, replicaOf } from '../../records/replica.ts';
@@ -55,7 +56,10 @@ export function* checkLeaseAndRoute(h: HandoverContext, epoch: number | null): S
   const heldWithinMs = earlierHoldWithinMs(h);
   const earlier = heldWithinMs === null ? {} : { heldWithinMs };
   // A target without state has no rehearsal, so Idunn searches the candidate itself for databases.
-  const search = h.kind === 'deployment' && startKindOf(plan) === 'overlapping' ? { searches: subject.release } : {};
+  const search =
+    h.kind === 'deployment' && startKindOf(plan) === 'overlapping' && usedState(plan) === null
+      ? { searches: subject.release }
+      : {};
   const effect = { kind: 'confirm', plan: subject.plan, activation: launch.id, ...earlier, ...search } as const;
   const what = 'lease and route, each read again';
   const read = yield* retryForever(e, effect, { what, untilMs });

@@ -3,7 +3,8 @@ import type { LeaseMove } from '../../records/handover.ts';
 import type { Deployable, Replica } from '../../records/replica.ts';
 import { exited } from '../candidate/launch.ts';
 import { otherThanLaunched } from '../checks/sealed.ts';
-import { checksLeaseRow, handoverEndsFirst } from '../checks/strategy.ts';
+import { checksLeaseRow, handoverEndsFirst, handoverOverlaps, isFencedByServer } from '../checks/strategy.ts';
+import { lockOut } from '../database/roles.ts';
 import { schemaAtGrant } from '../migration/cut.ts';
 import type { Decision } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
@@ -31,7 +32,7 @@ export function* stopIncumbentWrites(h: HandoverContext): Fallible {
   if (handoverEndsFirst(h.e, h.handover)) {
     yield* stopPredecessors(h);
     yield* checkStillAtGate(h);
-  } else if (holder !== null) {
+  } else if (holder !== null && !handoverOverlaps(h.e, h.handover)) {
     yield* relinquish(h, holder);
     yield* stopUnlessEpochFences(h, holder);
   }
@@ -42,12 +43,13 @@ export function* moveLease(h: HandoverContext): Steps<Decision> {
   const { move, successor } = h.handover;
   if (move === null || h.plan.state === null) throw new Error('only a target with state is fenced');
   const stateSchema = schemaAtGrant(h.e, h.plan, h.plan.state);
-  const effect = { ...swapOf(successor.subject, h.plan, move), stateSchema };
+  const overlap = handoverOverlaps(h.e, h.handover);
+  const effect = { ...swapOf(successor.subject, h.plan, move), stateSchema, ...(overlap && { overlap }) };
   const moving = waitingFor(h, 'the lease row to move');
   const answer = yield* retryForever(h.e, effect, moving);
   if (answer.kind !== 'busy') return repeat(h.e, effect, moving);
   // The incumbent may hold the database lock.
-  if (move.from.activation !== null) yield* stopTree(h, move.from.activation);
+  if (move.from.activation !== null && !overlap) yield* stopTree(h, move.from.activation);
   return repeat(h.e, effect, waitingFor(h, `the database of store ${answer.store}, which somebody holds`));
 }
 
@@ -105,12 +107,17 @@ function* stopUnlessEpochFences(h: HandoverContext, holder: string): Steps {
   else if (isDead) yield* bestEffort(h.e, endOf(h, holder), `what is left of ${holder} to be gone`, 1);
 }
 
-/** Stops an activation and waits for proof that all of its processes are gone (I10). */
+/** Stops an activation and waits for proof that all of its processes are gone or locked out (I10). */
 function* stopTree(h: HandoverContext, activation: string): Steps {
   const effect = endOf(h, activation);
   const what = `every process of ${activation} to be gone`;
-  const { kind } = yield* retryForever(h.e, effect, waitingFor(h, what));
-  if (kind !== 'gone') yield repeat(h.e, effect, waitingFor(h, `${what}: ${kind}`));
+  const plan = planOf(h.e, (predecessor(h, activation) ?? h.handover.successor.subject).plan);
+  if (isFencedByServer(plan)) yield* bestEffort(h.e, effect, what, 1);
+  else {
+    const { kind } = yield* retryForever(h.e, effect, waitingFor(h, what));
+    if (kind !== 'gone') yield repeat(h.e, effect, waitingFor(h, `${what}: ${kind}`));
+  }
+  yield* lockOut(h.e, plan, activation, h.untilMs);
 }
 
 function endOf(h: HandoverContext, activation: string): EffectOf<'end-process'> {

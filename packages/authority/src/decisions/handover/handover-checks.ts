@@ -1,6 +1,7 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { PhaseDeadlines } from '@idunn/release';
 import { phaseRow } from '../../model/phase-table.ts';
+import { postgresState } from '../../model/replica-plan.ts';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
 import { unrecordedRefusal } from '../checks/lease-check.ts';
 import { observerAway } from '../checks/receipt.ts';
@@ -19,14 +20,17 @@ import { besideNobody, checksFiles } from './successor.ts';
 
 /** Nothing moves while the lease row is unreadable or names an activation that the intent does not know (I1, I10). */
 export function* checkLeaseRow(h: HandoverContext): Steps {
-  const { e, progress, untilMs } = h;
+  const { e, progress } = h;
   if (progress.at !== 'unreadable') return;
+  // The way back needs the database server too, and only the row can tell where that way begins.
+  const untilMs = postgresState(h.plan) !== null && e.rows.kind === 'unknown' ? null : h.untilMs;
   const { move } = h.handover;
   const left = leftBehind(h);
   if (left?.gone === true && move !== null) yield amend(h, { move: { ...move, from: left.position } });
   const incident = e.rows.kind === 'seen' ? 'lease-row-unexpected' : 'lease-row-unreadable';
   const how = left === null ? '' : ', which goes on once its process was ended and is seen gone';
-  const why = refusal(incident, `${h.plan.state?.root ?? 'the state root'}: ${progress.detail}${how}.`);
+  const place = postgresState(h.plan) === null ? (h.plan.state?.root ?? 'the state root') : 'PostgreSQL';
+  const why = refusal(incident, `${place}: ${progress.detail}${how}.`);
   if (isPast(e, untilMs)) yield decideBy(abandon(h, why, true));
   yield wait(`the lease row in ${why.reason}`, why.remedy, { untilMs, wakeAtMs: nextLookMs(e), incident });
 }

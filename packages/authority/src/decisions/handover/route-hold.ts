@@ -1,5 +1,5 @@
 import { holdMsFor, holdRequestsFor, LONG_HOLD_MS, type Plan } from '@idunn/release';
-import { handoverEndsFirst } from '../checks/strategy.ts';
+import { handoverEndsFirst, handoverOverlaps } from '../checks/strategy.ts';
 import { isPast, sinceMs } from '../steps/deadline.ts';
 import { act, type Decision, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
@@ -31,7 +31,7 @@ const isWorthWaiting = ({ kind, state, handover }: HandoverContext): boolean =>
  */
 function holdOf(h: HandoverContext): EffectOf<'hold-route'> | null {
   const { tx, e, plan } = h;
-  if (plan.route === null || !can(e).holdsRequests) return null;
+  if (plan.route === null || !can(e).holdsRequests || handoverOverlaps(e, h.handover)) return null;
   const { name, holdMs, holdRequests } = plan.route;
   const hold = { kind: 'hold-route', route: name, termMs: holdMs } as const;
   if (!isWorthWaiting(h)) return hold;

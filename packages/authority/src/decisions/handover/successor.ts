@@ -1,4 +1,5 @@
 import type { Refusal } from '@idunn/kernel';
+import { postgresState } from '../../model/replica-plan.ts';
 import type { LeasePosition } from '../../records/handover.ts';
 import { echoOf } from '../candidate/echo.ts';
 import { advanceLaunch, exited, issuedBy } from '../candidate/launch.ts';
@@ -22,8 +23,14 @@ export function* runSuccessor(h: HandoverContext): Fallible {
   const { id } = h.handover.successor.launch;
   if (progress.at === 'relaunched') yield decideBy(launchSuccessor(h, progress.row));
   // Finish a partial lease move even if the successor is dead.
-  if (progress.at !== 'moving' && isGone(e, id)) yield fail(exited(id));
+  if (progress.at === 'moving') return;
+  if (mayBeLockedOut(h)) yield* holdRoute(h);
+  if (isGone(e, id) || mayBeLockedOut(h)) yield fail(exited(id));
 }
+
+/** An incumbent may survive its stop, but no role is opened twice. So it returns as a new activation (P2). */
+const mayBeLockedOut = ({ kind, e, handover, plan }: HandoverContext): boolean =>
+  kind === 'return' && handover.relaunches === 0 && postgresState(plan) !== null && handoverEndsFirst(e, handover);
 
 function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallible<Decision> {
   const { tx, e, handover, plan, untilMs } = h;

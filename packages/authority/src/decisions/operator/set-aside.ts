@@ -5,6 +5,8 @@ import { requesterIn } from '../../records/requester.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { takeoverRemedy, unrecordedHolder } from '../checks/lease-check.ts';
 import { agreedPosition } from '../checks/rows.ts';
+import { isFencedByServer } from '../checks/strategy.ts';
+import { lockOut } from '../database/roles.ts';
 import { isPast, nextLookMs } from '../steps/deadline.ts';
 import { type ExtraWrite, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
@@ -37,12 +39,13 @@ export function* setAside(at: TakeoverContext): Fallible<ExtraWrite> {
   const strangers = unrecordedProcesses(e, row);
   const effect = { kind: 'end-process', activation: confirm, handle: null, graceMs: plan.deadlines.stopMs } as const;
   const stopped = answerTo(e, effect)?.outcome;
-  // Only proof that every process is gone completes the takeover (I1, I10).
-  if (stopped?.ok !== true || stopped.value.kind !== 'gone') {
+  // Only proof that every process is gone or locked out completes the takeover (I1, I10).
+  if (stopped?.ok !== true || (stopped.value.kind !== 'gone' && !isFencedByServer(plan))) {
     if (strangers.some(({ activation }) => activation === confirm)) yield* stopUnrecorded(at, effect);
     else if (e.others.kind === 'unknown') yield unread(at, 'evidence-unknown', e.others.because);
     else yield fail(whyNotConfirmed(at, strangers));
   }
+  yield* lockOut(e, plan, confirm);
   const { target } = tx;
   const epoch = row?.activation === confirm ? row.epoch : null;
   const about = { activation: confirm, target, ...requesterIn(tx), epoch, transaction: tx.id, at: e.now };

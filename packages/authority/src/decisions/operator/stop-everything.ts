@@ -1,16 +1,19 @@
+import { type Plan } from '@idunn/release';
 import { describeLaunch } from '../../ports/handle.ts';
 import { launchOf } from '../../records/replica.ts';
 import { lastServed } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { neededBy } from '../checks/graph.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';
-import { endIsProvable } from '../checks/strategy.ts';
+import { recordWarning } from '../checks/release-files.ts';
+import { endIsProvable, isFencedByServer } from '../checks/strategy.ts';
+import { lockOut, lockOutOf } from '../database/roles.ts';
 import { isForcedStop } from '../life/forced-stop.ts';
-import { awaitRequests, endProcess } from '../recovery/clearing.ts';
+import { awaitRequests, stopProcess } from '../recovery/clearing.ts';
 import { nextLookMs } from '../steps/deadline.ts';
 import { enter, type Persist, persist, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
-import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, retryAfter, retryAtMs, retryForever, type Steps } from '../steps/steps.ts';
 
 /** The grace period for an unrecorded launch, whose plan is unknown. */
@@ -58,11 +61,25 @@ export function* stopEverything(
     if (!isAsked && pace === 'draining') yield* awaitRequests(tx, e, replica);
     const plan = planOf(e, replica.plan);
     const graceMs = plan.deadlines[pace === 'in-the-cut' && plan.state !== null ? 'relinquishMs' : 'stopMs'];
-    yield* endProcess(e, launchOf(replica), plan, { wholeTree: endIsProvable(e, replica), graceMs });
+    yield* stopProcess(e, launchOf(replica), plan, { wholeTree: endIsProvable(e, replica), graceMs });
+    yield* lockOutStopped(tx, e, plan, replica.document.activation);
   }
   // A forced stop spares the candidate of a deployment that waits for the target.
-  if (!isForcedStop(tx)) yield* stopUnrecorded(e);
+  if (!isForcedStop(tx)) yield* stopUnrecorded(tx, e);
   if (empty !== null) yield* retryForever(e, empty, { what, untilMs: null });
+}
+
+/**
+ * A database server may be gone for good, and its service must still be able to go down. That is safe once the
+ * processes are gone. The next deployment locks every earlier role.
+ */
+function* lockOutStopped(tx: TransactionRecord, e: DeployEvidence, plan: Plan, activation: string): Steps {
+  const effect = lockOutOf(plan, activation);
+  if (effect === null || (yield* bestEffort(e, effect, `PostgreSQL to lock out ${activation}`)) !== null) return;
+  const stopped = answerTo(e, { kind: 'end-process', activation, handle: null, graceMs: 0 })?.outcome;
+  if (stopped?.ok !== true || stopped.value.kind === 'unknown') return yield* lockOut(e, plan, activation);
+  const warning = `${activation} has stopped, but PostgreSQL did not confirm that its login is closed.`;
+  yield* recordWarning(tx, { warning: `${warning} The next idunn up closes it.` });
 }
 
 /** After the records were restored, the route may point to a later build that is not in them. */
@@ -74,7 +91,8 @@ function servesAnotherBuild(e: DeployEvidence): boolean {
 }
 
 /** Records that were restored from a backup may not name everything that runs (I10). */
-function* stopUnrecorded(e: DeployEvidence): Steps {
+function* stopUnrecorded(tx: TransactionRecord, e: DeployEvidence): Steps {
+  const plan = 'plan' in tx.state ? e.plans[tx.state.plan] : undefined;
   const { others } = e;
   const incident = 'fence-not-proven';
   if (others.kind === 'unknown') {
@@ -85,11 +103,13 @@ function* stopUnrecorded(e: DeployEvidence): Steps {
     const effect = { kind: 'end-process', activation, handle: null, graceMs: UNRECORDED_GRACE_MS } as const;
     const answered = yield* ask(e, effect);
     if (answered.outcome.ok && answered.outcome.value.kind !== 'unknown') continue;
+    if (plan !== undefined && isFencedByServer(plan)) continue;
     const wakeAtMs = retryAtMs(answered);
     yield retryAfter(e, effect, wait(`the end of ${describeLaunch(launch)}`, 'idunn doctor', { wakeAtMs, incident }));
   }
   for (const { effect } of Object.values(e.answers)) {
     if (effect.kind !== 'end-process' || effect.handle !== null) continue;
+    if (plan !== undefined) yield* lockOutStopped(tx, e, plan, effect.activation);
     yield* bestEffort(e, { kind: 'retire', activation: effect.activation }, 'the activation directory to be removed');
   }
 }

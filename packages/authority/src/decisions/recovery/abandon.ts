@@ -9,6 +9,7 @@ import {
   replicaOf,
 } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';
+import { handoverEndsFirst, runsBeforeGrant } from '../checks/strategy.ts';
 import { type HandoverContext, mayBeTorn, mayHaveMoved, planFor, progressOf } from '../handover/progress.ts';
 import { fitsCut, foreignRow } from '../migration/cut.ts';
 import { wayOut } from '../migration/failing.ts';
@@ -104,6 +105,8 @@ function backwards(e: DeployEvidence, handover: Handover, incumbent: Replica): H
   // The epoch exceeds the candidate's too, even if that row is in another place or was never granted (I5).
   const highest = Math.max(handover.move?.to.epoch ?? 0, e.target.highestEpoch);
   const epoch = from === null ? null : Math.max(from.epoch, highest) + 1;
+  // Without a gate, the incumbent would write beside the candidate from its start.
+  const startsAlone = runsBeforeGrant(planOf(e, incumbent.plan)) && handoverEndsFirst(e, handover);
   return {
     direction: 'back',
     requestId: e.fresh.request,
@@ -115,7 +118,7 @@ function backwards(e: DeployEvidence, handover: Handover, incumbent: Replica): H
     move: from === null || epoch === null ? null : { from, to: { epoch, activation: incumbent.document.activation } },
     origin: null,
     echoed: handover.echoed,
-    ...(handover.stopsFirst && { stopsFirst: true }),
+    ...((handover.stopsFirst || startsAlone) && { stopsFirst: true }),
   };
 }
 

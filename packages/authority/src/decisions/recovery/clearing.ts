@@ -5,6 +5,8 @@ import { type Deployable, type Launch, launchOf } from '../../records/replica.ts
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isCandidate } from '../checks/retention.ts';
+import { isFencedByServer } from '../checks/strategy.ts';
+import { lockOut } from '../database/roles.ts';
 import { bindingFile, isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
@@ -76,11 +78,18 @@ export function* awaitRequests(
   yield retryAfter(e, effect, wait(what, remedy, { untilMs, wakeAtMs }));
 }
 
+/** Stops a launch, and then locks it out of PostgreSQL (P2). It may use its database while it shuts down. */
+export function* endProcess(...[e, launch, plan, options]: Parameters<typeof stopProcess>): Steps {
+  yield* stopProcess(e, launch, plan, options);
+  // No role is opened before the mint is recorded.
+  if (launch.step !== 'issued') yield* lockOut(e, plan, launch.id);
+}
+
 /**
  * Stops a launch and waits until its exit is observed. With `wholeTree`, every child process must be confirmed gone
- * too.
+ * too. Where the database server is the fence, a process that survives its stop blocks nothing.
  */
-export function* endProcess(
+export function* stopProcess(
   e: DeployEvidence,
   launch: Launch,
   plan: Plan,
@@ -93,6 +102,7 @@ export function* endProcess(
   // Nothing starts before the mint is recorded. Without control groups, a driver cannot confirm that after a refused
   // mint (I9).
   if (proof === 'unknown' && launch.step === 'issued') return;
+  if (isFencedByServer(plan) && (proof !== null || answered.attempts >= BEST_EFFORT_ATTEMPTS)) return;
   const incident = answered.attempts < BEST_EFFORT_ATTEMPTS ? undefined : 'fence-not-proven';
   const what = `every process of ${launch.id} to be gone`;
   yield retryAfter(e, effect, wait(what, 'idunn doctor', { wakeAtMs: retryAtMs(answered), incident }));

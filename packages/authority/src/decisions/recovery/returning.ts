@@ -4,7 +4,7 @@ import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { takeoverRemedy } from '../checks/lease-check.ts';
 import { agreedPosition } from '../checks/rows.ts';
-import { handoverEndsFirst, standsAlone } from '../checks/strategy.ts';
+import { handoverEndsFirst, handoverOverlaps, standsAlone } from '../checks/strategy.ts';
 import { swapOf } from '../handover/fence.ts';
 import { decideHandover } from '../handover/handover.ts';
 import { type HandoverContext, handoverContext } from '../handover/progress.ts';
@@ -13,7 +13,7 @@ import { conclude, type Decision, persist, resultAbout, wait } from '../steps/de
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { decideBy, outcomeOf, repeat, retryForever, type Steps } from '../steps/steps.ts';
 import { callOperator } from './abandon.ts';
-import { endProcess, spend, unpublish } from './clearing.ts';
+import { awaitRequests, endProcess, spend, unpublish } from './clearing.ts';
 import { giveWayIfStuck, isSuperseded } from './supersede.ts';
 
 type Returning = StateOf<'returning'>;
@@ -30,6 +30,7 @@ export function* decideReturning(tx: TransactionRecord, e: DeployEvidence, state
     return decideHandover(h);
   }
   if (!state.gone) {
+    if (state.passage !== null && handoverOverlaps(e, state.passage)) yield* awaitRequests(tx, e, subject);
     yield* endProcess(e, launch, planOf(e, subject.plan));
     return persist({ ...state, gone: true });
   }
@@ -45,7 +46,8 @@ export function* decideReturning(tx: TransactionRecord, e: DeployEvidence, state
 function* spendUnrecordedCandidate({ e, handover, plan }: HandoverContext, state: Returning): Steps {
   if (state.gone || handover.predecessors.length > 0) return;
   if (!standsAlone(planOf(e, state.candidate.subject.plan)) && !handoverEndsFirst(e, handover)) return;
-  yield* spend(e, state.candidate.launch, plan, { wholeTree: true });
+  const { subject, launch } = state.candidate;
+  yield* spend(e, launch, planOf(e, subject.plan), { wholeTree: true, graceMs: plan.deadlines.stopMs });
   yield persist({ ...state, gone: true });
 }
 

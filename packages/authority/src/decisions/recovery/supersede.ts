@@ -19,7 +19,7 @@ export function* supersede(h: HandoverContext, why: Refusal, outcome: OutcomeNam
   const stranded = holderIn(e, h.handover) ?? before;
   // No record will name the previously stranded replica any more, so stop it.
   if (before !== null && before.document.activation !== stranded?.document.activation) {
-    yield* spend(e, launchOf(before), plan);
+    yield* spend(e, launchOf(before), planOf(e, before.plan));
   }
   const about = resultAbout(subject, refusal(why.code, why.reason, { remedy: why.remedy }));
   return conclude(h.state, outcome, about, { target: { stranded, takenBy: null } });

@@ -9,7 +9,7 @@ import { issuedBy } from '../candidate/launch.ts';
 import { takeoverRemedy, unrecordedHolder } from '../checks/lease-check.ts';
 import { type CheckedFiles, checkFiles, RELEASE_CHECK_MS } from '../checks/release-files.ts';
 import { readRows } from '../checks/rows.ts';
-import { standsAlone } from '../checks/strategy.ts';
+import { isFencedByServer, runsBeforeGrant, standsAlone } from '../checks/strategy.ts';
 import { awaitMachine, unheard } from '../machine/silence.ts';
 import { stopNote } from '../operator/freeze.ts';
 import { nextLookMs, sinceMs } from '../steps/deadline.ts';
@@ -200,6 +200,8 @@ function* stopFailed(e: ContinuityEvidence, { document: { activation }, handle }
   const effect = { kind: 'end-process', activation, handle, graceMs: e.plan.deadlines.stopMs } as const;
   const answered = yield* ask(e, effect);
   if (answered.outcome.ok && answered.outcome.value.kind !== 'unknown') return;
+  // The restart locks it out.
+  if (isFencedByServer(e.plan)) return;
   const concerns = [{ code: 'fence-not-proven', detail: `${activation} failed and was not seen to end` }] as const;
   const wait = { what: `every process of ${activation} to be gone`, remedy: 'idunn doctor' };
   yield retryAfter(e, effect, rest({ concerns, wait, wakeAtMs: retryAtMs(answered) }));
@@ -345,8 +347,8 @@ function nextLaunch(e: ContinuityEvidence, replica: Replica): Launch {
   const minted = answerTo(e, mintOf(replica, spare));
   const document: Activation | null = minted?.outcome.ok === true ? minted.outcome.value : null;
   // A program that cannot overlap is launched only inside its handover, after every process of the last launch is
-  // confirmed gone.
-  return document === null || standsAlone(e.plan)
+  // confirmed gone. One that writes from its start needs the lease checked first.
+  return document === null || standsAlone(e.plan) || runsBeforeGrant(e.plan)
     ? { step: 'issued', id: spare }
     : { step: 'minted', id: spare, document };
 }

@@ -135,9 +135,18 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   withdraw: { asks: { activation: string; requestId: string }; answers: 'withdrawn' };
   swap: {
-    asks: { plan: Digest; move: LeaseMove; release: Digest | null; stateSchema: string; deadlineMs: number };
+    asks: {
+      plan: Digest;
+      move: LeaseMove;
+      release: Digest | null;
+      stateSchema: string;
+      deadlineMs: number;
+      overlap?: true;
+    };
     answers: SwapAnswer;
   };
+  'open-role': { asks: { plan: Digest; activation: string }; answers: 'open' };
+  'lock-out': { asks: { state: StateContract; activation: string; deadlineMs: number }; answers: 'locked-out' };
   grant: { asks: { grant: Grant }; answers: 'delivered' };
   'publish-route': { asks: { staged: Staged }; answers: 'published' };
   'observe-route': {
@@ -307,6 +316,8 @@ export function effectKey(effect: Effect): string {
       return `${effect.kind} ${effect.incarnation}`;
     case 'confirm':
     case 'stop-companions':
+    case 'open-role':
+    case 'lock-out':
     case 'end-process':
     case 'demote':
     case 'retire':

@@ -1,6 +1,9 @@
 import { type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
+import { isOwnClaim } from '../../decisions/checks/claim.ts';
+import { agreedPosition } from '../../decisions/checks/rows.ts';
 import type { EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
+import { postgresState } from '../../model/replica-plan.ts';
 import type { LeasePort, LeaseRows } from '../../ports/lease-port.ts';
 import { type Performing, planOf, unfit } from './performing.ts';
 
@@ -66,10 +69,36 @@ export async function lease(
       return port.writeNonce(state, effect.nonce);
     case 'swap': {
       const { from, to } = effect.move;
-      const { release, stateSchema, deadlineMs } = effect;
-      return ok(await port.swap(state, { from, to: { ...to, release, stateSchema }, deadlineMs }));
+      const { release, stateSchema, deadlineMs, overlap } = effect;
+      return ok(
+        await port.swap(state, { from, to: { ...to, release, stateSchema }, deadlineMs, ...(overlap && { overlap }) }),
+      );
     }
   }
+}
+
+/**
+ * Opens a role only in a state that this target owns. A new owner writes its claim before it moves the row, and the row
+ * is read first here. So the claim refuses the role, or the epoch does, or the new owner's move locks it.
+ */
+export async function openRole(context: Performing, effect: EffectOf<'open-role'>): Promise<Outcome<unknown>> {
+  const plan = await planOf(context, effect);
+  const state = postgresState(plan);
+  const port = context.machine.lease;
+  if (state === null || port.openRole === undefined) return unfit(effect);
+  const notYet = (because: string): Outcome<never> => refused(refusal('evidence-unknown', because));
+  const rows = await port.read(state);
+  const row = agreedPosition(rows);
+  if (row === null) return notYet(`The lease cannot be read: ${whyNot(rows)}`);
+  const claim = await port.readClaim(state);
+  if (claim.kind === 'unknown') return notYet(`The owner claim cannot be read: ${claim.because}`);
+  if (claim.kind === 'seen' && !isOwnClaim(plan, claim.value)) {
+    const { fleet, target } = claim.value;
+    return refused(refusal('foreign-claim', `The database of ${plan.target} belongs to ${fleet}/${target}.`));
+  }
+  const opened = await port.openRole(state, effect.activation, row.epoch);
+  // A restart of the first replica may move the lease at any time.
+  return !opened.ok && opened.refusal.code === 'lease-row-unexpected' ? notYet(opened.refusal.reason) : opened;
 }
 
 /** Syncs the lease row to disk and then reads it. Reads the route independently, in parallel (I3). */

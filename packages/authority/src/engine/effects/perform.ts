@@ -2,6 +2,7 @@ import { type Evidence, type Json, type Outcome, ok, refusal, refused } from '@i
 import { isStaticPlan, type Plan, startKindOf, withRehearsalTime } from '@idunn/release';
 import { standsAlone } from '../../decisions/checks/strategy.ts';
 import type { Effect, EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
+import { usedState } from '../../model/replica-plan.ts';
 import type { ChannelPort } from '../../ports/channel-port.ts';
 import { rethrowSilence } from '../../ports/machine-link.ts';
 import { Journal } from '../journal.ts';
@@ -13,7 +14,7 @@ import { startCompanion } from './companions.ts';
 import { emptyRoute } from './empty-route.ts';
 import { compareContracts } from './perform-contracts.ts';
 import { awaitRequests, holdRoute } from './perform-hold.ts';
-import { confirm, lease, performChannel } from './perform-lease.ts';
+import { confirm, lease, openRole, performChannel } from './perform-lease.ts';
 import { accepting, migration, readState } from './perform-migration.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
 
@@ -169,6 +170,10 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     }
     case 'mark-state':
       return machine.lease.mark?.(effect.state, effect.marking) ?? ok(null);
+    case 'open-role':
+      return openRole(context, effect);
+    case 'lock-out':
+      return machine.lease.lockOut?.(effect.state, effect.activation, effect.deadlineMs) ?? unfit(effect);
     case 'prepare-lease':
     case 'adopt-lease':
     case 'write-claim':
@@ -227,7 +232,7 @@ async function performWorkload(
         incarnation: subject.incarnation,
         expected: incarnation.expected,
         launch: plan.launch,
-        state: plan.state,
+        state: usedState(plan),
         health: plan.health,
         start: startKindOf(plan),
         ...(effect.ahead === true ? { ahead: true } : {}),
@@ -243,7 +248,7 @@ async function performWorkload(
         activation: document,
         release: subject.release,
         launch: plan.launch,
-        state: plan.state,
+        state: usedState(plan),
         start: startKindOf(plan),
       };
       const started = await workload.start(request);

@@ -3,7 +3,7 @@ import type { IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
 import { isOlderThanClaim } from '../../decisions/checks/claim.ts';
 import { incumbentsOf } from '../../decisions/checks/lease-check.ts';
-import { standsAlone } from '../../decisions/checks/strategy.ts';
+import { isFencedByServer, runsBeforeGrant, standsAlone } from '../../decisions/checks/strategy.ts';
 import { isForcedStop } from '../../decisions/life/forced-stop.ts';
 import { isRestart } from '../../decisions/operator/freeze.ts';
 import { isRegional } from '../../decisions/region/home.ts';
@@ -20,6 +20,7 @@ import type { TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { RunReadings, TransactionRun } from '../actor/transaction-run.ts';
 import type { ReaderContext } from '../core.ts';
+import { withoutLockedOut } from './locked-out.ts';
 
 /** One activation whose evidence may be wanted. */
 interface NamedActivation {
@@ -58,7 +59,9 @@ export function readingsOf(
   if (tx.migration?.step === 'backed-up' && tx.migration.failure === undefined) return { reads: [], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);
   const stops =
-    plan !== null && (standsAlone(plan) || tx.migration !== undefined || tx.stopsFirst === true) && isToStart(tx);
+    plan !== null &&
+    (standsAlone(plan) || tx.migration !== undefined || tx.stopsFirst === true || runsBeforeGrant(plan)) &&
+    isToStart(tx);
   // Lease rows are taken over only while no process runs.
   const adopts =
     tx.request.kind === 'arrive' ? phase === 'planned' : phase === 'expected-published' && isRegional(plan);
@@ -108,7 +111,7 @@ export async function read(
     ...(run === null ? [] : wanted.map((one) => process(context, run, one))),
   ]);
   const known = wanted.map(({ activation }) => activation);
-  return {
+  const readings = {
     rows,
     claim,
     route: served,
@@ -117,6 +120,9 @@ export async function read(
     others: run === null ? NOT_READ : await beside(context, run.tx, target, claim, running),
     processes: Object.fromEntries(known.map((activation, index) => [activation, processes[index] ?? UNREAD_SLOT])),
   };
+  // An operator's stop tries again to end what is only locked out.
+  const stops = run?.tx.state.phase === 'stopping' || run?.tx.request.kind === 'takeover';
+  return plan !== null && isFencedByServer(plan) && !stops ? withoutLockedOut(lease, plan, readings) : readings;
 }
 
 /** The target's running launches that this transaction does not name. A takeover spares those of other transactions. */

@@ -47,8 +47,9 @@ export function launchDocument(minted: Minted): JsonObject {
     endpoint: activation.endpoint === null ? null : { ...activation.endpoint },
     ...(launch.endpoint?.socket === true ? { socket } : {}),
     expected: request.expected as unknown as JsonObject,
+    // A further replica uses the database, but never holds the lease.
     state:
-      state === null
+      state === null || (state.postgres !== undefined && request.expected.state === null)
         ? null
         : {
             stateId: state.stateId,
@@ -63,7 +64,7 @@ export function launchDocument(minted: Minted): JsonObject {
 }
 
 /** The attendant's section of the launch document. It is empty for a program that uses the SDK. */
-function attended({ health, launch }: MintRequest, probe: ProbeWords | null): JsonObject {
+function attended({ health, launch, state }: MintRequest, probe: ProbeWords | null): JsonObject {
   if (health.kind === 'idunn' || probe === null) return {};
   const { intervalMs, timeoutMs, successes, failures } = health;
   const bound = launch.secrets.flatMap(({ name, variables = [] }) => variables.map((variable) => [variable, name]));
@@ -72,8 +73,17 @@ function attended({ health, launch }: MintRequest, probe: ProbeWords | null): Js
   const withheld = 'socket' in probe ? { argv: [] } : {};
   const { manager } = launch;
   const relay = manager && 'port' in manager && manager.port !== undefined ? { hasPortRelay: true } : {};
+  const early = state?.postgres?.overlap === true ? { runsBeforeGrant: true } : {};
   return {
-    attended: { probe: { ...probe, ...named, ...withheld }, intervalMs, timeoutMs, successes, failures, ...relay },
+    attended: {
+      probe: { ...probe, ...named, ...withheld },
+      intervalMs,
+      timeoutMs,
+      successes,
+      failures,
+      ...relay,
+      ...early,
+    },
   };
 }
 
