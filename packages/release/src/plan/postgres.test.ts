@@ -18,7 +18,7 @@ const recipeText = (store: object[] = [DATABASE], service = {}, kind = 'http') =
   stringify({
     ...PLAIN.recipe,
     service: { ...PLAIN.recipe.service, required_environment: ['DATABASE_URL'], ...service },
-    health: { kind },
+    health: { kind, path: '/' },
     state: { store },
   });
 
