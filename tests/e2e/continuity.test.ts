@@ -134,7 +134,7 @@ test('what is admitted is brought back, freezes hold deployments, holds suspend 
     await building;
     const cancelled = await fleet.idunn('cancel', receipt.value.transaction);
     assert.equal(cancelled.code, 5, cancelled.out + cancelled.err);
-    assert.match(cancelled.out, /cancelled: .*ghostlight.* is as it was before/);
+    assert.match(cancelled.out, /cancelled: .*ghostlight.* keeps its earlier build/);
     assert.deepEqual(await version(fleet), before);
     const again = await fleet.idunn('cancel', receipt.value.transaction);
     assert.equal(again.code, 3, 'F21: nothing to act on');

@@ -161,6 +161,11 @@ export const targetStatus = z.object({
   lease: z
     .object({ epoch: z.int(), activation: z.string().nullable(), state: z.enum(['held', 'revoked', 'none']) })
     .nullable(),
+  /**
+   * The target's PostgreSQL store. With `overlap`, two builds may write during a deployment. `hasFiles`: it has other
+   * stores too, which rules that out.
+   */
+  postgres: z.exactOptional(z.object({ database: z.string(), overlap: z.boolean(), hasFiles: z.boolean() })),
   /** `null` if the target has no route. */
   route: z
     .object({

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import type { Records } from './app.ts';
@@ -18,6 +19,8 @@ export interface Tally {
 /** Clients write, or read `/` of an app without state, until `act` has ended. They never repeat a request. */
 export async function underLoad(url: string, records: Records | undefined, act: () => Promise<void>): Promise<Tally> {
   const tally = { requests: 0, failures: [] as string[], acknowledged: [] as string[], longestMs: 0 };
+  // A proof may put one app under load several times, and no id may repeat.
+  const round = randomUUID().slice(0, 8);
   const done = new AbortController();
   const ask = async (id: string): Promise<void> => {
     const answer = await (records?.write(url, id) ?? fetch(url));
@@ -28,7 +31,7 @@ export async function underLoad(url: string, records: Records | undefined, act: 
   const clients = CLIENTS.map(async (client) => {
     for (let count = 0; !done.signal.aborted; count++) {
       const begun = performance.now();
-      await ask(`${client}${count}`).catch((error: Error) =>
+      await ask(`${client}${round}${count}`).catch((error: Error) =>
         tally.failures.push(inspect(error.cause ?? error).slice(0, 80)),
       );
       tally.requests += 1;

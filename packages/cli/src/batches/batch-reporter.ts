@@ -1,4 +1,5 @@
 import type { BatchAnswer, BatchTarget, Followed, RefusalAnswer } from '@idunn/client';
+import { mayHaveRun } from '@idunn/client/database-words';
 import type { Environment, TextOutput } from '../edge/environment.ts';
 import { liveArea } from '../follow/live-area.ts';
 import { renderOutcome } from '../follow/outcome.ts';
@@ -130,7 +131,8 @@ const failedIn = ({ outcome }: TransactionProgress): number => outcome?.requests
 function closingLines(one: BatchTarget, progress: TransactionProgress | undefined, kind: ReportKind, style: Style) {
   if (!progress?.outcome) return isWell(one) ? [] : [`${one.target}:`, ...why(one.refusal, style)];
   const isClean = isWell(one) && failedIn(progress) === 0 && !('warnings' in progress.outcome);
-  if (kind !== 'stages') return isClean ? [] : renderOutcome(progress.outcome, style, one.kind);
+  if (kind !== 'stages')
+    return isClean ? [] : renderOutcome(progress.outcome, style, one.kind, mayHaveRun(progress.phases));
   const warnings = noteLines(progress, style, 'warnings');
   return isClean && warnings.length === 0 ? [] : [...stageOutcome(progress, style), ...warnings];
 }

@@ -1,4 +1,5 @@
 import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
+import { backupText, writersText } from '@idunn/client/database-words';
 import { openRequestsOf } from '../follow/requests.ts';
 import { graphRows } from '../graph/render.ts';
 import type { Style } from '../render/style.ts';
@@ -71,6 +72,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ...grantRows(plan),
     ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}`],
     ...(state?.stores ?? []).map((store): [string, string] => ['store', `${store.id}: ${store.kind} ${store.path}`]),
+    ...postgresRows(plan),
     ...(launch.writable?.mounts ?? []).map(({ store, path }): [string, string] => ['mount', `${store} at ${path}`]),
     ...transitionRows(plan),
     ...stateChangeRows(plan),
@@ -135,6 +137,10 @@ const interpreterOf = (program: Interpreter): string =>
 /** How the program uses its lease. This determines what a deployment costs. */
 export function startOf({ health, state }: PlanAnswer): string {
   if (health.kind === 'idunn') return 'embedded: it compares its lease with every write';
+  if (state?.postgres !== undefined) {
+    const overlap = state.postgres.overlap === true;
+    return `${overlap ? 'overlapping' : 'gated'}: ${writersText({ overlap, hasFiles: state.stores.length > 0 })}`;
+  }
   return state === null
     ? 'overlapping: old and new run side by side'
     : 'gated: it starts after the old process has exited';
@@ -180,7 +186,17 @@ export const upcomingRows = ({ upcoming = [] }: Pick<PlanAnswer, 'upcoming'>): [
     return job === null ? ['backup', `at ${cron}; next ${next}`] : ['next runs', `${job}: ${next}`];
   });
 
-function transitionRows({ transition }: PlanAnswer): [string, string][] {
+function postgresRows({ state }: PlanAnswer): [string, string][] {
+  if (state?.postgres === undefined) return [];
+  const { id, secret, pooler, variables } = state.postgres;
+  const login = `login in ${Object.keys(variables).join(', ')}${pooler === undefined ? '' : `, through ${pooler}`}`;
+  return [
+    ['store', `${id}: PostgreSQL database ${state.stateId}; ${login}`],
+    ['secret', `${secretOf(secret)}, for Idunn alone`],
+  ];
+}
+
+function transitionRows({ transition, state }: PlanAnswer): [string, string][] {
   if (transition === undefined) return [];
   const { kind, migrations, everyRelease, permitsIrreversible } = transition;
   const rows = migrations.map(({ from, to, run, reversible, timeoutMs }, place): [string, string] => {
@@ -190,15 +206,18 @@ function transitionRows({ transition }: PlanAnswer): [string, string][] {
     if (!reversible && !permitsIrreversible) return ['migration', `${when}: not permitted (state.irreversible_cut)`];
     const words = run === null || run.args.length === 0 ? '' : ` with ${run.args.map(wordOf).join(' ')}`;
     const how = run === null ? 'the service itself' : `${programOf(run)}${words}, for at most ${duration(timeoutMs)}`;
-    if (isStanding && transition.releaseCommand === true) return ['release command', `a backup, then ${how}`];
-    return ['migration', `${when}: a backup, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`];
+    if (isStanding && transition.releaseCommand === true)
+      return ['release command', `${backupText(state)}, then ${how}`];
+    return ['migration', `${when}: ${backupText(state)}, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`];
   });
   return kind === 'fresh-root' ? [...rows, ['fresh root', 'a state of another schema is set aside']] : rows;
 }
 
 /** What this deployment would do to the current state. */
-export function stateChangeRows(plan: Pick<PlanAnswer, 'stateChange' | 'transition'>): [string, string][] {
-  const { stateChange, transition } = plan;
+export function stateChangeRows(
+  plan: Pick<PlanAnswer, 'stateChange' | 'transition'> & Partial<Pick<PlanAnswer, 'state'>>,
+): [string, string][] {
+  const { stateChange, transition, state } = plan;
   if (stateChange === undefined) return [];
   const { migration, refusal } = stateChange;
   if (refusal !== null) return [['this time', `refused, ${refusal.code}: ${refusal.reason} ${refusal.remedy}`]];
@@ -206,9 +225,9 @@ export function stateChangeRows(plan: Pick<PlanAnswer, 'stateChange' | 'transiti
   const { kind, from, to, migrations } = migration;
   if (kind === 'fresh-root') return [['this time', `the state of ${from} is set aside; ${to} begins empty`]];
   const isCommand = transition?.releaseCommand === true && from === to && migrations.length === 1;
-  if (isCommand) return [['this time', 'a backup, then the release command']];
+  if (isCommand) return [['this time', `${backupText(state)}, then the release command`]];
   const schemas = from === to ? `on ${to}` : `from ${from} to ${to}`;
-  return [['this time', `a backup, then ${plural(migrations.length, 'migration')} ${schemas}`]];
+  return [['this time', `${backupText(state)}, then ${plural(migrations.length, 'migration')} ${schemas}`]];
 }
 
 function companionOf(companion: NonNullable<PlanAnswer['launch']['companions']>[number]): string {

@@ -1,4 +1,5 @@
 import type { OutcomeEvent } from '@idunn/client';
+import { findingRows, UNMANAGED_DATA } from '@idunn/client/database-words';
 import { printable } from '../render/print.ts';
 import { duration } from '../render/words.ts';
 
@@ -14,22 +15,42 @@ export function migrationText(migration: Migration): string {
   const { step, reversible, expectedGapMs, tookMs, backup } = migration;
   const parts = [
     reversible ? step : `${step}, irreversible`,
-    ...(expectedGapMs === null ? [] : [`expected gap ${duration(expectedGapMs)}`]),
+    ...(migration.overlap ? ['beside the old version'] : []),
+    ...(expectedGapMs === null || migration.overlap ? [] : [`expected gap ${duration(expectedGapMs)}`]),
     ...(tookMs === null ? [] : [`ran ${duration(tookMs)}`]),
     ...(backup === null ? [] : [`backup ${backup}`]),
   ];
   return printable(`${changeOf(migration)}: ${parts.join(', ')}`);
 }
 
-/** What happened to the state. If an operator is required, the refusal describes that instead. */
-export function migrationOutcome({ migration, outcome }: OutcomeEvent): string[] {
-  if (migration === undefined || outcome === 'operator-required') return [];
+/** What happened to the data. `hasRun`: the new build may have run outside a rehearsal. */
+export function migrationOutcome(event: OutcomeEvent, hasRun: boolean = false): string[] {
+  const { migration, outcome } = event;
+  // The refusal describes the state then.
+  if (outcome === 'operator-required') return [];
+  if (migration?.database !== undefined) return databaseLines(migration, event, hasRun).map(printable);
+  const isUndone = /^(?:aborted|cancelled|expired|rolled-back)$/.test(outcome);
+  return [...(migration ? stateLines(migration, event) : []), ...(hasRun && isUndone ? [UNMANAGED_DATA] : [])];
+}
+
+function databaseLines(migration: Migration, { outcome }: OutcomeEvent, hasRun: boolean): string[] {
+  const { step, backup, tookMs } = migration;
+  const rows = [...findingRows(migration), ...(backup === null ? [] : [['backup', backup] as const])];
+  const lines = rows.map(([label, text]) => `  ${label.padEnd(13)}${text}`);
+  if (outcome === 'admitted') return lines;
+  if (step === 'restored' && backup !== null) return [...lines, 'The database is restored from that backup.'];
+  const mayHaveWritten = hasRun || step !== 'rehearsed' || tookMs !== null;
+  return mayHaveWritten ? [...lines, 'Nothing was restored: the database keeps every change and write.'] : lines;
+}
+
+function stateLines(migration: Migration, { outcome }: OutcomeEvent): string[] {
   const { kind, from, to, step, backup } = migration;
   const before = `the state before is in ${backup}`;
   const isCommand = migration.releaseCommand === true;
-  if (step === 'restored' && isCommand) return [printable(`The state is as it was before, restored from ${backup}.`)];
+  if (step === 'restored' && isCommand) return [printable(`Its stores are restored from ${backup}.`)];
   if (step === 'restored') return [printable(`The state is back at ${from}, restored from ${backup}.`)];
-  if (step !== 'migrated' && step !== 'proven') return outcome === 'rolled-back' ? ['The state was not changed.'] : [];
+  if (step !== 'migrated' && step !== 'proven')
+    return outcome === 'rolled-back' ? ['Its stores were not changed.'] : [];
   const kept = isCommand ? 'what the release command did' : `the schema ${to}`;
   if (outcome !== 'admitted') return [printable(`The state keeps ${kept} and every write; ${before}.`)];
   if (kind === 'fresh-root') return [printable(`The state began empty as ${to}; ${before}.`)];

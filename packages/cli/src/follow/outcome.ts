@@ -9,7 +9,12 @@ import { migrationOutcome } from './migration.ts';
 import { failedRequestLines, failedRequests } from './requests.ts';
 
 /** The end of a transaction: one sentence on what is admitted now, then the reason if it failed. */
-export function renderOutcome(event: OutcomeEvent, style: Style, request?: CommandRequest['kind']): string[] {
+export function renderOutcome(
+  event: OutcomeEvent,
+  style: Style,
+  request?: CommandRequest['kind'],
+  hasRun: boolean = false,
+): string[] {
   const reason = [
     ...warningLines(event, style),
     ...(event.refusal === null ? [] : renderRefusal(event.refusal, style)),
@@ -20,7 +25,7 @@ export function renderOutcome(event: OutcomeEvent, style: Style, request?: Comma
   if (ofSite !== null) return [ofSite, ...reason];
   if (request === 'restore') return [restoreHeadline(event, style) ?? headline(event, style), ...reason];
   const first = endHeadline(event, style, request) ?? headline(event, style);
-  return [first, ...failedRequestLines(event), ...migrationOutcome(event), ...reason];
+  return [first, ...failedRequestLines(event), ...migrationOutcome(event, hasRun), ...reason];
 }
 
 export const warningLines = ({ warnings = [] }: Pick<OutcomeEvent, 'warnings'>, style: Style): string[] =>
@@ -80,8 +85,8 @@ function headline(event: OutcomeEvent, style: Style): string {
     case 'cancelled':
     case 'expired':
       return event.incarnation === null
-        ? `${bad} ${target} is as it was before: nothing of it is admitted (${took}).`
-        : `${bad} ${target} is as it was before, the incumbent was not touched (${took}).`;
+        ? `${bad} nothing of ${target} is admitted, as before (${took}).`
+        : `${bad} ${target} keeps its earlier build (${took}).`;
     case 'rolled-back':
       if (event.incarnation === null)
         return `${bad} nothing of ${target} is admitted, as before (${took}; ${measures(event)}).`;

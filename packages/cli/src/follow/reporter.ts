@@ -1,4 +1,5 @@
 import type { CommandRequest, EventAnswer, RolloutLine, StagedStatus } from '@idunn/client';
+import { mayHaveRun } from '@idunn/client/database-words';
 import type { Environment } from '../edge/environment.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
 import { type Style, styleOf } from '../render/style.ts';
@@ -120,7 +121,7 @@ function plainReporter(environment: Environment, start: TransactionProgress): Re
         say([`      ${progress.step.step}: ${printable(progress.step.text)}`]);
       }
       if (progress.outcome !== null && before.outcome === null)
-        say(renderOutcome(progress.outcome, style, progress.request));
+        say(renderOutcome(progress.outcome, style, progress.request, mayHaveRun(progress.phases)));
     },
     end() {
       cancelWait();
@@ -176,7 +177,7 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
         printLines(out, [`      ${step.step}: ${printable(step.text)}`]);
       }
       if (progress.outcome !== null && before.outcome === null) {
-        printLines(out, renderOutcome(progress.outcome, style, progress.request));
+        printLines(out, renderOutcome(progress.outcome, style, progress.request, mayHaveRun(progress.phases)));
       }
       draw();
     },

@@ -27,7 +27,8 @@ export function failedRequestLines(event: Pick<OutcomeEvent, 'requests' | 'targe
  */
 export function openRequestsOf({ health, state, rollout, route, drainMs, deadlines }: PlanAnswer): string {
   const drain = `drain ${duration(drainMs)}`;
-  const isGated = state !== null && (health.kind !== 'idunn' || state.fence === 'tree-empty');
+  const isGated =
+    state !== null && !state.postgres?.overlap && (health.kind !== 'idunn' || state.fence === 'tree-empty');
   if (route === null || (!isGated && rollout.strategy !== 'stop-then-start')) return drain;
   const [graceMs, setting] = state === null ? [deadlines.stopMs, 'stop_ms'] : [deadlines.relinquishMs, 'relinquish_ms'];
   const short = `get 500 ms, then SIGTERM and ${duration(graceMs)} (deadlines.${setting})`;

@@ -1,4 +1,5 @@
 import type { OutcomeEvent } from '@idunn/client';
+import { mayHaveRun } from '@idunn/client/database-words';
 import { matchesAny, SENTENCES } from '@idunn/client/words';
 import { replicasHeadline } from '../down/render-replicas.ts';
 import { printable } from '../render/print.ts';
@@ -43,7 +44,8 @@ export function stageOutcome(progress: TransactionProgress, style: Style): strin
   if (event === null) return [];
   const { refusal, target } = event;
   const head = replicasHeadline(event, style, request) ?? headline(progress, event, style);
-  const lines = [head, ...requestLines(event, style), ...migrationOutcome(event), ...warningLines(event, style)];
+  const data = migrationOutcome(event, mayHaveRun(progress.phases));
+  const lines = [head, ...requestLines(event, style), ...data, ...warningLines(event, style)];
   if (refusal === null) return lines;
   const then = refusal.remedy.includes('idunn ') ? [] : [`${style.bold('then:')} idunn ${request} ${target}`];
   return [...lines, ...renderRefusal(refusal, style), ...then];
@@ -59,7 +61,7 @@ function headline({ stageHistory, request = 'up' }: TransactionProgress, event: 
   const quoted = style.unicode ? stage : stage.replaceAll(/[“”]/g, '"');
   const notDone = `${style.bad(signs.no)} ${target} was not ${DONE[request] ?? 'deployed'}`;
   const hasEarlier = event.incarnation !== null || event.static !== undefined;
-  const untouched = hasEarlier ? ' The version before was not touched.' : '';
+  const kept = hasEarlier ? ' The version before stays in place.' : '';
   const serving = hasEarlier ? 'The version before serves again.' : 'Nothing serves.';
   switch (event.outcome) {
     case 'admitted':
@@ -74,10 +76,10 @@ function headline({ stageHistory, request = 'up' }: TransactionProgress, event: 
     case 'rejected':
       return `${notDone}: it was refused at ${quoted}. Nothing changed.`;
     case 'aborted':
-      return `${notDone}: it failed at ${quoted}.${untouched}`;
+      return `${notDone}: it failed at ${quoted}.${kept}`;
     case 'cancelled':
     case 'expired':
-      return `${notDone}: it was ${event.outcome} at ${quoted}.${untouched}`;
+      return `${notDone}: it was ${event.outcome} at ${quoted}.${kept}`;
     case 'rolled-back':
       return `${notDone}: it failed at ${quoted}. ${serving}`;
     case 'operator-required':

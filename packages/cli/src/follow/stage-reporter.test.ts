@@ -107,7 +107,7 @@ test('a failure names its stage, its cause and the next command', async (t) => {
   assert.match(after(), /✖ build .*\n {2}. clean up$/);
   end({ outcome: 'aborted', refusal: FAILED });
   assert.deepEqual(after().split('\n').slice(2), [
-    '✖ shop was not deployed: it failed at “build”. The version before was not touched.',
+    '✖ shop was not deployed: it failed at “build”. The version before stays in place.',
     'step-failed: The step test ended with 1.',
     'what to do: Correct it.',
     'then: idunn up shop',
@@ -141,4 +141,31 @@ test('an ordinary wait asks for nothing; a freeze says what ends it, whole on a 
   assert.match(after().replaceAll('\n', ''), /release day +what to do: idunn freeze clear shop$/);
   end();
   assert.doesNotMatch(after(), /freeze|compile/, 'wrapped lines are erased too');
+});
+
+test('a failure after the start warns of a database that Idunn does not manage', async (t) => {
+  const up = await terminal(t);
+  up.phase('candidate-started');
+  up.end({ outcome: 'aborted', refusal: FAILED });
+  assert.match(up.after(), /a database that Idunn does not manage, those changes remain/);
+  assert.doesNotMatch(up.after(), /touched|as it was/);
+});
+
+test('a PostgreSQL deployment says what the copy showed, and what a failure left', async (t) => {
+  const found = { copiedBytes: 2_048, copyMs: 50, leftOut: ['events'], migrationMs: 400, changesState: true };
+  const shown = async (database: object, migration: object, end: object = {}) => {
+    const up = await terminal(t);
+    const findings = { ...found, changes: ['adds note.title'], breaksOld: [], breaksNew: [], ...database };
+    up.end({ migration: { step: 'proven', backup: '/b/1', tookMs: 1, database: findings, ...migration }, ...end });
+    return up.after();
+  };
+  assert.match(
+    await shown({}, { overlap: true }),
+    /rows of events\n.*adds note.title\n.*may serve.*\n +backup +\/b\/1/,
+  );
+  assert.match(await shown({ breaksOld: ['note.body is gone'] }, {}), /must stop first: note.body is gone/);
+  assert.match(await shown({ changesState: false }, { backup: null }), /changed nothing on a copy of the database$/);
+  const failed = { outcome: 'aborted', refusal: FAILED };
+  assert.match(await shown({}, { overlap: true, step: 'backed-up' }, failed), /Nothing was restored/);
+  assert.match(await shown({}, { step: 'restored' }, failed), /restored from that backup/);
 });

@@ -9,6 +9,7 @@ import { fit, table, widthOf } from '../render/table.ts';
 import { ago } from '../render/words.ts';
 import { isWindowWait } from '../rollouts/render.ts';
 import { branchLines, fleetLines, isStopping, targetsHere } from './render.ts';
+import { postgresLines } from './target-notes.ts';
 
 export interface BriefOptions {
   /** The target that was asked for by name. */
@@ -29,6 +30,7 @@ export function renderBriefStatus(status: Status, options: BriefOptions): string
   const hasMachineAway = machines.some(({ state }) => state !== 'attached');
   return [
     ...serviceLines(targets, options),
+    ...(named === undefined ? [] : targets.flatMap(postgresLines).map((line) => style.dim(`  ${line}`))),
     ...(isEmpty && named === undefined ? ['No service yet. Run idunn init in its repository, and then idunn up.'] : []),
     ...targets.flatMap((one) => troubleLines(one, nowMs, style)),
     ...fleetLines(hasMachineAway ? status : rest, nowMs, style),

@@ -1,4 +1,5 @@
 import type { TargetStatus } from '@idunn/client';
+import { writersText } from '@idunn/client/database-words';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 import { ago, short } from '../render/words.ts';
@@ -10,6 +11,9 @@ export function maintenanceLines({ target, maintenance }: TargetStatus, nowMs: n
   const end = `requests get 503 until idunn maintenance off ${target}`;
   return [`${style.note('maintenance')} by ${actor}, ${ago(since, nowMs)}${why}; ${end}`];
 }
+
+export const postgresLines = ({ postgres }: TargetStatus): string[] =>
+  postgres === undefined ? [] : [`PostgreSQL ${postgres.database}: ${writersText(postgres)}`];
 
 const isBehind = ({ poll, admitted, static: site }: TargetStatus): boolean =>
   poll?.state === 'watching' && poll.head !== (admitted ?? site)?.revision;

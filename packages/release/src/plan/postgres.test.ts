@@ -25,7 +25,7 @@ const recipeText = (store: object[] = [DATABASE], service = {}, kind = 'http') =
 const bindingText = (state = {}, rest = {}) =>
   stringify({
     ...PLAIN.binding,
-    state: { root: '/srv/web', postgres: { secret: 'postgres' }, ...state },
+    state: { root: '/srv/almanac', postgres: { secret: 'postgres' }, ...state },
     environment: { DATABASE_URL: '{state-url:db}' },
     ...rest,
   });

@@ -97,7 +97,7 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
       service: { required_environment: ['DATABASE_URL'] },
     },
     binding: {
-      state: { root: '/srv/web', postgres: { secret: 'postgres' } },
+      state: { root: '/srv/web', postgres: { secret: 'postgres' }, overlap: true },
       environment: { DATABASE_URL: '{state-url:db}' },
     },
     needs: ['gated', 'stored-secret'],

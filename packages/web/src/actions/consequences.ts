@@ -1,4 +1,5 @@
 import type { AnyPlanAnswer, PlanAnswer } from '@idunn/client';
+import { backupText } from '@idunn/client/database-words';
 
 /** Describes how the handover affects clients. */
 export function handoverOf(plan: AnyPlanAnswer): string {
@@ -8,6 +9,9 @@ export function handoverOf(plan: AnyPlanAnswer): string {
     return `An outage: the old process stops before the new one starts (${plan.rollout.reason}).`;
   }
   if (plan.state === null) return 'Old and new run side by side until the route moves. There is no gap.';
+  if (plan.state.postgres?.overlap) {
+    return 'Old and new both write until the old one has drained. If the migration would break it, it stops first.';
+  }
   return plan.health.kind === 'idunn'
     ? 'The new process warms up beside the old one. Writes pause only while the lease moves.'
     : 'Writes pause from the old process’s exit until the new one has started.';
@@ -19,7 +23,7 @@ export interface StateEffect {
 }
 
 /** Describes the migrations that the daemon chose. */
-export function stateChanges({ transition, stateChange }: PlanAnswer): StateEffect[] {
+export function stateChanges({ transition, stateChange, state }: PlanAnswer): StateEffect[] {
   const migration = stateChange?.migration ?? null;
   if (migration === null || transition === undefined) return [];
   const { kind, from, to, migrations } = migration;
@@ -30,7 +34,7 @@ export function stateChanges({ transition, stateChange }: PlanAnswer): StateEffe
     if (one === undefined) return [];
     const step =
       place === transition.everyRelease ? 'As for every new release' : `${one.from.join(' or ')} → ${one.to}`;
-    const how = one.run === null ? 'a backup, then the service migrates by itself' : 'a backup, then its command';
+    const how = `${backupText(state)}, then ${one.run === null ? 'the service migrates by itself' : 'its command'}`;
     return { text: `${step}: ${how}.`, isIrreversible: !one.reversible };
   });
 }

@@ -44,7 +44,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
         {rollout && <dd>{stagesOf(rollout)}</dd>}
         <dt>Handover</dt>
         <dd>
-          {changes.length === 0 || !isServing ? handoverOf(plan) : STATE_CHANGES}{' '}
+          {changes.length === 0 || !isServing || service?.state?.postgres?.overlap ? handoverOf(plan) : STATE_CHANGES}{' '}
           {service?.state && changes.length === 0 && isServing && <LastGap target={target} />}
         </dd>
         {service?.state && <dt>State</dt>}

@@ -164,6 +164,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
       one.role === 'admitted' && managed?.kind === 'seen' ? disagreeing(one, managed.value) : one,
     ),
     lease: rows === null ? null : leaseOf(rows),
+    ...postgresOf(plan?.state ?? null),
     route:
       route?.kind === 'seen' && contract !== null
         ? {
@@ -284,4 +285,10 @@ function membersOf(members: readonly RouteMember[]): Pick<NonNullable<TargetView
     members: members.filter((member) => member.absent === undefined).map(shown),
     ...(absent.length === 0 ? {} : { absent }),
   };
+}
+
+function postgresOf(state: Plan['state']): Pick<TargetView, 'postgres'> {
+  if (state?.postgres === undefined) return {};
+  const overlap = state.postgres.overlap === true;
+  return { postgres: { database: state.stateId, overlap, hasFiles: state.stores.length > 0 } };
 }

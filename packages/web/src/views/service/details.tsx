@@ -1,4 +1,5 @@
 import type { BatchAnswer, TargetStatus } from '@idunn/client';
+import { writersText } from '@idunn/client/database-words';
 import { Link } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
@@ -13,7 +14,7 @@ const State = ({ is, good }: { readonly is: string; readonly good: string }) => 
 
 /** The parts that only some targets have. */
 export function Details({ status }: { readonly status: TargetStatus }) {
-  const { target, queued, replicas, admitted, jobs, dependencies, route } = status;
+  const { target, queued, replicas, admitted, jobs, dependencies, route, postgres } = status;
   return (
     <>
       <Table
@@ -36,6 +37,11 @@ export function Details({ status }: { readonly status: TargetStatus }) {
           Commit: (one) => one.admitted && <Digest value={one.admitted.revision} />,
           'Next restart': ({ continuity: { nextAttemptAt } }) => nextAttemptAt && <Ago at={nextAttemptAt} />,
         }}
+      />
+      <Table
+        title="PostgreSQL"
+        rows={postgres && [postgres]}
+        columns={{ Database: (one) => <code>{one.database}</code>, Writers: writersText }}
       />
       <Table
         title="Companions"

@@ -1,4 +1,5 @@
 import type { TargetStatus, TransactionAnswer, TransactionResultAnswer, WaitNoteAnswer } from '@idunn/client';
+import { findingRows, mayHaveRun, UNMANAGED_DATA } from '@idunn/client/database-words';
 import { Link } from 'wouter';
 import { actionsIn } from '../../actions/action.ts';
 import { ActionButton } from '../../actions/action-button.tsx';
@@ -47,6 +48,7 @@ export function Transaction({ id, status }: { readonly id: string; readonly stat
       </p>
       {waitingOn && <Wait wait={waitingOn} target={target} />}
       {result?.refusal && <Refusal refusal={result.refusal} />}
+      {result?.refusal && !migration?.database && mayHaveRun(tx.phases) && <p className="muted">{UNMANAGED_DATA}</p>}
       {result && <Measures result={result} />}
       {migration && <Migration migration={migration} />}
       <Timeline tx={tx} />
@@ -125,7 +127,9 @@ function Migration({ migration }: { readonly migration: NonNullable<TransactionA
     <Facts
       of={{
         [kind === 'migrate' ? 'Migration' : 'Fresh root']: change,
-        'Expected gap': expectedGapMs === null ? 'not rehearsed' : <Duration ms={expectedGapMs} />,
+        'Expected gap':
+          !migration.overlap && (expectedGapMs === null ? 'not rehearsed' : <Duration ms={expectedGapMs} />),
+        ...Object.fromEntries(findingRows(migration).map(([label, text]) => [`Rehearsal: ${label}`, text])),
         Ran: tookMs !== null && <Duration ms={tookMs} />,
         Backup: backup && <code>{backup}</code>,
       }}
