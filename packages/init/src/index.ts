@@ -19,6 +19,7 @@ export {
   type Variable,
   type Wishes,
 } from './model.ts';
+export { namesServer } from './postgres/database.ts';
 export { propose, proposeAny } from './propose.ts';
 export { freePort, isFreePort, readMachine, stateRootOf } from './read-machine.ts';
 export { readSources } from './read-sources.ts';

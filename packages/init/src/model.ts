@@ -141,6 +141,8 @@ export interface Proposal extends ProposedLaunch {
   readonly releaseCommand?: Omit<ProposedProcess, 'id'>;
   readonly health: ProposedHealth;
   readonly stores: readonly Store[];
+  /** Its store in PostgreSQL. `stores` lists only those in the state's directory. */
+  readonly postgres?: { readonly id: string; readonly overlap: boolean };
   readonly schema: string;
   readonly capabilities: readonly ProposedCapability[];
   /** Variables that the program reads and that got no value. Listed in a comment in the binding. */
@@ -166,6 +168,8 @@ export interface Wishes {
   readonly health: string | null;
   readonly tcp: boolean;
   readonly stores: readonly Store[];
+  /** Whether Idunn manages a PostgreSQL database for it. By default the repository decides. */
+  readonly postgres?: boolean | undefined;
   readonly embedded: boolean;
   /** The path prefixes that the route strips. */
   readonly stripped?: readonly string[];

@@ -18,6 +18,7 @@ import { guessSite } from './guess/static.ts';
 import { withWholeWorkspace } from './guess/whole-workspace.ts';
 import { withWrittenDirectories } from './guess/written-directories.ts';
 import type { AnyProposal, Doubt, Guess, Proposal, ProposedHealth, ProposedLaunch, Variable, Wishes } from './model.ts';
+import { decidePostgres, isLoginOf, withDatabase } from './postgres/database.ts';
 import { stackOf } from './stacks/index.ts';
 import { storesOf } from './stores.ts';
 
@@ -28,8 +29,8 @@ export const proposeAny = (facts: Facts, wishes: Wishes): Answer<AnyProposal> =>
 /** Proposes a static release if the repository is a static site and no service-only option was given. */
 function proposeByStack(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
   const service = propose(facts, wishes);
-  const { start, stores, health, tcp, embedded } = wishes;
-  if (start.length + stores.length > 0 || health !== null || tcp || embedded) return service;
+  const { start, stores, health, tcp, embedded, postgres } = wishes;
+  if (start.length + stores.length > 0 || health !== null || tcp || embedded || postgres === true) return service;
   const isServer = frameworksOf(facts).some(({ starts }) => starts !== undefined);
   const site =
     manifestFault(facts) === null && !isServer ? guessSite(facts, service.ok ? service.value : null, wishes) : null;
@@ -41,7 +42,16 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const found = findStart(facts, wishes.start);
   if (!found.ok) return found;
   const { started, because } = found.value;
-  const settings = frameworkSettings(facts, started, wishes);
+  const settings = frameworkSettings(
+    facts,
+    started,
+    decidePostgres(
+      facts,
+      wishes,
+      started.variables.map(([name]) => name),
+    ),
+  );
+  const { postgres } = settings;
   const further = guessProcesses(facts, started);
   const release = wishes.asItIs === true ? null : findReleaseCommand(facts, settings.releaseCommand);
   const commands = [started, ...further.commands, ...(release === null ? [] : [release.started])] as const;
@@ -74,8 +84,9 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
     doubts.push(...open.filter(({ what }) => stores.length === known.stores.length || !NO_STORE.test(what)));
   }
   guesses.push(...written.guesses);
+  const others = variables.filter(({ name }) => !isLoginOf(postgres, name));
   // A program that embeds the workload package gets its port and state from that package.
-  const given = give(usesSdk ? variables.filter(({ purpose }) => !PLACES.test(purpose)) : variables, launch, stores);
+  const given = give(usesSdk ? others.filter(({ purpose }) => !PLACES.test(purpose)) : others, launch, stores);
   guesses.push(...given.guesses);
   const all = [...launch.variables, ...given.variables];
   const port = usesSdk || wishes.asItIs === true || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
@@ -85,7 +96,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   doubts.push(...given.doubts, ...(usesSdk ? [] : unreached(launch, reached, stores)));
   guesses.push(...health.guesses);
   doubts.push(...health.doubts);
-  const { releaseCommand, ...released } = guessReleaseCommand(facts, release, stores.length > 0);
+  const { releaseCommand, ...released } = guessReleaseCommand(facts, release, stores.length > 0 || postgres !== null);
   guesses.push(...further.guesses, ...released.guesses);
   doubts.push(...further.doubts, ...released.doubts);
   const forking = forks(facts);
@@ -104,7 +115,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
       });
     }
   }
-  const mayMigrate = stores.length > 0 && wishes.asItIs !== true && releaseCommand === undefined;
+  const mayMigrate = stores.length > 0 && postgres === null && wishes.asItIs !== true && releaseCommand === undefined;
   const migrates = !mayMigrate ? null : guessMigrations(facts, launch);
   if (migrates !== null) guesses.push({ what: migrates.what, because: migrates.because });
   const proposal: Proposal = {
@@ -124,7 +135,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
     guesses,
     doubts,
   };
-  return answered(withWholeWorkspace(facts, proposal));
+  return answered(withWholeWorkspace(facts, withDatabase(proposal, postgres)));
 }
 
 const PLACES = /^(?:port|host|state-)/;

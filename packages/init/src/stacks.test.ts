@@ -169,7 +169,7 @@ test('Drizzle and Prisma show the database and the release command', () => {
   assert.deepEqual([named.releaseCommand?.args, named.steps.at(-1)?.id], [['migrate'], 'build']);
   assert.equal(drizzle("dialect: 'sqlite', url: 'file:./db/a.db'").stores[0]?.mount, 'db/a.db');
   assert.match(doubtsOf(drizzle("dialect: 'sqlite', url: 'a.db'", {})), /drizzle\/ holds no migration/);
-  const server = drizzle("dialect: 'postgresql', url: process.env.DATABASE_URL");
+  const server = drizzle("dialect: 'mysql', url: process.env.DATABASE_URL");
   assert.deepEqual([server.stores, server.releaseCommand], [[], undefined]);
   const prisma = proposed({
     ...manifest({ ...NEXT, devDependencies: { prisma: '6' } }),

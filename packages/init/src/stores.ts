@@ -3,15 +3,18 @@ import type { MergedSettings } from './frameworks/index.ts';
 import type { ReadVariable } from './guess/environment.ts';
 import { existingData, type GuessedState, guessStores } from './guess/state.ts';
 import { serverDoubt, serverSigns, uploadDoubts } from './guess/state-signs.ts';
+import { isLoginOf } from './postgres/database.ts';
 
 /** A framework defines its own stores. Environment variables may give the program additional directories. */
 export function storesOf(
   facts: Facts,
-  { stores, knowsState, variables: known }: MergedSettings,
-  variables: readonly ReadVariable[],
+  { stores, knowsState, variables: known, postgres }: MergedSettings,
+  read: readonly ReadVariable[],
   target: string,
 ): GuessedState {
-  if (stores.length === 0 && !knowsState) return guessStores(facts, variables, target);
+  // A variable such as DB_NAME then names no file.
+  const variables = read.filter(({ name, purpose }) => purpose === 'state-url' || !isLoginOf(postgres, name));
+  if (stores.length === 0 && !knowsState) return guessStores(facts, variables, target, postgres !== null);
   const others = variables.filter(({ name }) => known.every((one) => one.name !== name));
   const directories = guessStores(facts, others, target).stores.filter(
     ({ id, kind, path }) => kind === 'files' && stores.every((one) => one.id !== id && one.path !== path),
@@ -23,5 +26,9 @@ export function storesOf(
     ...serverSigns(facts).map(serverDoubt),
     ...(all.some(({ kind }) => kind === 'files') ? [] : uploadDoubts(facts)),
   ];
-  return { stores: all, guesses, doubts: [...(knowsState ? [] : unknown), ...existingData(facts, all)] };
+  return {
+    stores: all,
+    guesses,
+    doubts: [...(knowsState ? [] : unknown), ...(postgres ? [] : existingData(facts, all))],
+  };
 }

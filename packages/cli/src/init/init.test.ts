@@ -228,3 +228,16 @@ test('--domain writes the names on 443 with a redirect and ACME, and says what f
   assert.deepEqual(faults, []);
   assert.match(doubts.map(({ remedy }) => remedy).join(), /\[acme\]\ndirectory = .*\nagree_to_terms = true/);
 });
+
+test('init writes a valid PostgreSQL store, and a second run gives none to a service that had none', async (t) => {
+  const { report } = await yard(t, {
+    'package.json': '{"name":"notes","scripts":{"start":"node server.js"}}',
+    'server.js': `${SERVER}connect(process.env.DATABASE_URL ?? 'postgres://localhost/notes');\n`,
+  });
+  const first = await report();
+  assert.deepEqual([first.faults, first.start], [[], 'overlapping']);
+  assert.match(first.next.join('\n'), /postgres setup notes\n.* up notes$/);
+  await report('--no-postgres', '--overwrite');
+  const again = await report();
+  assert.deepEqual([again.postgres, again.unchanged?.length], [undefined, 2]);
+});

@@ -40,6 +40,7 @@ export interface InitOptions extends CommonOptions {
   readonly stripPrefix?: boolean;
   readonly domain?: readonly string[];
   readonly state?: readonly Store[];
+  readonly postgres?: boolean;
   readonly health?: string;
   readonly tcp?: boolean;
   readonly embedded?: boolean;
@@ -138,6 +139,7 @@ export async function writeProposal(
 ): Promise<Answer<InitReport>> {
   const { directory, facts, fleet, createsUsers } = place;
   const stores = proposal.kind === 'static' ? [] : proposal.stores;
+  const hasPostgres = 'postgres' in proposal;
   const users =
     proposal.kind === 'static' || !createsUsers
       ? []
@@ -169,7 +171,9 @@ export async function writeProposal(
   const existing = await Promise.all(files.map(async ({ path }) => ((await exists(path)) ? [path] : [])));
   const unchanged = existing.flat().filter((path) => differences.every((one) => one.path !== path));
   const changed = files.filter(({ path }) => !unchanged.includes(path));
-  const written = print ? answered(false) : await write(changed, stores, place);
+  const written = print
+    ? answered(false)
+    : await write(changed, stores.length > 0 || hasPostgres ? stores : null, place);
   if (!written.ok) return written;
   const created =
     createsUsers && written.value ? await createUsers(environment, fleet.directory, proposal.target) : written;
@@ -205,14 +209,14 @@ export async function writeProposal(
     guesses: [...proposal.guesses, ...ofUser.guesses],
     faults,
     state: stores.length === 0 ? null : fleet.stateRoot,
-    next: await nextWords(
+    ...(await nextWords(
       environment,
       directory,
       changed.map(({ path }) => path),
       proposal,
       fleet,
       fleet.push === true,
-    ),
+    )),
   });
 }
 
@@ -224,12 +228,13 @@ const ifExists = ({ again }: ProposalPlace): string =>
 
 const wishesOf = (
   words: readonly string[],
-  { target, health, tcp, state, embedded, builder, ...route }: InitOptions,
+  { target, health, tcp, state, postgres, embedded, builder, ...route }: InitOptions,
 ): Wishes => ({
   target: target ?? null,
   health: health ?? null,
   tcp: tcp ?? false,
   stores: state ?? [],
+  postgres,
   embedded: embedded ?? false,
   stripped: route.stripPrefix === true ? (route.prefix ?? []) : [],
   domains: route.domain ?? [],
@@ -257,7 +262,7 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
 /** Replaces existing files. Git has the recipe's previous text, and the binding's previous text is kept next to it. */
 async function write(
   files: InitReport['files'],
-  stores: readonly Store[],
+  stores: readonly Store[] | null,
   { directory, owner, isAdopted, again, fleet: { stateRoot, directory: fleet } }: ProposalPlace,
 ): Promise<Answer<boolean>> {
   // Check first, because a recipe written without its binding would make the next attempt fail.
@@ -275,7 +280,8 @@ async function write(
       if (again === 'overwrite' && (await exists(path))) await replaceFile(path, text, !isInTree);
       else await writeOnce(path, text, isInTree ? owner : undefined);
     }
-    if (stores.length > 0) await makeOwnDirectory(stateRoot);
+    if (stores === null) return answered(true);
+    await makeOwnDirectory(stateRoot);
     // A program expects its configured data directory to exist.
     const directories = isAdopted === true ? [] : stores.filter(({ kind }) => kind === 'files');
     for (const { path } of directories) await makeOwnDirectory(join(stateRoot, path));
@@ -300,10 +306,11 @@ async function nextWords(
   environment: Environment,
   directory: string,
   paths: readonly string[],
-  { target }: AnyProposal,
+  proposal: AnyProposal,
   fleet: FleetPlacement,
   push: boolean,
-): Promise<string[]> {
+): Promise<Pick<InitReport, 'next' | 'postgres'>> {
+  const { target } = proposal;
   const inTree = paths.filter((path) => path.startsWith(`${directory}/`) && !path.startsWith(`${fleet.directory}/`));
   const named = inTree.map((path) => pasted(path.slice(directory.length + 1))).join(' ');
   const at = directory === environment.directory ? '' : ` -C ${pasted(directory)}`;
@@ -311,12 +318,19 @@ async function nextWords(
   const flag = fleet.flag === null ? '' : ` --fleet ${pasted(fleet.flag)}`;
   const idunn = `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const serves = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
-  return [
+  const next = [
     ...(named === '' ? [] : [`git${at} add ${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
     ...(serves ? [] : [`${idunn} daemon --detach`]),
-    `${idunn} plan ${target}${from}`,
+    'postgres' in proposal ? `${idunn} postgres setup ${target}` : `${idunn} plan ${target}${from}`,
     `${idunn} up ${target}${from}`,
   ];
+  if (!('postgres' in proposal)) return { next };
+  const postgres = {
+    hosted: `${idunn} secret set ${target} postgres`,
+    existingData: `${idunn} restore ${target} --from ${target}.dump`,
+    unmanaged: `${idunn} init --no-postgres --overwrite`,
+  };
+  return { next, postgres };
 }
 
 async function daemonAnswers(environment: Environment, fleet: string): Promise<boolean> {

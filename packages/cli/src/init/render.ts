@@ -24,6 +24,8 @@ export interface InitReport {
   /** The directory of the state; `null` without state. */
   readonly state: string | null;
   readonly next: readonly string[];
+  /** With a PostgreSQL store: the commands for the cases that `next` does not cover. */
+  readonly postgres?: { readonly hosted: string; readonly existingData: string; readonly unmanaged: string };
 }
 
 /** The human-readable report: files, guesses with their evidence, doubts with their remedies, and the next commands. */
@@ -52,8 +54,23 @@ export function renderInit(report: InitReport, style: Style): string[] {
     '',
     style.bold('Next'),
     ...next.map((words) => `  ${words}`),
+    ...renderDatabase(report, style),
   ];
 }
+
+const renderDatabase = ({ postgres }: InitReport, style: Style): string[] =>
+  postgres === undefined
+    ? []
+    : [
+        '',
+        style.bold('That gives it a new, empty database on this machine'),
+        '  To bring existing data, dump it with pg_dump -Fc, and run this before idunn up:',
+        `      ${postgres.existingData}`,
+        '  To use a hosted server, give its URL in place of postgres setup:',
+        `      ${postgres.hosted}`,
+        '  To keep a database that Idunn does not manage, run this, and give its address with idunn env set:',
+        `      ${postgres.unmanaged}`,
+      ];
 
 export const renderDifferences = (differences: readonly Difference[], style: Style): string[] =>
   differences.flatMap(({ path, lines }) => [
@@ -62,11 +79,12 @@ export const renderDifferences = (differences: readonly Difference[], style: Sty
     ...lines.map((line) => (line.startsWith('+') ? style.good : line.startsWith('-') ? style.bad : style.dim)(line)),
   ]);
 
-function startText({ start }: InitReport): string {
+function startText({ start, postgres }: InitReport): string {
   switch (start) {
     case 'embedded':
       return '; a deployment pauses writes for milliseconds';
     case 'overlapping':
+      if (postgres !== undefined) return '; the old build serves on, unless a migration would break it';
       return '; old and new build run side by side, so a deployment loses no request';
     case 'gated':
       return '; a new build is tested on a copy of the state, and starts after the old one exits';

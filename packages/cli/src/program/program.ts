@@ -66,6 +66,8 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('--strip-prefix', 'the program gets the path without the prefix')
     .option('--domain <name>', 'serve this host name on 443, with a certificate by ACME; may be repeated', hostNames)
     .option('--state <store>', 'a store of persistent state: [ID=]sqlite:FILE or [ID=]files:DIRECTORY', stores)
+    .option('--postgres', 'Idunn manages a PostgreSQL database for it (default: if the repository uses one)')
+    .option('--no-postgres', 'you manage its database, and give the address with idunn env set')
     .option('--health <path>', 'a path that answers 200 while the program is healthy', urlPath)
     .addOption(
       new Option('--tcp', 'route raw TCP; the program is healthy while it accepts connections').conflicts([

@@ -4,6 +4,7 @@ import {
   type AnyProposal,
   bindingText,
   type Facts,
+  namesServer,
   proposeAny,
   quoted,
   RECIPE,
@@ -45,7 +46,7 @@ export function examine(asked: Examination): Answer<Examined> {
   const proposal = proposed.value;
   const { target } = proposal;
   const service = proposal.kind === 'static' ? null : proposal;
-  const { stores = [], open = [] } = service ?? {};
+  const { stores = [], open = [], postgres } = service ?? {};
   const own = uniqueUser(fleet, target);
   const overlaps = service?.health.kind === 'idunn' || stores.length === 0;
   const users = service === null || user.uid !== 0 ? [] : [own, ...(overlaps ? [`${own}-2`] : [])];
@@ -53,6 +54,10 @@ export function examine(asked: Examination): Answer<Examined> {
   const recipe = committed ?? recipeText(proposal, facts.prefix);
   const { text, missing } = bindingText(proposal, facts, { stateRoot, port, users });
   const programs = [...proposal.steps.map(({ argv }) => argv[0]), service?.service.interpreter ?? []].flat();
+  const kept = [
+    ...(postgres ? ['a PostgreSQL database'] : []),
+    ...stores.map((one) => posix.join(stateRoot, one.path)),
+  ];
   const grants = {
     Source: `reads ${facts.ref} of ${facts.repository}, from ${facts.commit.slice(0, 8)} on`,
     Programs: [...new Set(programs)].map((name) => facts.programs[name] ?? name).join(', '),
@@ -63,7 +68,7 @@ export function examine(asked: Examination): Answer<Examined> {
         : users.length > 0
           ? `${users.join(' and ')}, created for it`
           : `${user.name}, as the daemon`,
-    State: stores.map((store) => `keeps ${posix.join(stateRoot, store.path)}`).join(', ') || 'none',
+    State: kept.map((one) => `keeps ${one}`).join(', ') || 'none',
     Address: `127.0.0.1:${port}, on the daemon’s machine only`,
   };
   const unset = open.map(({ name, where }) => ({
@@ -80,29 +85,41 @@ export function examine(asked: Examination): Answer<Examined> {
       binding: bindingText(proposal, facts, { stateRoot, port }).text,
     },
     guesses: proposal.guesses.map(({ what, because }) => ({ what: withoutSlots(what), because })),
-    doubts: [...proposal.doubts.map(({ what, remedy }) => ({ what, remedy: onPage(remedy) })), ...unset],
+    doubts: [
+      ...(postgres ? [needsServer(target)] : []),
+      ...proposal.doubts.map(({ what, remedy }) => ({ what, remedy: onPage(remedy) })),
+      ...unset,
+    ],
     grants: Object.entries(grants).flatMap(([what, value]) => (value === '' ? [] : [{ what, value }])),
     missing,
     users,
-    directories: stores.length === 0 ? [] : [stateRoot, ...inside],
+    directories: kept.length === 0 ? [] : [stateRoot, ...inside],
   });
 }
 
 function proposalFor({ wishes, facts, committed }: Examination, path: string): Answer<AnyProposal> {
   const { target = null, health = null, start = [], store, settings = {} } = wishes;
   const stores = store === undefined ? [] : [{ id: 'data', ...store }];
-  let proposed = proposeAny(facts, { target, health, start, stores, tcp: false, embedded: false });
-  if (committed !== null) {
-    const parsed = parseRecipe(committed, path);
-    if (!parsed.ok) return parsed as Answer<never>;
-    proposed = answered(proposalOf(parsed.value.recipe, facts, proposed.ok ? proposed.value : null));
-  }
+  const parsed = committed === null ? null : parseRecipe(committed, path);
+  if (parsed?.ok === false) return parsed as Answer<never>;
+  const recipe = parsed?.value.recipe;
+  const wished = Object.keys(settings).some(namesServer) ? false : undefined;
+  const postgres = recipe ? (recipe.state?.store ?? []).some(({ kind }) => kind === 'postgres') : wished;
+  let proposed = proposeAny(facts, { target, health, start, stores, postgres, tcp: false, embedded: false });
+  if (recipe) proposed = answered(proposalOf(recipe, facts, proposed.ok ? proposed.value : null));
   if (!proposed.ok || proposed.value.kind === 'static') return proposed;
   const { variables, open } = proposed.value;
   const isLeft = ({ name }: { readonly name: string }): boolean => !Object.hasOwn(settings, name);
   const given = Object.entries(settings).map(([name, value]) => ({ name, value, why: 'given on the page' }));
   return answered({ ...proposed.value, variables: [...variables.filter(isLeft), ...given], open: open.filter(isLeft) });
 }
+
+const needsServer = (target: string) => ({
+  what: 'it gets a new, empty PostgreSQL database, and cannot be deployed until Idunn has a server',
+  remedy:
+    `After you add it, run idunn postgres setup ${target} on the daemon’s machine, or store a hosted server’s URL as ` +
+    'its secret postgres. To keep a database that Idunn does not manage, add DATABASE_URL=… to “Settings”.',
+});
 
 function fallbackText(recipe: string, path: string): string {
   const isLiteral = !/'''|[^\P{Cc}\n]/u.test(recipe);

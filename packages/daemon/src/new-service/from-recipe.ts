@@ -1,6 +1,9 @@
 import { type AnyProposal, type Facts, forks, give, type ProposedLaunch, readVariables } from '@idunn/init';
 import type { Recipe } from '@idunn/release';
 
+/** The store's id in the slot of a PostgreSQL login. */
+const LOGIN_STORE = /(?<=\{state-(?!path)\w+:)[^}]+/g;
+
 /**
  * Extracts the requests of a committed recipe for the binding template. A request that the template cannot grant
  * becomes a fault when recipe and binding are checked together (I11).
@@ -38,8 +41,13 @@ export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | 
   const stores = (state?.store ?? []).flatMap(({ id, kind, path }) =>
     kind === 'postgres' ? [] : [{ id, kind, path }],
   );
+  const database = state?.store.find(({ kind }) => kind === 'postgres');
   const known = guessed?.kind === 'static' ? null : guessed;
-  const values = [...give(readVariables(facts), launch, stores).variables, ...(known?.variables ?? [])];
+  const guessedValues = (known?.variables ?? []).map(({ value, ...rest }) => ({
+    ...rest,
+    value: typeof value === 'string' && database ? value.replaceAll(LOGIN_STORE, database.id) : value,
+  }));
+  const values = [...give(readVariables(facts), launch, stores).variables, ...guessedValues];
   const variables = service.required_environment.flatMap((name) => values.find((one) => one.name === name) ?? []);
   const migrations = [...recipe.migration, ...(recipe.release_command === undefined ? [] : [recipe.release_command])];
   const isBuilt = typeof service.image === 'object' && 'dockerfile' in service.image;
@@ -61,6 +69,7 @@ export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | 
     health:
       service.protocol === 'tcp' ? { kind: 'tcp' } : { kind: health?.kind === 'idunn' ? 'idunn' : 'http', path: '/' },
     stores,
+    ...(database && { postgres: { id: database.id, overlap: stores.length === 0 && service.protocol !== 'tcp' } }),
     schema: state?.schema ?? '',
     capabilities: recipe.capability,
     singleProcess: known?.singleProcess ?? (!facts.controlGroups && forks(facts) === null),

@@ -256,3 +256,18 @@ test('a command that turns development off is for production', () => {
   const { args } = proposed({ Dockerfile: 'FROM a', 'compose.yaml': compose });
   assert.deepEqual(args, ['uv', 'run', '--no-dev', 'serve']);
 });
+
+test('the PostgreSQL of a compose file becomes the store, and a server elsewhere does not', () => {
+  const at = (host: string) =>
+    proposed({
+      Dockerfile: 'FROM node\nEXPOSE 3000',
+      'package.json': '{"dependencies":{"pg":"8"}}',
+      'server.js': 'process.env.DATABASE_URL',
+      'compose.yaml': `services:
+        db: { image: "postgres:17" }
+        web: { build: ., environment: { DATABASE_URL: "postgres://a.b:c@${host}/shop" } }`,
+    });
+  assert.deepEqual([at('db').postgres, at('db').open], [{ id: 'db', overlap: true }, []]);
+  assert.doesNotMatch(JSON.stringify(at('db').doubts), /postgres|DATABASE_URL|volume/i);
+  assert.equal(at('db.example.com').postgres, undefined);
+});

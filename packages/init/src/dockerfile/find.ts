@@ -33,12 +33,6 @@ export function findDockerfile(facts: Facts): Findings {
   if (typeof read === 'string') {
     doubts.push({ what: `${composeFile} is not used: ${read}`, remedy: 'Correct it, and run idunn init again.' });
   }
-  if (others.length > 0) {
-    doubts.push({
-      what: `${composeFile} also has ${namesOf(others)}, which this target does not run`,
-      remedy: 'Run each by itself, or as a target of its own, and give its address to the program in the binding.',
-    });
-  }
   const dockerfile = path === null || text === null ? null : { path, text };
   if (service === null || !runsForDevelopment(service)) return { dockerfile, composeFile, service, others, doubts };
   doubts.push({
@@ -47,6 +41,15 @@ export function findDockerfile(facts: Facts): Findings {
   });
   const asBuilt = { ...service, entrypoint: null, command: null, environment: new Map() };
   return { dockerfile, composeFile, service: asBuilt, others, doubts };
+}
+
+/** Adds the services that nothing replaces to the doubts. */
+export function composeDoubts({ composeFile, others, doubts }: Findings, hasPostgres: boolean): readonly Doubt[] {
+  const left = others.filter(({ image = '' }) => !hasPostgres || !/(?:^|\/)postgres(?:ql)?(?:[:@]|$)/.test(image));
+  if (left.length === 0) return doubts;
+  const what = `${composeFile} also has ${namesOf(left)}, which this target does not run`;
+  const remedy = 'Run each by itself, or as a target of its own, and give its address to the program in the binding.';
+  return [{ what, remedy }, ...doubts];
 }
 
 const isForDevelopment = ({ build }: ComposeService): boolean =>

@@ -7,13 +7,14 @@ import { readVariables } from '../guess/environment.ts';
 import { serverDoubt, serverSigns } from '../guess/state-signs.ts';
 import { withWrittenDirectories } from '../guess/written-directories.ts';
 import type { AnyProposal, Doubt, Guess, Proposal, Wishes } from '../model.ts';
+import { decidePostgres, withDatabase } from '../postgres/database.ts';
 import { storesOf } from '../stores.ts';
 import { databasesOf } from './databases.ts';
 import { describe } from './described.ts';
-import { type Findings, findDockerfile, namesOf } from './find.ts';
+import { composeDoubts, type Findings, findDockerfile, namesOf } from './find.ts';
 import { healthOf, portOf } from './port.ts';
 import { tasksOf } from './tasks.ts';
-import { variablesOf } from './variables.ts';
+import { settledVariables, variablesOf } from './variables.ts';
 import { volumesOf } from './volumes.ts';
 
 const START_ENGINE =
@@ -35,7 +36,11 @@ export function chooseBuilder(
   const stack = (guesses: readonly Guess[]): Answer<AnyProposal> => {
     if (!byStack.ok) return byStack;
     const { value } = byStack;
-    return answered({ ...value, guesses: [...guesses, ...value.guesses], doubts: [...value.doubts, ...found.doubts] });
+    return answered({
+      ...value,
+      guesses: [...guesses, ...value.guesses],
+      doubts: [...value.doubts, ...composeDoubts(found, 'postgres' in value)],
+    });
   };
   if (dockerfile === null) {
     if (wishes.builder !== 'dockerfile' && (byStack.ok || composeFile === null || wishes.start.length > 0))
@@ -79,7 +84,9 @@ function proposeImage(
   const args = new Map([...given].flatMap(([name, value]) => (value === null ? [] : [[name, value] as const])));
   const read = readDockerfile(dockerfile.text, { stage, args, architecture: process.arch });
   const image = describe(read, dockerfile.path, args);
-  const settings = settingsOf(frameworksOf(facts), facts, { ...wishes, builder: 'dockerfile' });
+  const decided = decidePostgres(facts, wishes, settledVariables(found, image));
+  const settings = settingsOf(frameworksOf(facts), facts, { ...decided, builder: 'dockerfile' });
+  const { postgres } = settings;
   const asked = readVariables(facts);
   const usual = { stores: storesOf(facts, settings, asked, target).stores, scratch: [] };
   const known = {
@@ -109,9 +116,10 @@ function proposeImage(
     { what: `it is built from ${dockerfile.path}`, because: `${chosen}; --builder stack builds without it` },
     { what: `it is started by ${start.value}`, because: start.where ?? '' },
   ];
-  const tasks = tasksOf(facts, known, start.value, stores.length > 0);
+  const hasState = stores.length > 0 || postgres !== null;
+  const tasks = tasksOf(facts, known, start.value, hasState);
   const parts = [port, health, databases, volumes, variables];
-  return {
+  const proposal: Proposal = {
     kind: 'dockerfile',
     name: target,
     target,
@@ -140,20 +148,21 @@ function proposeImage(
     guesses: [...guesses, ...parts.flatMap((part) => part.guesses), ...tasks.guesses],
     doubts: [
       ...parts.flatMap((part) => part.doubts),
-      ...stateDoubts(stores.length, wishes),
+      ...stateDoubts(hasState, wishes),
       ...settings.doubts,
       ...(settings.knowsState ? [] : serverSigns(facts).map(serverDoubt)),
       ...tasks.doubts,
-      ...found.doubts,
+      ...composeDoubts(found, postgres !== null),
     ],
   };
+  return withDatabase(proposal, postgres);
 }
 
-function stateDoubts(stores: number, wishes: Wishes): readonly Doubt[] {
+function stateDoubts(hasState: boolean, wishes: Wishes): readonly Doubt[] {
   const remedy =
     'If it keeps data in files, name their directory: by VOLUME, or from WORKDIR by --state files:DIRECTORY.';
   if (wishes.stores.some(({ kind }) => kind === 'sqlite')) {
     return [{ what: '--state sqlite:FILE is not used: an image keeps whole directories', remedy }];
   }
-  return stores > 0 ? [] : [{ what: 'no volume is named, so all that it writes is lost at each start', remedy }];
+  return hasState ? [] : [{ what: 'no volume is named, so all that it writes is lost at each start', remedy }];
 }

@@ -1,4 +1,5 @@
 import type { Facts } from '../facts.ts';
+import { manifestOf } from '../guess/manifest.ts';
 import { guessMigrations } from '../guess/migrations.ts';
 import { guessProcesses, guessReleaseCommand } from '../guess/processes.ts';
 import { procfileEntry } from '../guess/procfile.ts';
@@ -11,7 +12,8 @@ import type { Known } from './known.ts';
 const RUNNER = /\b(?:uv|poetry|pipenv|pdm) run\b/;
 const MIGRATES = /\bmigrate\b|\bdb:prepare\b|\b(?:alembic|db) upgrade\b/;
 /** After these, the image may lack a tool that the repository has in node_modules. */
-const PRUNES = /--omit[= ]dev|--prod|--only[= ]prod|\bprune\b|\.next\/standalone|\.output\b/;
+const PRUNES = /--omit[= ]dev|--prod|--only[= ]prod|\bprune\b/;
+const BUNDLES = /\.next\/standalone|\.output\b/;
 
 const inImage = (args: readonly string[]): Started => ({
   ...ALONE,
@@ -35,7 +37,8 @@ export function tasksOf(
   const { releaseCommand, ...release } = guessReleaseCommand(facts, found, hasState);
   const service = lineInImage(start);
   const further = guessProcesses(facts, service, lineInImage);
-  const own = hasState && releaseCommand === undefined ? guessMigrations(facts, { ...service, artifacts: [] }) : null;
+  const mayMigrate = hasState && releaseCommand === undefined && known.settings.postgres === null;
+  const own = mayMigrate ? guessMigrations(facts, { ...service, artifacts: [] }) : null;
   return {
     processes: further.processes,
     ...(releaseCommand && { releaseCommand }),
@@ -55,7 +58,9 @@ function releaseCommandOf(
   if (entry !== null) return { found: { started: lineInImage(entry.command), because: entry.because }, doubts: [] };
   if (usual === undefined || MIGRATES.test(start)) return { found: null, doubts: [] };
   const [program = '', ...rest] = usual.argv;
-  const pruned = program === 'node' ? PRUNES.exec(dockerfile?.text ?? '') : null;
+  const text = program === 'node' ? (dockerfile?.text ?? '') : '';
+  const isForProduction = Object.hasOwn(manifestOf(facts)?.dependencies ?? {}, rest[0]?.split('/')[1] ?? '');
+  const pruned = (isForProduction ? null : PRUNES.exec(text)) ?? BUNDLES.exec(text);
   if (pruned !== null) {
     const what = `${usual.argv.join(' ')} does not run: after ${pruned[0]} the image may not have it`;
     const remedy = `If it has, add [release_command] with args = ${JSON.stringify(usual.argv)}: docs/migrations.md.`;

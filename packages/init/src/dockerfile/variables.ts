@@ -1,7 +1,19 @@
 import { purposeOf } from '../guess/environment.ts';
 import type { Doubt, Proposal, Variable } from '../model.ts';
+import { isLoginOf } from '../postgres/database.ts';
+import type { Described } from './described.ts';
+import type { Findings } from './find.ts';
 import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
+
+/** A SQLite file, or a host that is neither the developer's machine nor a service of the compose file. */
+const SETTLED = /^(?:sqlite|file:)|^(?:[\w+:]+\/\/(?:[^/]*@)?)?(?!127\.0\.0\.1|host\.docker)[\w-]+\.[^@]*$/;
+
+/** The variables whose value in the image or the compose file also holds in production. */
+export const settledVariables = ({ service }: Findings, image: Described): readonly string[] =>
+  [...image.environment.keys(), ...(service?.environment.keys() ?? [])].filter((name) =>
+    SETTLED.test(service?.environment.get(name) ?? image.environment.get(name)?.value ?? ''),
+  );
 
 /** The variables that the program gets in addition to the image's own, and those that it reads but nothing sets. */
 export function variablesOf(
@@ -12,7 +24,7 @@ export function variablesOf(
   const where = found.composeFile ?? '';
   const [variables, open, doubts] = [[...databases], [] as Proposal['open'][number][], [] as Doubt[]];
   const leave = (name: string, read: string, isSecret: boolean): void => {
-    if (settings.generatedSecrets.includes(name)) return;
+    if (settings.generatedSecrets.includes(name) || isLoginOf(settings.postgres, name)) return;
     if (!isSecret) return void open.push({ name, where: read });
     doubts.push({
       what: `${name} (${read}) looks like a secret, and is not written into a file of the fleet`,
@@ -20,6 +32,7 @@ export function variablesOf(
     });
   };
   for (const [name, value] of service?.environment ?? []) {
+    if (isLoginOf(settings.postgres, name)) continue;
     const isSecret = purposeOf(name) === 'secret' || /:\/\/[^/]*:[^/]*@/.test(value ?? '');
     const hosts = /HOST|SERVER|ADDR/i.test(name) || /:\/\/|:\d/.test(value ?? '') ? value?.split(/[@/:,]/) : [];
     const other = others.find((one) => hosts?.includes(one.name));

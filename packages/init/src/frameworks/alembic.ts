@@ -2,10 +2,15 @@ import { type Facts, isTracked } from '../facts.ts';
 import { readVariables } from '../guess/environment.ts';
 import { defaultsToSqlite } from '../guess/state.ts';
 import { serverSigns, sqliteSign } from '../guess/state-signs.ts';
+import type { Wishes } from '../model.ts';
+import { findDatabase } from '../postgres/database.ts';
 import type { Framework } from './framework.ts';
 
-/** A release command has no network, so it cannot migrate a database server. */
-export const migratesSqlite = (facts: Facts): boolean =>
+/** A release command migrates only a database that Idunn keeps. */
+export const keepsDatabase = (facts: Facts, wishes: Wishes): boolean =>
+  usesSqlite(facts) || findDatabase(facts, wishes) !== null;
+
+const usesSqlite = (facts: Facts): boolean =>
   sqliteSign(facts) !== null &&
   (serverSigns(facts).every(({ name }) => name === 'Redis') || readVariables(facts).some(defaultsToSqlite));
 
@@ -13,8 +18,8 @@ export const alembic: Framework = {
   name: 'Alembic',
   language: 'python',
   detect: (facts) => (isTracked(facts, 'alembic.ini') ? 'alembic.ini is there' : null),
-  settings: (facts) =>
-    migratesSqlite(facts)
+  settings: (facts, wishes) =>
+    keepsDatabase(facts, wishes)
       ? { releaseCommand: { argv: ['alembic', 'upgrade', 'head'], because: 'Alembic has its migrations' } }
       : {},
 };

@@ -3,6 +3,7 @@ import { dependsOn } from '../guess/manifest.ts';
 import { configText } from '../guess/site-builders.ts';
 import { sqliteFile } from '../guess/sqlite-file.ts';
 import type { Doubt } from '../model.ts';
+import { databaseAt } from '../postgres/database.ts';
 import type { Framework } from './framework.ts';
 
 const CONFIGS = ['ts', 'js', 'mjs', 'cjs'].map((ending) => `drizzle.config.${ending}`);
@@ -12,24 +13,27 @@ export const drizzle: Framework = {
   name: 'Drizzle',
   language: 'node',
   detect: (facts) => (firstTracked(facts, CONFIGS) === null ? null : dependsOn(facts, 'drizzle-kit')),
-  settings(facts) {
+  settings(facts, wishes) {
     const file = firstTracked(facts, CONFIGS) ?? '';
     const config = configText(facts, file);
     const dialect = /\bdialect\s*:\s*["'](\w+)["']/.exec(config)?.[1];
     const [, variable, literal] = URL.exec(config) ?? [];
     // libSQL takes only a URL; the other drivers take only a path.
     const prefix = dependsOn(facts, '@libsql/client') === null ? '' : 'file:';
-    const kept = dialect === 'sqlite' ? sqliteFile({ variable, literal, prefix, where: file }) : null;
-    if (kept === null) return { doubts: [elsewhere(file, dialect)] };
+    const isServer = dialect === 'postgresql' && !/\bdriver\s*:/.test(config) && (variable !== undefined || !literal);
+    const server = isServer ? databaseAt(facts, [variable], file, wishes) : null;
+    const kept = dialect === 'sqlite' ? sqliteFile({ variable, literal, prefix, where: file }) : server;
+    if (kept === null) return { postgres: null, doubts: [elsewhere(file, dialect)] };
     const out = /\bout\s*:\s*["'](?:\.\/)?([^"']+?)\/?["']/.exec(config)?.[1] ?? 'drizzle';
-    if (!facts.tracked.some((path) => path.startsWith(`${out}/`))) return { ...kept, doubts: [noMigrations(out)] };
+    if (!facts.tracked.some((path) => path.startsWith(`${out}/`)))
+      return { postgres: null, ...kept, doubts: [noMigrations(out)] };
     const argv = ['node', 'node_modules/drizzle-kit/bin.cjs', 'migrate'];
-    return { ...kept, releaseCommand: { argv, because: `${out}/ holds migrations of Drizzle` } };
+    return { postgres: null, ...kept, releaseCommand: { argv, because: `${out}/ holds migrations of Drizzle` } };
   },
 };
 
 const elsewhere = (file: string, dialect = 'unknown'): Doubt => ({
-  what: `${file} names no SQLite file (its dialect is ${dialect}), so Idunn neither keeps nor migrates that database`,
+  what: `Idunn neither keeps nor migrates the database of ${file} (its dialect is ${dialect})`,
   remedy: 'Run drizzle-kit migrate yourself, or before the server in scripts.start.',
 });
 

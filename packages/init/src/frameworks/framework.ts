@@ -1,5 +1,6 @@
 import type { Facts } from '../facts.ts';
 import type { BuildStep, Doubt, Guess, Language, Store, Variable, Wishes } from '../model.ts';
+import type { FoundDatabase } from '../postgres/database.ts';
 import type { StartCandidate } from '../stacks/stack.ts';
 
 /** What a framework, or a library such as an ORM, adds to its stack. Several can apply. Every function is pure. */
@@ -48,6 +49,8 @@ export interface FrameworkSettings {
   readonly stores?: readonly Store[];
   /** The framework's settings say where its data is, even if that is in no store. No database is guessed then. */
   readonly knowsState?: boolean;
+  /** The PostgreSQL database that its settings name. `null` if they name none that Idunn can manage. */
+  readonly postgres?: FoundDatabase | null;
   readonly guesses?: readonly Guess[];
   readonly doubts?: readonly Doubt[];
 }

@@ -1,5 +1,6 @@
 import type { Facts } from '../facts.ts';
 import type { Wishes } from '../model.ts';
+import { findDatabase } from '../postgres/database.ts';
 import { alembic } from './alembic.ts';
 import { astro } from './astro.ts';
 import { bunServe } from './bun-serve.ts';
@@ -8,6 +9,7 @@ import { drizzle } from './drizzle.ts';
 import { fastApi } from './fastapi.ts';
 import { flask } from './flask.ts';
 import type { Framework, FrameworkSettings } from './framework.ts';
+import { knex } from './knex.ts';
 import { next } from './next.ts';
 import { pocketBase } from './pocketbase.ts';
 import { prisma } from './prisma.ts';
@@ -32,6 +34,7 @@ export const FRAMEWORKS: readonly Framework[] = [
   bunServe,
   drizzle,
   prisma,
+  knex,
 ];
 
 export const frameworksOf = (facts: Facts): readonly Framework[] =>
@@ -46,7 +49,9 @@ export type MergedSettings = Required<Omit<FrameworkSettings, 'health' | 'releas
 
 export function settingsOf(frameworks: readonly Framework[], facts: Facts, wishes: Wishes): MergedSettings {
   const all = frameworks.map((one) => one.settings(facts, wishes));
+  const { postgres = findDatabase(facts, wishes) } = all.find((one) => one.postgres !== undefined) ?? {};
   return {
+    postgres,
     variables: all.flatMap((one) => one.variables ?? []),
     generatedSecrets: all.flatMap((one) => one.generatedSecrets ?? []),
     buildVariables: Object.fromEntries(all.toReversed().flatMap((one) => Object.entries(one.buildVariables ?? {}))),

@@ -3,12 +3,14 @@ import { evidence, type Facts, textOf } from '../facts.ts';
 import { dependsOn, scriptOf } from '../guess/manifest.ts';
 import { sqliteFile } from '../guess/sqlite-file.ts';
 import type { Doubt } from '../model.ts';
+import { databaseAt } from '../postgres/database.ts';
 import type { Framework } from './framework.ts';
 
 const CLI = ['node', 'node_modules/prisma/build/index.js'] as const;
 const PROVIDER = /^\s*datasource\s+\w+\s*\{[^}]*?\bprovider\s*=\s*"(\w+)"/m;
 /** In the schema, or since Prisma 7 in prisma.config.ts. */
 const URL = /^\s*url\s*[=:]\s*(?:(?:env\(|process\.env[.[])["']?(\w+)|["'](file:[^"']+)["'])/m;
+const DIRECT_URL = /^\s*directUrl\s*=\s*env\("(\w+)"/m;
 
 const schemaOf = (facts: Facts): ReturnType<typeof evidence> =>
   evidence(
@@ -21,16 +23,18 @@ export const prisma: Framework = {
   language: 'node',
   reads: /\.prisma$/,
   detect: (facts) => (schemaOf(facts) === null ? null : dependsOn(facts, 'prisma')),
-  settings(facts) {
+  settings(facts, wishes) {
     const { where = '', match } = schemaOf(facts) ?? {};
     const file = where.replace(/:\d+$/, '');
     const inSchema = URL.exec(textOf(facts, file) ?? '');
     const [, variable, url] = inSchema ?? URL.exec(textOf(facts, 'prisma.config.ts') ?? '') ?? [];
     const literal = url?.replace(/^file:(?!\/)/, `file:${inSchema === null ? '.' : posix.dirname(file)}/`);
-    const kept = match?.[1] === 'sqlite' ? sqliteFile({ variable, literal, prefix: 'file:', where }) : null;
+    const urls = [variable, DIRECT_URL.exec(textOf(facts, file) ?? '')?.[1]];
+    const server = match?.[1]?.startsWith('postgres') ? databaseAt(facts, urls, where, wishes) : null;
+    const kept = match?.[1] === 'sqlite' ? sqliteFile({ variable, literal, prefix: 'file:', where }) : server;
     const generates = ['build', 'postinstall'].some((name) => scriptOf(facts, name)?.includes('prisma generate'));
     const generate = { id: 'generate', stage: 'build', argv: [...CLI, 'generate'], timeoutMs: 600_000 } as const;
-    const built = { steps: generates ? [] : [generate], keepsDevelopmentPackages: true };
+    const built = { steps: generates ? [] : [generate], keepsDevelopmentPackages: true, postgres: null };
     if (kept === null) return { ...built, doubts: [elsewhere(where)] };
     const migration = facts.tracked.find((path) => path.endsWith('/migration.sql'));
     if (migration === undefined) return { ...built, ...kept, doubts: [NO_MIGRATIONS] };
@@ -40,7 +44,7 @@ export const prisma: Framework = {
 };
 
 const elsewhere = (where: string): Doubt => ({
-  what: `${where} names no SQLite file, so Idunn neither keeps nor migrates that database`,
+  what: `Idunn neither keeps nor migrates the database of ${where}`,
   remedy: 'Run prisma migrate deploy yourself, or before the server in scripts.start.',
 });
 

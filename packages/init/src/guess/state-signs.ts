@@ -97,10 +97,15 @@ export function serverSigns(facts: Facts): readonly { readonly name: string; rea
 
 export const serverDoubt = ({ name, because }: { readonly name: string; readonly because: string }): Doubt => ({
   what:
-    `it uses a ${name} server (${because}). Idunn does not yet fence or back up a server: ` +
+    `it uses a ${name} server (${because}). Idunn does not fence or back up that server: ` +
     'during a deployment the old and the new version both write to it',
-  remedy: 'Run the server and its backups yourself, give its address with idunn env set, and migrate with idunn exec.',
+  remedy:
+    'Run the server and its backups yourself, give its address with idunn env set, and migrate with idunn exec.' +
+    (name === 'PostgreSQL' ? MANAGE : ''),
 });
+const MANAGE = '\nOr let Idunn manage the database: read its URL from DATABASE_URL, and run idunn init --postgres.';
+
+export const isPostgresDoubt = ({ remedy }: Doubt): boolean => remedy.endsWith(MANAGE);
 
 export const DECLARE = 'Declare it with --state files:DIRECTORY or --state sqlite:FILE; otherwise nothing is kept.';
 

@@ -57,8 +57,8 @@ test('a database at a fixed path of the program appears there, unless that path 
 
 test('a database server is named, and its address is not taken for a store or for the port of the program', () => {
   const source = 'process.env.DATABASE_URL; process.env.DB_HOST; process.env.REDIS_PORT';
-  const proposal = proposedFor(node(['pg', 'ioredis', 'sqlite3'], source));
-  assert.match(doubtsOf(proposal), /PostgreSQL server \(package\.json needs pg\).*not yet fence or back up/);
+  const proposal = proposedFor(node(['pg', 'ioredis', 'sqlite3'], source), { postgres: false });
+  assert.match(doubtsOf(proposal), /PostgreSQL server \(package\.json needs pg\).*not fence or back up/);
   assert.match(doubtsOf(proposal), /Redis server/);
   assert.deepEqual(storesOf(proposal), []);
   for (const name of ['DATABASE_URL', 'DB_HOST', 'REDIS_PORT']) assert.equal(variableOf(proposal, name), undefined);

@@ -38,14 +38,20 @@ export interface GuessedState {
  * Guesses the program's stores: each directory that a variable names, as a whole, and otherwise its SQLite file.
  * Everything that it writes there must be inside a store, because a build is rehearsed on a copy of only the stores.
  */
-export function guessStores(facts: Facts, variables: readonly ReadVariable[], target: string): GuessedState {
+export function guessStores(
+  facts: Facts,
+  variables: readonly ReadVariable[],
+  target: string,
+  hasPostgres = false,
+): GuessedState {
   const roots = variables.filter(({ purpose }) => purpose === 'state-root' || purpose === 'state-file');
   const directories = [...new Map(roots.map((one) => [directoryOf(one), one])).entries()];
   const named = variables.find(({ purpose }) => purpose === 'state-path' || purpose === 'state-url');
   const servers = serverSigns(facts);
   // With drivers for both, SQLite may be for development only. The variable's default decides.
   const prefersServer = servers.some(({ name }) => name !== 'Redis') && named?.purpose === 'state-url';
-  const sqlite = prefersServer && !defaultsToSqlite(named) ? null : sqliteSign(facts);
+  const isReplaced = hasPostgres ? named?.purpose === 'state-url' : prefersServer && !defaultsToSqlite(named);
+  const sqlite = isReplaced ? null : sqliteSign(facts);
   const stores: Store[] = directories.map(([id]) => ({ id, kind: 'files', path: id }));
   const guesses: Guess[] = directories.map(([id, { name, where }]) => ({
     what: `all that it keeps in ${name} is state, in ${id}/`,
@@ -76,8 +82,8 @@ export function guessStores(facts: Facts, variables: readonly ReadVariable[], ta
   }
   doubts.push(...existingData(facts, stores));
   if (stores.length > 0) return { stores, guesses, doubts };
-  doubts.push(...(servers.length === 0 ? unplacedState(facts) : []), ...doubtsOfWrites(facts));
-  if (doubts.length > 0) return { stores, guesses, doubts };
+  doubts.push(...(servers.length === 0 && !hasPostgres ? unplacedState(facts) : []), ...doubtsOfWrites(facts));
+  if (doubts.length > 0 || hasPostgres) return { stores, guesses, doubts };
   const why = unseen(facts);
   if (why !== null) {
     const remedy = 'If it keeps something, declare that with --state files:DIRECTORY or --state sqlite:FILE.';

@@ -44,3 +44,10 @@ const lineOf = (path: string | null, args: Proposal['args']): string =>
 export const startOf = ({ service, args }: Proposal): string => lineOf(service.path, args);
 export const releaseOf = ({ releaseCommand }: Proposal): string | undefined =>
   releaseCommand && lineOf(releaseCommand.program.path, releaseCommand.args);
+
+/** The variables that carry a PostgreSQL login, as `NAME=part`. */
+export const loginsOf = ({ variables }: Proposal): string =>
+  variables
+    .flatMap(({ name, value }) => (typeof value === 'string' && value.includes(':db}') ? `${name}=${value}` : []))
+    .join(' ')
+    .replaceAll(/\{state-(\w+):db\}/g, '$1');

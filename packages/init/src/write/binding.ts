@@ -87,10 +87,10 @@ export function bindingText(
         `path = ${quoted(where(name))}`,
       ].join('\n'),
     ),
-    stores.length === 0
+    stores.length === 0 && service?.postgres === undefined
       ? null
       : `${comment('It belongs to the target: no deployment makes it anew.')}\n` +
-        `[state]\nroot = ${quoted(place.stateRoot)}${migrationsText(proposal)}`,
+        `[state]\nroot = ${quoted(place.stateRoot)}${postgresText(service) ?? migrationsText(proposal)}`,
     variables.length + open.length === 0
       ? null
       : [
@@ -149,6 +149,24 @@ const SITE_WORKLOAD = [
   '[workload]',
   'driver = "static-release"',
 ].join('\n');
+
+function postgresText(service: Proposal | null): string | null {
+  if (service?.postgres === undefined) return null;
+  return [
+    '',
+    `# Idunn's own URL of the server, which no program sees. idunn postgres setup ${service.target} stores it.`,
+    'postgres = { secret = "postgres" }',
+    '# A migration runs first on a copy, and then after a backup: docs/postgres.md.',
+    'transition = "migrate"',
+    ...(service.postgres.overlap
+      ? [
+          '# The old build serves on while the new one starts, unless the migration would break it. Both then write for',
+          '# a moment. Remove this line if the program must run alone; requests then wait during each deployment.',
+          'overlap = true',
+        ]
+      : []),
+  ].join('\n');
+}
 
 function migrationsText(proposal: AnyProposal): string {
   if (proposal.kind === 'static' || (proposal.migrations ?? proposal.releaseCommand) === undefined) return '';

@@ -64,7 +64,7 @@ const siteText = ({ fallback }: ProposedSite): string =>
   ].join('\n');
 
 function serviceText(proposal: Proposal, prefix: string): readonly (string | null)[] {
-  const { service, args, health, stores, schema, capabilities, variables } = proposal;
+  const { service, args, health, stores, postgres, schema, capabilities, variables } = proposal;
   return [
     [
       '# How it is started. There is no shell: arguments are passed as written.',
@@ -114,12 +114,15 @@ function serviceText(proposal: Proposal, prefix: string): readonly (string | nul
       ...('status' in health ? ['# These answers are healthy, too.', `status = [${health.status.join(', ')}]`] : []),
       ...('host' in health ? [`host = ${quoted(health.host)}`] : []),
     ].join('\n'),
-    stores.length === 0
+    stores.length === 0 && postgres === undefined
       ? comment('No [state]: nothing that it writes is kept.')
       : [
           '# Persistent state. Change the schema name when an older build can no longer open it.',
           '[state]',
           `schema = ${quoted(schema)}`,
+          ...(postgres === undefined
+            ? []
+            : ['', '[[state.store]]', `id = ${quoted(postgres.id)}`, 'kind = "postgres"']),
           ...stores.flatMap(({ id, kind, path, mount }) => [
             '',
             `[[state.store]]`,

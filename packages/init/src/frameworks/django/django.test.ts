@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import {
   doubtsOf,
   type Files,
+  loginsOf,
   proposedFor,
   releaseOf,
   startOf,
@@ -89,17 +90,17 @@ test('the module for production counts, with what it imports and the variables t
 });
 
 test('a database server is named and gets no release command, and a key of the project is kept', () => {
-  const settings = SETTINGS.replace('backends.sqlite3', 'backends.postgresql').replace('django-insecure-', '');
+  const settings = SETTINGS.replace('backends.sqlite3', 'backends.mysql').replace('django-insecure-', '');
   const proposal = proposedFor(project(`${settings}MEDIA_ROOT = BASE_DIR / 'media'\n`));
   assert.deepEqual([storesOf(proposal), releaseOf(proposal)], [['files media at media'], undefined]);
-  assert.match(doubtsOf(proposal), /holds the SECRET_KEY[^]*PostgreSQL server/);
+  assert.match(doubtsOf(proposal), /holds the SECRET_KEY[^]*MySQL server/);
 });
 
-test('a database that is taken from DATABASE_URL is a store unless a driver shows a server', () => {
+test('a database that is taken from DATABASE_URL is SQLite unless a driver shows a server', () => {
   const settings = SETTINGS.replace(/DATABASES = [^]*?\n\}/, "DATABASES = {'default': dj_database_url.config()}");
   const url = (requirements: string) =>
     variableOf(proposedFor(project(settings, { 'requirements.txt': requirements })), 'DATABASE_URL');
-  assert.deepEqual([url('django'), url('django\npsycopg[binary]')], ['sqlite:///{state-path:data}', undefined]);
+  assert.deepEqual([url('django'), url('django\npsycopg[binary]')], ['sqlite:///{state-path:data}', '{state-url:db}']);
 });
 
 test('with a domain, Django still answers the local name that probes ask for', () => {
@@ -113,4 +114,31 @@ test('with a domain, Django still answers the local name that probes ask for', (
 
 test('a database in the working copy may be existing data', () => {
   assert.match(doubtsOf(proposedFor(project(), {}, { untracked: ['db.sqlite3'] })), /may be its existing data/);
+});
+
+const onServer = (entries: string): string =>
+  SETTINGS.replace('backends.sqlite3', 'backends.postgresql').replace("'NAME': BASE_DIR / 'db.sqlite3'", entries);
+
+test('PostgreSQL is reached by the variables that the settings read, and their fixed values are replaced', () => {
+  const entries = "'NAME': os.environ['SHOP_DB'], 'USER': WHO, 'PASSWORD': 'shop', 'HOST': 'db'";
+  const proposal = proposedFor(project(`WHO = os.getenv('SHOP_USER')\n${onServer(entries)}`));
+  assert.equal(loginsOf(proposal), 'PGHOST=host PGPORT=port SHOP_USER=user PGPASSWORD=password SHOP_DB=database');
+  assert.match(stepsOf(proposal), /update\(HOST=os.environ\['PGHOST'\], PASSWORD=os.environ\['PGPASSWORD'\]\)/);
+  assert.equal(releaseOf(proposal), 'manage.py migrate --noinput');
+  assert.doesNotMatch(doubtsOf(proposal), /PostgreSQL|SHOP_DB/);
+});
+
+test('a server elsewhere is left alone unless --postgres says otherwise, and so is a fixed login in an image', () => {
+  const files = project(onServer("'NAME': 'shop', 'HOST': 'db.example.com'"));
+  assert.match(doubtsOf(proposedFor(files)), /PostgreSQL server/);
+  assert.match(stepsOf(proposedFor(files, { postgres: true })), /DATABASES\['default'\] = dict\(ENGINE/);
+  assert.equal(proposedFor(project(onServer("'NAME': 'shop'")), { builder: 'dockerfile' }).postgres, undefined);
+});
+
+test('MEDIA_ROOT gets a store beside PostgreSQL only if something shows uploads', () => {
+  const settings = `${onServer("'NAME': 'shop'")}MEDIA_ROOT = BASE_DIR / 'media'\n`;
+  assert.equal(proposedFor(project(settings)).postgres?.overlap, true);
+  const uploads = proposedFor(project(settings, { 'shop/models.py': 'photo = models.ImageField()' }));
+  assert.deepEqual([storesOf(uploads), uploads.postgres?.overlap], [['files media at media'], false]);
+  assert.match(doubtsOf(uploads), /also keeps media, so each deployment stops the old build first/);
 });

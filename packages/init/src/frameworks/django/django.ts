@@ -1,10 +1,13 @@
 import { posix } from 'node:path';
 import { evidence, type Facts, isTracked } from '../../facts.ts';
 import type { Doubt, Variable, Wishes } from '../../model.ts';
+import { isLoginOf } from '../../postgres/database.ts';
+import { BUILD_URL } from '../../postgres/logins.ts';
 import { installStep } from '../../stacks/python/common.ts';
 import { served } from '../../stacks/python/starts.ts';
 import type { Framework, FrameworkSettings } from '../framework.ts';
-import { allowedHosts, debug, redirects, secretKey, staticFiles, uploads } from './production.ts';
+import { djangoDatabase } from './postgres.ts';
+import { allowedHosts, debug, type Production, redirects, secretKey, staticFiles, uploads } from './production.ts';
 import { type DjangoSettings, djangoSettings, settingOf, variableOf } from './settings.ts';
 import { djangoState } from './state.ts';
 
@@ -37,7 +40,8 @@ export const django: Framework = {
 
 /** An image has the project's settings as they are, so Idunn can set only the variables that they read. */
 function inImage(facts: Facts, settings: DjangoSettings, wishes: Wishes): FrameworkSettings {
-  const { migrates, ...state } = djangoState(facts, settings);
+  const postgres = djangoDatabase(facts, settings, wishes);
+  const { migrates, ...state } = djangoState(facts, settings, postgres !== null);
   const health = healthOf(facts, settings);
   const isRead = (key: string): boolean => variableOf(settingOf(settings, key)) !== null;
   const hosts = isRead('ALLOWED_HOSTS') ? (allowedHosts(settings, wishes).variables ?? []) : [];
@@ -52,16 +56,19 @@ function inImage(facts: Facts, settings: DjangoSettings, wishes: Wishes): Framew
     generatedSecrets: isRead('SECRET_KEY') ? (secretKey(settings).generatedSecrets ?? []) : [],
     ...(health === null ? {} : { health }),
     ...(migrates ? { releaseCommand: MIGRATE } : {}),
-    knowsState: state.stores.length + state.doubts.length > 0,
+    postgres,
+    knowsState: migrates || state.stores.length + state.doubts.length > 0,
     doubts: [...(debugs?.value === 'True' ? [shows] : []), ...state.doubts],
   };
 }
 
 function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): FrameworkSettings {
-  const { migrates, ...state } = djangoState(facts, settings);
+  const postgres = djangoDatabase(facts, settings, wishes);
+  const { migrates, ...state } = djangoState(facts, settings, postgres !== null);
   const health = healthOf(facts, settings);
   const hasStatic = settings.files.some(({ text }) => text.includes('django.contrib.staticfiles'));
-  const parts = [
+  const parts: Production[] = [
+    { lines: postgres?.lines ?? [] },
     debug(settings),
     secretKey(settings),
     allowedHosts(settings, wishes),
@@ -76,7 +83,8 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
     ...parts.flatMap((one) => one.variables ?? []),
     ...state.variables,
   ];
-  const given = [...generatedSecrets, ...variables.map(({ name }) => name)];
+  const given = [...generatedSecrets, ...[...variables, ...(postgres?.variables ?? [])].map(({ name }) => name)];
+  const url = (name: string): string => (isLoginOf(postgres, name) ? BUILD_URL : 'sqlite://');
   const required = settings.files.flatMap(({ text }) => [...text.matchAll(REQUIRED)].map(([, a, b]) => a ?? b ?? ''));
   // Loading the project may open its databases.
   const folders = new Set(
@@ -93,14 +101,15 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
     generatedSecrets,
     // collectstatic loads the settings, but uses none of these values.
     buildVariables: {
-      ...Object.fromEntries([...given, ...required].map((name) => [name, name.endsWith('_URL') ? 'sqlite://' : '0'])),
+      ...Object.fromEntries([...given, ...required].map((name) => [name, name.endsWith('_URL') ? url(name) : '0'])),
       DJANGO_SETTINGS_MODULE: MODULE,
     },
     steps: [installStep('settings', ['python3', '-c', WRITE, ...lines]), ...(hasStatic ? [...make, collect] : [])],
     ...(health === null ? {} : { health }),
     ...(migrates ? { releaseCommand: MIGRATE } : {}),
     stores: state.stores,
-    knowsState: state.stores.length + state.doubts.length > 0,
+    postgres,
+    knowsState: migrates || state.stores.length + state.doubts.length > 0,
     guesses: [
       { what: 'the step "settings" writes a module of settings for production', because },
       ...parts.flatMap((one) => one.guesses ?? []),

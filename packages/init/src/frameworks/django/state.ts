@@ -1,20 +1,27 @@
 import { posix } from 'node:path';
 import type { Facts } from '../../facts.ts';
+import { findDependency } from '../../guess/dependencies.ts';
 import { inTree } from '../../guess/state.ts';
 import { serverDoubt, serverSigns } from '../../guess/state-signs.ts';
+import { noUploads } from '../../postgres/database.ts';
 import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
+import { BY_URL, ENGINE } from './postgres.ts';
 import { type DjangoSetting, type DjangoSettings, pathOf, settingOf, valuesAfter, variableOf } from './settings.ts';
 
-const ENGINE = /["']ENGINE["']\s*[:\]]\s*=?\s*/g;
 /** Password validators have a NAME too. */
 const NAME = /["']NAME["']\s*:\s*(?!\s|["'][\w.]*Validator["'])/g;
-const BY_URL = /\bdj_database_url\.(?:config|parse)\(|\benv\.(?:db|db_url|dj_db_url)\(/g;
 /** The database of a library, such as a task queue. */
 const FURTHER_FILE = /["'](?:filename|path|database|db)["']\s*:\s*(?=[^\s].*\w\.(?:db|sqlite3?)["'])/gi;
+const UPLOADS = /(?:File|Image)Field\(|\bdefault_storage\b|\bFileSystemStorage\(|\brequest\.FILES\b/;
+const UPLOAD_PACKAGES = /^(?:pillow|wagtail.*|django-(?:cms|filer|oscar|ckeditor.*|summernote|avatar))$/;
 const SERVERS: Readonly<Record<string, string>> = { postg: 'PostgreSQL', mysql: 'MySQL', oracle: 'Oracle' };
 
 /** The databases and the uploads that Django's settings name. */
-export function djangoState(facts: Facts, settings: DjangoSettings): SettingsState & { readonly migrates: boolean } {
+export function djangoState(
+  facts: Facts,
+  settings: DjangoSettings,
+  hasPostgres: boolean,
+): SettingsState & { readonly migrates: boolean } {
   const state = emptyState();
   const servers = new Map(serverSigns(facts).map(({ name, because }) => [name, because]));
   const [byUrl] = valuesAfter(settings.files, BY_URL);
@@ -23,9 +30,10 @@ export function djangoState(facts: Facts, settings: DjangoSettings): SettingsSta
     const name = names[index];
     const server = Object.entries(SERVERS).find(([part]) => engine.value.includes(part))?.[1];
     if (server !== undefined) servers.set(server, `${engine.where} names it`);
-    else if (/sqlite|spatialite/.test(engine.value) && name !== undefined) keep(state, settings, 'sqlite', name);
+    else if (!hasPostgres && /sqlite|spatialite/.test(engine.value) && name !== undefined)
+      keep(state, settings, 'sqlite', name);
   }
-  if (byUrl !== undefined && state.stores.length === 0) {
+  if (byUrl !== undefined && !hasPostgres && state.stores.length === 0) {
     const call = settingOf(settings, 'DATABASES')?.value ?? byUrl.value;
     const hasServer = [...servers.keys()].some((name) => name !== 'Redis');
     if (call.includes('sqlite:') || !hasServer) {
@@ -34,10 +42,11 @@ export function djangoState(facts: Facts, settings: DjangoSettings): SettingsSta
       state.variables.push({ name, value: `sqlite:///{state-path:${id}}`, why: `read in ${byUrl.where}` });
     }
   }
-  const migrates = state.stores.some(({ kind }) => kind === 'sqlite');
+  const migrates = hasPostgres || state.stores.some(({ kind }) => kind === 'sqlite');
   for (const file of valuesAfter(settings.files, FURTHER_FILE)) keep(state, settings, 'sqlite', file);
   const media = settingOf(settings, 'MEDIA_ROOT');
-  if (media !== null) keep(state, settings, 'files', media);
+  if (media !== null && hasPostgres && !hasUploads(facts)) state.guesses.push(noUploads('MEDIA_ROOT'));
+  else if (media !== null) keep(state, settings, 'files', media);
   else if (facts.texts.some(({ text }) => /\bmodels\.(?:File|Image)Field\(/.test(text))) {
     const what = 'a model has a file field and MEDIA_ROOT is not set, so uploads would go into the read-only release';
     state.doubts.push({ what, remedy: 'Set MEDIA_ROOT = BASE_DIR / "media", commit it, and run idunn init again.' });
@@ -45,6 +54,9 @@ export function djangoState(facts: Facts, settings: DjangoSettings): SettingsSta
   state.doubts.push(...[...servers].map(([name, because]) => serverDoubt({ name, because })));
   return { ...state, migrates };
 }
+
+const hasUploads = (facts: Facts): boolean =>
+  facts.texts.some(({ text }) => UPLOADS.test(text)) || findDependency(facts, UPLOAD_PACKAGES) !== null;
 
 function keep(state: SettingsState, settings: DjangoSettings, kind: 'sqlite' | 'files', setting: DjangoSetting): void {
   const { value, where } = setting;

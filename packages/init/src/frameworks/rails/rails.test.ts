@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import {
   doubtsOf,
   type Files,
+  loginsOf,
   proposedFor,
   releaseOf,
   startOf,
@@ -22,6 +23,7 @@ const project = (production: string, more: Files = {}): Files => ({
   Gemfile: 'gem "rails"\ngem "propshaft"\ngem "sqlite3"\ngem "puma"\n',
   'Gemfile.lock': '',
   'bin/rails': '#!/usr/bin/env ruby\n',
+  'bin/rake': '#!/usr/bin/env ruby\n',
   'config/routes.rb': '  get "up" => "rails/health#show", as: :rails_health_check\n',
   'config/database.yml': `${DEFAULT}production:\n${production}`,
   ...more,
@@ -57,13 +59,31 @@ test('database.yml is read through its ERB, and a variable names the file where 
   }
 });
 
-test('Rails on a server keeps only its uploads, and gets no release command', () => {
-  const proposal = proposedFor(
-    project(one('adapter: postgresql'), {
-      'config/storage.yml': 'local:\n  service: Disk\n  root: <%= Rails.root.join("storage") %>\n',
-      'config/environments/production.rb': '  config.active_storage.service = :local\n',
-    }),
+const DISK = {
+  'config/storage.yml': 'local:\n  service: Disk\n  root: <%= Rails.root.join("storage") %>\n',
+  'config/environments/production.rb': '  config.active_storage.service = :local\n',
+};
+
+test('Rails on PostgreSQL keeps storage/ only if a model has attachments', () => {
+  const plain = proposedFor(project(one('adapter: postgresql'), DISK));
+  assert.deepEqual(
+    [storesOf(plain), loginsOf(plain), releaseOf(plain)],
+    [[], 'DATABASE_URL=url', 'bin/rails db:prepare'],
   );
+  const files = project(one('adapter: postgresql'), { ...DISK, 'app/models/user.rb': '  has_one_attached :photo' });
+  assert.deepEqual(storesOf(proposedFor(files)), ['files storage at storage']);
+});
+
+test('the database of Solid Queue becomes a schema, and any other second database leaves all to the user', () => {
+  const of = (...names: string[]) =>
+    proposedFor(project(names.map((name) => named(name, `adapter: postgresql\n    database: shop_${name}`)).join('')));
+  assert.equal(loginsOf(of('primary', 'queue')), 'DATABASE_URL=url QUEUE_DATABASE_URL=url?schema_search_path=queue');
+  assert.match(releaseOf(of('primary', 'queue')) ?? '', /^bin\/rake .*CREATE SCHEMA IF NOT EXISTS queue.* db:prepare$/);
+  assert.deepEqual([of('primary', 'billing').postgres, releaseOf(of('primary', 'billing'))], [undefined, undefined]);
+});
+
+test('Rails on a server of the user keeps only its uploads, and gets no release command', () => {
+  const proposal = proposedFor(project(one('adapter: postgresql'), DISK), { postgres: false });
   assert.deepEqual([storesOf(proposal), releaseOf(proposal)], [['files storage at storage'], undefined]);
   assert.match(doubtsOf(proposal), /PostgreSQL server/);
   assert.deepEqual(storesOf(proposedFor(project(one('adapter: mysql2')))), []);

@@ -1,8 +1,10 @@
 import { evidence, type Facts, isTracked, sources, textOf } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import type { BuildStep, Doubt, Wishes } from '../../model.ts';
+import { BUILD_URL } from '../../postgres/logins.ts';
 import type { Framework, FrameworkSettings } from '../framework.ts';
-import { productionSettings, railsState } from './state.ts';
+import { prepareCommand } from './postgres.ts';
+import { productionSettings, railsPostgres, railsState } from './state.ts';
 
 const step = (id: string, ...argv: BuildStep['argv']): BuildStep => ({ id, stage: 'build', argv, timeoutMs: 900_000 });
 
@@ -21,7 +23,9 @@ export const rails: Framework = {
 };
 
 function settings(facts: Facts, wishes: Wishes): FrameworkSettings {
-  const { migrates, ...state } = railsState(facts);
+  const postgres = railsPostgres(facts, wishes);
+  const { migrates, ...state } = railsState(facts, postgres !== null);
+  const argv = prepareCommand(postgres?.schemas ?? []);
   const health = healthOf(facts);
   const production = productionSettings(facts);
   const redirects = /force_ssl\s*=\s*true/.test(production) && !/assume_ssl\s*=\s*true/.test(production);
@@ -40,16 +44,22 @@ function settings(facts: Facts, wishes: Wishes): FrameworkSettings {
     ],
     generatedSecrets: ['SECRET_KEY_BASE'],
     // The asset step starts the app, which needs some key but signs nothing.
-    buildVariables: { RAILS_ENV: 'production', SECRET_KEY_BASE: 'only-for-the-build', DISABLE_BOOTSNAP: '1' },
+    buildVariables: {
+      RAILS_ENV: 'production',
+      SECRET_KEY_BASE: 'only-for-the-build',
+      DISABLE_BOOTSNAP: '1',
+      ...Object.fromEntries((postgres?.variables ?? []).map(({ name }) => [name, BUILD_URL])),
+    },
     steps: [
       ...(redirects ? [exemptFromRedirect(wishes.health ?? health?.path ?? '/')] : []),
       ...(hasAssets ? [step('assets', 'ruby', 'bin/rails', 'assets:precompile')] : []),
     ],
     ...(health === null ? {} : { health }),
-    ...(migrates ? { releaseCommand: { argv: ['rails', 'db:prepare'], because: 'Rails has migrations' } } : {}),
+    ...(migrates ? { releaseCommand: { argv, because: 'Rails has migrations' } } : {}),
     scratch: ['tmp', 'log'],
     stores: state.stores,
-    knowsState: state.stores.length + state.doubts.length > 0,
+    postgres,
+    knowsState: migrates || state.stores.length + state.doubts.length > 0,
     guesses: state.guesses,
     doubts: [...state.doubts, ...credentials(facts), ...(redirects && !wishes.domains?.length ? [NEEDS_HTTPS] : [])],
   };

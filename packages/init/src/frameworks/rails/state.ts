@@ -4,12 +4,18 @@ import { z } from 'zod';
 import { type Facts, textOf } from '../../facts.ts';
 import { inTree } from '../../guess/state.ts';
 import { serverDoubt, serverSigns } from '../../guess/state-signs.ts';
+import type { Wishes } from '../../model.ts';
+import { noUploads, postgresSign } from '../../postgres/database.ts';
 import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
+import { type DatabaseEntry, isPostgres, type RailsDatabase, railsDatabase, urlVariable } from './postgres.ts';
 
 const DATABASES = 'config/database.yml';
 const Table = z.record(z.string(), z.unknown());
-const Database = z.object({ adapter: z.string().nullish(), database: z.string().nullish(), url: z.string().nullish() });
+const Text = z.string().nullish();
+const Database = z.object({ adapter: Text, database: Text, url: Text, host: Text });
 const Service = z.object({ service: z.string(), root: z.string().optional() });
+/** Every new project has a disk for Active Storage, but few use it. */
+const ATTACHES = /^[^#\n]*\b(?:has_(?:one|many)_attached|has_rich_text|active_storage_blobs)\b/m;
 const SERVERS: Readonly<Record<string, string>> = { postg: 'PostgreSQL', mysql: 'MySQL', trilogy: 'MySQL' };
 
 /** The production settings, without comments. */
@@ -41,7 +47,7 @@ function yamlOf(facts: Facts, path: string): Readonly<Record<string, unknown>> |
 }
 
 /** Production has one database, or a table of them by name. */
-function databasesOf(facts: Facts): readonly (readonly [name: string, z.infer<typeof Database>])[] {
+function databasesOf(facts: Facts): readonly DatabaseEntry[] {
   const production = Table.safeParse(yamlOf(facts, DATABASES)?.['production']).data;
   if (production === undefined) return [];
   const areNamed = Object.values(production).every((value) => Table.safeParse(value).success);
@@ -51,16 +57,26 @@ function databasesOf(facts: Facts): readonly (readonly [name: string, z.infer<ty
   });
 }
 
+const isSqlite = ([, { adapter, url }]: DatabaseEntry): boolean => (adapter ?? url ?? '').includes('sqlite');
+
+/** The PostgreSQL databases of production, if Idunn can manage them. */
+export function railsPostgres(facts: Facts, { postgres }: Wishes): RailsDatabase | null {
+  const entries = databasesOf(facts).filter((one) => !isSqlite(one));
+  const arePostgres = entries.every((one) => isPostgres(one) || (!one[1].adapter && postgresSign(facts) !== null));
+  return postgres !== false && arePostgres ? railsDatabase(entries, `${DATABASES} names it`) : null;
+}
+
 /** The databases of config/database.yml and the files of Active Storage, in production. */
-export function railsState(facts: Facts): SettingsState & { readonly migrates: boolean } {
+export function railsState(facts: Facts, hasPostgres: boolean): SettingsState & { readonly migrates: boolean } {
   const state = emptyState();
   const servers = new Map(serverSigns(facts).map(({ name, because }) => [name, because]));
   const directory = (mount: string, because: string) =>
     withStore(state, { kind: 'files', path: posix.basename(mount), mount }, because);
   const uploads = uploadsOf(facts);
-  if (uploads !== null) directory(uploads, 'config/storage.yml keeps the files of Active Storage there');
   const databases = databasesOf(facts);
-  const isSqlite = ([, { adapter, url }]: (typeof databases)[number]) => (adapter ?? url ?? '').includes('sqlite');
+  const needsNoFiles = hasPostgres && !databases.some(isSqlite) && !facts.texts.some(({ text }) => ATTACHES.test(text));
+  if (uploads !== null && needsNoFiles) state.guesses.push(noUploads(`${uploads}/`));
+  else if (uploads !== null) directory(uploads, 'config/storage.yml keeps the files of Active Storage there');
   for (const entry of databases) {
     const [name, { adapter, database, url }] = entry;
     if (!isSqlite(entry)) {
@@ -75,8 +91,7 @@ export function railsState(facts: Facts): SettingsState & { readonly migrates: b
     if (path.startsWith('storage/')) directory('storage', because);
     else withStore(state, { kind: 'sqlite', path: posix.basename(path), mount: path }, because);
     if (named !== null) continue;
-    const usual = name === 'primary' ? 'DATABASE_URL' : `${name.toUpperCase()}_DATABASE_URL`;
-    state.variables.push({ name: /^\$(\w+)$/.exec(url ?? '')?.[1] ?? usual, value: `sqlite3:${path}`, why: because });
+    state.variables.push({ name: urlVariable(entry), value: `sqlite3:${path}`, why: because });
   }
   if (databases.length === 0 && /rails\/all|active_record\/railtie/.test(productionSettings(facts))) {
     state.doubts.push({
@@ -85,7 +100,7 @@ export function railsState(facts: Facts): SettingsState & { readonly migrates: b
     });
   }
   state.doubts.push(...[...servers].map(([name, because]) => serverDoubt({ name, because })));
-  return { ...state, migrates: databases.length > 0 && databases.every(isSqlite) };
+  return { ...state, migrates: hasPostgres || (databases.length > 0 && databases.every(isSqlite)) };
 }
 
 function uploadsOf(facts: Facts): string | null {

@@ -3,6 +3,9 @@ import { parseAllDocuments } from 'yaml';
 import { type Facts, textOf } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import { serverDoubt, serverSigns, uploadDoubts } from '../../guess/state-signs.ts';
+import type { Wishes } from '../../model.ts';
+import { ASKED, type FoundDatabase } from '../../postgres/database.ts';
+import { login, loginSlot } from '../../postgres/logins.ts';
 import { gradleProduct } from '../../stacks/java/gradle.ts';
 import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
 
@@ -82,4 +85,19 @@ export function springState(facts: Facts, settings: SpringSettings): SettingsSta
   }
   state.doubts.push(...servers.map(serverDoubt), ...uploadDoubts(facts));
   return state;
+}
+
+/** The PostgreSQL database of spring.datasource.url, unless that names a server on another machine. */
+export function springDatabase(settings: SpringSettings, { postgres }: Wishes): FoundDatabase | null {
+  const url = settings.get('spring.datasource.url')?.value ?? '';
+  const isLocal = /^jdbc:postgresql:\/\/(?:127\.0\.0\.1|[^./:]+)[:/]/.test(url);
+  if (!(postgres ?? isLocal)) return null;
+  const why = 'it overrides that property of spring.datasource';
+  const value = `jdbc:postgresql://${loginSlot('host')}:${loginSlot('port')}/${loginSlot('database')}`;
+  const variables = [
+    { name: 'SPRING_DATASOURCE_URL', value, why },
+    login('SPRING_DATASOURCE_USERNAME', 'user', why),
+    login('SPRING_DATASOURCE_PASSWORD', 'password', why),
+  ];
+  return { because: isLocal ? 'spring.datasource.url names it' : ASKED, variables };
 }

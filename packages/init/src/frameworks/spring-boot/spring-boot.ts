@@ -2,7 +2,14 @@ import { evidence, type Facts, isTracked, sources } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import type { Variable } from '../../model.ts';
 import type { Framework } from '../framework.ts';
-import { resourcesOf, type SpringSettings, springProfile, springSettings, springState } from './settings.ts';
+import {
+  resourcesOf,
+  type SpringSettings,
+  springDatabase,
+  springProfile,
+  springSettings,
+  springState,
+} from './settings.ts';
 
 const PORT = { slot: 'endpoint-port' };
 
@@ -16,7 +23,7 @@ export const springBoot: Framework = {
   },
   // Maven or Gradle knows the jar.
   starts: () => [],
-  settings(facts) {
+  settings(facts, wishes) {
     const settings = springSettings(facts);
     const state = springState(facts, settings);
     const profile = springProfile(facts);
@@ -37,6 +44,7 @@ export const springBoot: Framework = {
       variables.push({ name: 'SPRING_PROFILES_ACTIVE', value: profile, why: 'it has this profile' });
     return {
       ...state,
+      postgres: state.stores.length > 0 ? null : springDatabase(settings, wishes),
       variables: [...variables, ...state.variables],
       ...(health === null ? {} : { health }),
       knowsState: state.stores.length + state.doubts.length > 0,

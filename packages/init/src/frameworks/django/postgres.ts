@@ -1,0 +1,71 @@
+import type { Facts } from '../../facts.ts';
+import type { Wishes } from '../../model.ts';
+import { ASKED, type FoundDatabase, postgresSign } from '../../postgres/database.ts';
+import { LOGIN_PARTS, type LoginPart, libpqLogin, login } from '../../postgres/logins.ts';
+import { type DjangoSetting, type DjangoSettings, settingOf, valuesAfter, variableOf } from './settings.ts';
+
+export const ENGINE = /["']ENGINE["']\s*[:\]]\s*=?\s*/g;
+export const BY_URL = /\bdj_database_url\.(?:config|parse)\(|\benv\.(?:db|db_url|dj_db_url)\(/g;
+/** The settings leave SQLite as soon as the URL is set. */
+const PREFERS_URL = /\bif\b.*\bdatabase_url\b|\bDATABASES\[["']default["']\]\.update\(|^DATABASES\[/im;
+/** A host name or address that is not the developer's own machine. */
+const ELSEWHERE = /^["'](?!127\.0\.0\.1["'])[\w-]+\./;
+
+export interface DjangoDatabase extends FoundDatabase {
+  /** Lines of Python that replace the values which the settings have fixed. */
+  readonly lines: readonly string[];
+}
+
+const keyOf = (part: LoginPart): string => (part === 'database' ? 'NAME' : part.toUpperCase());
+const fromEnvironment = (parts: readonly LoginPart[]): string =>
+  parts.map((part) => `${keyOf(part)}=os.environ['${libpqLogin(part).name}']`).join(', ');
+
+/** The PostgreSQL database of the settings, if Idunn can give Django its login. */
+export function djangoDatabase(facts: Facts, settings: DjangoSettings, wishes: Wishes): DjangoDatabase | null {
+  if (wishes.postgres === false) return null;
+  const found = asWritten(facts, settings) ?? (wishes.postgres === true ? replaced(settings) : null);
+  // An image has the project's settings as they are.
+  return wishes.builder === 'dockerfile' && found?.lines.length !== 0 ? null : found;
+}
+
+function asWritten(facts: Facts, settings: DjangoSettings): DjangoDatabase | null {
+  const { files } = settings;
+  const engines = valuesAfter(files, ENGINE);
+  // The module for production may replace the databases of the module that it imports.
+  const last = settingOf(settings, 'DATABASES');
+  const applying = engines.filter(({ file }) => last === null || file === last.file);
+  const hasOther = applying.some(({ value }) => !value.includes('postg'));
+  const byUrl = valuesAfter(files, BY_URL).at(-1);
+  const sign = postgresSign(facts);
+  if (byUrl !== undefined && sign !== null && (!hasOther || files.some(({ text }) => PREFERS_URL.test(text)))) {
+    const name = /["']([A-Z_]*_URL)["']/.exec(`${byUrl.value} ${last?.value}`)?.[1] ?? 'DATABASE_URL';
+    return { because: sign, variables: [login(name, 'url', `read in ${byUrl.where}`)], lines: [] };
+  }
+  const [engine, second] = applying;
+  if (engine === undefined || second !== undefined || hasOther || last === null) return null;
+  if (ELSEWHERE.test(entryOf(settings, last, 'host')?.value ?? '')) return null;
+  const parts = LOGIN_PARTS.map((part) => {
+    const entry = entryOf(settings, last, part);
+    const name = variableOf(entry);
+    const isFixed = name === null && !/^(?:''|"")?$/.test(entry?.value ?? '');
+    return { part, isFixed, variable: name === null ? libpqLogin(part) : login(name, part, `read in ${last.where}`) };
+  });
+  const fixed = parts.filter(({ isFixed }) => isFixed).map(({ part }) => part);
+  return {
+    because: `${engine.where} names it`,
+    variables: parts.map(({ variable }) => variable),
+    lines: fixed.length === 0 ? [] : [`DATABASES['default'].update(${fromEnvironment(fixed)})`],
+  };
+}
+
+/** One entry of DATABASES, or the setting that the entry names. */
+function entryOf(settings: DjangoSettings, { file, value }: DjangoSetting, part: LoginPart): DjangoSetting | null {
+  const [entry = null] = valuesAfter([{ path: file, text: value }], new RegExp(`["']${keyOf(part)}["']\\s*:\\s*`, 'g'));
+  return (entry !== null && /^[A-Z_]+$/.test(entry.value) ? settingOf(settings, entry.value) : null) ?? entry;
+}
+
+function replaced({ files }: DjangoSettings): DjangoDatabase {
+  const url = valuesAfter(files, BY_URL).length === 0 ? [] : [login('DATABASE_URL', 'url', ASKED)];
+  const line = `DATABASES['default'] = dict(ENGINE='django.db.backends.postgresql', ${fromEnvironment(LOGIN_PARTS)})`;
+  return { because: ASKED, variables: [...url, ...LOGIN_PARTS.map(libpqLogin)], lines: [line] };
+}

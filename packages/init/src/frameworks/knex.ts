@@ -1,0 +1,22 @@
+import { firstTracked } from '../facts.ts';
+import { dependsOn } from '../guess/manifest.ts';
+import { findDatabase } from '../postgres/database.ts';
+import type { Framework } from './framework.ts';
+
+const CONFIGS = ['js', 'cjs', 'mjs', 'ts'].map((ending) => `knexfile.${ending}`);
+
+export const knex: Framework = {
+  name: 'knex',
+  language: 'node',
+  detect: (facts) => (firstTracked(facts, CONFIGS) === null ? null : dependsOn(facts, 'knex')),
+  settings(facts, wishes) {
+    const migration = facts.tracked.find((path) => /(?:^|\/)migrations\/[^/]+\.[cm]?[jt]s$/.test(path));
+    if (migration === undefined || findDatabase(facts, wishes) === null) return {};
+    const file = firstTracked(facts, CONFIGS) ?? '';
+    const argv = ['node', 'node_modules/knex/bin/cli.js', 'migrate:latest', '--knexfile', file, '--env', 'production'];
+    return {
+      releaseCommand: { argv, because: `${migration} is committed` },
+      keepsDevelopmentPackages: file.endsWith('.ts'),
+    };
+  },
+};

@@ -1,0 +1,55 @@
+import type { FoundDatabase } from '../../postgres/database.ts';
+import { login, loginSlot } from '../../postgres/logins.ts';
+
+/** One database of config/database.yml. A value from the variable NAME is `$NAME`. */
+export type DatabaseEntry = readonly [
+  name: string,
+  Partial<Record<'adapter' | 'database' | 'url' | 'host', string | null | undefined>>,
+];
+
+export interface RailsDatabase extends FoundDatabase {
+  /** Idunn keeps one database for a service, so each further database of Rails becomes a schema in it. */
+  readonly schemas: readonly string[];
+}
+
+/** The databases of Solid Cache, Solid Queue and Solid Cable. */
+const SOLID = /^(?:cache|queue|cable)$/;
+/** A host name or address that is not the developer's own machine. */
+const ELSEWHERE = /^(?!127\.0\.0\.1$)[\w-]+\./;
+
+export const isPostgres = ([, { adapter, url }]: DatabaseEntry): boolean => (adapter ?? url ?? '').startsWith('postg');
+
+/** Rails merges a variable of this name into the entry, unless the entry has a `url`. */
+export const urlVariable = ([name, { url }]: DatabaseEntry): string =>
+  /^\$(\w+)$/.exec(url ?? '')?.[1] ?? (name === 'primary' ? 'DATABASE_URL' : `${name.toUpperCase()}_DATABASE_URL`);
+
+/** `null` unless Idunn can keep all of these entries. A release command would migrate the others too. */
+export function railsDatabase(entries: readonly DatabaseEntry[], because: string): RailsDatabase | null {
+  const [primary] = entries;
+  const isFixed = ([, { url, host }]: DatabaseEntry) => !/^(?:\$\w+)?$/.test(url ?? '') || ELSEWHERE.test(host ?? '');
+  if (primary === undefined || entries.some(isFixed)) return null;
+  const further = entries.filter((one) => urlVariable(one) !== urlVariable(primary));
+  const isSame = ([, { database, url }]: DatabaseEntry) => database === primary[1].database && !url;
+  const apart = further.filter((one) => !isSame(one));
+  if (!apart.every(([name]) => SOLID.test(name))) return null;
+  return {
+    because,
+    schemas: apart.map(([name]) => name),
+    variables: [
+      ...[primary, ...further.filter(isSame)].map((one) => login(urlVariable(one), 'url', `its database ${one[0]}`)),
+      ...apart.map((one) => ({
+        name: urlVariable(one),
+        value: `${loginSlot('url')}?schema_search_path=${one[0]}`,
+        why: `its database ${one[0]}, as a schema of the same database`,
+      })),
+    ],
+  };
+}
+
+/** `db:prepare` creates databases but no schemas. Rake runs the action that is defined first before Rails' own. */
+export function prepareCommand(schemas: readonly string[]): readonly string[] {
+  if (schemas.length === 0) return ['rails', 'db:prepare'];
+  const create = schemas.map((name) => `CREATE SCHEMA IF NOT EXISTS ${name}`).join('; ');
+  const task = `Rake::Task.define_task('db:prepare' => :environment) { ActiveRecord::Base.connection.execute('${create}') }`;
+  return ['ruby', 'bin/rake', '--execute-continue', task, 'db:prepare'];
+}

@@ -1,0 +1,105 @@
+import type { Facts } from '../facts.ts';
+import { findDependency } from '../guess/dependencies.ts';
+import { embedsWorkload } from '../guess/embedded.ts';
+import { readVariables } from '../guess/environment.ts';
+import { defaultsToSqlite } from '../guess/state.ts';
+import { isPostgresDoubt, serverSigns, sqliteSign } from '../guess/state-signs.ts';
+import { type Guess, type Proposal, protocolOf, type Variable, type Wishes } from '../model.ts';
+import { BUILD_URL, login, loginPartOf, loginSlot, loginsOf, POSTGRES_STORE } from './logins.ts';
+
+/** The evidence that a program uses PostgreSQL, and the variables that give it a login. */
+export interface FoundDatabase {
+  readonly because: string;
+  readonly variables: readonly Variable[];
+}
+
+/** These drivers reach only their maker's service. */
+const HOSTED_ONLY = /^(?:@neondatabase\/serverless|@vercel\/postgres|@prisma\/(?:adapter-neon|extension-accelerate))$/;
+export const ASKED = 'you said --postgres';
+
+/** Rules PostgreSQL out where Idunn cannot manage it, or where one of the `given` variables names a server. */
+export function decidePostgres(facts: Facts, wishes: Wishes, given: readonly string[]): Wishes {
+  const isRuledOut =
+    wishes.asItIs === true ||
+    wishes.embedded ||
+    embedsWorkload(facts) !== null ||
+    wishes.stores.some(({ kind }) => kind === 'sqlite') ||
+    findDependency(facts, HOSTED_ONLY) !== null ||
+    given.some(namesServer);
+  return wishes.postgres === undefined && isRuledOut ? { ...wishes, postgres: false } : wishes;
+}
+
+export const namesServer = (variable: string): boolean =>
+  variable === 'SPRING_DATASOURCE_URL' || ['url', 'host'].includes(loginPartOf(variable) ?? '');
+
+/** The evidence of a driver or an address for PostgreSQL, unless the program has one for another SQL server too. */
+export function postgresSign(facts: Facts): string | null {
+  const [first, other] = serverSigns(facts).filter(({ name }) => name.includes('SQL'));
+  return first?.name === 'PostgreSQL' && other === undefined ? first.because : null;
+}
+
+/** The database of a program whose framework does not say where its data is. */
+export function findDatabase(facts: Facts, { postgres }: Wishes): FoundDatabase | null {
+  const because = postgres === true ? ASKED : postgresSign(facts);
+  if (postgres === false || because === null) return null;
+  const variables = loginsOf(facts);
+  if (postgres === true)
+    return { because, variables: variables.length > 0 ? variables : [login('DATABASE_URL', 'url', ASKED)] };
+  // With drivers for both, SQLite wins unless the program needs a URL that has no SQLite default.
+  const urls = readVariables(facts).filter(({ purpose }) => purpose === 'state-url');
+  const isSqlite = sqliteSign(facts) !== null && (urls.length === 0 || urls.some(defaultsToSqlite));
+  return isSqlite || variables.length === 0 ? null : { because, variables };
+}
+
+/** The settings of an ORM whose file at `where` takes a URL from these variables. The sources may read others. */
+export function databaseAt(
+  facts: Facts,
+  variables: readonly (string | undefined)[],
+  where: string,
+  { postgres }: Wishes,
+): { readonly postgres: FoundDatabase; readonly buildVariables: Record<string, string> } | null {
+  const names = [...new Set(variables)].filter((name) => name !== undefined);
+  const all = [
+    ...names.map((name) => login(name, 'url', `read in ${where}`)),
+    ...loginsOf(facts).filter(({ name }) => !names.includes(name)),
+  ];
+  if (postgres === false || all.length === 0) return null;
+  const urls = all.filter(({ value }) => value === loginSlot('url'));
+  return {
+    postgres: { because: `${where} names it`, variables: all },
+    buildVariables: Object.fromEntries(urls.map(({ name }) => [name, BUILD_URL])),
+  };
+}
+
+/** Adds the store and its variables to a proposal, and says how its deployments will go. */
+export function withDatabase(proposal: Proposal, database: FoundDatabase | null): Proposal {
+  if (database === null) return proposal;
+  const { stores, health, variables, guesses, doubts } = proposal;
+  const names = database.variables.map(({ name }) => name);
+  const kept: Guess = {
+    what: `Idunn creates its PostgreSQL database, and gives each build a login in ${names.join(', ')}`,
+    because: database.because,
+  };
+  const files = stores.map(({ path, mount }) => mount ?? path).join(' and ');
+  const waits = {
+    what: `it also keeps ${files}, so each deployment stops the old build first, and requests wait meanwhile`,
+    remedy:
+      'If it needs no such files, delete that store in the recipe, and add overlap = true to [state] in the binding.',
+  };
+  return {
+    ...proposal,
+    postgres: { id: POSTGRES_STORE, overlap: stores.length === 0 && protocolOf(health) === 'http' },
+    variables: [...variables.filter(({ name }) => !names.includes(name)), ...database.variables],
+    guesses: [...guesses, kept],
+    doubts: [...doubts.filter((one) => !isPostgresDoubt(one)), ...(stores.length === 0 ? [] : [waits])],
+  };
+}
+
+export const isLoginOf = (database: FoundDatabase | null, variable: string): boolean =>
+  database?.variables.some(({ name }) => name === variable) ?? false;
+
+/** Why a directory that the settings name for uploads gets no store beside PostgreSQL. */
+export const noUploads = (directory: string): Guess => ({
+  what: `${directory} is not kept; if you add uploads, run idunn init again`,
+  because: 'nothing shows uploads, and with files beside the database, requests wait in every deployment',
+});
