@@ -26,7 +26,7 @@ export function createAuthorizer(
   context: AuthorizerContext,
 ): (call: CallSubject & { readonly method: string }) => Promise<Refusal | null> {
   return async (call) => {
-    const { method, plan, launch, target, state } = call;
+    const { method, plan, launch, target, state = null, incumbent } = call;
     if (method === 'host.look' || OWN_RECORDS.test(method)) return null;
     const route = plan?.route ?? call.route;
     if (route?.inRegion === true) {
@@ -40,12 +40,16 @@ export function createAuthorizer(
         ? { ...(plan ?? call), migrates: method.startsWith('migration.') }
         : { target: isExcused ? undefined : target, state, paths: call.paths },
     );
-    const powers = [...needs.powers, ...called];
+    // A call that starts nothing needs no power for its state, or else nobody could lock a program out.
+    const powers = [...(begins ? needs.powers : []), ...called];
     const paths = [...needs.paths, ...backupPaths(context.directories, call)];
     if (needs.target === undefined && powers.length + needs.programs.length + paths.length === 0) return null;
     const { granted, fault } = context.config.read();
     if (method === 'release.accepts' && fault !== null) return fault;
-    const lacking = new Grants(context).whyNot(context.machine, { ...needs, powers, paths });
+    const grants = new Grants(context);
+    const lacking =
+      grants.whyNot(context.machine, { ...needs, powers, paths }) ??
+      (incumbent ? grants.whyNot(context.machine, needsOf({ ...incumbent, runners: {} })) : null);
     if (lacking !== null || granted.replaces.length === 0) return lacking;
     if (method !== 'release.accepts' && method !== 'workload.start') return null;
     const replaced = await context.system.checkReplaced(granted.replaces);

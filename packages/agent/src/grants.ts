@@ -32,7 +32,6 @@ export interface AgentNeeds {
 
 interface Asked extends PlanParts {
   readonly target?: string | undefined;
-  readonly state?: StateContract | null | undefined;
   readonly health?: HealthContract | undefined;
   /** The call runs the plan's migrations, even those that its binding does not permit. */
   readonly migrates?: boolean;
@@ -41,8 +40,8 @@ interface Asked extends PlanParts {
 
 /** Programs inside a release are not listed, because the target's grant covers them. */
 export function needsOf(asked: Asked): Required<AgentNeeds> {
-  const { target, launch, state, health, route, site, runners = {} } = asked;
-  const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]);
+  const { target, launch, state = null, health, route, site, runners = {} } = asked;
+  const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners, state })]);
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
   const features = featuresOfPlan(asked);
   const runs = asked.migrates === true || features.includes('migration') ? migrationRuns(asked) : [];

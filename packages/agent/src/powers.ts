@@ -12,6 +12,8 @@ const BY_FEATURE: Readonly<Partial<Record<Feature, readonly AgentPower[]>>> = {
   compiled: ['compile'],
   // A migration begins with a backup, and a failed one ends with a restore.
   migration: ['migrations', 'backups', 'restore'],
+  // Every deployment rehearses on a dump, also without a migration.
+  postgres: ['migrations', 'backups', 'restore'],
   'stored-secret': ['secrets'],
   route: ['route'],
   acme: ['acme'],

@@ -144,6 +144,11 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/postgres/programs.ts`, rule: 'environment', because: 'finds programs on the PATH' },
   { path: 'packages/ladder/src/postgres/dump.ts', rule: 'write', because: 'lists what pg_restore loads' },
   { path: `${drivers}/runtime/process/gate/as-parent.ts`, rule: 'write', because: 'opens the streams of a command' },
+  {
+    path: `${drivers}/runtime/process/database-relay/outer-relay.ts`,
+    rule: 'timers',
+    because: 'is a program that waits for its removal',
+  },
   { path: `${drivers}/runtime/process/gate/port-relay.ts`, rule: 'write', because: 'removes its own earlier socket' },
   {
     path: `${drivers}/runtime/process/gate/port-relay.ts`,

@@ -115,8 +115,9 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> exte
   ): Promise<readonly string[]>;
   /**
    * Whether the secrets at their sources differ from those that the activation was given. Absent if that is unknown.
+   * With a state in PostgreSQL, it also compares the program's URL.
    */
-  secretsChanged?(activation: string, launch: LaunchContract): Promise<boolean>;
+  secretsChanged?(activation: string, launch: LaunchContract, state?: StateContract): Promise<boolean>;
   /** `absent` only when no process of the activation can exist any more. A launch of another target is `unknown`. */
   find(target: string, activation: string): Promise<Evidence<Handle>>;
   /** True if the started process is confirmed to have exited, even when `find` cannot rule out a descendant. */

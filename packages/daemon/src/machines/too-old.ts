@@ -8,6 +8,7 @@ const CAME_WITH: Readonly<Record<string, readonly Feature[]>> = {
   'site.flip': ['static'],
   'migration.run': ['migration'],
   'backups.take': ['backup'],
+  'lease.lockOut': ['postgres'],
   'secrets.give': ['stored-secret'],
   'exec.start': ['exec'],
   'keys.create': ['keys'],

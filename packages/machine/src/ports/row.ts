@@ -3,6 +3,7 @@ import {
   type HealthContract,
   isStaticPlan,
   type LaunchContract,
+  type Plan,
   type RouteContract,
   type StateContract,
 } from '@idunn/release';
@@ -13,6 +14,8 @@ export interface CallSubject {
   readonly target?: string;
   readonly activation?: string;
   readonly plan?: AnyPlan;
+  /** The build that serves now, if the call also starts that one. */
+  readonly incumbent?: Plan;
   readonly launch?: LaunchContract;
   readonly health?: HealthContract;
   readonly state?: StateContract | null;

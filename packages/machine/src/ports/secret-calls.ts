@@ -32,9 +32,12 @@ export const secrets: CallRows<SecretsPort> = {
 /** A call carries secrets until their ciphertexts exceed this. One more of the largest size still fits a frame. */
 const BATCH_BYTES = 400_000;
 
-/** The stored secrets that the programs of a call are given. */
-export function storedSecretsOf({ plan, launch }: CallSubject): readonly StoredSecretName[] {
-  const asked = withCommandSecrets(plan === undefined ? (launch?.secrets ?? []) : plannedSecrets(plan));
+/** The stored secrets that a call needs: those of its programs, and the URL of its database server. */
+export function storedSecretsOf({ plan, launch, state = null, incumbent }: CallSubject): readonly StoredSecretName[] {
+  const asked = withCommandSecrets([
+    ...plannedSecrets(plan ?? { ...(launch && { launch }), state, runners: {} }),
+    ...(incumbent?.launch.secrets ?? []),
+  ]);
   return asked.flatMap((one) =>
     'storedFor' in one ? { storedFor: one.storedFor, name: one.storedAs ?? one.name } : [],
   );

@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
 import {
+  databaseFindingsSchema,
   digestSchema as digest,
   incarnationSchema,
   type MigrationPort,
@@ -21,13 +22,17 @@ const warnings = list(text).exactOptional();
 const backupRoot = text.exactOptional();
 const stateful = plan.refine(({ state }) => state !== null, 'the plan has no state');
 
-const change = { plan: stateful, release: digest, from: text, migrations: list(count), backupRoot };
+const flag = z.literal(true).exactOptional();
+const incumbent = object({ plan, release: digest }).exactOptional();
+const change = { plan: stateful, release: digest, from: text, migrations: list(count), backupRoot, incumbent };
 const grant = z.tuple([
   object({
     ...change,
     id: name,
     incarnation: incarnationSchema,
     epoch: count,
+    overlap: flag,
+    withoutBackup: flag,
     keepsSchema: z.boolean(),
     revision: text.exactOptional(),
   }),
@@ -53,8 +58,8 @@ const ofChange = (asked: StateChange): CallSubject => ({
 export const migration: CallRows<MigrationPort> = {
   rehearse: {
     args: z.tuple([object(change)]),
-    answer: outcome(object({ expectedGapMs: z.number(), warnings })),
-    about: ofChange,
+    answer: outcome(object({ expectedGapMs: z.number(), warnings, database: databaseFindingsSchema.exactOptional() })),
+    about: (asked) => ({ ...ofChange(asked), ...(asked.incumbent && { incumbent: asked.incumbent.plan }) }),
     long: 'shared',
   },
   backUp: {

@@ -135,9 +135,9 @@ export const workload: CallRows<CarriedWorkload> = {
     optional: true,
   },
   secretsChanged: {
-    args: z.tuple([name, launch]),
+    args: z.tuple([name, launch, is.state.optional()]),
     answer: z.boolean(),
-    about: (activation, asked) => ({ activation, launch: asked }),
+    about: (activation, asked, inPostgres) => ({ activation, launch: asked, state: inPostgres ?? null }),
     optional: true,
   },
   logTail: { args: z.tuple([name, name, count, name.optional()]), answer: list(text), about: ofBoth },

@@ -46,7 +46,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const order = { ...asked, ...again };
       const planned = await (machine.release.planAny?.(order, signal) ?? machine.release.plan(order, signal));
       if (!planned.ok || effect.running === undefined || isStaticPlan(planned.value.plan)) return planned;
-      const changed = await machine.workload.secretsChanged?.(effect.running, planned.value.plan.launch);
+      const { launch, state } = planned.value.plan;
+      const changed = await machine.workload.secretsChanged?.(effect.running, launch, state?.postgres && state);
       return changed === true ? ok({ ...planned.value, otherSecrets: true }) : planned;
     }
     case 'materialize': {

@@ -19,6 +19,7 @@ import { type LogLimits, tailOf } from './log-file.ts';
 import { LogKeeper, scrubLogs } from './log-keeper.ts';
 import { joinedLogs, logPathIn } from './log-names.ts';
 import { forgetOldLogs } from './log-retention.ts';
+import { loginChanged, withHolderLogin, withServiceLogin } from './logins.ts';
 import { isAttended, Mint, readActivation } from './mint.ts';
 import type { WorkloadDriverOptions } from './options.ts';
 import type { Ports } from './ports.ts';
@@ -97,7 +98,8 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   async function joinAs({ name, argv, environment, stdio, ...asked }: JoinRequest): Promise<Outcome<JoinedProcess>> {
     if (supervisor.startJoined === undefined) throw new TypeError('this supervisor runs one program in an activation');
     const log = logPath(asked.target, asked.activation.activation, name);
-    const prepared = await prepareStart(options, { ...asked, requestId: name, start: 'overlapping' }, log);
+    const filled = await prepareStart(options, { ...asked, requestId: name, start: 'overlapping' }, log);
+    const prepared = filled.ok ? await withHolderLogin(filled.value, options) : filled;
     if (!prepared.ok) return prepared;
     const own = prepared.value.command;
     const words = argv === undefined ? own : { argv, entry: null, cwd: own.cwd };
@@ -110,9 +112,12 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   async function start(request: LaunchRequest): Promise<Outcome<Handle>> {
     const { activation } = request.activation;
     const isStale = !mint.justMinted.delete(activation) && request.launch.secrets.length > 0;
-    if (isStale && supervisor.recall(activation) === null) await refreshSecrets(request, filesOf(activation), options);
+    const isFirst = supervisor.recall(activation) === null;
+    if (isStale && isFirst) await refreshSecrets(request, filesOf(activation), options);
     const compiled = request.launch.compiled === undefined ? undefined : await options.compiled?.(request);
-    const prepared = await prepareStart(options, request, logPath(request.target, activation), compiled);
+    const filled = await prepareStart(options, request, logPath(request.target, activation), compiled);
+    // A repeat only finds the process, which keeps the login that it has.
+    const prepared = filled.ok && isFirst ? await withServiceLogin(filled.value, options) : filled;
     return prepared.ok ? supervisor.start(prepared.value) : prepared;
   }
 
@@ -209,7 +214,9 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     isAttended: (activation) => isAttended(options, activation),
     activationDirectory: (activation) => filesOf(activation).own,
     socketPath: (activation) => filesOf(activation).socket,
-    secretsChanged: (activation, launch) => secretsChanged(launch, filesOf(activation).keptSecrets, options),
+    secretsChanged: async (activation, launch, state) =>
+      (await secretsChanged(launch, filesOf(activation).keptSecrets, options)) ||
+      loginChanged(activation, state, options),
     async strayDatabases(request, activation) {
       const warnings = (await supervisor.strayDatabases?.(request, activation)) ?? [];
       return Promise.all(warnings.map((warning) => redact(activation, warning)));

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { MintRequest } from '@idunn/authority';
 import { type Header, type JsonObject, publicKeyOf, type SigningKey } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
+import { loginSecretNames } from './logins.ts';
 import type { ProbeWords } from './probe-words.ts';
 
 /** The observer's socket and the key that verifies its messages. */
@@ -58,7 +59,7 @@ export function launchDocument(minted: Minted): JsonObject {
             stores: state.stores.map(({ id, kind, path }) => ({ id, kind, path: join(state.root, path) })),
           },
     presenceEveryMs: presenceEveryMs(request.expected.health.freshnessMs),
-    secrets: launch.secrets.map((secret) => secret.name),
+    secrets: [...launch.secrets.map((secret) => secret.name), ...Object.values(loginSecretNames(state))],
     ...attended(request, probe),
   };
 }
@@ -67,7 +68,10 @@ export function launchDocument(minted: Minted): JsonObject {
 function attended({ health, launch, state }: MintRequest, probe: ProbeWords | null): JsonObject {
   if (health.kind === 'idunn' || probe === null) return {};
   const { intervalMs, timeoutMs, successes, failures } = health;
-  const bound = launch.secrets.flatMap(({ name, variables = [] }) => variables.map((variable) => [variable, name]));
+  const bound = [
+    ...launch.secrets.flatMap(({ name, variables = [] }) => variables.map((variable) => [variable, name])),
+    ...Object.entries(loginSecretNames(state)),
+  ];
   const named = probe.kind === 'command' && bound.length > 0 ? { secretVariables: Object.fromEntries(bound) } : {};
   // An older attendant ignores `socket`, and must not run the command outside the service.
   const withheld = 'socket' in probe ? { argv: [] } : {};

@@ -15,7 +15,7 @@ import { isErrno } from '@idunn/kernel';
 import type { SecretValue } from '../../system/secrets/records.ts';
 import { spansOf, timesOf, writeSpans } from './log-times.ts';
 import { textsOf } from './secret-texts.ts';
-import { keptValues } from './secrets.ts';
+import { keptValues, LOGIN_VARIABLE } from './secrets.ts';
 
 /** How many bytes are read from the end of a log to find its last lines. */
 const TAIL_BYTES = 65_536;
@@ -132,6 +132,7 @@ export const redactorFor = async (secrets: string): Promise<Redactor> => redacto
 export function redactorOf(secrets: readonly SecretValue[]): Redactor {
   const values: { name: string; value: string }[] = [];
   for (const { name, bytes } of secrets) {
+    if (name.startsWith(LOGIN_VARIABLE)) continue;
     const encoding = isUtf8(bytes) ? 'utf8' : 'latin1';
     for (const text of textsOf(bytes.toString(encoding), name)) {
       values.push({ name, value: Buffer.from(text, encoding).toString('latin1') });

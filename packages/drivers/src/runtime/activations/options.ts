@@ -1,5 +1,6 @@
 import type { LaunchRequest } from '@idunn/authority';
 import type { Clock, Digest, Outcome, SigningKey, Timers } from '@idunn/kernel';
+import type { DatabaseLogins } from '../../state/postgres/port.ts';
 import type { SecretSources } from '../../system/secrets/gather.ts';
 import type { ObserverEndpoint } from './launch-document.ts';
 
@@ -26,6 +27,8 @@ export interface WorkloadDriverOptions extends SecretSources {
    * files run.
    */
   readonly compiled?: (request: LaunchRequest) => Promise<Readonly<Record<string, string>>>;
+  /** Needed for a state in PostgreSQL. */
+  readonly logins?: DatabaseLogins;
   readonly clock: Clock;
   readonly timers: Timers;
   /** The minimum interval between two checks of a log's size. */

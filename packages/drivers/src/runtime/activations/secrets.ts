@@ -9,6 +9,9 @@ import { gatherSecrets, hurried, readSecret, type SecretSources, variablesOf } f
 import type { SecretValue } from '../../system/secrets/records.ts';
 import { type ActivationFiles, isSegment } from './activation-directory.ts';
 
+/** Begins the names of a login's variables. Most hold a host or a name, so logs hide only its URL and password. */
+export const LOGIN_VARIABLE = 'idunn.login-variable.';
+
 /** Reads Idunn's private copy of an activation's secrets. Returns none if the directory is gone. */
 export async function keptValues(kept: string): Promise<readonly SecretValue[]> {
   const names = (await namesIn(kept)).filter((name) => !name.endsWith(DRAFT));

@@ -14,6 +14,7 @@ export async function withDynamicUsers<Asked extends Pick<LaunchRequest, 'target
   if (!reserved.ok) return reserved;
   const { users, group } = reserved.value;
   // A gated program never runs beside its predecessor. It keeps one user, because it may own undeclared files.
-  const identity = asked.state?.lease === 'file' ? { users: [users[0]] as const, group } : reserved.value;
+  const isGated = asked.state?.lease === 'file' && asked.state.postgres?.overlap !== true;
+  const identity = isGated ? { users: [users[0]] as const, group } : reserved.value;
   return ok({ ...asked, launch: { ...asked.launch, identity } });
 }

@@ -11,6 +11,7 @@ import type { Ports } from '../activations/ports.ts';
 import type { Executing } from '../supervisor/executing.ts';
 import type { Joining } from '../supervisor/joining.ts';
 import type { GatedStarts, LocalProcesses, ManagedStarts, SeparateUsers, Supervisor } from '../supervisor/port.ts';
+import { removeOuterRelay, superviseOuterRelay } from './database-relay/outer-relays.ts';
 import { digestCache } from './digest-cache.ts';
 import { Execs } from './exec/execs.ts';
 import { FileDigests } from './file-digests.ts';
@@ -99,6 +100,7 @@ export function createProcessSupervisor(
   deaths.subscribe(({ activation }) => execs.endOf(activation, 'service-died'));
   const filesOf = (activation: string) => processFiles(roots.runtime, activation);
 
+  const closed = new AbortController();
   let loaded: Promise<ManagedSupervisor> | undefined;
   /** Loaded on first use, because most fleets use no manager. */
   function managed(): Promise<ManagedSupervisor> {
@@ -192,7 +194,9 @@ export function createProcessSupervisor(
     clearManagers: async (target) => (usesManagers() ? (await managed()).clear(target) : ok('removed')),
     watch(handle) {
       deaths.watch(handle, filesOf(handle.activation).alive);
-      if (handle.identity.manager !== undefined) void managed().then((part) => part.listen(handle.activation));
+      if (handle.identity.manager === undefined) return;
+      void managed().then((part) => part.listen(handle.activation));
+      void superviseOuterRelay(handle.activation, options, closed.signal);
     },
     subscribe: (listener) => deaths.subscribe(listener),
     async stop(handle, graceMs) {
@@ -239,6 +243,7 @@ export function createProcessSupervisor(
       if (usesManagers()) await (await managed()).forget(activation);
       await joins.forget(activation);
       if (ticket !== null) await cleanUp(activation, ticket.controlGroup);
+      await removeOuterRelay(activation, options);
       await removeScratch(roots, activation);
       if (found === 'absent') await markGone(files);
       const { orders, gate, opened, alive, output, process } = files;
@@ -246,6 +251,7 @@ export function createProcessSupervisor(
       for (const file of [orders, gate, opened, alive, output, process, files.ticket]) await unlinkIfThere(file);
     },
     close() {
+      closed.abort();
       deaths.close();
       joinedDeaths.close();
       rehearsals?.logs.close();

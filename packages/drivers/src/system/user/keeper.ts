@@ -54,7 +54,8 @@ export class StateAccess {
     });
   }
 
-  async #holder(state: StateContract): Promise<NamedWriter> {
+  /** Reads the root's copy of a PostgreSQL row, so that an absent server never closes the holder's files. */
+  async #holder({ postgres: _server, ...state }: StateContract): Promise<NamedWriter> {
     const rows = await this.#lease.read(state);
     if (rows.kind !== 'seen') return rows;
     const names = new Set(Object.values(rows.value).map(({ activation }) => activation));

@@ -1,5 +1,4 @@
 import { fileURLToPath } from 'node:url';
-import type { LaunchRequest } from '@idunn/authority';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { placePrivate } from '../../../system/files.ts';
 import { leaseFileOf } from '../../../system/user/lease-carriers.ts';
@@ -7,6 +6,8 @@ import type { RunsAs } from '../../../system/user/words.ts';
 import { endpointSocketIn } from '../../activations/activation-directory.ts';
 import type { LaunchWords } from '../../activations/launch-words.ts';
 import type { ImagePrograms } from '../../supervisor/manager.ts';
+import type { StartRequest } from '../../supervisor/start-request.ts';
+import { addressOf } from '../database-relay/addresses.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import type { Ticket } from '../ticket.ts';
 import type { GateOrders } from './orders.ts';
@@ -16,6 +17,10 @@ const launcherFile = import.meta.url.endsWith('.ts') ? './launcher.ts' : './laun
 const LAUNCHER = fileURLToPath(new URL(launcherFile, import.meta.url));
 const relayFile = import.meta.url.endsWith('.ts') ? './port-relay.ts' : './port-relay.js';
 const PORT_RELAY = fileURLToPath(new URL(relayFile, import.meta.url));
+const innerFile = import.meta.url.endsWith('.ts')
+  ? '../database-relay/inner-relay.ts'
+  : '../database-relay/inner-relay.js';
+const INNER_RELAY = fileURLToPath(new URL(innerFile, import.meta.url));
 const NODE_WORDS = ['--no-warnings', '--v8-pool-size=0'] as const;
 
 type Inside = ImagePrograms['inside'];
@@ -34,7 +39,7 @@ export interface LauncherBirth {
  * for the program. The launcher's environment holds only the activation's id and directory.
  */
 export async function orderLauncher(
-  request: LaunchRequest,
+  request: StartRequest,
   words: LaunchWords,
   wrapper: readonly string[],
   files: ProcessFiles,
@@ -48,13 +53,14 @@ export async function orderLauncher(
   const [program = words.argv[0], ...args] = [...wrapper, ...words.argv];
   const { manager } = request.launch;
   const port = manager?.driver === 'container' ? manager.port : undefined;
+  const ports = [port, ...(request.login?.socket ? [addressOf(request.login.url).port] : [])].map(String);
   const orders = {
     stateId: state?.stateId ?? '',
     opened: files.opened,
     lease: state === null ? null : leaseFileOf(state),
     ...(port === undefined
       ? {}
-      : { portRelay: [...nodeIn(inside), PORT_RELAY, endpointSocketIn(files.directory), `${port}`] as const }),
+      : { portRelay: [...nodeIn(inside), PORT_RELAY, endpointSocketIn(files.directory), ...ports] as const }),
     ...(probe && { probe }),
     argv: [program, ...args] as const,
   };
@@ -63,21 +69,21 @@ export async function orderLauncher(
   return ok({ ...launcher.value, gate: { ...launcher.value.gate, passing: digestJson(orders.argv) } });
 }
 
-/** Writes the orders of a task in a container. Its launcher waits for no grant, and starts no relay. */
+/** Writes the orders of a task in a container, or with a relay to its database. Its launcher waits for no grant. */
 export function orderTask(
-  request: LaunchRequest,
+  request: StartRequest,
   words: LaunchWords,
   files: ProcessFiles,
   runs: RunsAs | null,
-  inside: Inside,
-  streams: Inside['streams'] | null,
+  inside?: Inside,
+  streams?: Inside['streams'],
 ): Promise<Outcome<LauncherBirth>> {
   const orders = { stateId: '', lease: null, argv: words.argv, ...(streams && { streams }) };
   return placeOrders(request, words, files, runs, inside, orders);
 }
 
 async function placeOrders(
-  { activation: { activation }, launch }: LaunchRequest,
+  { activation: { activation }, launch, login }: StartRequest,
   words: LaunchWords,
   files: ProcessFiles,
   runs: RunsAs | null,
@@ -92,6 +98,7 @@ async function placeOrders(
     activation,
     socket: files.gate,
     ...(inside === undefined ? {} : { log: inside.log }),
+    ...(login?.socket && { databaseRelay: innerRelayWords(login.url, login.socket, inside) }),
     ...own,
     environment: words.environment,
   };
@@ -102,6 +109,23 @@ async function placeOrders(
     words: { argv, environment, entry: LAUNCHER, cwd: words.cwd },
     gate: { launcher: { argv: digestJson(argv), entry: LAUNCHER }, passing: null },
   });
+}
+
+function innerRelayWords(url: string, socket: string, inside: Inside | undefined): LaunchWords['argv'] {
+  const { host, port } = addressOf(url);
+  return [...nodeIn(inside), '--max-semi-space-size=1', INNER_RELAY, host, String(port), socket];
+}
+
+/** The command of a task in a sandbox. If its database needs a relay, that is a launcher, which starts both. */
+export async function behindRelay(
+  request: StartRequest,
+  words: LaunchWords,
+  files: ProcessFiles,
+  runs: RunsAs | null,
+): Promise<Outcome<LaunchWords>> {
+  if (request.login?.socket === undefined) return ok(words);
+  const launcher = await orderTask(request, words, files, runs);
+  return launcher.ok ? ok(launcher.value.words) : launcher;
 }
 
 const nodeIn = (inside: Inside | undefined) =>

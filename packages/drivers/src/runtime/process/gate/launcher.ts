@@ -4,6 +4,7 @@ import { createServer, type Socket } from 'node:net';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { READ_ROW } from '../../../state/sqlite-lease/tables.ts';
+import { comesToListen } from '../database-relay/listening.ts';
 import { runAsParent } from './as-parent.ts';
 import { enterContainer } from './in-container.ts';
 import { GATE_LINE_LIMIT_BYTES, type GateGrant, type GateOpened, type GateOrders, type GateRefusal } from './orders.ts';
@@ -24,6 +25,14 @@ const CONNECTION_LIMIT = 8;
 
 // Node ignores these signals, and ignored signals survive `exec`. Caught ones are reset to the default.
 for (const name of ['SIGPIPE', 'SIGXFSZ'] as const) process.on(name, () => {});
+
+if (orders.databaseRelay !== undefined) {
+  const [node, ...args] = orders.databaseRelay;
+  const env = { IDUNN_ACTIVATION: orders.activation };
+  // Detached, so that Ctrl-C and other signals to the program's process group do not reach it.
+  const relay = spawn(node, args, { stdio: ['ignore', 'pipe', 'inherit'], env, detached: true });
+  if (!(await comesToListen(relay))) throw new Error('the relay to the database did not start');
+}
 
 const server = createServer((socket) => {
   let text = '';

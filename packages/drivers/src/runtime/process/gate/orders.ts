@@ -15,6 +15,8 @@ export interface GateOrders {
   readonly streams?: readonly [string, string, string];
   /** For a container with a fixed port: the command of the port relay, which the launcher starts. */
   readonly portRelay?: readonly [string, ...string[]];
+  /** The command of the relay to the database. The launcher waits until it listens. */
+  readonly databaseRelay?: readonly [string, ...string[]];
   /** The command of the probe server, which reads the other fields of this object itself. */
   readonly probe?: { readonly server: readonly [string, ...string[]] };
   /** The program's command, preceded by any wrapper that sets limits. */

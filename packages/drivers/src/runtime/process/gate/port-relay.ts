@@ -6,9 +6,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 /**
  * Runs in a container whose program listens on a fixed port. It forwards connections from the activation's Unix socket
  * to that port, so two builds can run side by side and no port is published. The socket exists only while the program
- * listens, because a probe treats a connection as a sign of life. Arguments: the socket's path and the port.
+ * listens, because a probe treats a connection as a sign of life. Arguments: the socket's path, the port, and the
+ * port of the relay to the database, if there is one.
  */
-const [socket = '', word] = process.argv.slice(2);
+const [socket = '', word, databasePort] = process.argv.slice(2);
 const port = Number(word);
 
 const LOOK_MS = 20;
@@ -23,7 +24,7 @@ for (;;) await carry(await whenListening());
 
 async function whenListening(): Promise<string> {
   for (let looks = 0; ; ) {
-    const listeners = listening();
+    const listeners = listening().filter((one) => one.port !== Number(databasePort));
     const own = listeners.find((one) => one.port === port);
     if (own !== undefined) return own.host;
     if (listeners.length > 0 && ++looks === PATIENT_LOOKS) {

@@ -5,7 +5,7 @@ import { descendsFrom } from '../others.ts';
 const SIGTERM_BIT = 1n << 14n;
 
 const isOwnHelper = (pid: number): boolean =>
-  /\/(?:port-relay|probe-server)\.[jt]s\b/.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'));
+  /\/(?:port-relay|inner-relay|probe-server)\.[jt]s\b/.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'));
 
 /**
  * Whether a container's first process does not handle SIGTERM. The kernel then drops the signal, so a grace period

@@ -6,6 +6,7 @@ import type { LaunchWords } from '../../activations/launch-words.ts';
 import { probeEnvironment } from '../../activations/probe-words.ts';
 import type { ManagedStart, ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
+import { withWayToServer } from '../database-relay/addresses.ts';
 import { type LauncherBirth, orderLauncher, orderTask } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';
 import type { ProcessFiles } from '../process-files.ts';
@@ -13,7 +14,7 @@ import type { ProcessContext } from '../start.ts';
 import type { Ticket } from '../ticket.ts';
 import { bindsFor } from '../writable/binds.ts';
 import { namespaceFor } from '../writable/view.ts';
-import { ownProgram, pathsOf, withoutWrites } from './paths.ts';
+import { ownProgram, pathsOf, resolverFiles, withoutWrites } from './paths.ts';
 
 export interface LaunchOrder extends Pick<ManagedStart<ManagerContract>, 'attached' | 'isolation'> {
   /** A task is a companion, job, migration or command. It has no gate and no port. */
@@ -41,10 +42,13 @@ export interface ManagedLaunch extends Disposable {
 /** Prepares what a manager needs to start one program of a release. Starts nothing. */
 export async function prepareLaunch(
   manager: ProcessManager,
-  { role, request, files, runs, attached, isolation, wrapper }: LaunchOrder,
+  { role, request: asked, files, runs, attached, isolation, wrapper }: LaunchOrder,
   { options, digests }: Pick<ProcessContext, 'options'> & Partial<Pick<ProcessContext, 'digests'>>,
 ): Promise<Outcome<ManagedLaunch>> {
   const { images, isolates } = manager;
+  const reaching = await withWayToServer(asked, options);
+  if (!reaching.ok) return reaching;
+  const request = reaching.value;
   const program = await (images?.program(request) ?? executed(request.command, digests));
   if (!program.ok) return program;
   const { marks } = program.value;
@@ -52,7 +56,8 @@ export async function prepareLaunch(
   const binds = isolates ? await bindsFor({ ...request, copy: isolation?.copy ?? undefined }, runs, options) : ok({});
   if (!binds.ok) return binds;
   const isGated = request.start === 'gated';
-  const isImageTask = images !== undefined && role === 'task';
+  const needsLauncher = images !== undefined || request.login?.socket !== undefined;
+  const isLaunchedTask = needsLauncher && role === 'task';
   const minted = role === 'service' ? readOwnIfThere(files.probe) : null;
   const server = minted === null ? undefined : options.probeServer && ownProgram(options.probeServer, manager);
   const probe = server && {
@@ -62,15 +67,16 @@ export async function prepareLaunch(
     cwd: words.cwd,
     server: [...server.argv, files.orders] as const,
   };
-  const ordered = isImageTask
-    ? await orderTask(request, words, files, runs, images.inside, attached === undefined ? null : images.inside.streams)
-    : isGated || images !== undefined || probe !== undefined
+  const ordered = isLaunchedTask
+    ? await orderTask(request, words, files, runs, images?.inside, attached && images?.inside.streams)
+    : isGated || needsLauncher || probe !== undefined
       ? await orderLauncher(request, words, [], files, runs, images?.inside, probe)
       : ok(null);
   if (!ordered.ok) return ordered;
   const launcher = ordered.value;
   const { read, write } = pathsOf(request, program.value.words, launcher?.words ?? null, files, options);
-  const more = [isImageTask ? files.orders : [], wrapper?.read ?? [], server?.read ?? []].flat();
+  const resolver = role === 'task' && isolation?.network === true && images === undefined ? resolverFiles() : [];
+  const more = [isLaunchedTask ? files.orders : [], wrapper?.read ?? [], server?.read ?? [], resolver].flat();
   const needed = { read: [...new Set([...read, ...more])], write };
   const paths = attached?.isReadOnly === true ? withoutWrites(needed, request.state) : needed;
   const opened = isolates ? ok(null) : await namespaceFor(request, runs, options);

@@ -1,3 +1,4 @@
+import { existsSync, realpathSync } from 'node:fs';
 import { findPackageJSON } from 'node:module';
 import { basename, dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -12,7 +13,11 @@ import type { ProcessFiles } from '../process-files.ts';
 
 type Paths = ManagedStart<ManagerContract>['paths'];
 
-const packageOf = (file: string): string => dirname(findPackageJSON(pathToFileURL(file)) ?? file);
+export const packageOf = (file: string): string => dirname(findPackageJSON(pathToFileURL(file)) ?? file);
+
+/** A migration cannot see /run, where most systems keep the file that names their DNS servers. */
+export const resolverFiles = (): readonly string[] =>
+  ['/etc/resolv.conf'].filter(existsSync).map((path) => realpathSync(path));
 
 /** One of Idunn's own Node programs as a managed process starts it, and the paths that it needs there. */
 export function ownProgram(
@@ -46,6 +51,7 @@ export function pathsOf(
     ...(request.launch.program.kind === 'image' ? [] : programs.filter((path) => path !== undefined)),
     ...(request.compiled ?? []),
     ...(observer === null ? [] : [dirname(observer.socket)]),
+    ...(request.login?.socket ? [dirname(request.login.socket)] : []),
     ...(launcher?.entry ? [packageOf(launcher.entry)] : []),
   ].filter((path) => !path.startsWith(`${release}/`));
   return {

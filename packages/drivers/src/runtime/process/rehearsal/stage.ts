@@ -12,10 +12,13 @@ import { openWay } from '../../../system/user/way.ts';
 import { type RunsAs, userWords } from '../../../system/user/words.ts';
 import { prepareStart } from '../../activations/driver.ts';
 import type { LaunchWords } from '../../activations/launch-words.ts';
+import { loginSecret, withLogin } from '../../activations/logins.ts';
 import { probeEnvironment, probeWords } from '../../activations/probe-words.ts';
 import { placeSecrets } from '../../activations/secrets.ts';
 import type { ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
+import { throughLoopback } from '../database-relay/addresses.ts';
+import { behindRelay } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';
 import { ownProgram } from '../managed/paths.ts';
 import { groupOf, type ProcessContext } from '../start.ts';
@@ -56,7 +59,7 @@ type Replace = (program: LaunchWords) => Promise<LaunchWords>;
 
 /**
  * Creates an activation directory without keys or signed documents, so that the program cannot report presence. The
- * secrets are the real ones.
+ * secrets are the real ones, but the only login is that of the request's database (P5).
  */
 export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>> {
   const { request, place, manager, sandbox, options } = staging;
@@ -79,13 +82,16 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const before = manager ? [] : [...userWords(runs), ...openFiles.value];
   const companions = companionWords(context, before);
   if (!companions.ok) return companions;
-  await placeSecrets(files, staging.secrets);
+  const isOffline = (manager ?? sandbox) !== null && request.rehearsal.network !== true;
+  const login = request.database && (await throughLoopback(request.database, isOffline ? 'own' : 'shared'));
+  await placeSecrets(files, [...staging.secrets, ...(login ? [loginSecret(login.url)] : [])]);
   if (runs !== null) for (const directory of [files.directory, copy]) await giveTo(directory, runs);
   await placePrivate(files.launch, '{}\n');
   const limits = { ...withRehearser(launch.limits), ...(manager === null && { openFiles: null }) };
   const asked = { requestId: place.id, target, activation, release, launch: { ...launch, limits }, state };
-  const start = await prepareStart(options, { ...asked, start: 'embedded' }, place.log);
-  if (!start.ok) return start;
+  const prepared = await prepareStart(options, { ...asked, start: 'embedded' }, place.log);
+  if (!prepared.ok) return prepared;
+  const start = withLogin(prepared.value, login);
   const seen = { launch, state, tree: treeOf(launch, (artifact) => artifactFile(artifact, '')) };
   const directory = manager ? files.directory : files.own;
   const [ordersFile, result] = [join(directory, 'rehearsal.json'), join(directory, 'result.json')];
@@ -99,8 +105,13 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
       companions: companions.value.map((one) => (manager?.images ? { ...one, cwd } : one)),
       // The rehearser is inside the container already, so it needs no probe server.
       probe:
-        manager && 'socket' in probe
-          ? { kind: 'command', argv: probe.argv, environment: probeEnvironment(environment), cwd }
+        probe.kind === 'command'
+          ? {
+              kind: 'command',
+              argv: [...('socket' in probe ? before : []), ...probe.argv],
+              environment: probeEnvironment(environment),
+              cwd,
+            }
           : probe,
       endpoint: activation.endpoint,
       socket: launch.endpoint?.socket === true ? files.endpoint : null,
@@ -115,11 +126,11 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
     const marks = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
     return { argv: [...rehearser.argv, ordersFile], environment: marks, entry: null, cwd };
   };
-  if (manager === null) return ok({ seen, result, run: inSandbox(staging, start.value, runs, replace) });
+  if (manager === null) return ok({ seen, result, run: inSandbox(staging, start, runs, replace) });
   await writeDurably(place.contract, JSON.stringify(launch.manager), 0o600);
   const wrapper = { replace, read: [...rehearser.read, ...hostInterpreters(launch).map(({ path }) => path)] };
   const isolation = { copy, network: request.rehearsal.network === true, hidden: [] };
-  const order = { role: 'service', request: start.value, files, runs, wrapper, isolation } as const;
+  const order = { role: 'service', request: start, files, runs, wrapper, isolation } as const;
   return ok({ seen, result, run: (signal) => runUnderManager(manager, order, options, signal) });
 }
 
@@ -141,7 +152,11 @@ function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null,
     if (!writable.ok) return writable;
     const program = await executed(request.command);
     if (!program.ok) return program;
-    const words = await replace(program.value.words);
+    // This launcher has the daemon's user, so its orders lie where the program's user cannot change them.
+    const own = { ...files, orders: join(files.own, 'orders.json') };
+    const relayed = await behindRelay(request, await replace(program.value.words), own, null);
+    if (!relayed.ok) return relayed;
+    const words = relayed.value;
     const view = {
       copy,
       stateRoot: staging.request.state.root,

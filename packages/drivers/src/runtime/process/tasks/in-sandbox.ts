@@ -1,5 +1,8 @@
+import { dirname } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
+import { behindRelay } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';
+import { packageOf, resolverFiles } from '../managed/paths.ts';
 import type { ProcessContext } from '../start.ts';
 import { prepareView } from '../writable/view.ts';
 import { runAsChild } from './runner.ts';
@@ -15,7 +18,7 @@ export interface Sandbox {
 
 /** Prepares a task as a child of the daemon, in a control group named after its run. */
 export async function inSandbox(
-  { request, files, runs, copy, hidden, sockets }: Task,
+  { request, files, runs, copy, network, hidden, sockets }: Task,
   { bubblewrap, temporary }: Sandbox,
   { options, machine }: ProcessContext,
 ): Promise<Outcome<RunTask>> {
@@ -36,7 +39,16 @@ export async function inSandbox(
     interpreter: words.argv[0].startsWith(release) ? null : words.argv[0],
     hidden,
     sockets,
+    network,
   };
-  const sandbox = bubblewrap === null ? [] : migrationSandbox(bubblewrap, view);
-  return ok((signal) => runAsChild({ request, files, runs, words, sandbox }, { options, machine }, signal));
+  // The tasks of one run share the launcher's orders, so each writes them only when its turn has come.
+  return ok(async (signal) => {
+    const first = await behindRelay(request, words, files, runs);
+    if (!first.ok) return first;
+    const socket = request.login?.socket;
+    const relay = socket ? [dirname(socket), process.execPath, packageOf(first.value.entry ?? '')] : [];
+    const shown = [...relay, ...(network ? resolverFiles() : [])];
+    const sandbox = bubblewrap === null ? [] : migrationSandbox(bubblewrap, { ...view, shown });
+    return runAsChild({ request, files, runs, words: first.value, sandbox }, { options, machine }, signal);
+  });
 }

@@ -22,12 +22,14 @@ import type { RunsAs } from '../../../system/user/words.ts';
 import { launchWords } from '../../activations/launch-words.ts';
 import { LogKeeper, scrubLogs } from '../../activations/log-keeper.ts';
 import { logPathIn } from '../../activations/log-names.ts';
+import { loginSecret, withLogin } from '../../activations/logins.ts';
 import { Redactors } from '../../activations/redactors.ts';
 import { placeSecrets, rememberSecrets } from '../../activations/secrets.ts';
 import { withDynamicUsers } from '../../activations/users.ts';
 import { firstLinesOf, linesOf, wholeLog, withKeptLog } from '../../logs/failure-log.ts';
 import type { ProcessManager } from '../../supervisor/manager.ts';
 import type { SeparateUsers } from '../../supervisor/port.ts';
+import { throughLoopback } from '../database-relay/addresses.ts';
 import { closeOutput } from '../output.ts';
 import { processFiles } from '../process-files.ts';
 import { keptToCopy } from '../rehearsal/exposure.ts';
@@ -81,7 +83,7 @@ export class MigrationPrograms implements MigrationTasks {
     return steps.ok ? ok({ count: steps.value.length, run: (signal) => this.#run(run, steps.value, signal) }) : steps;
   }
 
-  async #prepare({ id, change, log, copy }: TaskRun): Promise<Outcome<readonly Ready[]>> {
+  async #prepare({ id, change, log, copy, database }: TaskRun): Promise<Outcome<readonly Ready[]>> {
     if (programStepsOf(change).length === 0) return ok([]);
     const { options, machine, digests, directory } = this.#deps;
     const plan = await withDynamicUsers(this.#deps, change.plan);
@@ -108,15 +110,18 @@ export class MigrationPrograms implements MigrationTasks {
     const temporary = join(directory, id, 'tmp');
     for (const made of [temporary, dirname(log)]) await makeDirectory(made);
     await placePrivate(join(directory, id, 'run.json'), JSON.stringify({ ...place, log }));
-    const remembered = await rememberSecrets(options, target, id, secrets.value);
+    const login = database && (await throughLoopback(database, sandbox.ok ? 'own' : 'shared'));
+    const given = [...secrets.value, ...(login ? [loginSecret(login.url)] : [])];
+    const remembered = await rememberSecrets(options, target, id, given);
     if (!remembered.ok) return remembered;
-    await placeSecrets(files, secrets.value);
-    if (runs !== null) for (const given of [files.directory, temporary]) await giveTo(given, runs);
+    await placeSecrets(files, given);
+    if (runs !== null) for (const path of [files.directory, temporary]) await giveTo(path, runs);
     await letPass(dirname(files.directory));
     const artifactFile = (artifact: string, path: string) => options.artifactFile(change.release, artifact, path);
     const confined = { bubblewrap: sandbox.ok ? sandbox.value : null, temporary };
     // Bubblewrap fails if a socket has gone by its start. Only a rehearsal can fail at no cost.
-    const unreachable = { hidden: this.#deps.hidden(), sockets: copy === undefined ? [] : await listeningPaths() };
+    const sockets = copy === undefined ? [] : (await listeningPaths()).filter((path) => path !== login?.socket);
+    const reach = { hidden: this.#deps.hidden(), sockets, network: login !== undefined && login.socket === undefined };
     const logLimits = { bytes: launch.limits.logBytes, files: launch.limits.logFiles };
     const shared = {
       requestId: id,
@@ -142,8 +147,8 @@ export class MigrationPrograms implements MigrationTasks {
       if (!passable.ok) return passable;
       const environment = { ...filled.value.environment, ...variablesOf(launch.secrets, secrets.value) };
       const command = { ...filled.value, environment };
-      const request = { ...shared, launch: step.launch, activation: context.activation, command };
-      const task = { request, files, runs, copy: copy ?? null, ...unreachable };
+      const request = withLogin({ ...shared, launch: step.launch, activation: context.activation, command }, login);
+      const task = { request, files, runs, copy: copy ?? null, ...reach };
       const prepared = await (manager ? this.#underManager(task, manager) : inSandbox(task, confined, this.#deps));
       if (!prepared.ok) return prepared;
       ready.push({ ...step, place, run: prepared.value });
@@ -153,11 +158,14 @@ export class MigrationPrograms implements MigrationTasks {
     return ok(ready);
   }
 
-  async #underManager({ copy, hidden, sockets, ...task }: Task, manager: ProcessManager): Promise<Outcome<RunTask>> {
+  async #underManager(
+    { copy, network, hidden, sockets, ...task }: Task,
+    manager: ProcessManager,
+  ): Promise<Outcome<RunTask>> {
     // Loads an image now, so that the service does not wait for that while it is stopped.
     const loaded = await manager.images?.program(task.request);
     if (loaded?.ok === false) return loaded;
-    const isolation = { copy, network: false, hidden: [...SOCKETS, ...hidden, ...sockets] };
+    const isolation = { copy, network, hidden: [...SOCKETS, ...hidden, ...sockets] };
     return ok((signal) => runUnderManager(manager, { ...task, role: 'task', isolation }, this.#deps.options, signal));
   }
 

@@ -20,6 +20,9 @@ export interface MigrationSight {
   readonly hidden: readonly string[];
   /** The paths of listening sockets. Each is masked, unless its directory already is. */
   readonly sockets: readonly string[];
+  /** Further paths that it may read. */
+  readonly shown: readonly string[];
+  readonly network: boolean;
   readonly cwd: string;
 }
 
@@ -29,7 +32,7 @@ const TEMPORARY = ['/tmp', '/var/tmp'];
 /** Where servers keep their sockets. MySQL on Fedora and its relatives has it beside its data. */
 export const SOCKETS = ['/run', '/var/lib/mysql'];
 
-/** The argv prefix of the sandbox: a read-only machine without network or server sockets. */
+/** The argv prefix of the sandbox: a read-only machine without server sockets. */
 export function migrationSandbox(bubblewrap: string, view: MigrationSight): readonly string[] {
   const covered = [...TEMPORARY, ...SOCKETS, ...view.hidden].filter(existsSync).map((path) => realpathSync(path));
   const replaced = [...covered, '/dev', ...namesOf(view.state.root)];
@@ -41,12 +44,13 @@ export function migrationSandbox(bubblewrap: string, view: MigrationSight): read
     ...[...new Set(covered)].map((path): Mount => [path, cover(path, view.temporary)]),
     ...[...new Set(sockets)].map((path): Mount => [path, ['--ro-bind', '/dev/null', path]]),
     ...interpreterPaths(view.interpreter, covered).map(show),
+    ...view.shown.flatMap(namesOf).map(show),
     ...namesOf(view.release).map(show),
     ...namesOf(view.activationDirectory).map(show),
     ...namesOf(view.state.root).map((path): Mount => [path, [...parentOf(path), '--bind', view.state.source, path]]),
   ];
   return [
-    [bubblewrap, '--unshare-net', '--unshare-pid', '--unshare-ipc', '--die-with-parent'],
+    [bubblewrap, ...(view.network ? [] : ['--unshare-net']), '--unshare-pid', '--unshare-ipc', '--die-with-parent'],
     READ_ONLY_MACHINE,
     // The deeper mount wins, and of two at one path the later.
     ...mounts.toSorted(([a], [b]) => a.length - b.length).map(([, words]) => words),

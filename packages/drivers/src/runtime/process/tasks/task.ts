@@ -5,7 +5,7 @@ import type { RunsAs } from '../../../system/user/words.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import type { ProcessFiles } from '../process-files.ts';
 
-/** A program of a release that runs to its end outside any activation, and without a network. */
+/** A program of a release that runs to its end outside any activation. */
 export interface Task {
   /** Its `activation` holds the id of the run. */
   readonly request: StartRequest & { readonly state: StateContract };
@@ -13,6 +13,8 @@ export interface Task {
   readonly runs: RunsAs | null;
   /** A copy of the state, which the program sees in its place. */
   readonly copy: string | null;
+  /** Only a migration of a live PostgreSQL database has the network. */
+  readonly network: boolean;
   /** Idunn's own directories, all states, and the files of secrets. */
   readonly hidden: readonly string[];
   /** Paths on which servers listen. */

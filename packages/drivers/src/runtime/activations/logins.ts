@@ -1,0 +1,110 @@
+import { join } from 'node:path';
+import type { LaunchRequest } from '@idunn/authority';
+import { digestBytes, type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
+import { loginVariables, type StateContract } from '@idunn/release';
+import { placePrivate, readOwnIfThere } from '../../system/files.ts';
+import type { SecretValue } from '../../system/secrets/records.ts';
+import type { StartRequest } from '../supervisor/start-request.ts';
+import { activationFiles } from './activation-directory.ts';
+import type { WorkloadDriverOptions } from './options.ts';
+import { LOGIN_VARIABLE, rememberSecrets } from './secrets.ts';
+
+// A PostgreSQL login joins Idunn's private copy of the activation's secrets. There the redaction of logs and the
+// attendant find it. The program gets no file, because a plain `exec` could read that.
+
+const LOGIN = 'idunn.login';
+/** Two processes of one activation may start at once, and would write the same file. */
+const turns = new Turns();
+
+const secretOf = (name: string, text: string): SecretValue => ({ name, bytes: Buffer.from(text) });
+
+const keptFile = ({ roots }: WorkloadDriverOptions, activation: string, name: string): string =>
+  join(activationFiles(roots.runtime, activation).keptSecrets, name);
+
+/** The secret that keeps the password of a rehearsal or a migration out of its log. */
+export const loginSecret = (url: string): SecretValue => secretOf(LOGIN, url);
+
+/** For each variable of a login, the name of the secret from which the attendant fills it for a probe command. */
+export const loginSecretNames = (state: StateContract | null): Record<string, string> =>
+  Object.fromEntries(
+    Object.keys(state?.postgres?.variables ?? {})
+      .toSorted()
+      .map((variable, at) => [variable, `${LOGIN_VARIABLE}${at}`]),
+  );
+
+/** Adds the variables of a login to a command. */
+export function withLogin<Request extends StartRequest>(request: Request, login: StartRequest['login']): Request {
+  const { state, command } = request;
+  if (login === undefined || state?.postgres === undefined) return request;
+  const environment = { ...command.environment, ...loginVariables(state.postgres, login.url) };
+  return { ...request, login, command: { ...command, environment } };
+}
+
+/** Gives the main process its login. It is read at the start, so a spare activation has today's address. */
+export async function withServiceLogin(
+  request: StartRequest,
+  options: WorkloadDriverOptions,
+): Promise<Outcome<StartRequest>> {
+  const { state } = request;
+  if (state?.postgres === undefined) return ok(request);
+  const url = await urlOf(state, 'service', request.activation.activation, options);
+  if (!url.ok) return url;
+  const filled = loginVariables(state.postgres, url.value);
+  const values = Object.entries(loginSecretNames(state)).map(([key, name]) => secretOf(name, filled[key] ?? ''));
+  const kept = await keep(request, [loginSecret(url.value), ...values], options);
+  return kept.ok ? ok(withLogin(request, { url: url.value })) : kept;
+}
+
+/** Gives a companion, a job or `exec --with-lease` the login that ends with the lease (P1). */
+export async function withHolderLogin(
+  request: StartRequest,
+  options: WorkloadDriverOptions,
+): Promise<Outcome<StartRequest>> {
+  const { state, requestId } = request;
+  if (state?.postgres === undefined) return ok(request);
+  const { activation } = request.activation;
+  const url = await urlOf(state, 'holder', activation, options);
+  if (!url.ok) {
+    return refused(refusal('join-closed', `${requestId} cannot start in ${activation}. ${url.refusal.reason}`));
+  }
+  // An activation that gets the lease again has another role, and its logs may show both.
+  const role = digestBytes(new URL(url.value).username).slice(-8);
+  const kept = await keep(request, [secretOf(`${LOGIN}.${role}`, url.value)], options);
+  return kept.ok ? ok(withLogin(request, { url: url.value })) : kept;
+}
+
+/** Whether a new start would get another URL. A new password of Idunn's own role changes nothing for the program. */
+export async function loginChanged(
+  activation: string,
+  state: StateContract | undefined,
+  options: WorkloadDriverOptions,
+): Promise<boolean> {
+  if (state?.postgres === undefined) return false;
+  const given = readOwnIfThere(keptFile(options, activation, LOGIN));
+  const url = await urlOf(state, 'service', activation, options);
+  return !url.ok || (given !== null && given !== url.value);
+}
+
+function urlOf(
+  state: StateContract,
+  kind: 'service' | 'holder',
+  activation: string,
+  { logins }: WorkloadDriverOptions,
+): Promise<Outcome<string>> {
+  if (logins === undefined) throw new TypeError('this driver was made without logins');
+  return logins.urlOf(state, { kind, activation });
+}
+
+function keep(
+  { target, activation: { activation } }: LaunchRequest,
+  values: readonly SecretValue[],
+  options: WorkloadDriverOptions,
+): Promise<Outcome<'kept'>> {
+  const fileOf = (name: string): string => keptFile(options, activation, name);
+  return turns.take(activation, async () => {
+    const fresh = values.filter(({ name, bytes }) => readOwnIfThere(fileOf(name)) !== bytes.toString());
+    const remembered = await rememberSecrets(options, target, activation, fresh);
+    if (remembered.ok) for (const { name, bytes } of fresh) await placePrivate(fileOf(name), bytes);
+    return remembered;
+  });
+}
