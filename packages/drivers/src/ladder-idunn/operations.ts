@@ -36,7 +36,7 @@ export interface FleetOptions {
  * Release operations over one fleet: a namespace is the fleet's id, a workload a target, a release a build by its
  * digest. A build is carried in as a signed export, admitted by a signed release authorization, and sealed without
  * building.
- * Targets are not put to sleep and hosts are not switched here; both are refused by name.
+ * A whole fleet is not put to sleep and hosts are not switched here; both are refused by name.
  */
 export function fleetOperations(options: FleetOptions): ReleaseOperations {
   const { client } = options;
@@ -128,11 +128,43 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
       return { kind: 'failed', because: `${workload} is admitted and not ready` };
     },
 
+    controlOf: (target, deadlineMs) => ({
+      async stop(_, { namespace }) {
+        const read = await status(namespace);
+        if (!read.ok) return read;
+        const build = read.value.targets.find((one) => one.target === target)?.admitted?.build ?? null;
+        const down = await carryOut(options, { kind: 'down', target }, deadlineMs);
+        return down.ok ? ok(build) : down;
+      },
+      // A deployment, so that the build's release command brings the copy up to its schema.
+      start: async (_clearance, _slot, build) =>
+        typeof build === 'string'
+          ? carryOut(options, { kind: 'rollback', target, to: build }, deadlineMs)
+          : ok(undefined),
+    }),
+
     sleep: async () => later('putting a fleet to sleep'),
     wake: async () => later('waking a fleet'),
     routeHost: async () => later('switching a host between fleets'),
     dropRoute: async () => later('switching a host between fleets'),
   };
+}
+
+type Order = { readonly target: string } & (
+  | { readonly kind: 'down' }
+  | { readonly kind: 'rollback'; readonly to: string }
+);
+
+/** Submits a command, and waits for its outcome. */
+async function carryOut(options: FleetOptions, order: Order, deadlineMs: number): Promise<Outcome<void>> {
+  const operationId = risingId(options.ids, options.clock, 'ladder');
+  const receipt = outcomeOf(await commanded(options, { ...order, operationId, reason: 'a ladder replaces its data' }));
+  if (!receipt.ok) return receipt;
+  const { target: workload, kind } = order;
+  const end = await followRollout(options, { workload, transaction: receipt.value.transaction, deadlineMs }, () => {});
+  if (end.kind === 'ready') return ok(undefined);
+  const reason = `${workload} did not ${kind === 'down' ? 'stop' : 'start'}${end.kind === 'failed' ? `: ${end.because}` : ' in time.'}`;
+  return refused(refusal('fleet-refused', reason, { remedy: `See idunn status ${workload} in that fleet.` }));
 }
 
 /** How often, and after what pause, a command is retried if its response was lost. */

@@ -45,7 +45,7 @@ export async function followRollout(
 }
 
 function endOf(result: { readonly outcome: string; readonly refusal: { readonly reason: string } | null }): RolloutEnd {
-  if (result.outcome === 'admitted' || result.outcome === 'unchanged') return { kind: 'ready' };
+  if (['admitted', 'unchanged', 'done'].includes(result.outcome)) return { kind: 'ready' };
   const why = result.refusal === null ? '' : `: ${result.refusal.reason}`;
   return { kind: 'failed', because: `the deployment ended ${result.outcome}${why}` };
 }

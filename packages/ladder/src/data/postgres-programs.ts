@@ -1,7 +1,15 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
+import { literal } from '../postgres/likeness.ts';
+import {
+  CONNECT,
+  environmentOf,
+  PostgresError,
+  PROGRAM_DEADLINE_MS,
+  type ProgramRun,
+  STDERR_LIMIT,
+} from '../postgres/run.ts';
 
 /** One database, as PostgreSQL's own programs reach it. */
 export interface PostgresConnection {
@@ -26,48 +34,23 @@ export const POSTGRES_PROGRAMS: PostgresPrograms = {
   pgDump: '/usr/bin/pg_dump',
   pgRestore: '/usr/bin/pg_restore',
   psql: '/usr/bin/psql',
-  deadlineMs: 6 * 3_600_000,
+  deadlineMs: PROGRAM_DEADLINE_MS,
 };
 
-const OUTPUT_LIMIT_BYTES = 16 * 1024 * 1024;
-const STDERR_LIMIT = 4_000;
-
-/** The error output of a PostgreSQL program that failed. */
-export class PostgresError extends Error {}
-
-/** The arguments that name a database. Throws `PostgresError` for a name that would be read as something else. */
-function reaching({ host, port, user, database }: PostgresConnection): readonly string[] {
+/** How a program reaches the database. Throws `PostgresError` for a name that would be read as something else. */
+export function reaching(connection: PostgresConnection, { deadlineMs }: PostgresPrograms): ProgramRun {
+  const { host, port, user, database, passwordFile } = connection;
   if (!/^[A-Za-z0-9_][A-Za-z0-9_$-]*$/.test(database)) throw new PostgresError(`invalid database name: ${database}`);
-  return [`--host=${host}`, `--port=${port}`, `--username=${user}`, '--no-password', `--dbname=${database}`];
+  const variables = {
+    PGHOST: host,
+    PGPORT: String(port),
+    PGUSER: user,
+    PGDATABASE: database,
+    PGAPPNAME: 'idunn-ladder',
+    ...(passwordFile === undefined ? {} : { PGPASSFILE: passwordFile }),
+  };
+  return { variables, deadlineMs };
 }
-
-/** PostgreSQL's programs inherit nothing from Idunn's environment. */
-const environmentFor = ({ passwordFile }: PostgresConnection): NodeJS.ProcessEnv => ({
-  PATH: '/usr/bin:/bin',
-  LC_ALL: 'C.UTF-8',
-  PGTZ: 'UTC',
-  PGCONNECT_TIMEOUT: '10',
-  PGAPPNAME: 'idunn-ladder',
-  ...(passwordFile === undefined ? {} : { PGPASSFILE: passwordFile }),
-});
-
-/** Runs one program to completion. Throws `PostgresError` with the end of its error output. */
-export async function runProgram(
-  program: string,
-  connection: PostgresConnection,
-  argv: readonly string[],
-  deadlineMs: number,
-): Promise<void> {
-  const options = { env: environmentFor(connection), timeout: deadlineMs, maxBuffer: OUTPUT_LIMIT_BYTES };
-  await promisify(execFile)(program, [...reaching(connection), ...argv], options).catch((error: Failed) => {
-    throw new PostgresError((error.stderr ?? '').trim().slice(-STDERR_LIMIT) || error.message);
-  });
-}
-
-/** Quotes a string as an SQL literal. */
-export const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`;
-
-type Failed = Error & { readonly stderr?: string };
 
 /**
  * One session of psql that statements are sent to one by one, so that a snapshot or a transaction lives between them.
@@ -80,10 +63,11 @@ export class PsqlSession {
   #said = '';
   #asked = 0;
 
-  constructor(connection: PostgresConnection, { psql, deadlineMs }: PostgresPrograms) {
+  constructor(connection: PostgresConnection, programs: PostgresPrograms) {
+    const { psql, deadlineMs } = programs;
     const argv = ['--no-psqlrc', '--no-align', '--tuples-only', '--set=ON_ERROR_STOP=1', '--set=VERBOSITY=terse'];
-    this.#child = spawn(psql, [...reaching(connection), ...argv], {
-      env: environmentFor(connection),
+    this.#child = spawn(psql, [...CONNECT, ...argv], {
+      env: environmentOf(reaching(connection, programs)),
       timeout: deadlineMs,
       stdio: ['pipe', 'pipe', 'pipe'],
     });

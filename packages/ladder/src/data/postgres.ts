@@ -2,18 +2,18 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import type { Slot } from '../ladder/model.ts';
+import { dump, load } from '../postgres/dump.ts';
+import { giveAll, liken, literal, originOf } from '../postgres/likeness.ts';
+import { PostgresError } from '../postgres/run.ts';
 import type { AppData } from './app-data.ts';
 import { entitled } from './entitled.ts';
-import { giveAll, liken, originOf } from './postgres-likeness.ts';
 import {
   inSession,
-  literal,
   POSTGRES_PROGRAMS,
   type PostgresConnection,
-  PostgresError,
   type PostgresPrograms,
   type PsqlSession,
-  runProgram,
+  reaching,
 } from './postgres-programs.ts';
 import { part } from './report.ts';
 import { type AppControl, standing } from './standing.ts';
@@ -62,9 +62,8 @@ export function postgresData(options: PostgresOptions): AppData {
           const watermark = options.watermark ? await watermarkOf(session, options.watermark) : null;
           const [tables = ''] = await session.ask(COUNT_TABLES);
           const roles = await session.ask(OWNING_ROLES);
-          const argv = ['--format=custom', '--no-owner', '--no-privileges', `--snapshot=${snapshot}`];
-          const file = `--file=${join(staging, POSTGRES_DUMP)}`;
-          await runProgram(programs.pgDump, connection, [...argv, file], programs.deadlineMs);
+          const argv = ['--no-privileges', `--snapshot=${snapshot}`];
+          await dump(programs.pgDump, { ...reaching(connection, programs), file: join(staging, POSTGRES_DUMP), argv });
           const foreign = part.skipped(
             'owners and privileges',
             'what is loaded belongs to the owner of the database that it replaces',
@@ -77,16 +76,15 @@ export function postgresData(options: PostgresOptions): AppData {
     async load(clearance, slot, staging, token) {
       const may = entitled(clearance, slot, token);
       if (!may.ok) return may;
-      const dump = join(staging, POSTGRES_DUMP);
-      if (!existsSync(dump))
-        return refused(refusal('data-unusable', `The copy cannot be loaded: ${dump} does not exist.`));
+      const file = join(staging, POSTGRES_DUMP);
+      if (!existsSync(file))
+        return refused(refusal('data-unusable', `The copy cannot be loaded: ${file} does not exist.`));
       return answered(locate(slot), (connection) =>
         inSession(maintenanceOf(connection), programs, async (maintenance) => {
           const names = namesFor(connection);
           const replaced = await begin(maintenance, names);
           const incoming = { ...connection, database: names.incoming };
-          const argv = ['--exit-on-error', '--single-transaction', '--no-owner', '--no-privileges', dump];
-          await runProgram(programs.pgRestore, incoming, argv, programs.deadlineMs);
+          await load(programs.pgRestore, { ...reaching(incoming, programs), file });
           const tables = await settled(incoming, programs, names);
           await exchange(maintenance, names, replaced);
           return ok({ parts: [part.complete('database', tables)] });

@@ -1,4 +1,5 @@
 import type { Digest, Evidence, JsonObject, Outcome } from '@idunn/kernel';
+import type { AppControl } from '../data/standing.ts';
 import type { Clearance } from '../guard/clearance.ts';
 
 /** One thing that runs in a namespace. */
@@ -107,4 +108,6 @@ export interface HostRoute {
 export interface ReleaseOperations extends ReleaseReadings, ReleaseChanges {
   /** Describes the cluster or fleet, for display. */
   readonly description: string;
+  /** Stops one workload for a data move, and starts it again. Without this, the whole namespace sleeps. */
+  controlOf?(workload: string, deadlineMs: number): AppControl;
 }

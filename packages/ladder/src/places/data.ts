@@ -13,7 +13,7 @@ export const STANDSTILL_MS = 10 * 60_000;
 /** The data of one slot, as its place describes it. `operations` puts the slot to sleep if the place requires that. */
 export function dataAt(place: DataPlace, operations: ReleaseOperations | null): AppData {
   const { description } = place;
-  const standing = place.standstill === 'sleep' && operations !== null ? asleep(operations) : NOTHING_RUNS;
+  const standing = controlOf(place, operations);
   switch (place.kind) {
     case 'sqlite':
       return sqliteData({
@@ -42,6 +42,12 @@ export function dataAt(place: DataPlace, operations: ReleaseOperations | null): 
 type Marks = NonNullable<Extract<DataPlace, { kind: 'sqlite' }>['watermark']>;
 
 const marks = ({ mark, count }: Marks) => ({ count, ...(mark === undefined ? {} : { mark }) });
+
+function controlOf(place: DataPlace, operations: ReleaseOperations | null): AppControl {
+  if (place.standstill !== 'sleep' || operations === null) return NOTHING_RUNS;
+  const target = place.kind === 'postgres' ? place.target : undefined;
+  return (target === undefined ? null : operations.controlOf?.(target, STANDSTILL_MS)) ?? asleep(operations);
+}
 
 const asleep = (operations: ReleaseOperations): AppControl => ({
   async stop(clearance, { namespace }) {

@@ -42,6 +42,8 @@ const data = z.discriminatedUnion('kind', [
     kind: z.literal('postgres'),
     description: word,
     standstill,
+    /** In a fleet, the target that uses the database. `standstill: sleep` stops only that one. */
+    target: word.optional(),
     host: word,
     port: z.int().min(1).max(65_535).default(5_432),
     user: word,

@@ -1,4 +1,6 @@
-import { unlink, writeFile } from 'node:fs/promises';
+import { mkdtemp, rmdir, unlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { CONNECT, PostgresError, type ProgramRun, runProgram } from './run.ts';
 
 export interface DumpRun extends ProgramRun {
@@ -34,14 +36,15 @@ export const contentsOf = async (pgRestore: string, run: DumpRun): Promise<reado
   (await linesOf(pgRestore, run)).map((line) => line.replace(IDS, ''));
 
 /**
- * Loads a dump into a new database. The objects belong to the role that loads them. The dump's directory must be
- * writable. Throws `PostgresError`, and then leaves a part of the dump in the database.
+ * Loads a dump into a new database. The objects belong to the role that loads them. Throws `PostgresError`, and then
+ * leaves a part of the dump in the database.
  */
 export async function load(pgRestore: string, run: LoadRun): Promise<void> {
   const { file, argv = [], keeps = () => true } = run;
   const isLoaded = (entry: string): boolean => !NOT_THE_OWNERS.test(entry) && keeps(entry);
   const lines = (await linesOf(pgRestore, run)).filter((line) => isLoaded(line.replace(IDS, '')));
-  const list = `${file}.list`;
+  const directory = await mkdtemp(join(tmpdir(), 'idunn-load-'));
+  const list = join(directory, 'list');
   await writeFile(list, lines.join('\n'));
   const restore = (...more: readonly string[]): Promise<unknown> =>
     runProgram(pgRestore, [...CONNECT, ...PORTABLE, `--use-list=${list}`, ...argv, ...more, file], run);
@@ -55,5 +58,6 @@ export async function load(pgRestore: string, run: LoadRun): Promise<void> {
     });
   } finally {
     await unlink(list);
+    await rmdir(directory);
   }
 }

@@ -1,14 +1,22 @@
-import { literal, type PsqlSession } from './postgres-programs.ts';
+/** A connection that returns each row of one column as text. */
+export interface TextSession {
+  ask(query: string): Promise<readonly string[]>;
+  perform(statement: string): Promise<unknown>;
+}
+
+/** Quotes a string as an SQL literal. */
+export const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
 /**
  * The `CREATE DATABASE` options of a database that cannot be changed later, or `null` if it does not exist. The locale
- * columns differ between versions, so the row is read as JSON.
+ * columns differ between versions, so the row is read as JSON. Naming the default tablespace would need a privilege.
  */
-export async function originOf(session: PsqlSession, database: string): Promise<string | null> {
+export async function originOf(session: TextSession, database: string): Promise<string | null> {
   const [options = null] = await session.ask(`
     SELECT concat_ws(' ',
-      format('ENCODING %L LC_COLLATE %L LC_CTYPE %L TABLESPACE %I',
-        pg_encoding_to_char(encoding), datcollate, datctype, spcname),
+      format('ENCODING %L LC_COLLATE %L LC_CTYPE %L',
+        pg_encoding_to_char(encoding), datcollate, datctype),
+      'TABLESPACE ' || quote_ident(nullif(spcname, 'pg_default')),
       CASE row->>'datlocprovider' WHEN 'c' THEN 'LOCALE_PROVIDER libc'
         WHEN 'i' THEN format('LOCALE_PROVIDER icu ICU_LOCALE %L', coalesce(row->>'datlocale', row->>'daticulocale'))
         WHEN 'b' THEN format('LOCALE_PROVIDER builtin BUILTIN_LOCALE %L', row->>'datlocale') END,
@@ -22,7 +30,7 @@ export async function originOf(session: PsqlSession, database: string): Promise<
  * Copies the privileges, connection limit, settings and comment from another database with the same owner. The server
  * stores settings that are lists of names with its own quoting.
  */
-export const liken = (session: PsqlSession, database: string, like: string): Promise<void> =>
+export const liken = (session: TextSession, database: string, like: string): Promise<void> =>
   performAll(
     session,
     `WITH old AS (SELECT *, quote_ident(${literal(database)}) AS own, quote_ident(pg_get_userbyid(datdba)) AS owner
@@ -51,7 +59,7 @@ export const liken = (session: PsqlSession, database: string, like: string): Pro
  * Transfers the session's database, and its user's objects in it, to the owner of another database. Objects of
  * extensions are skipped. A column's sequence follows its table.
  */
-export const giveAll = (session: PsqlSession, like: string): Promise<void> =>
+export const giveAll = (session: TextSession, like: string): Promise<void> =>
   performAll(
     session,
     `SELECT step, format('ALTER %s OWNER TO %I', what, pg_get_userbyid(datdba)) AS words FROM (
@@ -72,7 +80,7 @@ export const giveAll = (session: PsqlSession, like: string): Promise<void> =>
   );
 
 /** Runs the statements that a query returns in `words`, ordered by `step`. */
-async function performAll(session: PsqlSession, query: string): Promise<void> {
-  const statements = await session.ask(`SELECT to_json(words) FROM (${query}) AS said ORDER BY step`);
+async function performAll(session: TextSession, query: string): Promise<void> {
+  const statements = await session.ask(`SELECT to_json(words)::text FROM (${query}) AS said ORDER BY step`);
   for (const statement of statements) await session.perform(JSON.parse(statement) as string);
 }
