@@ -6,13 +6,14 @@ import { bytes, dateTimeOf, plural, short } from '../render/words.ts';
 
 export function renderBackup(what: 'backed up' | 'verified', backup: BackupAnswer, style: Style): string[] {
   const { target, takenAt, file, stores, stateSchema, flaws, warnings = [] } = backup;
+  const names = stores.map(({ kind, path }) => (kind === 'postgres' ? 'the PostgreSQL database' : path));
   const doubt = what === 'verified' ? 'unchanged, but may not be consistent:' : 'copied, but may not be consistent:';
   const head = backup.unverified === true ? style.note(doubt) : style.good(`${signsOf(style).yes} ${what}:`);
   return [
     `${head} the state of ${style.bold(printable(target))} as of ${dateTimeOf(takenAt)}`,
     ...table([
       ['  file', `${printable(file)} (${bytes(backup.bytes)})`],
-      ['  stores', `${printable(stores.map(({ path }) => path).join(', '))} (${bytes(backup.contentBytes)})`],
+      ['  stores', `${printable(names.join(', '))} (${bytes(backup.contentBytes)})`],
       ['  schema', printable(`${stateSchema}, under commit ${short(backup.revision)}`)],
       ...flaws.map((flaw) => [`  ${style.note('note')}`, printable(flaw)]),
       ...warnings.map((warning) => [`  ${style.note('warning')}`, printable(warning)]),

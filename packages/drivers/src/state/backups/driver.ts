@@ -9,7 +9,7 @@ import { Scratch } from './scratch.ts';
 import { type TakeRequest, takeBackup } from './take.ts';
 import { type VerifyRequest, verifyBackup } from './verify.ts';
 
-export interface BackupDriverOptions extends Pick<RestoreDeps, 'directoryOf' | 'checkSecrets'> {
+export interface BackupDriverOptions extends Pick<RestoreDeps, 'directoryOf' | 'checkSecrets' | 'postgres'> {
   /** Where states are copied and unpacked. Under root, workload users must be able to traverse to it. */
   readonly scratch: string;
   readonly lease: SqliteLease;
@@ -39,7 +39,6 @@ export interface BackupDriver extends RestorePort {
 
 /** Creates the driver. It first removes the unfinished work of a dead daemon. */
 export function createBackupDriver({ scratch: root, timers, log, ...deps }: BackupDriverOptions): BackupDriver {
-  const { lease } = deps;
   const scratch = new Scratch(root, timers);
   const swept = scratch.sweep().catch((error: unknown) => log(`${root} cannot be cleared: ${messageOf(error)}`));
   const restorer = new Restorer({ scratch, ...deps });
@@ -62,7 +61,7 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
     inTurn,
     take: (request, signal) =>
       inTurn(request.state.root, async () =>
-        takeBackup({ scratch, lease }, { ...request, file: await request.file }, orClosed(signal)),
+        takeBackup({ scratch, ...deps }, { ...request, file: await request.file }, orClosed(signal)),
       ),
     async check(request, signal) {
       await swept;

@@ -13,13 +13,11 @@ import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease
 import { type BackupFile, backupAt, fileNameOf } from './directory.ts';
 import { whyImmovable, whyNoRoomBeside } from './obstacles.ts';
 import { runArchiver } from './run-archiver.ts';
-import type { Scratch } from './scratch.ts';
-import { isComplete, takeBackup } from './take.ts';
+import { type BackupDeps, isComplete, takeBackup } from './take.ts';
 import type { NewRow } from './unpack.ts';
 import { unpackedIn, verifyBackup } from './verify.ts';
 
-export interface RestoreDeps {
-  readonly scratch: Scratch;
+export interface RestoreDeps extends BackupDeps {
   readonly lease: Pick<SqliteLease, 'read' | 'exchange' | 'finishExchange'>;
   /** The directory for the copy of a target's old state. `backupRoot` is that of the request. */
   readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;

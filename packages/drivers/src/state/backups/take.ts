@@ -6,16 +6,19 @@ import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/k
 import type { CopyContext } from '@idunn/kernel/helper';
 import { CopyFindings, OMISSIONS, OWN_FILES } from '@idunn/kernel/state-files';
 import type { LaunchContract, StateContract } from '@idunn/release';
-import { namesIn } from '../../system/files.ts';
+import { makeDirectory, namesIn } from '../../system/files.ts';
 import { makeCopy } from '../copy/make-copy.ts';
 import { outermost } from '../copy/stores.ts';
+import type { PostgresServers } from '../postgres/port.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { isRestoring } from '../sqlite-lease/exchange.ts';
+import { addDump, dumpState } from './database-dump.ts';
 import type { BackupFile } from './directory.ts';
 import { type BackupFacts, withWarnings } from './manifest.ts';
 import { obstaclesTo } from './obstacles.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
+import { backedUpStores } from './stores.ts';
 
 const SIDE_FILE = /-(?:wal|shm|journal)$/;
 
@@ -40,6 +43,13 @@ export interface TakeRequest {
 export interface BackupDeps {
   readonly scratch: Scratch;
   readonly lease: Pick<LeasePort, 'read'>;
+  /** Needed for a state in PostgreSQL. */
+  readonly postgres?: PostgresServers;
+}
+
+export function serversOf({ postgres }: Pick<BackupDeps, 'postgres'>): PostgresServers {
+  if (postgres === undefined) throw new TypeError('the backup driver was created without PostgreSQL');
+  return postgres;
 }
 
 /**
@@ -47,10 +57,11 @@ export interface BackupDeps {
  * verified.
  */
 export async function takeBackup(
-  { scratch, lease }: BackupDeps,
+  deps: BackupDeps,
   request: TakeRequest,
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
+  const { scratch } = deps;
   const { id, file, state } = request;
   const draft = join(dirname(file), `.${id}.partial`);
   try {
@@ -58,11 +69,13 @@ export async function takeBackup(
     const unusable = await beginDraft(request, draft);
     if (unusable !== null) return unwritable(file, unusable);
     if (isRestoring(state)) return failed(request, 'a restore is exchanging its stores');
-    if (request.mayBeEmpty !== true && !state.stores.some(({ path }) => existsSync(join(state.root, path)))) {
+    const hasStore =
+      state.postgres !== undefined || state.stores.some(({ path }) => existsSync(join(state.root, path)));
+    if (request.mayBeEmpty !== true && !hasStore) {
       return refused(refusal('nothing-to-back-up', `No store of ${request.about.target} is in ${state.root}.`));
     }
     const context = scratch.contextOf(id, signal);
-    const facts = await copyWithFacts(lease, request, copy, context);
+    const facts = await copyWithFacts(deps, request, copy, context);
     if (!facts.ok) return facts;
     const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts: facts.value }, context);
     if (!packed.ok) return packed;
@@ -95,19 +108,26 @@ async function beginDraft({ file, state }: TakeRequest, draft: string): Promise<
 }
 
 async function copyWithFacts(
-  lease: BackupDeps['lease'],
+  deps: BackupDeps,
   request: TakeRequest,
   copy: string,
   context: CopyContext,
 ): Promise<Outcome<BackupFacts>> {
-  const { state, launch, about } = request;
+  const { lease, scratch } = deps;
+  const { id, state, launch, about } = request;
   const before = await positionOf(lease, state);
+  // The database comes first, so that the backup has the uploads that its rows name.
+  const dumped =
+    state.postgres && (await dumpState(serversOf(deps), state, join(scratch.pathOf(id), 'dump'), context.signal));
+  if (dumped?.ok === false) return dumped;
   const copied = await makeCopy({ state, launch, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true }, copy, context);
   if (copied.kind === 'no-space' || copied.kind === 'too-large') {
     const reason = `The state has ${copied.bytes} bytes, more than is free for its copy in ${dirname(copy)}.`;
     return refused(refusal('backup-no-space', reason));
   }
   if (copied.kind !== 'copied') return failed(request, copied.because);
+  if (state.stores.length === 0) await makeDirectory(copy);
+  if (dumped !== undefined) await addDump(dumped.value, copy);
   const position = await positionOf(lease, state);
   if (position.stateSchema !== before.stateSchema) return failed(request, 'a deployment changed its schema meanwhile');
   const servers = request.isLive === true ? (copied.servers ?? []) : [];
@@ -115,7 +135,7 @@ async function copyWithFacts(
   const flaws = [...servers, ...losses.map(({ text }) => text), ...omissions, ...(await undeclaredIn(state))];
   const content = {
     stateId: state.stateId,
-    stores: [...state.stores],
+    stores: backedUpStores(state),
     flaws,
     ...(flaws.length > 0 && { losses: [...losses] }),
   };

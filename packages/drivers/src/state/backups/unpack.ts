@@ -19,11 +19,13 @@ import { CopyFindings, isEncrypted } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
 import { leaseCarriers } from '../../system/user/lease-carriers.ts';
 import { openAnySchema } from '../copy/copy-database.ts';
-import { damageIn, RESERVE_BYTES } from '../copy/copy-state.ts';
+import { damageIn } from '../copy/copy-state.ts';
 import { writeSparse } from '../copy/sparse.ts';
+import { RESERVE_BYTES } from '../copy/stores.ts';
 import { CREATE_TABLES, HAS_TABLES, INSERT_ROW } from '../sqlite-lease/tables.ts';
 import { type ArchiveEntry, type BackupManifest, type EntryDetails, withWarnings } from './manifest.ts';
 import { readArchive } from './read-archive.ts';
+import { backedUpStores } from './stores.ts';
 
 /** Unpacks a backup into a new private directory, and checks its digest, its databases and that it fits the state. */
 export async function unpack(file: string, to: string, state: StateContract): Promise<Outcome<BackupManifest>> {
@@ -97,11 +99,11 @@ function whyNoRoom({ contentBytes, holeBytes = 0 }: BackupManifest, to: string):
 }
 
 /** Finds a store that is not of its declared kind or is reached through a link. */
-function oddStore(to: string, { stores }: StateContract): string | null {
-  for (const { kind, path } of stores) {
+function oddStore(to: string, state: StateContract): string | null {
+  for (const { kind, path } of backedUpStores(state)) {
     for (let at = path; at !== '.'; at = dirname(at)) {
       const status = lstatSync(join(to, at), { throwIfNoEntry: false });
-      const isRight = kind === 'sqlite' && at === path ? status?.isFile() : status?.isDirectory();
+      const isRight = kind !== 'files' && at === path ? status?.isFile() : status?.isDirectory();
       if (isRight === false) return `${at} is not what the store ${path} needs`;
     }
   }
@@ -121,7 +123,7 @@ function whyUnfit(backup: BackupManifest, state: StateContract): Refusal | null 
     return refusal('backup-not-accepted', reason, { remedy: remedy + migrated });
   }
   const odd = backup.stores.find(
-    (its) => !state.stores.some(({ kind, path }) => kind === its.kind && path === its.path),
+    (its) => !backedUpStores(state).some(({ kind, path }) => kind === its.kind && path === its.path),
   );
   if (odd === undefined) return null;
   const reason = `The backup has the ${odd.kind} store ${odd.path}, which the build does not declare.`;

@@ -16,11 +16,8 @@ import { makeLike, ownLike } from './copy-file.ts';
 import { type CopyAnswer, type CopyOrders, sourceAt } from './copy-orders.ts';
 import { copyTree } from './copy-tree.ts';
 import { roomOf } from './sparse.ts';
-import { outermost } from './stores.ts';
+import { outermost, RESERVE_BYTES } from './stores.ts';
 import { walk } from './walk.ts';
-
-/** The disk space that a copy always leaves free. */
-export const RESERVE_BYTES = 67_108_864;
 
 /** Copies the existing stores of a state. Checks their size and the free space before writing anything. */
 export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {

@@ -1,0 +1,52 @@
+import { rename, statfs } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { pinDirectory } from '@idunn/kernel/state-files';
+import type { StateContract } from '@idunn/release';
+import { makeDirectory } from '../../system/files.ts';
+import { RESERVE_BYTES } from '../copy/stores.ts';
+import { inSession } from '../postgres/connection.ts';
+import { dumpDatabase } from '../postgres/dump.ts';
+import { databaseOf } from '../postgres/names.ts';
+import type { PostgresServers } from '../postgres/port.ts';
+import { findPrograms, majorOf } from '../postgres/programs.ts';
+import { DUMP } from './stores.ts';
+
+/** How long a dump waits for a table that another session has locked against reading. */
+const LOCK_WAIT_MS = 60_000;
+/** Close to the size of an uncompressed dump, which holds no indexes. */
+const TABLE_BYTES = "SELECT sum(pg_table_size(oid))::float8 AS bytes FROM pg_class WHERE relkind = 'r'";
+
+/** Dumps the state's database into a new private directory, and returns the file. Throws if the server fails. */
+export async function dumpState(
+  servers: PostgresServers,
+  state: StateContract,
+  directory: string,
+  signal: AbortSignal,
+): Promise<Outcome<string>> {
+  const url = await servers.adminUrl(state, databaseOf(state));
+  if (!url.ok) return url;
+  const { major, bytes } = await inSession(url.value, async (session) => ({
+    major: await majorOf(session),
+    bytes: (await session.query<{ bytes: number }>(TABLE_BYTES))[0]?.bytes ?? 0,
+  }));
+  const programs = await findPrograms(major, 'client');
+  if (!programs.ok) return programs;
+  await makeDirectory(directory);
+  // The server may share this disk, and stops when it is full.
+  const { bavail, bsize } = await statfs(directory);
+  if (bytes + RESERVE_BYTES > bavail * bsize) {
+    const reason = `The tables have ${bytes} bytes, more than is free for their dump in ${directory}.`;
+    return refused(refusal('backup-no-space', reason));
+  }
+  const file = join(directory, DUMP);
+  await dumpDatabase(programs.value, url.value, { file, signal, argv: [`--lock-wait-timeout=${LOCK_WAIT_MS}`] });
+  return ok(file);
+}
+
+/** Puts the dump beside the copied stores. The service's user made that copy, so no link is followed. */
+export async function addDump(file: string, copy: string): Promise<void> {
+  using top = pinDirectory(dirname(copy), basename(copy));
+  if (top === null) throw new Error(`${copy} has gone`);
+  await rename(file, join(top.path, DUMP));
+}
