@@ -115,6 +115,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/backups/archiver.ts`, rule: 'write', because: 'answers before it ends' },
   { path: `${drivers}/state/backups/scratch.ts`, rule: 'write', because: 'makes the directories of backups under way' },
   { path: `${drivers}/state/backups/assemble.ts`, rule: 'write', because: 'makes a backup of fetched stores' },
+  { path: `${drivers}/state/backups/database-dump.ts`, rule: 'write', because: 'puts a dump into a backup' },
   { path: `${drivers}/state/backups/take.ts`, rule: 'write', because: 'gives a whole backup its name' },
   { path: `${drivers}/state/backups/unpack.ts`, rule: 'write', because: 'unpacks backups' },
   { path: `${drivers}/state/backups/write-archive.ts`, rule: 'write', because: 'writes backup files' },

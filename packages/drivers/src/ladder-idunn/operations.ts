@@ -132,15 +132,18 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
       async stop(_, { namespace }) {
         const read = await status(namespace);
         if (!read.ok) return read;
-        const build = read.value.targets.find((one) => one.target === target)?.admitted?.build ?? null;
+        const admitted = read.value.targets.find((one) => one.target === target)?.admitted;
+        // The authorization of the running build may have run out.
+        const known = admitted ? outcomeOf(await client.authorizations(target)) : null;
+        const isSigned = known?.ok === true && known.value.authorizers.length > 0;
+        const authorized = admitted && isSigned ? await authorize(options, namespace, target, admitted.build) : null;
+        if (authorized?.ok === false) return authorized;
         const down = await carryOut(options, { kind: 'down', target }, deadlineMs);
-        return down.ok ? ok(build) : down;
+        return down.ok ? ok(admitted?.revision ?? null) : down;
       },
       // A deployment, so that the build's release command brings the copy up to its schema.
-      start: async (_clearance, _slot, build) =>
-        typeof build === 'string'
-          ? carryOut(options, { kind: 'rollback', target, to: build }, deadlineMs)
-          : ok(undefined),
+      start: async (_clearance, _slot, ref) =>
+        typeof ref === 'string' ? carryOut(options, { kind: 'up', target, ref }, deadlineMs) : ok(undefined),
     }),
 
     sleep: async () => later('putting a fleet to sleep'),
@@ -150,10 +153,7 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
   };
 }
 
-type Order = { readonly target: string } & (
-  | { readonly kind: 'down' }
-  | { readonly kind: 'rollback'; readonly to: string }
-);
+type Order = { readonly target: string } & ({ readonly kind: 'down' } | { readonly kind: 'up'; readonly ref: string });
 
 /** Submits a command, and waits for its outcome. */
 async function carryOut(options: FleetOptions, order: Order, deadlineMs: number): Promise<Outcome<void>> {

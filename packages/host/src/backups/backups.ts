@@ -10,6 +10,7 @@ import {
   createBackupDriver,
   fileNameOf,
   listBackups,
+  type PostgresServers,
   type SqliteLease,
 } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
@@ -21,11 +22,13 @@ import { type AssembleBackup, type BackupLocation, type HostBackupRequest, type 
 export function openBackups(
   { directories, uid, secrets, timers, warn }: Pick<HostOptions, 'directories' | 'uid' | 'secrets' | 'timers' | 'warn'>,
   lease: SqliteLease,
+  postgres?: PostgresServers,
 ): Readonly<{ backups: HostBackups; restore: RestorePort; assemble: AssembleBackup; driver: BackupDriver }> {
   const driver = createBackupDriver({
     // Under root, a workload's user makes the copy, and it cannot enter the state directory.
     scratch: uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
     lease,
+    ...(postgres && { postgres }),
     directoryOf: directoryFinder(directories),
     checkSecrets: ({ target, launch }) => checkReadable(target, launch.secrets, secrets),
     timers,

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type DumpRun, dump, type LoadRun, load } from '@idunn/ladder/postgres';
 import type { Programs } from './programs.ts';
+import { parseUrl } from './url.ts';
 
 /** The parameters of a URL that libpq also reads from a variable. It would refuse those of other client libraries. */
 const PARAMETERS = /^(?:host|port|user|password|options|channel_binding|ssl(?:mode|rootcert|cert|key|negotiation))$/;
@@ -10,18 +11,17 @@ const AUTHORITIES = ['/etc/ssl/certs/ca-certificates.crt', '/etc/pki/tls/certs/c
 
 /** The variables that lead PostgreSQL's programs to a URL. They hold its password. */
 export function libpqVariables(url: string): Record<string, string> {
-  const { hostname, port, username, password, pathname, searchParams } = new URL(url);
-  const parts = { host: hostname.replace(/^\[|\]$/g, ''), port, user: username, password, database: pathname.slice(1) };
-  const mode = searchParams.get('sslmode');
-  const settings = [
-    ...Object.entries(parts).map(([name, value]) => [name, decodeURIComponent(value)]),
-    ['sslrootcert', mode === 'verify-full' ? AUTHORITIES.find((file) => existsSync(file)) : ''],
-    ...[...searchParams].filter(([name]) => PARAMETERS.test(name)),
-    ['sslmode', mode === 'no-verify' ? 'require' : ''],
-  ];
-  return Object.fromEntries(
-    settings.flatMap(([name = '', value]) => (value ? [[`PG${name.replace('_', '').toUpperCase()}`, value]] : [])),
-  );
+  const { dbname = '', ...settings } = parseUrl(url) ?? {};
+  const { sslrootcert, sslmode = sslrootcert === 'system' ? 'verify-full' : 'prefer' } = settings;
+  const usesSystem = (sslrootcert ?? 'system') === 'system' && sslmode.startsWith('verify-');
+  const authorities = usesSystem && AUTHORITIES.find((file) => existsSync(file));
+  const known = Object.entries(settings).filter(([name]) => PARAMETERS.test(name));
+  return {
+    ...Object.fromEntries(known.map(([name, value]) => [`PG${name.replace('_', '').toUpperCase()}`, value])),
+    PGDATABASE: dbname,
+    // Anybody can get a certificate from a public authority, so there only the name proves something.
+    ...(authorities && { PGSSLROOTCERT: authorities, PGSSLMODE: 'verify-full' }),
+  };
 }
 
 /** Runs `pg_dump -Fc` without compression, which an archive adds later. Throws with the program's error output. */
