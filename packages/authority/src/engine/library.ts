@@ -11,6 +11,7 @@ const LIBRARY_LIMIT = 4_096;
 /** Content-addressed documents, read once. */
 export class Library {
   readonly #journal: Journal;
+  readonly #adapt: (plan: Plan) => Plan;
   readonly #plans = new Map<Digest, AnyPlan>();
   /** Reads in flight. At engine startup, several callers request the same plan at once. */
   readonly #reading = new Map<Digest, Promise<AnyPlan | null>>();
@@ -18,7 +19,9 @@ export class Library {
   /** Keyed by the transaction state object. Records are immutable, so a changed record has a new key. */
   readonly #shelves = new WeakMap<object, Pick<TargetRecord, 'admitted' | 'stranded'> & { readonly shelf: Shelf }>();
 
-  constructor(journal: Journal) {
+  /** `adapt` gives the plan of a service as this library's readers run it. */
+  constructor(journal: Journal, adapt = (plan: Plan): Plan => plan) {
+    this.#adapt = adapt;
     this.#journal = journal;
   }
 
@@ -43,8 +46,10 @@ export class Library {
   async #read(digest: Digest): Promise<AnyPlan | null> {
     const read = await this.#journal.read('plan', digest);
     if (read === null) return null;
-    remember(this.#plans, digest, read.value.plan);
-    return read.value.plan;
+    const service = ofService(read.value.plan);
+    const plan = service === null ? read.value.plan : this.#adapt(service);
+    remember(this.#plans, digest, plan);
+    return plan;
   }
 
   async incarnation(key: string): Promise<SealedIncarnationRecord | null> {

@@ -34,6 +34,7 @@ export const INCIDENT_CODES = [
   'offsite-second-machine',
   'operator-required',
   'policy-unreadable',
+  'postgres-writers-differ',
   'presence-lapsed',
   'process-down',
   'projection-foreign',

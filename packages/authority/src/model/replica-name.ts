@@ -18,6 +18,7 @@ export const furtherUpTo = (highest: number): readonly number[] =>
 
 /**
  * The id of the one transaction that a command may begin on a replica. It is deterministic, so a crash cannot duplicate
- * it (I6).
+ * it (I6). A command that `pauses` a replica begins two: one that removes it, and one that brings it back.
  */
-export const orderId = (transaction: string, replica: number): string => `${transaction}-r${replica}`;
+export const orderId = (transaction: string, replica: number, pauses = false): string =>
+  `${transaction}-${pauses ? 'p' : 'r'}${replica}`;

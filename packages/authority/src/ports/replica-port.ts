@@ -24,7 +24,8 @@ export type ReplicaState = 'runs' | 'returns' | 'waits';
 
 /** Lets a target's command reach its further replicas. The engine implements this port, not a driver. */
 export interface ReplicaPort {
-  read(transaction: string, target: TargetRecord): Promise<readonly FurtherReplica[]>;
+  /** `pauses`: reads the orders that removed the replicas for a time. */
+  read(transaction: string, target: TargetRecord, pauses?: boolean): Promise<readonly FurtherReplica[]>;
   /** The best state among the further replicas; `waits` if there is none. */
   furtherState(target: string): ReplicaState;
   /** Safe to repeat. */

@@ -17,6 +17,10 @@ export const postgresErrors = entries({
     reason: 'The machine lacks the programs of the server’s major version, or an extension that the database uses.',
     remedy: 'Install the PostgreSQL package that the message names.',
   }),
+  'postgres-writers-differ': systemRetryable({
+    reason: 'The processes that can write to the database are not the ones that Idunn has admitted.',
+    remedy: 'Idunn locks out those that do not serve. If one that serves cannot log in, run idunn restart.',
+  }),
   'postgres-unavailable': systemRetryable({
     reason: 'The PostgreSQL server cannot be reached, or a statement failed there.',
     remedy: 'Check that the server runs and that this machine reaches it. The server’s log may say more.',

@@ -31,7 +31,12 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1):
   if (byProxy !== null) return not('route-cannot-share', `${route.proxy?.driver} carries its route`, byProxy);
   const cell = refusedCell('rollout', placesOfPlan(plan));
   if (cell !== null) return not('rollout-unsupported', `it is a service of a ${PLACES[cell.place]}`, cell);
-  if (state !== null && !readsBeforeGrant(plan)) {
+  const hasOneWriter = state !== null && state.postgres?.overlap !== true;
+  if (hasOneWriter && state.fence === 'sessions-ended') {
+    const reason = `${plan.target} cannot have stages: only one build at a time may use its database.`;
+    return refused(refusal('rollout-one-writer', reason, { remedy: 'Set overlap = true in [state] of the binding.' }));
+  }
+  if (hasOneWriter && !readsBeforeGrant(plan)) {
     return not(
       'rollout-one-writer',
       'it keeps state under a lease, and its candidate answers nothing before the grant',
@@ -44,7 +49,7 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1):
     return not('rollout-unsupported', `${why}; widen its [endpoint], and deploy once without stages`);
   }
   if (incumbent !== null && !isAlike(plan, incumbent)) return ok('none');
-  if (state !== null) return ok('reads');
+  if (hasOneWriter) return ok('reads');
   return ok(route.protocol === 'tcp' ? 'connections' : 'clients');
 }
 

@@ -115,6 +115,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'not-a-service': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-link-unexpected': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-moved': 'these courses have no static release; beginning.test.ts reaches it',
+  'postgres-writers-differ': 'these courses have no database server; overlap/writers.test.ts reaches it',
   'unrecorded-site': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-route-disagrees': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-unsupported': 'the simulated machine of a static release has a driver for it',

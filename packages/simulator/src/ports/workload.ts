@@ -19,6 +19,7 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
   const made = (request: LaunchRequest): Process => {
     const commit = commitBehind(world, request);
     world.nextPid += 1;
+    const expected = world.projections.get(request.activation.incarnation)?.expected;
     return new Process({
       activation: request.activation,
       pid: world.nextPid,
@@ -26,8 +27,9 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
       behaviour: world.mute ?? behaviourOf(world.refs.get(commit) ?? ''),
       ref: world.refs.get(commit) ?? '',
       sealed: digestOf(`executable ${commit}`),
-      stateSchema: request.state?.schema ?? null,
-      capabilities: world.projections.get(request.activation.incarnation)?.expected.capabilities ?? [],
+      // A further replica has a database, but no lease.
+      stateSchema: expected?.state === null ? null : (request.state?.schema ?? null),
+      capabilities: expected?.capabilities ?? [],
       gated: request.start === 'gated',
       besideRows: request.state?.fence === 'tree-empty',
       parent: world.listeners,

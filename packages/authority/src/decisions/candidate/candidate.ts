@@ -10,6 +10,7 @@ import { chooseOverlap, migratesAlone } from '../database/overlap.ts';
 import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
+import { pauseReplicas } from '../replicas/pausing.ts';
 import { passStages } from '../rollout/stages.ts';
 import { acceptState } from '../state/steps.ts';
 import { deadlineMs, isPast, overdue, overdueIn } from '../steps/deadline.ts';
@@ -71,6 +72,7 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
       yield* passStages({ ...at, phase: state.phase });
       yield* passPromotionGate(at);
     }
+    yield* pauseReplicas(at);
   }
   if (isPast(e, untilMs)) yield fail(overdueIn(tooLate(tx, e, state), plan, state.phase));
   if (tx.migration !== undefined) return yield* intendMigration(at, tx.migration);

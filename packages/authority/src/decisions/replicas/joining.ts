@@ -8,6 +8,7 @@ import { withCandidate } from '../checks/retention.ts';
 import { type Decision, enter, type Persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { type Fallible, fail } from '../steps/steps.ts';
+import { mayPauseReplicas, resumeReplicas } from './pausing.ts';
 
 /** Commands that end only once every replica is updated. */
 const ROLLING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
@@ -24,6 +25,7 @@ function scaleUnder({ request }: TransactionRecord, e: DeployEvidence, { replica
 
 /** Keeps a command running when the first replica's decision would end it, so that the other replicas can follow. */
 export function throughReplicas(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
+  if (mayPauseReplicas(tx)) return resumeReplicas(tx, e, next);
   if (next.kind !== 'persist' || !ROLLING.has(tx.request.kind) || isFurther(tx.target)) return next;
   const { state } = tx;
   if (state.phase === 'draining' && state.outcome !== undefined && next.state.phase === 'complete') {

@@ -19,7 +19,9 @@ type Scaling = StateOf<'scaling'>;
 export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: Scaling): Steps<Decision> {
   const first = e.target.admitted;
   if (first === null) throw new Error('a target without an admitted replica cannot scale');
-  if (tx.withdrawal !== null) return yield* cancel(tx, e, state, tx.withdrawal.actor);
+  // A command that has its result only brings back the replicas that it removed.
+  const isResuming = tx.result !== null;
+  if (tx.withdrawal !== null && !isResuming) return yield* cancel(tx, e, state, tx.withdrawal.actor);
   yield* recordCount(tx, e, state);
   const { count } = scaleOf(e.target);
   for (const one of furtherOf(e).filter(({ replica }) => replica <= count)) {
@@ -30,7 +32,7 @@ export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: 
       return yield* give(tx, e, one, orderFor(tx, one, first));
     }
     const why = order.result?.refusal ?? null;
-    if (why !== null) return stopAt(tx, e, state, one, why);
+    if (why !== null && !isResuming) return stopAt(tx, e, state, one, why);
     // Wait for the old process to exit before the next replica begins, so that at most one extra process runs.
     if (!order.ended) return awaited(e, one);
   }
@@ -39,6 +41,7 @@ export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: 
     yield* noteChange(tx, state);
   }
   yield* endReplicasAbove(tx, e, count);
+  if (isResuming) return persist({ phase: 'complete' }, { leaves: 'end' });
   const result = { outcome: state.outcome, ...resultAbout(first, null) };
   const foreignMs = state.outcome === 'unchanged' ? 0 : Math.max(0, e.now.monotonicMs - tx.clock.startedAt.monotonicMs);
   const note = count === 1 ? '1 replica' : `${count} replicas`;
@@ -85,7 +88,7 @@ function* give(
   return repeat(e, effect, options);
 }
 
-function awaited(e: DeployEvidence, { replica, order, waitsOn }: FurtherReplica): Wait {
+export function awaited(e: DeployEvidence, { replica, order, waitsOn }: FurtherReplica): Wait {
   const what = `replica ${replica}${waitsOn === null ? `, in ${order?.state.phase}` : `: ${waitsOn.what}`}`;
   return wait(what, waitsOn?.remedy ?? 'it ends by itself', {
     untilMs: waitsOn?.untilMs ?? null,

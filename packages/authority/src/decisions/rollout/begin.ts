@@ -1,9 +1,10 @@
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type NamedPolicy, type Plan, type RolloutPolicy, shareOf } from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { ROLLOUT_LIMIT, type RolloutRecord } from '../../records/rollout.ts';
 import { scaleOf } from '../../records/scale.ts';
 import { isRevoked } from '../checks/permit.ts';
+import { runsBeforeGrant } from '../checks/strategy.ts';
 import { isPast, overdueIn } from '../steps/deadline.ts';
 import { type Persist, persist } from '../steps/decision.ts';
 import { planOf, type RolloutEvidence } from '../steps/evidence.ts';
@@ -42,8 +43,22 @@ function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean):
   const { tx, e, plan } = at;
   const kind = shareOf(plan, planOf(e, incumbent.plan), scaleOf(e.target).highest);
   if (!kind.ok) return kind;
+  if (runsBeforeGrant(plan) && at.phase !== 'warming') return refused(cannotOverlap(at));
   if (!canShare) return refused(refusal('route-cannot-share', `The proxy of ${tx.target} cannot share its traffic.`));
   return at.phase === 'warming' && !leavesDependents(at, planOf(e, incumbent.plan)) ? kind : ok('none');
+}
+
+function cannotOverlap({ tx: { target, migration } }: RolloutContext): Refusal {
+  const breaks = migration?.database?.breaksOld ?? [];
+  const because =
+    breaks.length > 0
+      ? `the old build would break (${breaks.join('; ')})`
+      : migration?.from !== migration?.to
+        ? 'it changes the name of the schema'
+        : 'the build that serves does not allow overlap';
+  const reason = `${target} has stages, but this deployment must stop the old build first: ${because}.`;
+  const remedy = 'Make a change that the old build survives, or deploy this one under a policy without [rollout].';
+  return refusal('rollout-cannot-overlap', reason, { remedy });
 }
 
 /**

@@ -3,6 +3,7 @@ import type { RolloutRecord } from '../../records/rollout.ts';
 import { awaitObserver, type CandidateContext, lookAgain } from '../candidate/intent.ts';
 import { passPromotionGate } from '../checks/graph.ts';
 import { passPermit } from '../checks/permit.ts';
+import { runsBeforeGrant } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import type { Persist } from '../steps/decision.ts';
 import { slotOf } from '../steps/evidence.ts';
@@ -52,11 +53,12 @@ function* awaitReady(at: CandidateContext, shareOf: RolloutRecord['shareOf']): S
  * A candidate gets traffic only on the observer's report (I4). A candidate that still waits for its grant cannot be
  * Ready yet.
  */
-export function readiness({ e, launch }: CandidateContext, shareOf: RolloutRecord['shareOf']) {
+export function readiness({ e, launch, plan }: CandidateContext, shareOf: RolloutRecord['shareOf']) {
   const { word } = slotOf(e, launch.id);
   if (word.kind !== 'seen' || word.value.activation !== launch.id || word.value.present === null) return 'unknown';
   const { present, ready } = word.value;
-  const isReady = shareOf === 'reads' ? present.state === 'warming' : ready?.activation === launch.id;
+  const isReady =
+    shareOf === 'reads' || runsBeforeGrant(plan) ? present.state === 'warming' : ready?.activation === launch.id;
   return isReady && present.fresh ? 'ready' : 'lapsed';
 }
 

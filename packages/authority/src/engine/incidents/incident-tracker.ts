@@ -31,6 +31,7 @@ export type IncidentSource =
   | 'certificates'
   | 'jobs'
   | 'work'
+  | 'writers'
   | 'stops'
   | 'binding'
   | 'region'

@@ -1,6 +1,8 @@
 import { type Mutation, moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { incarnationKey } from '@idunn/readiness';
+import { mayPauseReplicas } from '../../decisions/replicas/pausing.ts';
 import { furtherUpTo, isFurther, orderId, replicaName, targetOf } from '../../model/replica-name.ts';
+import { withoutLease } from '../../model/replica-plan.ts';
 import type { FurtherReplica, ReplicaOrder, ReplicaPort, ReplicaState } from '../../ports/replica-port.ts';
 import { askedEntry, requesterIn } from '../../records/requester.ts';
 import { scaleOf } from '../../records/scale.ts';
@@ -11,6 +13,7 @@ import type { EngineApi, EngineEvent } from '../api.ts';
 import type { EngineCore } from '../core.ts';
 import { blankTarget } from '../intake/intake.ts';
 import { put } from '../journal.ts';
+import { Library } from '../library.ts';
 import { aboutOf } from '../show.ts';
 import { type Family, replicaPorts } from './replica-ports.ts';
 
@@ -24,12 +27,14 @@ interface Deps {
 export class ReplicaCoordinator implements ReplicaPort {
   readonly #core: EngineCore;
   readonly #around: Deps;
+  readonly #furtherLibrary: Library;
   readonly #cores = new Map<string, EngineCore>();
   readonly #turns = new Map<string, Promise<unknown>>();
 
   constructor(core: EngineCore, around: Deps) {
     this.#core = core;
     this.#around = around;
+    this.#furtherLibrary = new Library(core.journal, withoutLease);
   }
 
   /** The engine as one replica's actor sees it. */
@@ -38,7 +43,8 @@ export class ReplicaCoordinator implements ReplicaPort {
     if (known !== undefined) return known;
     const core = this.#core;
     const ports = replicaPorts(core.ports, core.journal, name, this.#family(targetOf(name)), this);
-    const own = Object.assign(Object.create(core) as EngineCore, { ports, reader: { ...core.reader, ports } });
+    const library = isFurther(name) ? this.#furtherLibrary : core.library;
+    const own = Object.assign(Object.create(core) as EngineCore, { ports, library, reader: { ...core.reader, ports } });
     this.#cores.set(name, own);
     return own;
   }
@@ -69,10 +75,10 @@ export class ReplicaCoordinator implements ReplicaPort {
     return [own, { event: 'progress', at: event.at, target, transaction, step: `replica ${replica}`, text }];
   }
 
-  read(transaction: string, target: TargetRecord): Promise<readonly FurtherReplica[]> {
+  read(transaction: string, target: TargetRecord, pauses = false): Promise<readonly FurtherReplica[]> {
     const { journal } = this.#core;
     const one = async (replica: number): Promise<FurtherReplica> => {
-      const [name, id] = [replicaName(target.target, replica), orderId(transaction, replica)];
+      const [name, id] = [replicaName(target.target, replica), orderId(transaction, replica, pauses)];
       // Read the order first, so that the record is never older than a finished order.
       const order = (await journal.read('transaction', id))?.value ?? null;
       const record = (await journal.read('target', name))?.value ?? null;
@@ -94,7 +100,7 @@ export class ReplicaCoordinator implements ReplicaPort {
     const { journal, ports } = this.#core;
     const command = (await journal.read('transaction', transaction))?.value;
     if (command === undefined) throw new Error(`${transaction} is not recorded`);
-    const [name, id] = [replicaName(command.target, replica), orderId(transaction, replica)];
+    const [name, id] = [replicaName(command.target, replica), orderId(transaction, replica, mayPauseReplicas(command))];
     if (order.kind === 'cancel') {
       const by = requesterIn(command.withdrawal ?? command);
       const asked = await this.#around.submit({ ...by, kind: 'cancel', operationId: `${id}-cancel`, transaction: id });
@@ -129,7 +135,7 @@ export class ReplicaCoordinator implements ReplicaPort {
 
   /**
    * A replica's Expected is the first replica's with its own number, so the observer judges each replica separately
-   * (I4).
+   * (I4). It expects no state, because only the first replica gets an epoch.
    */
   async #requestOf(
     name: string,
@@ -144,7 +150,7 @@ export class ReplicaCoordinator implements ReplicaPort {
     }
     const first = await this.#core.library.incarnation(order.first.incarnation);
     if (first === null) throw new Error('the incarnation is not recorded');
-    const expected = { ...first.expected, ...aboutOf(name) };
+    const expected = { ...first.expected, ...aboutOf(name), state: null };
     const incarnation = incarnationKey(expected);
     const writes = [put('incarnation', incarnation, { ...first, incarnation, target: name, expected, transaction })];
     return { request: { kind: 'replicate', subject: { ...order.first, incarnation } }, writes };

@@ -79,10 +79,10 @@ export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): Ro
       }),
     publish: (staged) => sharing.inTurn(() => publish(staged)),
     observe,
-    // A stateless target needs no hold during a handover, and the router counts requests only from a hold onwards.
-    hold: async () => ok('held'),
-    release: async () => ok('released'),
-    switchReport: async () => absent,
+    // Only the first replica holds requests, and only after the others have gone. The router counts from a hold onwards.
+    hold: async (...asked) => (isFurther(name) ? ok('held') : port.hold(...asked)),
+    release: async (route) => (isFurther(name) ? ok('released') : port.release(route)),
+    switchReport: async (...asked) => (isFurther(name) ? absent : port.switchReport(...asked)),
     open: (route, incarnation) => port.open(route, incarnation),
     ...(port.share && port.tally && { share: port.share.bind(port), tally: port.tally.bind(port) }),
     remove: async (route) =>

@@ -1,9 +1,12 @@
+import { type Plan } from '@idunn/release';
 import { whyNotClaimed } from '../../decisions/region/home.ts';
+import { isFurther } from '../../model/replica-name.ts';
 import { lastServed, onDuty } from '../../records/target.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import { type EngineCore, readOn } from '../core.ts';
 import type { Causes } from '../incidents/incident-tracker.ts';
 import { type StateCheck, whyUnread } from './state-check.ts';
+import { checkWriters } from './writer-check.ts';
 
 const LOOK_EVERY_MS = 2_000;
 /**
@@ -14,6 +17,8 @@ const SLICE = 10;
 const SLICE_EVERY_MS = 200;
 /** A disk may be slow for a moment. */
 const UNREADABLE_AFTER_MS = 6_000;
+/** How often the writers of a PostgreSQL database are compared, besides at each status. */
+const WRITERS_EVERY_MS = 30_000;
 const UNSURE = new Set(['state-gone', 'lease-row-unreadable'] as const);
 
 /**
@@ -29,6 +34,7 @@ export class StateWatch {
   readonly #busy = new Set<TargetActor>();
   /** Since when a root cannot be read, in monotonic milliseconds. */
   readonly #unreadSince = new WeakMap<TargetActor, number>();
+  readonly #writersDueMs = new WeakMap<TargetActor, number>();
   #cancelTimer: (() => void) | null = null;
 
   constructor(core: EngineCore, check: StateCheck) {
@@ -38,7 +44,7 @@ export class StateWatch {
 
   /** Checks the target now, and then in every round while it has a current replica. Never rejects. */
   async lookAt(actor: TargetActor | undefined): Promise<void> {
-    if (actor === undefined || this.#core.stopped) return;
+    if (actor === undefined || this.#core.stopped || isFurther(actor.target)) return;
     await this.#look(actor).catch((fault: unknown) => this.#core.fault(fault, actor.target));
     this.#schedule();
   }
@@ -46,6 +52,7 @@ export class StateWatch {
   /** Checks now, because a status must not be older than its request. Does not wait for a machine that goes silent. */
   async refresh(actor: TargetActor | undefined): Promise<void> {
     if (actor === undefined || !this.#watched.has(actor)) return;
+    this.#writersDueMs.delete(actor);
     await readOn(this.#core, actor.target, () => this.lookAt(actor)).catch(() => undefined);
   }
 
@@ -80,6 +87,7 @@ export class StateWatch {
     const isCurrent = (): boolean => actor.record !== null && onDuty(actor.record.value) !== null;
     if (plan?.state && isCurrent()) this.#watched.add(actor);
     else this.#watched.delete(actor);
+    if (!plan?.state?.postgres || !isCurrent()) incidents.report(target, new Map(), 'writers');
     // If a service's home is another machine, the region owns the local data and sets it aside.
     if (!plan?.state || whyNotClaimed(target, ports.home?.standing(target), plan) !== null) {
       return incidents.report(target, new Map(), 'state');
@@ -95,6 +103,20 @@ export class StateWatch {
     // The target's machine is silent.
     if (found === null) return incidents.report(target, new Map(), 'state', UNSURE);
     incidents.report(target, new Map(found.gone === null ? [] : [['state-gone', found.gone.reason]]), 'state');
+    if (plan.state.postgres !== undefined && found.gone === null) await this.#lookAtWriters(actor, plan);
+  }
+
+  async #lookAtWriters(actor: TargetActor, plan: Plan): Promise<void> {
+    const nowMs = this.#core.ports.clock.monotonicMs();
+    // A dead process is locked out before its restart, and has an incident of its own.
+    if (nowMs < (this.#writersDueMs.get(actor) ?? 0) || actor.restarts.isGone) return;
+    const found = await checkWriters(this.#core, actor.target, plan);
+    if (found.kind !== 'seen' || this.#core.stopped) return;
+    if (found.value.length === 0) this.#writersDueMs.set(actor, nowMs + WRITERS_EVERY_MS);
+    const causes: Causes = new Map(
+      found.value.length === 0 ? [] : [['postgres-writers-differ', `${found.value.join('; ')}.`]],
+    );
+    this.#core.incidents.report(actor.target, causes, 'writers');
   }
 
   #reportUnread(actor: TargetActor, reason: string): void {

@@ -25,9 +25,6 @@ export interface GateContext {
  * if the lease row does not confirm the grant.
  */
 export async function openGate(handle: ProcessHandle, epoch: number, context: GateContext): Promise<Outcome<'open'>> {
-  const ticket = readTicket(context.files);
-  // A program that overlaps in PostgreSQL gets a grant, but has no launcher.
-  if (ticket !== null && ticket !== 'damaged' && ticket.gate === undefined) return ok('open');
   const before = await whenGateStateKnown(handle, context);
   if (!before.ok) return before;
   if (before.value === 'waiting') {

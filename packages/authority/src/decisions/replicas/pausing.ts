@@ -1,0 +1,61 @@
+import { type TransactionRecord } from '../../records/transaction.ts';
+import { type CandidateContext } from '../candidate/intent.ts';
+import { passPromotionGate } from '../checks/graph.ts';
+import { migratesAlone } from '../database/overlap.ts';
+import { passFreeze } from '../operator/freeze.ts';
+import { sinceMs } from '../steps/deadline.ts';
+import { type Decision, persist } from '../steps/decision.ts';
+import { type DeployEvidence } from '../steps/evidence.ts';
+import { type Fallible } from '../steps/steps.ts';
+import { awaited, endReplicasAbove } from './scaling.ts';
+
+const COMMANDS: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'restore']);
+const PHASES: ReadonlySet<string> = new Set(['activation-issued', 'aborting', 'returning', 'stopping']);
+
+/** In this phase, the command's orders are those that remove the further replicas for a time. */
+export const mayPauseReplicas = ({ request, state }: TransactionRecord): boolean =>
+  COMMANDS.has(request.kind) && PHASES.has(state.phase);
+
+/**
+ * Removes the further replicas before an exclusive deployment, while the first still serves. Each drains and is locked
+ * out. Its record goes too, so nothing can restart the old build on the migrated database.
+ */
+export function* pauseReplicas(at: CandidateContext): Fallible {
+  const { tx, e } = at;
+  if (!(tx.stopsFirst || migratesAlone(tx) || hasUnrehearsedBuild(at))) return;
+  const further = e.replicas ?? [];
+  if (further.some(({ record }) => record !== null) && further.every(({ order }) => order === null)) {
+    yield* passPromotionGate(at);
+    yield* passFreeze(tx, e, 'activation-issued');
+  }
+  yield* endReplicasAbove(tx, e, 1);
+  // Their drain does not use up the deadline of the candidate's start.
+  const isSince = further.some(({ order }) => order !== null && (sinceMs(tx.clock.startedAt, order.since) ?? 0) > 0);
+  if (isSince) yield persist(tx.state, { clock: 'restart' });
+}
+
+/** A roll that stopped halfway leaves older builds. The rehearsal has tried only the first replica's on the new schema. */
+const hasUnrehearsedBuild = ({ tx, e }: CandidateContext): boolean =>
+  (tx.migration?.database?.changes.length ?? 0) > 0 &&
+  (e.replicas ?? []).some(
+    ({ record, order }) => order !== null || (record?.admitted && record.admitted.build !== e.target.admitted?.build),
+  );
+
+/**
+ * Brings the further replicas back after a failed deployment or a restore. The command's result is recorded first.
+ * After an admission, `throughReplicas` brings them back.
+ */
+export function resumeReplicas(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
+  const {
+    replicas = [],
+    target: { admitted },
+  } = e;
+  if (next.kind !== 'persist' || next.leaves !== 'end' || !mayPauseReplicas(tx) || admitted === null) return next;
+  const isMissing = replicas.some(({ order }) => order !== null || tx.request.kind === 'restore');
+  if (!isMissing || (e.target.cut !== undefined && next.cut !== null)) return next;
+  const leaving = replicas.find(({ order }) => order?.ended === false);
+  if (leaving !== undefined) return awaited(e, leaving);
+  const { leaves: _, ...going } = next;
+  const state = { phase: 'scaling', plan: admitted.plan, outcome: 'done', all: false } as const;
+  return { ...going, state, clock: 'restart', target: { ...next.target, takenBy: null, awaitedBy: null } };
+}

@@ -1,0 +1,48 @@
+import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
+import { type Plan } from '@idunn/release';
+import { agreedPosition } from '../../decisions/checks/rows.ts';
+import { furtherUpTo, replicaName } from '../../model/replica-name.ts';
+import { postgresState } from '../../model/replica-plan.ts';
+import { machineFor } from '../../ports/engine-ports.ts';
+import { scaleOf } from '../../records/scale.ts';
+import { type EngineCore } from '../core.ts';
+
+/**
+ * Compares who can write to a target's PostgreSQL database with who should, and locks every other activation out (P2).
+ * Returns what differed. A role can be open again after a failover to a standby that lacked the lock.
+ */
+export async function checkWriters(core: EngineCore, target: string, plan: Plan): Promise<Evidence<readonly string[]>> {
+  const { lease, route } = machineFor(core.ports, target);
+  const state = postgresState(plan);
+  if (state === null || lease.writers === undefined) return seen([]);
+  const expected = await servingAtRest(core, target);
+  if (expected === null) return unknown('a transaction may be opening or locking roles');
+  const writers = await lease.writers(state);
+  if (writers.kind !== 'seen') return writers;
+  const strays = writers.value.filter((one) => !expected.includes(one));
+  const missing = expected.filter((one) => !writers.value.includes(one));
+  if (strays.length + missing.length === 0) return seen([]);
+
+  // Records that were restored may be older than what serves. Then the lease or the route names another (I7).
+  if (agreedPosition(await lease.read(state))?.activation !== expected[0]) return unknown('another holds the lease');
+  const served = plan.route === null ? absent : await route.read(plan.route.name);
+  if (served.kind === 'unknown') return served;
+  if ((await servingAtRest(core, target))?.join() !== expected.join()) return unknown('a transaction has begun');
+  const found = missing.map((one) => `${one} should serve, but cannot log in`);
+  for (const stray of strays) {
+    const serves = served.kind === 'seen' && served.value.members.some(({ activation }) => activation === stray);
+    const locked = serves ? undefined : await lease.lockOut?.(state, stray, plan.deadlines.relinquishMs);
+    found.push(`${stray} is not admitted, and ${locked?.ok ? 'could write until Idunn locked it out' : 'can write'}`);
+  }
+  return seen(found);
+}
+
+/** The admitted activation of each replica, in order. `null` unless all replicas are at rest. */
+async function servingAtRest({ journal }: EngineCore, target: string): Promise<readonly string[] | null> {
+  const read = async (replica: number) => (await journal.read('target', replicaName(target, replica)))?.value;
+  const first = await read(1);
+  const further = await Promise.all(furtherUpTo(scaleOf(first).highest).map(read));
+  const all = [first, ...further].filter((record) => record !== undefined);
+  const isBusy = all.some((one) => one.queue.length + one.draining.length > 0 || one.restart || one.stranded);
+  return isBusy || !first?.admitted ? null : all.flatMap(({ admitted }) => admitted?.document.activation ?? []);
+}
