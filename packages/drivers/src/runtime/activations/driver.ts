@@ -20,7 +20,7 @@ import { LogKeeper, scrubLogs } from './log-keeper.ts';
 import { joinedLogs, logPathIn } from './log-names.ts';
 import { forgetOldLogs } from './log-retention.ts';
 import { loginChanged, withHolderLogin, withServiceLogin } from './logins.ts';
-import { isAttended, Mint, readActivation } from './mint.ts';
+import { isAttended, Mint, readActivation, runsBeforeGrant } from './mint.ts';
 import type { WorkloadDriverOptions } from './options.ts';
 import type { Ports } from './ports.ts';
 import { Redactors } from './redactors.ts';
@@ -41,6 +41,7 @@ export interface WorkloadDriver<Handle extends DriverHandle> extends WorkloadPor
   activationDirectory(activation: string): string;
   /** Whether the activation's launch document says that its program is attended. */
   isAttended(activation: string): Promise<boolean>;
+  runsBeforeGrant?(activation: string): Promise<boolean>;
   /** Rotated files end in `.1`, `.2`, … Show its text through `redact` only: it may hold secrets. */
   logPath(target: string, activation: string, process?: string): string;
   /** Starts a further process in a living activation's tree, with its user, environment, secrets and limits. */
@@ -212,6 +213,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     join,
     activation: (activation) => readActivation(options, activation),
     isAttended: (activation) => isAttended(options, activation),
+    runsBeforeGrant: (activation) => runsBeforeGrant(options, activation),
     activationDirectory: (activation) => filesOf(activation).own,
     socketPath: (activation) => filesOf(activation).socket,
     secretsChanged: async (activation, launch, state) =>

@@ -249,7 +249,17 @@ export async function readActivation(
 const launchSchema = z.looseObject({ header: headerSchema, attended: z.looseObject({}).optional() });
 
 /** Whether a readable launch document, signed by this authority, says that the program is attended. */
-export async function isAttended(options: WorkloadDriverOptions, activation: string): Promise<boolean> {
+export const isAttended = async (options: WorkloadDriverOptions, activation: string): Promise<boolean> =>
+  (await attendedSection(options, activation)) !== undefined;
+
+/** Whether the launch document says that no launcher holds the program back until its grant. */
+export const runsBeforeGrant = async (options: WorkloadDriverOptions, activation: string): Promise<boolean> =>
+  (await attendedSection(options, activation))?.['runsBeforeGrant'] === true;
+
+async function attendedSection(
+  options: WorkloadDriverOptions,
+  activation: string,
+): Promise<Readonly<Record<string, unknown>> | undefined> {
   const text = await readIfThere(activationFiles(options.roots.runtime, activation).launch);
   const opened = openEnvelope({
     envelope: parseJsonOrNull(text ?? ''),
@@ -259,7 +269,7 @@ export async function isAttended(options: WorkloadDriverOptions, activation: str
     audience: { fleet: options.fleet, machine: options.machine },
     subject: activation,
   });
-  return opened.ok && opened.value.payload.attended !== undefined;
+  return opened.ok ? opened.value.payload.attended : undefined;
 }
 
 /**

@@ -51,7 +51,9 @@ export function connectPrograms(workload: WiredWorkload, { attendant, log, ...sh
       activationDirectory: (id) => workload.activationDirectory(id),
       async openGate(handle, grant) {
         if (workload.openGate === undefined) throw new TypeError('this supervisor has no gate');
-        return workload.openGate(handle, grant);
+        const opened = await workload.openGate(handle, grant);
+        // Asked second, so that a gated start reads no document during its pause.
+        return !opened.ok && (await workload.runsBeforeGrant?.(handle.activation)) ? ok('open') : opened;
       },
       log: (text) => log('attendant', text),
     }),
