@@ -12,5 +12,6 @@ export { supervisorContract } from '../runtime/supervisor/testing/contract.ts';
 export { managerContract } from '../runtime/supervisor/testing/manager-contract.ts';
 export { NO_PGBOUNCER, startPgBouncer } from '../state/postgres/testing/pooler.ts';
 export { noPostgres, startPostgres, type TestPostgres } from '../state/postgres/testing/server.ts';
+export { leaseMove, type PostgresSite, postgresSite } from '../state/postgres/testing/site.ts';
 export { lostBecause, stands } from '../system/helper/testing/stands.ts';
 export { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from './golden.ts';

@@ -30,10 +30,16 @@ export interface Session {
 export interface PostgresServers extends DatabaseLogins {
   /** Idunn's own URL. With `database`, it names that database instead of the one that has the lease table. */
   adminUrl(state: StateContract, database?: string): Promise<Outcome<string>>;
+  /** Refuses a server that is unfit for the state. If the database exists, a trial role also logs in. */
+  check(state: StateContract): Promise<Outcome<'fit'>>;
+  /** Creates Idunn's tables, the owner and the row where they are missing, but no database. */
+  ensureRow(state: StateContract): Promise<Outcome<'present'>>;
+  /** Drops the database, its roles and its row. Refused for another fleet's. Without a row it drops nothing. */
+  drop(state: StateContract): Promise<Outcome<'dropped'>>;
   /** Opens the role of a migration, if the row still has `epoch`. */
   openMigration(state: StateContract, grant: string, epoch: number): Promise<Outcome<'open'>>;
   /** Locks that role for good, and confirms that its sessions have ended. */
   lockOutMigration(state: StateContract, grant: string): Promise<Outcome<'locked-out'>>;
-  /** Locks every role of the state, and confirms that their sessions have ended. */
+  /** Locks every role of the state, and confirms that their sessions have ended. Refused for another fleet's state. */
   lockOutAll(state: StateContract): Promise<Outcome<'locked-out'>>;
 }

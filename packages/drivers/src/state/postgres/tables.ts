@@ -2,7 +2,6 @@
  * Idunn's tables, in the database of its own URL.
  *
  * `lease` has one row for each state. `identity` is random, and tells this row from one on another server (I15).
- * `fencing` is true from the moment that the epoch rises until the locked roles have no session.
  *
  * `role` lists each role that was ever opened or locked. Its status only moves forward (P2): `open`, `locked`, `ended`
  * (it has no session), `dropped`. `epoch` is the lease's epoch when the role was opened or locked.
@@ -17,12 +16,12 @@ export const CREATE_TABLES = `
     release text,
     state_schema text NOT NULL,
     nonce text,
-    fencing boolean NOT NULL DEFAULT false,
     claim jsonb
   );
   CREATE TABLE IF NOT EXISTS idunn.role (
     name text PRIMARY KEY,
     state_id text NOT NULL REFERENCES idunn.lease ON DELETE CASCADE,
+    fleet text NOT NULL,
     kind text NOT NULL,
     activation text,
     status text NOT NULL,

@@ -1,0 +1,95 @@
+import { createHmac } from 'node:crypto';
+import { type Clock, type Outcome, type SigningKey, type Timers, Turns } from '@idunn/kernel';
+import type { PostgresStore, StateContract } from '@idunn/release';
+import type { SecretSources } from '../../system/secrets/gather.ts';
+import { AdminUrls } from './admin-urls.ts';
+import { orRefusal } from './connection.ts';
+import { databaseOf } from './names.ts';
+import type { Session } from './port.ts';
+import { SharedSessions } from './shared-sessions.ts';
+import { type ConnectionSettings, formatUrl } from './url.ts';
+
+export interface PostgresOptions {
+  readonly fleet: string;
+  /** The host's key. The roles' passwords are derived from it, so none is stored. */
+  readonly key: Pick<SigningKey, 'privateKey'>;
+  readonly secrets: SecretSources;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  /** Wraps Idunn's session. Tests use it to interrupt or weaken a step. */
+  readonly intercept?: (session: Session) => Session;
+}
+
+/** One state's database, as Idunn manages it from its own. */
+export interface Database extends Pick<PostgresOptions, 'fleet' | 'clock'> {
+  readonly state: StateContract;
+  readonly store: PostgresStore;
+  /** The name of the database and of its owner. */
+  readonly name: string;
+  readonly admin: ConnectionSettings;
+  /** Connects on first use. */
+  readonly session: Session;
+  readonly timers: Timers;
+  passwordOf(role: string): string;
+}
+
+export type Work<T> = (db: Database) => Promise<Outcome<T>>;
+
+/** Finds a state's server, and turns the server's failures into refusals. */
+export class DatabaseAccess {
+  readonly #options: PostgresOptions;
+  readonly #urls: AdminUrls;
+  readonly #sessions: SharedSessions;
+  readonly #turns = new Turns();
+
+  constructor(options: PostgresOptions) {
+    this.#options = options;
+    this.#urls = new AdminUrls(options.secrets, options.clock);
+    this.#sessions = new SharedSessions(options.secrets.timers);
+  }
+
+  async use<T>(state: StateContract, work: Work<T>): Promise<Outcome<T>> {
+    const { secret } = storeOf(state);
+    const admin = await this.#urls.read(secret);
+    const done = admin.ok ? await orRefusal(() => work(this.#databaseOf(state, admin.value))) : admin;
+    if (!done.ok && (!admin.ok || done.refusal.code.startsWith('postgres-'))) await this.#urls.failed(secret);
+    return done;
+  }
+
+  /** For work that changes both the server and the state root, which no transaction spans. */
+  inTurn<T>(state: StateContract, work: Work<T>): Promise<Outcome<T>> {
+    return this.#turns.take(state.root, () => this.use(state, work));
+  }
+
+  async refreshUrl(state: StateContract): Promise<void> {
+    await this.#urls.refresh(storeOf(state).secret);
+  }
+
+  close(): Promise<void> {
+    return this.#sessions.close();
+  }
+
+  #databaseOf(state: StateContract, admin: ConnectionSettings): Database {
+    const { fleet, key, clock, secrets, intercept } = this.#options;
+    const session = this.#sessions.of(formatUrl(admin));
+    return {
+      fleet,
+      clock,
+      state,
+      admin,
+      store: storeOf(state),
+      name: databaseOf(state),
+      session: intercept?.(session) ?? session,
+      timers: secrets.timers,
+      passwordOf(role) {
+        const hostKey = key.privateKey.export({ format: 'der', type: 'pkcs8' });
+        const derived = createHmac('sha256', hostKey).update('idunn.postgres-passwords/v1').digest();
+        return createHmac('sha256', derived).update(role).digest('hex');
+      },
+    };
+  }
+}
+
+function storeOf({ postgres, stateId }: StateContract): PostgresStore {
+  if (postgres === undefined) throw new Error(`the state ${stateId} is not in PostgreSQL`);
+  return postgres;
+}

@@ -1,0 +1,104 @@
+import { randomUUID } from 'node:crypto';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Database } from './access.ts';
+import { identifier, inSession, PostgresError } from './connection.ts';
+import { lockOut } from './fence.ts';
+import { roleOf } from './names.ts';
+import { createRole, type Role, roleUrl } from './roles.ts';
+import { describe, readRow, refusalOf, underRow } from './row.ts';
+import { ANSWER_LIMIT_MS } from './shared-sessions.ts';
+import { addressOf } from './url.ts';
+
+const OLDEST_VERSION = 14;
+
+interface ServerFacts {
+  readonly version: number;
+  readonly role: string;
+  readonly database: string;
+  readonly isReadOnly: boolean;
+  readonly lacks: string;
+  readonly mayKeepTables: boolean;
+  readonly hasDatabase: boolean;
+  /** `null` without a role of the owner's name. */
+  readonly ownerCanLogIn: boolean | null;
+}
+
+const FACTS = `
+  SELECT current_setting('server_version_num')::int / 10000 AS version, rolname AS role, current_database() AS database,
+    current_setting('transaction_read_only')::boolean AS "isReadOnly",
+    CASE WHEN rolsuper THEN '' ELSE concat_ws(' ', CASE WHEN NOT rolcreaterole THEN 'CREATEROLE' END,
+      CASE WHEN NOT rolcreatedb THEN 'CREATEDB' END, CASE WHEN NOT rolinherit THEN 'INHERIT' END) END AS lacks,
+    coalesce(has_schema_privilege(to_regnamespace('idunn'), 'CREATE'),
+      has_database_privilege(current_database(), 'CREATE')) AS "mayKeepTables",
+    EXISTS (SELECT FROM pg_database WHERE datname = $1) AS "hasDatabase",
+    (SELECT rolcanlogin FROM pg_roles WHERE rolname = $1) AS "ownerCanLogIn"
+  FROM pg_roles WHERE rolname = current_user`;
+
+/** Refuses a server on which Idunn could not fence this state, or whose database is not Idunn's. Changes nothing. */
+export async function checkServer(db: Database): Promise<Outcome<'fit'>> {
+  const [facts] = await db.session.query<ServerFacts>(FACTS, [db.name]);
+  if (facts === undefined) throw new Error('a session has a role');
+  const unfit = (why: string, remedy: string): Outcome<never> =>
+    refused(refusal('postgres-unfit', `PostgreSQL at ${addressOf(db.admin)}: ${why}.`, { remedy }));
+  const { version, role, database, lacks } = facts;
+  const secret = `the secret ${db.store.secret.name}`;
+  const rename = 'set another id in [state] of the binding, which names the new database';
+  if (version < OLDEST_VERSION)
+    return unfit(`version ${version} is too old`, `Use version ${OLDEST_VERSION} or newer.`);
+  if (facts.isReadOnly) return unfit('it is a standby, or read-only', `Put the URL of the primary into ${secret}.`);
+  if (database === db.name) {
+    const remedy = `End the URL with another database, such as /postgres. Or ${rename}.`;
+    return unfit(`${secret} names the database ${database}, which Idunn would create for the program`, remedy);
+  }
+  if (lacks !== '')
+    return unfit(`the role ${role} lacks ${lacks}`, `As a superuser, run ALTER ROLE ${identifier(role)} ${lacks}.`);
+  if (!facts.mayKeepTables) {
+    return unfit(
+      `the role ${role} may not keep a schema idunn in ${database}`,
+      `End the URL in ${secret} with a database that ${role} owns.`,
+    );
+  }
+  if ((facts.hasDatabase || facts.ownerCanLogIn !== null) && (await readRow(db)) === null) {
+    const what = facts.hasDatabase ? describe(db) : `role ${db.name} at ${addressOf(db.admin)}`;
+    const remedy = `Rename it, or ${rename}. To bring data along, run pg_dump -Fc and idunn restore TARGET --from FILE.`;
+    return refused(
+      refusal('foreign-claim', `The ${what} already exists, and this fleet did not create it.`, { remedy }),
+    );
+  }
+  // P4
+  if (!facts.ownerCanLogIn) return ok('fit');
+  return unfit(
+    `the role ${db.name} can log in, and no fence would stop it`,
+    `Run ALTER ROLE ${identifier(db.name)} NOLOGIN.`,
+  );
+}
+
+/** Logs in as a program would. Behind a pooler with a fixed user, a locked role would go on writing. */
+export async function tryLogin(db: Database): Promise<Outcome<'fit'>> {
+  const role: Role = { name: roleOf(db.state, randomUUID()), kind: 'trial' };
+  const verdict = await underRow(db, createRole(db, role));
+  if (verdict !== 'done') return refusalOf(db, verdict);
+  const why = await whyLoginUnfit(db, role);
+  // No wait: the next fence confirms that the trial's session has ended.
+  await lockOut(db, role, 0);
+  return why === null ? ok('fit') : refused(refusal('postgres-login-unfit', why));
+}
+
+async function whyLoginUnfit(db: Database, { name }: Role): Promise<string | null> {
+  const { pooler } = db.store;
+  const text = "SELECT concat(session_user, ' as ', current_user, ' in ', current_database()) AS who";
+  try {
+    const limit = { answerLimitMs: ANSWER_LIMIT_MS };
+    const [found] = await inSession(
+      roleUrl(db, name, pooler),
+      (session) => session.query<{ who: string }>(text),
+      limit,
+    );
+    const expected = `${name} as ${db.name} in ${db.name}`;
+    if (found?.who === expected) return null;
+    return `A trial login at ${pooler ?? addressOf(db.admin)} became ${found?.who}, not ${expected}. Idunn could not lock an old build out.`;
+  } catch (error) {
+    if (error instanceof PostgresError) return `A trial role cannot log in to ${error.message}.`;
+    throw error;
+  }
+}

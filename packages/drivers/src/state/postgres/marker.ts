@@ -1,0 +1,76 @@
+import { randomUUID } from 'node:crypto';
+import { open, rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { messageOf, type Outcome, ok, readPlainFile, refusal, refused } from '@idunn/kernel';
+import { OWN_FILES } from '@idunn/kernel/state-files';
+import type { StateContract } from '@idunn/release';
+import { z } from 'zod';
+import type { Database } from './access.ts';
+import { describe, type ServerRow } from './row.ts';
+
+const LARGEST_MARKER_BYTES = 4_096;
+
+/** Records in the state root which database the state has, since an empty server cannot say what it lacks (I15). */
+const markerSchema = z.object({
+  schema: z.literal('idunn.postgres-marker/v1'),
+  /** Of the server's row. */
+  identity: z.string(),
+  /** The highest epoch of the server's claim. */
+  epoch: z.int(),
+  /** The address at which a trial login has succeeded. */
+  tried: z.string().nullable(),
+});
+export type DatabaseMarker = z.infer<typeof markerSchema>;
+
+const fileOf = ({ root }: StateContract): string => join(root, `${OWN_FILES}postgres.json`);
+
+const unusable = (state: StateContract, why: string): Outcome<never> =>
+  refused(refusal('store-unusable', `${fileOf(state)} cannot be used: ${why}.`));
+
+export async function readMarker(state: StateContract): Promise<Outcome<DatabaseMarker | null>> {
+  try {
+    const bytes = await readPlainFile(fileOf(state), { limitBytes: LARGEST_MARKER_BYTES });
+    return ok(bytes && markerSchema.parse(JSON.parse(bytes.toString())));
+  } catch (error) {
+    return unusable(state, error instanceof z.ZodError ? 'it is malformed' : messageOf(error));
+  }
+}
+
+/** Replaces the marker atomically and durably. */
+export async function writeMarker(
+  state: StateContract,
+  { identity, claim }: Pick<ServerRow, 'identity' | 'claim'>,
+  tried: string | null,
+): Promise<Outcome<'written'>> {
+  const marker: DatabaseMarker = {
+    schema: 'idunn.postgres-marker/v1',
+    identity,
+    epoch: claim?.highestEpoch ?? 0,
+    tried,
+  };
+  const draft = `${fileOf(state)}.${randomUUID()}`;
+  try {
+    await writeFile(draft, `${JSON.stringify(marker)}\n`, { flag: 'wx', flush: true });
+    await rename(draft, fileOf(state));
+    await using root = await open(state.root);
+    await root.sync();
+    return ok('written');
+  } catch (error) {
+    await rm(draft, { force: true }).catch(() => {});
+    return unusable(state, messageOf(error));
+  }
+}
+
+export const removeMarker = (state: StateContract): Promise<void> => rm(fileOf(state), { force: true });
+
+/** What has happened to the marker's database, or `null` if the server still has it. */
+export function lackOf(db: Database, marker: DatabaseMarker, row: ServerRow | null): string | null {
+  const database = `the ${describe(db)}`;
+  if (row?.identity !== marker.identity) {
+    const what = row === null ? 'is unknown there' : 'is another one';
+    return `${database} ${what} (does the secret ${db.store.secret.name} name the right server?)`;
+  }
+  if (row.database === 'missing') return `${database} was dropped`;
+  if (row.database === 'replaced') return `${database} was replaced by one that Idunn did not create`;
+  return (row.claim?.highestEpoch ?? 0) < marker.epoch ? `${database} is a copy from before the last start` : null;
+}

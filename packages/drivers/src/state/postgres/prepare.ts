@@ -1,0 +1,65 @@
+import type { LeasePort, LeaseRows } from '@idunn/authority';
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import type { Database } from './access.ts';
+import { disown } from './fence.ts';
+import { tryLogin } from './fitness.ts';
+import { lackOf, readMarker, writeMarker } from './marker.ts';
+import { provision } from './provision.ts';
+import { isForeign, readRow, stopIf, underRow } from './row.ts';
+import { requireRows, setRow } from './swap.ts';
+import { addressOf } from './url.ts';
+
+/** Every start calls this, often while requests wait. So only a new database or address is checked and tried. */
+export async function prepare(db: Database, files: LeasePort): Promise<Outcome<LeaseRows>> {
+  const inFile = await files.prepare(db.state);
+  if (!inFile.ok) return inFile;
+  const marker = await readMarker(db.state);
+  if (!marker.ok) return marker;
+  const lack = marker.value && lackOf(db, marker.value, await readRow(db));
+  if (lack !== null) return refused(refusal('store-missing', `The store ${db.store.id} is gone: ${lack}.`));
+  const address = db.store.pooler ?? addressOf(db.admin);
+  if (marker.value?.tried !== address) {
+    const row = await provision(db);
+    if (!row.ok) return row;
+    const tried = await tryLogin(db);
+    const marked = tried.ok ? await writeMarker(db.state, row.value, address) : tried;
+    if (!marked.ok) return marked;
+  }
+  return catchUp(db, inFile.value);
+}
+
+/** A build without PostgreSQL moves only the lease file. Its holder and its epoch carry over to the server (I1). */
+async function catchUp(db: Database, inFile: LeaseRows): Promise<Outcome<LeaseRows>> {
+  const rows = await requireRows(db);
+  const [file] = Object.values(inFile);
+  const epoch = rows.ok ? rows.value[db.store.id]?.epoch : undefined;
+  if (file === undefined || epoch === undefined || file.epoch <= epoch) return rows;
+  // A restore is between its files and its database, and raises the row itself.
+  if (file.activation === null && epoch > 0) return rows;
+  await underRow(db, stopIf(`held.epoch <> ${epoch} OR ${isForeign(db)}`, 'differs'), setRow(file));
+  return requireRows(db);
+}
+
+/** Whatever the server holds now becomes the state's database. A missing one is created empty. */
+export async function acceptDatabase(db: Database): Promise<Outcome<'written'>> {
+  const row = await provision(db);
+  if (!row.ok) return row;
+  const marker = await readMarker(db.state);
+  const tried = marker.ok && marker.value?.identity === row.value.identity ? marker.value.tried : null;
+  return writeMarker(db.state, row.value, tried);
+}
+
+/** The database stays where it is, and the roles that the other machine has opened are locked out. */
+export async function adopt(
+  db: Database,
+  files: Required<Pick<LeasePort, 'adopt'>>,
+  least: number,
+): Promise<Outcome<LeaseRows>> {
+  const inFile = await files.adopt(db.state, least);
+  if (!inFile.ok) return inFile;
+  const row = await provision(db);
+  if (!row.ok) return row;
+  const disowned = await disown(db, Math.max(...Object.values(inFile.value).map(({ epoch }) => epoch)));
+  const marked = disowned.ok ? await writeMarker(db.state, { ...row.value, claim: null }, null) : disowned;
+  return marked.ok ? requireRows(db) : marked;
+}

@@ -1,0 +1,96 @@
+import { type Outcome, ok } from '@idunn/kernel';
+import type { Database } from './access.ts';
+import { identifier, literal } from './connection.ts';
+import { roleOf } from './names.ts';
+import type { Login } from './port.ts';
+import { isForeign, queryTables, refusalOf, stopIf, underRow } from './row.ts';
+import { loginUrl } from './url.ts';
+
+export interface Role {
+  readonly name: string;
+  readonly kind: Login['kind'] | 'trial';
+  readonly activation?: string;
+}
+
+export const serviceRole = ({ state }: Database, activation: string): Role => ({
+  name: roleOf(state, activation),
+  kind: 'service',
+  activation,
+});
+
+export const migrationRole = ({ state }: Database, grant: string): Role => ({
+  name: roleOf(state, grant),
+  kind: 'migration',
+});
+
+export const roleUrl = (db: Database, user: string, pooler?: string): string =>
+  loginUrl(db.admin, { user, password: db.passwordOf(user), dbname: db.name }, pooler);
+
+const SETTINGS: Readonly<Partial<Record<Role['kind'], readonly string[]>>> = {
+  // While a migration waits for a lock, every query of the old build waits behind it.
+  migration: ["lock_timeout = '2s'"],
+  // A forgotten transaction in a shell would block migrations.
+  reader: ['default_transaction_read_only = on', "idle_in_transaction_session_timeout = '1min'"],
+};
+
+// The next four functions return PL/pgSQL for `underRow`.
+
+/** Lists a role unless it is listed. A role that is listed as `dropped` can never be opened (P2). */
+export const listRole = (db: Database, { name, kind, activation }: Role, status: 'open' | 'dropped'): string => `
+  INSERT INTO idunn.role (state_id, epoch, name, fleet, kind, activation, status)
+  VALUES (held.state_id, held.epoch, ${[name, db.fleet, kind, activation ?? null, status].map(literal).join(', ')})
+  ON CONFLICT DO NOTHING;`;
+
+export const stopIfSpent = ({ name }: Role): string =>
+  stopIf(`EXISTS (SELECT FROM idunn.role WHERE name = ${literal(name)} AND status <> 'open')`, 'spent');
+
+/** A writer acts as the owner, so what it creates belongs to the owner. As its member, Idunn may end its sessions. */
+export function createRole(db: Database, role: Role): string {
+  const [name, owner] = [identifier(role.name), identifier(db.name)];
+  const asOwner = `GRANT ${owner} TO ${name}; ALTER ROLE ${name} SET role = ${owner};`;
+  return `${listRole(db, role, 'open')}
+    IF FOUND THEN
+      CREATE ROLE ${name} LOGIN PASSWORD ${literal(db.passwordOf(role.name))};
+      GRANT ${name} TO CURRENT_USER;
+      ${role.kind === 'reader' ? '' : asOwner}
+      ${(SETTINGS[role.kind] ?? []).map((setting) => `ALTER ROLE ${name} SET ${setting};`).join(' ')}
+    END IF;`;
+}
+
+/**
+ * Locks the open roles for which the SQL condition `which` holds. A login that is past the check of NOLOGIN and has no
+ * lock on the database yet still needs CONNECT. A program can grant that to itself, so Idunn takes it away too.
+ */
+export function lockRoles(db: Database, which: string): string {
+  const name = literal(db.name);
+  return `
+    FOR one IN UPDATE idunn.role SET status = 'locked', epoch = held.epoch
+      WHERE state_id = held.state_id AND status = 'open' AND (${which}) RETURNING name
+    LOOP
+      CONTINUE WHEN to_regrole(quote_ident(one)) IS NULL;
+      EXECUTE format('ALTER ROLE %I NOLOGIN', one);
+      IF pg_has_role(one, to_regrole(quote_ident(${name})), 'MEMBER') THEN
+        EXECUTE format('REVOKE %I FROM %I', ${name}, one);
+      END IF;
+      IF (SELECT datacl IS NOT NULL AND has_database_privilege(one, oid, 'CONNECT') FROM pg_database WHERE datname = ${name}) THEN
+        EXECUTE format('REVOKE ALL ON DATABASE %I FROM PUBLIC, %I CASCADE', ${name}, one);
+      END IF;
+    END LOOP;`;
+}
+
+/** Opens a role outside a swap. */
+export async function openRole(db: Database, role: Role, epoch: number): Promise<Outcome<'open'>> {
+  const checks = [stopIf(isForeign(db), 'foreign'), stopIf(`held.epoch <> ${epoch}`, 'differs'), stopIfSpent(role)];
+  const verdict = await underRow(db, ...checks, createRole(db, role));
+  return verdict === 'done' ? ok('open') : refusalOf(db, verdict);
+}
+
+/** A fleet that has lost the state sees only its own activations, because it must not lock the new owner's out. */
+export async function writersOf(db: Database): Promise<readonly string[]> {
+  const text = `
+    SELECT DISTINCT role.activation FROM idunn.role JOIN idunn.lease held USING (state_id)
+    WHERE state_id = $1 AND role.activation IS NOT NULL AND status IN ('open', 'locked')
+      AND (fleet = $2 OR NOT ${isForeign(db)}) ORDER BY 1`;
+  const rows = await queryTables<{ activation: string }>(db, text, [db.state.stateId, db.fleet]);
+  return rows.map(({ activation }) => activation);
+}

@@ -1,0 +1,91 @@
+import type { LeaseRow, OwnerClaim } from '@idunn/authority';
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import type { Database } from './access.ts';
+import { hasSqlState, literal } from './connection.ts';
+import { addressOf } from './url.ts';
+
+/** The SQLSTATEs of a missing table and a missing schema. */
+const NO_TABLE = ['42P01', '3F000'];
+
+/** What the server knows of a state, at one moment. */
+export interface ServerRow {
+  readonly lease: LeaseRow;
+  readonly identity: string;
+  readonly claim: OwnerClaim | null;
+  /** A locked role may still have a session. */
+  readonly isFencing: boolean;
+  /** `replaced`: it lacks the owner or the access list that Idunn gives it. Its OID would change in an upgrade. */
+  readonly database: 'present' | 'replaced' | 'missing';
+}
+
+const READ_ROW = `
+  SELECT json_build_object('stateId', state_id, 'epoch', epoch, 'activation', activation, 'release', release,
+      'stateSchema', state_schema, 'nonce', nonce) AS lease,
+    identity, claim,
+    EXISTS (SELECT FROM idunn.role WHERE state_id = $1 AND status = 'locked') AS "isFencing",
+    CASE WHEN datname IS NULL THEN 'missing'
+      WHEN pg_get_userbyid(datdba) = datname AND datacl IS NOT NULL THEN 'present' ELSE 'replaced' END AS database
+  FROM idunn.lease LEFT JOIN pg_database ON datname = $2 WHERE state_id = $1`;
+
+/** No rows if Idunn has never used this server. */
+export async function queryTables<Row>(
+  { session }: Database,
+  text: string,
+  values?: readonly unknown[],
+): Promise<readonly Row[]> {
+  try {
+    return await session.query<Row>(text, values);
+  } catch (error) {
+    if (hasSqlState(error, ...NO_TABLE)) return [];
+    throw error;
+  }
+}
+
+export async function readRow(db: Database): Promise<ServerRow | null> {
+  const [row = null] = await queryTables<ServerRow>(db, READ_ROW, [db.state.stateId, db.name]);
+  return row;
+}
+
+/** How a change under the row's lock has ended. Only after `done` has anything changed. */
+export type Verdict = 'done' | 'no-row' | 'differs' | 'spent' | 'foreign';
+
+/** PL/pgSQL that ends the change with `verdict` if `condition` holds. */
+export const stopIf = (condition: string, verdict: Verdict): string =>
+  `IF ${condition} THEN PERFORM set_config('idunn.verdict', '${verdict}', true); RETURN; END IF;`;
+
+/**
+ * Runs PL/pgSQL in one transaction that holds the state's row, as `held` (P3). It is one message, so a daemon that is
+ * cut off keeps no lock. It raises no error for a verdict, because the server would log the text with its passwords.
+ */
+export async function underRow(db: Database, ...statements: readonly string[]): Promise<Verdict> {
+  const block = `DECLARE held idunn.lease; one text; BEGIN
+    SELECT * INTO held FROM idunn.lease WHERE state_id = ${literal(db.state.stateId)} FOR UPDATE;
+    ${stopIf('NOT FOUND', 'no-row')}
+    ${statements.join('\n')}
+    ${stopIf('true', 'done')}
+  END`;
+  const text = `DO ${literal(block)}; SELECT current_setting('idunn.verdict') AS verdict`;
+  const [answer] = await queryTables<{ verdict: Verdict }>(db, text);
+  return answer?.verdict ?? 'no-row';
+}
+
+/** An SQL condition on `held`. */
+export const isForeign = ({ fleet }: Database): string => `coalesce(held.claim->>'fleet' <> ${literal(fleet)}, false)`;
+
+export const describe = ({ name, admin }: Database): string => `database ${name} at ${addressOf(admin)}`;
+
+export async function refusalOf(db: Database, verdict: Exclude<Verdict, 'done'>): Promise<Outcome<never>> {
+  switch (verdict) {
+    case 'no-row':
+      return refused(refusal('lease-row-missing', `The ${describe(db)} has no lease row.`));
+    case 'differs':
+      return refused(refusal('lease-row-unexpected', `The lease of the ${describe(db)} has moved meanwhile.`));
+    case 'spent':
+      return refused(refusal('activation-spent', `This login to the ${describe(db)} was locked for good.`));
+    case 'foreign': {
+      const claim = (await readRow(db))?.claim;
+      const owner = claim ? `${claim.fleet}/${claim.target}` : 'another fleet';
+      return refused(refusal('foreign-claim', `The ${describe(db)} belongs to ${owner}.`));
+    }
+  }
+}

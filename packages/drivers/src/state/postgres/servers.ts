@@ -1,0 +1,53 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Database, DatabaseAccess } from './access.ts';
+import { dropState } from './drop.ts';
+import { lockOut, lockOutAll } from './fence.ts';
+import { checkServer, tryLogin } from './fitness.ts';
+import { holderRoleOf, roleOf } from './names.ts';
+import type { Login, PostgresServers } from './port.ts';
+import { ensureRow } from './provision.ts';
+import { openReader } from './reader.ts';
+import { migrationRole, openRole, roleUrl } from './roles.ts';
+import { describe, readRow } from './row.ts';
+import { formatUrl } from './url.ts';
+
+export const createServers = (access: DatabaseAccess): PostgresServers => ({
+  urlOf: (state, login) => access.use(state, (db) => urlOf(db, login)),
+  adminUrl: (state, dbname) =>
+    access.use(state, async ({ admin }) => ok(formatUrl({ ...admin, ...(dbname && { dbname }) }))),
+  async check(state) {
+    await access.refreshUrl(state);
+    return access.inTurn(state, async (db) => {
+      const fit = await checkServer(db);
+      return fit.ok && (await readRow(db))?.database === 'present' ? tryLogin(db) : fit;
+    });
+  },
+  async ensureRow(state) {
+    const row = await access.inTurn(state, ensureRow);
+    return row.ok ? ok('present') : row;
+  },
+  drop: (state) => access.inTurn(state, dropState),
+  openMigration: (state, grant, epoch) => access.use(state, (db) => openRole(db, migrationRole(db, grant), epoch)),
+  lockOutMigration: (state, grant) => access.use(state, (db) => lockOut(db, migrationRole(db, grant))),
+  lockOutAll: (state) => access.use(state, lockOutAll),
+});
+
+async function urlOf(db: Database, login: Login): Promise<Outcome<string>> {
+  const { state, store } = db;
+  switch (login.kind) {
+    case 'service':
+      return ok(roleUrl(db, roleOf(state, login.activation), store.pooler));
+    case 'migration':
+      return ok(roleUrl(db, roleOf(state, login.grant)));
+    case 'reader':
+      return openReader(db);
+    case 'holder': {
+      const lease = (await readRow(db))?.lease;
+      return lease?.activation === login.activation
+        ? ok(roleUrl(db, holderRoleOf(state, login.activation, lease.epoch), store.pooler))
+        : refused(
+            refusal('lease-row-unexpected', `${login.activation} does not hold the lease of the ${describe(db)}.`),
+          );
+    }
+  }
+}

@@ -1,0 +1,61 @@
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { mkdtempSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { SwapRequest } from '@idunn/authority';
+import { ok, systemClock, systemTimers } from '@idunn/kernel';
+import type { PostgresStore, StateContract } from '@idunn/release';
+import { createSqliteLease } from '../../sqlite-lease/driver.ts';
+import type { PostgresOptions } from '../access.ts';
+import { type HostLease, withPostgres } from '../lease.ts';
+import type { PostgresServers } from '../port.ts';
+
+export interface PostgresSite {
+  readonly lease: HostLease;
+  readonly postgres: PostgresServers;
+  readonly state: StateContract;
+  readonly options: PostgresOptions;
+}
+
+export interface SiteOptions extends Partial<PostgresOptions> {
+  readonly state?: Partial<StateContract>;
+  readonly store?: Partial<PostgresStore>;
+}
+
+/** A host of the fleet `f`, and a new state that is not prepared yet. Its secret is whatever `server.url` is. */
+export function postgresSite(
+  t: { after(end: () => Promise<void>): void },
+  server: { readonly url: string },
+  given: SiteOptions = {},
+): PostgresSite {
+  const root = mkdtempSync(join(tmpdir(), 'idunn-state-'));
+  const secretStore = { read: async () => ok(Buffer.from(server.url)), list: async () => [] };
+  const secrets = { secretStore, timers: systemTimers };
+  const options = { fleet: 'f', key: generateKeyPairSync('ed25519'), secrets, clock: systemClock(), ...given };
+  const host = withPostgres(createSqliteLease(), options);
+  t.after(async () => {
+    await host.lease.close();
+    await rm(root, { recursive: true, force: true });
+  });
+  const variables = { DATABASE_URL: '{state-url:db}' };
+  const state: StateContract = {
+    stateId: `shop-${randomBytes(4).toString('hex')}`,
+    schema: 'v1',
+    accepts: ['v1'],
+    root,
+    stores: [],
+    postgres: { id: 'db', secret: { name: 'postgres', storedFor: 'shop' }, variables, ...given.store },
+    lease: 'file',
+    fence: 'sessions-ended',
+    ...given.state,
+  };
+  return { ...host, state, options };
+}
+
+/** The move from `epoch` to the next. */
+export const leaseMove = (epoch: number, from: string | null, to: string | null): SwapRequest => ({
+  from: { epoch, activation: from },
+  to: { epoch: epoch + 1, activation: to, release: null, stateSchema: 'v1' },
+  deadlineMs: 20_000,
+});
