@@ -8,6 +8,7 @@ import {
   programPorts,
   removeFleetGroups,
   type WorkloadDriverOptions,
+  withPostgres,
 } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { createDigestMemo, releaseDirectory, stagesDirectory } from '@idunn/release';
@@ -31,8 +32,9 @@ type Open<R> = (context: RuntimeContext) => Promise<R>;
 export function openHost(options: HostOptions, openRuntime: Open<LinuxRuntime>): Promise<LocalHost>;
 export function openHost(options: HostOptions, openRuntime: Open<Runtime>): Promise<PortableHost>;
 export async function openHost(options: HostOptions, openRuntime: Open<Runtime>): Promise<PortableHost> {
-  const { fleet, machine, name, directories, key, keyring, hidden, log, clock, timers, ids } = options;
-  const [digests, lease] = [createDigestMemo(clock), createSqliteLease()];
+  const { fleet, machine, name, directories, key, keyring, secrets, hidden, log, clock, timers, ids } = options;
+  const digests = createDigestMemo(clock);
+  const { lease, postgres } = withPostgres(createSqliteLease(), { fleet, key: key.signingKey, secrets, clock });
   const runtime = await openRuntime({
     host: options,
     name,
@@ -42,7 +44,11 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     hidden,
     log,
     stages: stagesDirectory(directories.cache),
-    options: { ...workloadOptions(options), compiled: async (request) => tools?.compiled(request) ?? {} },
+    options: {
+      ...workloadOptions(options),
+      logins: postgres,
+      compiled: async (request) => tools?.compiled(request) ?? {},
+    },
   });
   const { workload, linux } = runtime;
   const traffic = await openRoutes(options, runtime, digests);
@@ -66,7 +72,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     log,
   });
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
-  const { backups, restore, assemble, driver: backup } = openBackups(options, lease);
+  const { backups, restore, assemble, driver: backup } = openBackups(options, lease, postgres);
   const drivers = { ...runtime, lease, channel, attendant, traffic };
   return {
     ...programPorts(drivers),

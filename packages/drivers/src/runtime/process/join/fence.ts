@@ -18,6 +18,9 @@ export function fencingJoined(lease: LeasePort, workload: Pick<Joining, 'without
     ...(lease.adopt === undefined ? {} : { adopt: lease.adopt.bind(lease) }),
     ...(lease.look === undefined ? {} : { look: lease.look.bind(lease) }),
     ...(lease.mark === undefined ? {} : { mark: lease.mark.bind(lease) }),
+    ...(lease.openRole === undefined ? {} : { openRole: lease.openRole.bind(lease) }),
+    ...(lease.lockOut === undefined ? {} : { lockOut: lease.lockOut.bind(lease) }),
+    ...(lease.writers === undefined ? {} : { writers: lease.writers.bind(lease) }),
     async swap(state, request) {
       const holder = request.from.activation;
       if (holder === null) return lease.swap(state, request);
