@@ -1,3 +1,4 @@
+import { withKeptChanges } from './migration/ways-back.ts';
 import { startedInBoot } from '../ports/handle.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import { issue, launchCandidate, publishExpected } from './candidate/candidate.ts';
@@ -44,7 +45,7 @@ export function decide(recorded: TransactionRecord, e: DeployEvidence): Decision
   if (isThawed(tx, e)) return persist(tx.state, { clock: 'thaw' });
   const barred = awayFromHome(tx, e) ?? barredBeforeFence(tx, e) ?? withoutState(tx, e);
   const next = barred ?? underClaim(tx, e, decideAtHome(tx, e));
-  return outOfShare(tx, e, next);
+  return withKeptChanges(tx, outOfShare(tx, e, next));
 }
 
 function decideAtHome(tx: TransactionRecord, e: DeployEvidence): Decision {

@@ -24,6 +24,9 @@ export type OpenCut = z.infer<typeof cutSchema>;
 /** The schemas that migrations have moved away from, and the one that they reached. */
 export const migratedSchema = z.strictObject({ left: z.array(nameSchema).max(64).readonly(), to: nameSchema });
 
+/** The backup from before the latest breaking change of a PostgreSQL database, and the commit that served on it. */
+export const beforeBreakSchema = z.strictObject({ backup: pathSchema, revision: nameSchema });
+
 /** The most entries in a list of findings. If there are more, the last entry counts the rest. */
 export const FINDINGS_LIMIT = 32;
 const findings = z.array(z.string().max(1_000)).max(FINDINGS_LIMIT).readonly();
@@ -74,6 +77,10 @@ export const migrationSchema = z.strictObject({
   /** The epoch of the single-use grant, durable with the handover's intent (I6). */
   epoch: epochSchema.exactOptional(),
   digest: nameSchema.exactOptional(),
+  /** PostgreSQL only: the rehearsal changed nothing, so Idunn takes no backup and restores none. */
+  withoutBackup: z.literal(true).exactOptional(),
+  /** PostgreSQL only: there is nothing to run either, so an ordinary handover follows the rehearsal. */
+  skipped: z.literal(true).exactOptional(),
   /** The target's previous cut. It applies again if this backup is restored. */
   earlier: cutSchema.exactOptional(),
   /** The deployment is being undone. */
@@ -84,6 +91,12 @@ export const migrationSchema = z.strictObject({
   restoreEpoch: epochSchema.exactOptional(),
 });
 export type Migration = z.infer<typeof migrationSchema>;
+
+/** The transaction's migration, if it runs after the incumbent's fence. The candidate then starts inside the handover. */
+export const fencedMigration = ({ migration }: { readonly migration?: Migration }): Migration | undefined =>
+  migration?.overlap || migration?.skipped ? undefined : migration;
+
+export const breaksIncumbent = ({ database }: Migration): boolean => (database?.breaksOld.length ?? 0) > 0;
 
 export function migrationView(migration: Migration | undefined): { readonly migration?: MigrationView } {
   if (migration === undefined) return {};

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './fields.ts';
-import { cutSchema, migratedSchema } from './migration.ts';
+import { beforeBreakSchema, cutSchema, migratedSchema } from './migration.ts';
 import { arrivalSchema } from './move.ts';
 import { type Deployable, deployableSchema, type Replica, replicaSchema } from './replica.ts';
 import { ROLLOUT_LIMIT } from './rollout.ts';
@@ -94,6 +94,7 @@ export const targetSchema = z.strictObject({
   state: knownStateSchema.exactOptional(),
   cut: cutSchema.exactOptional(),
   migrated: migratedSchema.exactOptional(),
+  beforeBreak: beforeBreakSchema.exactOptional(),
   /** Absent until the target has had more than one replica. */
   scale: scaleSchema.exactOptional(),
   /** The transactions whose rollouts are kept, the newest first. Absent until the target has had one. */

@@ -1,3 +1,5 @@
+import { fencedMigration } from '../../records/migration.ts';
+import { migrateWithOverlap } from '../migration/overlap.ts';
 import { refusal } from '@idunn/kernel';
 import { postgresState } from '../../model/replica-plan.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -64,8 +66,10 @@ const PHASE_OF_STEP = {
 export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state: Launching): Fallible<Decision> {
   const at = candidateContext(tx, e, state);
   const { subject, plan, untilMs } = at;
+  const migration = fencedMigration(tx);
   if (state.phase === 'activation-issued') {
     yield* passStartGate(at);
+ yield* migrateWithOverlap(at);
     if (!isPast(e, untilMs)) yield* chooseOverlap(at);
     // For these deployments, the handover begins in this phase.
     if (migratesAlone(tx) || stopsFirst(tx, e, plan)) {
@@ -75,7 +79,7 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
     yield* pauseReplicas(at);
   }
   if (isPast(e, untilMs)) yield fail(overdueIn(tooLate(tx, e, state), plan, state.phase));
-  if (tx.migration !== undefined) return yield* intendMigration(at, tx.migration);
+  if (migration !== undefined) return yield* intendMigration(at, migration);
   if (state.phase === 'activation-issued' && stopsFirst(tx, e, plan)) return yield* prepareStop(at);
   const alone = tx.request.kind === 'continuity';
   const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs: null, alone }, state.launch);
@@ -92,7 +96,7 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   const { id } = state.launch;
   const plan = planOf(e, state.subject.plan);
   const apart =
-    standsAlone(plan) || (tx.migration !== undefined && state.phase === 'activation-issued')
+    standsAlone(plan) || (fencedMigration(tx) !== undefined && state.phase === 'activation-issued')
       ? unrecordedRefusal(e)
       : null;
   const silent = state.phase === 'activation-issued' ? managerAway(candidateContext(tx, e, state)) : null;

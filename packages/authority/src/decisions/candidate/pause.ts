@@ -1,3 +1,4 @@
+import { fencedMigration } from '../../records/migration.ts';
 import { holdMsFor, LONGEST_HOLD_MS, type Plan } from '@idunn/release';
 import type { ExpectedPause, TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';
@@ -16,7 +17,7 @@ export function pauseOf(
 ): ExpectedPause | undefined {
   const incumbents = incumbentsOf(e);
   if (plan.route === null || incumbents.length === 0) return undefined;
-  if (tx.migration === undefined && !tx.stopsFirst && !endsFirst(e, plan, incumbents)) return undefined;
+  if (fencedMigration(tx) === undefined && !tx.stopsFirst && !endsFirst(e, plan, incumbents)) return undefined;
   const holdMs = can(e).holdsRequests ? holdMsFor(plan, measuredMs, e.target.explicitWaits) : 0;
   return { expectedMs: measuredMs === null ? null : Math.ceil(measuredMs), holdMs };
 }

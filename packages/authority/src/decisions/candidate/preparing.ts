@@ -1,3 +1,4 @@
+import { fencedMigration } from '../../records/migration.ts';
 import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
 import {
@@ -173,18 +174,21 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   const { subject } = state;
   if (subject === null) return yield* build(tx, e, state);
   yield* passSealedFiles(tx, e, subject);
-  const compared = yield* passContracts(tx, e, subject);
   const { migration } = tx;
+  const plan = planOf(e, subject.plan);
+  // A PostgreSQL database is compared together with the contracts, and only its rehearsal reads it.
+  if (migration !== undefined && plan.state?.postgres !== undefined) yield* rehearseMigration(tx, e, subject, migration);
+  const compared = yield* passContracts(tx, e, subject);
   // The rehearsal of a migration includes the start on the migrated copy.
   if (migration !== undefined) yield* rehearseMigration(tx, e, subject, migration);
   const foreignMs = migration === undefined ? yield* rehearse(tx, e, subject) : 0;
   yield* awaitObserverUp(e);
   yield* awaitDisclosure(e, null);
   const freeze = yield* passFreeze(tx, e, 'sealed');
-  const plan = planOf(e, subject.plan);
   const pause = pauseOf(tx, e, plan, migration?.expectedGapMs ?? (plan.rehearsal === null ? null : foreignMs));
   const drainedMs = yield* drainAhead(e, plan, pause);
-  const note = [compared, migration && forecast(migration), pause && pauseNote(pause)].filter(Boolean).join('; ');
+  const fenced = fencedMigration(tx);
+  const note = [compared, fenced && forecast(fenced), pause && pauseNote(pause)].filter(Boolean).join('; ');
   const rehearsed = answerTo(e, { kind: 'rehearse', subject })?.outcome;
   const warnings = rehearsed?.ok === true ? rehearsed.value.warnings : undefined;
   const notices = { note: note || undefined, ...(pause && { pause }), ...(warnings && { warnings }) };
@@ -249,7 +253,8 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
 function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Fallible<number> {
   const explicit = e.target.explicitWaits;
   const plan = withRehearsalTime(planOf(e, subject.plan), explicit);
-  if (plan.rehearsal === null) return 0;
+  // In PostgreSQL, only a release that is admitted already comes here without a migration.
+  if (plan.rehearsal === null || plan.state?.postgres !== undefined) return 0;
   const untilMs = deadlineMs(tx, 'sealed', plan);
   // A passed rehearsal stays valid, however long the later steps wait.
   if (e.answers['rehearse']?.outcome.ok !== true && isPast(e, untilMs)) {

@@ -1,4 +1,5 @@
-import { type Refusal, refusal } from '@idunn/kernel';
+import { brokenByDatabase } from '../migration/ways-back.ts';
+import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import type { ContractComparison } from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { lastServed } from '../../records/target.ts';
@@ -9,7 +10,7 @@ import { attempt, type Fallible, fail } from '../steps/steps.ts';
 
 /**
  * `sealed`: compares the candidate's contract documents with those of the last build that served, before anything
- * starts (I7). Returns a note for the transaction's log if anything differed.
+ * starts (I7). A PostgreSQL database counts as a contract. Returns a note for the log if anything differed.
  */
 export function* passContracts(
   tx: TransactionRecord,
@@ -17,24 +18,36 @@ export function* passContracts(
   subject: Deployable,
 ): Fallible<string | undefined> {
   const { request } = tx;
+  if (request.kind !== 'up' && request.kind !== 'rollback') return undefined;
+  const allowed = request.allowBreaking ?? null;
   const old = lastServed(e.target);
-  if ((request.kind !== 'up' && request.kind !== 'rollback') || old === null) return undefined;
+  const compared = old && (yield* compare(tx, e, old, subject, allowed));
+  const fits = compared === null || compared.verdicts.every(({ verdict }) => verdict === 'compatible');
+  const unfit = old === null || fits ? null : whyRefused(tx, compared, old, subject);
+  const breaks = tx.migration?.database?.breaksNew ?? [];
+  if (breaks.length > 0) {
+    // A command carries one pair, so this one covers the documents too.
+    const pair = digestJson([subject.revision, breaks, compared?.pair ?? null]);
+    if (allowed === pair) return `${tx.actor} allowed ${pair}, a build that its database may break`;
+    const why = brokenByDatabase(tx, e.target, subject, breaks, pair);
+    return yield fail(unfit === null ? why : { ...why, reason: `${why.reason} ${unfit.reason}` });
+  }
+  if (compared === null || compared.verdicts.length === 0) return undefined;
+  const ids = compared.verdicts.map(({ id }) => id).join(', ');
+  if (allowed === compared.pair) return `${tx.actor} allowed ${allowed}, a change of contracts: ${ids}`;
+  return unfit === null ? `compatible contracts: ${ids}` : yield fail(unfit);
+}
+
+function* compare(tx: TransactionRecord, e: DeployEvidence, old: Deployable, subject: Deployable, allowed: Digest | null): Fallible<ContractComparison | null> {
   // The plan of a target that is down is not loaded, so only the effect can tell whether it has contracts.
   const plan = e.plans[old.plan];
-  if (plan !== undefined && plan.contracts === undefined) return undefined;
-  const allowed = request.allowBreaking ?? null;
+  if (plan !== undefined && plan.contracts === undefined) return null;
   const effect = { kind: 'compare-contracts', old: old.incarnation, subject, allowed } as const;
   const untilMs = deadlineMs(tx, 'sealed', planOf(e, subject.plan));
   if (answerTo(e, effect)?.outcome.ok !== true && isPast(e, untilMs)) {
     yield fail(outOfTime('The contracts were not compared in time.', planOf(e, subject.plan), 'sealMs'));
   }
-  const compared = yield* attempt(e, effect, { what: 'the comparison of the contracts', untilMs, failFast: true });
-  const { pair, verdicts } = compared;
-  if (verdicts.length === 0) return undefined;
-  const ids = verdicts.map(({ id }) => id).join(', ');
-  if (allowed === pair) return `${tx.actor} allowed ${pair}, a change of contracts: ${ids}`;
-  if (verdicts.every(({ verdict }) => verdict === 'compatible')) return `compatible contracts: ${ids}`;
-  return yield fail(whyRefused(tx, compared, old, subject));
+  return yield* attempt(e, effect, { what: 'the comparison of the contracts', untilMs, failFast: true });
 }
 
 function whyRefused(

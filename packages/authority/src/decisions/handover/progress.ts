@@ -1,3 +1,4 @@
+import { fencedMigration } from '../../records/migration.ts';
 import { joinedNames, longestSettleMs, type Plan } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
@@ -67,7 +68,8 @@ function handoverDeadlineMs(h: Omit<HandoverContext, 'untilMs'>): number | null 
   const launchMs = handoverStandsAlone(e, handover) ? plan.deadlines.startMs + plan.deadlines.warmingMs : 0;
   const own = phaseRow(phase).deadline.at(-1);
   const enteredMs = e.marks.reached[phase];
-  const migratingMs = granted && tx.migration !== undefined ? limitMs(plan, tx.migration, 'start') : 0;
+  const migration = fencedMigration(tx);
+  const migratingMs = granted && migration !== undefined ? limitMs(plan, migration, 'start') : 0;
   const capMs = spanMs + launchMs + migratingMs + companionsMs(h);
   if (own === undefined || enteredMs === undefined || handover.relaunches > 0 || e.machine) return capMs;
   const startingMs = phase === 'write-lease-granted' ? migratingMs : granted ? 0 : launchMs;

@@ -130,9 +130,13 @@ export const stepsOf = (plan: Plan, { migrations }: Pick<Migration, 'migrations'
  */
 export const runsOnce = ({ run, from, to }: PlannedMigration): boolean => run !== null && !from.includes(to);
 
-/** True if only the every-release step runs, so the row keeps its previous schema. */
-export const keepsSchema = (plan: Plan, { from, to, migrations }: Migration): boolean =>
-  unmarked(from) === to && migrations.length === 1 && migrations[0] === plan.transition?.everyRelease;
+/** True if at most the every-release step runs, so the row keeps its previous schema. */
+export const keepsSchema = (plan: Plan, { kind, from, to, migrations }: Migration): boolean =>
+  kind === 'migrate' && unmarked(from) === to && migrations.every((place) => place === plan.transition?.everyRelease);
+
+/** True for a state in PostgreSQL if no step has a program. Idunn then opens no role for a run. */
+export const runsNothing = (plan: Plan, migration: Migration): boolean =>
+  plan.state?.postgres !== undefined && migration.kind === 'migrate' && stepsOf(plan, migration).every(({ run }) => run === null);
 
 /** The service does a part of the migration itself, after its grant. */
 export const migratesAtStart = (plan: Plan, migration: Migration): boolean =>

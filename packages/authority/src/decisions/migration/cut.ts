@@ -91,7 +91,7 @@ function describeData({ whole, from, to, backup }: OpenCut, state: StateContract
   return `The state${state === null ? '' : ` in ${state.root}`} ${how}; ${backup} holds it as it was at the fence.`;
 }
 
-const shellWord = (word: string): string =>
+export const shellWord = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 function waysOn(target: string, { backup, once, from }: OpenCut): string {

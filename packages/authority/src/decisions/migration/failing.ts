@@ -1,5 +1,6 @@
+import { runsBeforeGrant } from '../checks/strategy.ts';
 import type { Refusal } from '@idunn/kernel';
-import type { Migration } from '../../records/migration.ts';
+import { breaksIncumbent, type Migration } from '../../records/migration.ts';
 import { type HandoverContext, mayBeGranted } from '../handover/progress.ts';
 import { type Persist, persist, resultAbout } from '../steps/decision.ts';
 import { planOf } from '../steps/evidence.ts';
@@ -7,23 +8,26 @@ import { fitsCut, givenUp, withRefusal } from './cut.ts';
 
 /**
  * Decides what follows when the candidate fails on the migrated state. The backup is restored only if no client can
- * have written since. A service without a route finds its own work, so it may have written as soon as it had the grant.
+ * have written since. A service without a route finds its own work, so it may have written as soon as it ran (P6).
  */
 export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): Persist | 'return' {
   const { e, plan, handover, state } = h;
+  if (migration.withoutBackup) return 'return';
   const { cut } = e.target;
   if (cut === undefined) throw new Error('a candidate is launched only after its cut');
-  const mayHaveServed = migration.step === 'proven' || (plan.route === null && mayBeGranted(handover));
+  const mayHaveRun = mayBeGranted(handover) || runsBeforeGrant(plan);
+  const mayHaveServed = migration.step === 'proven' || (plan.route === null && mayHaveRun);
+  const survives = !breaksIncumbent(migration);
   // A migration that keeps the schema leaves a state that the incumbent can open, as after any deployment.
   const keepsSchema = migration.from === migration.to && migration.reversible && migration.earlier === undefined;
-  if (mayHaveServed && keepsSchema) return 'return';
+  if (mayHaveServed && keepsSchema && survives) return 'return';
   if (!cut.whole || (migration.reversible && !mayHaveServed)) {
     const served = mayHaveServed ? ({ served: true } as const) : {};
     return persist(state, { migration: { ...migration, ...served, failure: why }, clock: 'restart' });
   }
   const [incumbent] = handover.predecessors;
   const fits = incumbent !== undefined && migration.kind === 'migrate' && fitsCut(cut, planOf(e, incumbent.plan));
-  if (fits) return 'return';
+  if (fits && survives) return 'return';
   const lost = mayHaveServed ? 'A restore would drop what the candidate has written since. ' : '';
   const stuck = givenUp(why, cut, plan, `${lost}The candidate is started again and again.`);
   const result = { outcome: 'operator-required', ...resultAbout(handover.successor.subject, stuck) } as const;

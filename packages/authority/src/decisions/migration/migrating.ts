@@ -1,5 +1,6 @@
+import { failedRun } from './grant.ts';
 import { refusal } from '@idunn/kernel';
-import type { Migration, OpenCut } from '../../records/migration.ts';
+import { breaksIncumbent, fencedMigration, type Migration, type OpenCut } from '../../records/migration.ts';
 import { lastServed } from '../../records/target.ts';
 import { passPermit } from '../checks/permit.ts';
 import { stopCompanions } from '../handover/companions.ts';
@@ -16,6 +17,7 @@ import {
   isPartial,
   limitMs,
   migratesAtStart,
+  runsNothing,
   runsOnce,
   schemaAfterRun,
   stepsOf,
@@ -31,7 +33,7 @@ import { grantOf, undo } from './undo.ts';
  */
 export function decideMigration(context: HandoverContext): Decision | null {
   const { tx, state } = context;
-  const { migration } = tx;
+  const migration = fencedMigration(tx);
   if (migration === undefined) return null;
   if (migration.failure === undefined && (migration.step === 'migrated' || migration.step === 'proven')) return null;
   const h = { ...context, untilMs: tx.clock.startedAt.monotonicMs + spanMs(context, migration) };
@@ -64,10 +66,7 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
   const ran = { ...migration, tookMs: end.tookMs };
   const changes = { clock: 'restart', foreignMs: end.tookMs, ...(end.warnings && { warnings: end.warnings }) } as const;
   if (end.outcome === 'succeeded') return persist(h.state, { ...changes, migration: { ...ran, step: 'ran' } });
-  const how = end.outcome === 'failed' ? 'failed' : 'was interrupted';
-  const advice = end.outcome === 'failed' ? {} : { remedy: 'Run idunn up again.' };
-  const failure = refusal('migration-failed', `The run of ${named(migration)} ${how}: ${end.detail}`, advice);
-  return persist(h.state, { ...changes, migration: { ...ran, failure } });
+  return persist(h.state, { ...changes, migration: { ...ran, failure: failedRun(migration, end) } });
 }
 
 /** Records the migration in `target.cut` before it runs, so that no old build starts on the result (I6). */
@@ -85,6 +84,8 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
     yield* finishMove(fencing, migration.from);
   }
   yield* holdRoute(h);
+  const step = runsNothing(plan, migration) ? 'ran' : 'backed-up';
+  if (migration.withoutBackup) return persist(h.state, { migration: { ...migration, step }, clock: 'restart' });
   const backingUp = { what: `the backup before ${named(migration)}`, untilMs: h.untilMs, failFast: true };
   const { file: backup, digest } = yield* attempt(e, { kind: 'back-up', ...grantOf(h, migration) }, backingUp);
   const { from, to } = migration;
@@ -93,8 +94,10 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
   // For a half-migrated state, keep the backup that was taken before its first migration.
   const once = stepsOf(plan, migration).some(runsOnce) ? ({ once: true } as const) : {};
   const cut: OpenCut = { ...first, ...once, ...(earlier?.whole === false ? earlier : {}), to, whole: false };
-  const next = { ...migration, step: 'backed-up', backup, digest, ...(earlier && { earlier }) } as const;
-  return persist(h.state, { migration: next, cut, clock: 'restart' });
+  const next = { ...migration, step, backup, digest, ...(earlier && { earlier }) } as const;
+  const broken = breaksIncumbent(migration) && earlier === undefined ? lastServed(e.target) : null;
+  const target = broken && { target: { beforeBreak: { backup, revision: broken.revision } } };
+  return persist(h.state, { migration: next, cut, ...target, clock: 'restart' });
 }
 
 /** Writes the state's new schema into the row, even if the candidate never gets the lease. */
@@ -131,7 +134,7 @@ function completion(h: HandoverContext, migration: Migration): Partial<Persist> 
  * Recorded before the route is published. After that, a restore could drop writes that were acknowledged to clients.
  */
 export function* recordProven(h: HandoverContext): Steps {
-  const { migration } = h.tx;
+  const migration = fencedMigration(h.tx);
   if (migration?.step !== 'migrated' || h.kind !== 'deployment') return;
   yield persist(h.state, { ...completion(h, migration), migration: { ...migration, step: 'proven' } });
 }

@@ -1,3 +1,5 @@
+import { incumbentOn, withFindings } from './findings.ts';
+import { suggestRollback } from './ways-back.ts';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { LeaseRow } from '../../ports/lease-port.ts';
@@ -10,8 +12,8 @@ import { prepareStop } from '../candidate/stopping.ts';
 import { deadlineMs, isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail, failOn, repeat } from '../steps/steps.ts';
-import { chooseMigration, limitMs, unmarked } from './choose.ts';
+import { attempt, type Fallible, fail, failOn, outcomeOf, repeat } from '../steps/steps.ts';
+import { chooseMigration, keepsSchema, limitMs, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
 
 /** Plans the deployment's migration. A refusal this early costs neither a build nor downtime (I7). */
@@ -26,7 +28,18 @@ export function* planMigration(
   if (!chosen.ok) return yield fail(chosen.refusal);
   if (chosen.value !== null) return { migration: chosen.value };
   yield* failOn(whyForeign(tx, e, plan));
-  return {};
+  return rehearsalOnly(plan, found);
+}
+
+/**
+ * A migration without steps, for a release that has served on a PostgreSQL database before. Its release command does
+ * not run again, but its rehearsal still decides how it takes over.
+ */
+export function rehearsalOnly({ state }: Plan, found: FoundState | null): { readonly migration?: Migration } {
+  if (state?.postgres === undefined) return {};
+  const { schema } = found ?? state;
+  const unknown = { step: 'planned', expectedGapMs: null, tookMs: null, backup: null } as const;
+  return { migration: { kind: 'migrate', from: schema, to: schema, migrations: [], reversible: true, ...unknown } };
 }
 
 interface FoundState {
@@ -61,10 +74,14 @@ export function migrationFor(
   if (unfit !== null) return refused(unfit);
   if (chosen.value === null || found === null || plan.state === null) return ok(null);
   // One backup must fit both the old build and the new build.
-  if (layoutOf(found.state) === layoutOf(plan.state)) return ok({ ...chosen.value, from: found.schema });
+  const migration = { ...chosen.value, from: found.schema };
+  if (layoutOf(found.state) === layoutOf(plan.state)) return ok(migration);
+  // A plan with PostgreSQL cannot leave out its every-release step. Its backup has every store that it can change.
+  const hasDatabase = plan.state.postgres !== undefined;
+  if (hasDatabase && found.state.lease === plan.state.lease && keepsSchema(plan, migration)) return ok(migration);
   const reason = `The build changes the stores of ${plan.target}, or where its lease lies, and also needs a migration.`;
   const standing = plan.transition?.releaseCommand === true ? '[release_command]' : 'what runs at every release';
-  const remedy = `Deploy the two changes apart. For the one of the stores, leave out ${standing}.`;
+  const remedy = `Deploy the two changes apart.${hasDatabase ? '' : ` For the one of the stores, leave out ${standing}.`}`;
   return refused(refusal('migration-unsupported', reason, { remedy }));
 }
 
@@ -74,14 +91,14 @@ export function stateIn(state: StateContract, rows: Readonly<Record<string, Leas
   return row === undefined || row.epoch === 0 ? null : { schema: row.stateSchema, state };
 }
 
-/** An every-release program also creates the tables of a state that was never written. */
+/** An every-release program also creates the tables of an empty state. PostgreSQL is always rehearsed. */
 function emptyState({ state, transition }: Plan): FoundState | null {
   const run = transition?.migrations[transition.everyRelease ?? -1]?.run ?? null;
-  return state === null || run === null ? null : { schema: state.schema, state };
+  return state === null || (run === null && state.postgres === undefined) ? null : { schema: state.schema, state };
 }
 
-const layoutOf = ({ root, lease, stores }: StateContract): string =>
-  JSON.stringify([root, lease, stores.map(({ kind, path }) => `${kind} ${path}`).toSorted()]);
+const layoutOf = ({ root, lease, stores, postgres }: StateContract): string =>
+  JSON.stringify([root, lease, postgres !== undefined, stores.map(({ kind, path }) => `${kind} ${path}`).toSorted()]);
 
 /**
  * The schema in the lease rows, read where the last serving build keeps them. `null` for a state that was never
@@ -119,9 +136,14 @@ export function* rehearseMigration(
   if (isPast(e, untilMs)) yield fail(outOfTime('The rehearsal of the migration did not end in time.', plan, 'sealMs'));
   const what = `the rehearsal of ${named(migration)} on a copy of the state`;
   const effect = { kind: 'rehearse-migration', subject, from, migrations, explicit: e.target.explicitWaits } as const;
-  const { expectedGapMs, tookMs, warnings } = yield* attempt(e, effect, { what, untilMs, failFast: true });
+  const incumbent = incumbentOn(e, plan);
+  const passed = yield* outcomeOf(e, { ...effect, ...(incumbent && { incumbent }) }, { what, untilMs, failFast: true });
+  if (!passed.ok) return yield fail(suggestRollback(passed.refusal, e.target, subject, migration));
+  const { expectedGapMs, tookMs, warnings, database } = passed.value;
   const changes = { foreignMs: tookMs, ...(warnings && { warnings }) };
-  yield persist(tx.state, { migration: { ...migration, step: 'rehearsed', expectedGapMs }, ...changes });
+  const rehearsed = { ...migration, step: 'rehearsed', expectedGapMs } as const;
+  if (database === undefined) return yield persist(tx.state, { migration: rehearsed, ...changes });
+  yield persist(tx.state, { migration: withFindings(e, plan, rehearsed, database), clock: 'restart', ...changes });
 }
 
 export const forecast = (migration: Migration): string =>

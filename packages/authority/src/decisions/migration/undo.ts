@@ -1,3 +1,4 @@
+import { grantFor, revokeGrant } from './grant.ts';
 import type { Refusal } from '@idunn/kernel';
 import type { Migration, OpenCut } from '../../records/migration.ts';
 import { agreedPosition } from '../checks/rows.ts';
@@ -5,22 +6,17 @@ import type { HandoverContext } from '../handover/progress.ts';
 import { holdRoute, keepHolding } from '../handover/route-hold.ts';
 import { beginReturn } from '../recovery/abandon.ts';
 import { spend, unpublish } from '../recovery/clearing.ts';
-import { isPast, nextLookMs } from '../steps/deadline.ts';
+import { isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { MigrationAsks } from '../steps/effects.ts';
 import { answerTo, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
-import { keepsSchema, partial, schemaAfterRun } from './choose.ts';
+import { partial, schemaAfterRun } from './choose.ts';
 import { fitsCut, givenUp, withRefusal } from './cut.ts';
 import { finishMove, vacate } from './rows.ts';
 
-/** The single-use grant. The record binds it to source, release, schema, epoch and incarnation. */
-export function grantOf({ tx, handover, plan }: HandoverContext, migration: Migration): MigrationAsks {
-  const { from, migrations, epoch } = migration;
-  if (epoch === undefined) throw new Error('a migration is granted only by its intent');
-  const { subject } = handover.successor;
-  return { subject, from, migrations, id: `${tx.id}-migration`, epoch, keepsSchema: keepsSchema(plan, migration) };
-}
+export const grantOf = ({ tx, handover, plan }: HandoverContext, migration: Migration): MigrationAsks =>
+ grantFor(tx, handover.successor.subject, plan, migration);
 
 /**
  * Undoes a failed deployment that no client has reached. Restores the state if that is allowed. Otherwise nothing
@@ -34,7 +30,7 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
   if (migration.step === 'restored') return yield* resume(h, migration, why);
   if (migration.restoreEpoch !== undefined) return yield* restore(h, migration, why, migration.restoreEpoch);
   yield* spend(e, handover.successor.launch, plan, { wholeTree: true, graceMs: plan.deadlines.relinquishMs });
-  if (!(yield* mayHaveChanged(h, migration))) {
+  if (!(yield* mayHaveChanged(h, migration)) || migration.withoutBackup) {
     if (h.progress.at === 'moving' && !isPast(e, h.untilMs)) yield* finishMove(h, migration.from);
     return yield* resume(h, migration, why);
   }
@@ -45,23 +41,10 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
   return persist(state, { migration: { ...migration, restoreEpoch }, target: { highestEpoch: restoreEpoch } });
 }
 
-/**
- * Revokes the grant and waits until its processes are gone. The state is untouched only if the grant was never used
- * (I10).
- */
+/** Ends the run. The state is untouched only if the grant was never used (I10). */
 function* mayHaveChanged(h: HandoverContext, migration: Migration): Steps<boolean> {
-  const { e } = h;
   if (migration.step !== 'rehearsed' && migration.step !== 'backed-up') return true;
-  const grant = grantOf(h, migration);
-  const effect = { kind: 'revoke-migration', ...grant } as const;
-  const answered = yield* ask(e, effect);
-  const what = 'every process of the migration to be gone';
-  if (!answered.outcome.ok) {
-    const later = { wakeAtMs: retryAtMs(answered), incident: 'fence-not-proven' } as const;
-    return yield retryAfter(e, effect, wait(`${what}: ${answered.outcome.refusal.reason}`, 'idunn doctor', later));
-  }
-  if (isRunning(e, { kind: 'migrate', ...grant })) yield wait(what, 'it ends by itself', { wakeAtMs: nextLookMs(e) });
-  return answered.outcome.value !== null;
+  return (yield* revokeGrant(h.e, grantOf(h, migration))) !== null;
 }
 
 /**

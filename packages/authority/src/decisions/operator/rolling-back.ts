@@ -1,3 +1,4 @@
+import { rehearsalOnly, stateIn } from '../migration/preparing.ts';
 import { refusal } from '@idunn/kernel';
 import { deployableOf } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -37,5 +38,6 @@ export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: str
     { phase: 'sealed', note: `retained: commit ${subject.revision.slice(0, 12)}` },
   ] as const;
   const target = withCandidate(e.target, subject.release, plan);
-  return enter({ phase: 'sealed', plan: subject.plan, subject }, { entered, target });
+  const found = plan.state !== null && e.rows.kind === 'seen' ? stateIn(plan.state, e.rows.value) : null;
+  return enter({ phase: 'sealed', plan: subject.plan, subject }, { entered, target, ...rehearsalOnly(plan, found) });
 }

@@ -1,3 +1,4 @@
+import { fencedMigration } from '../../records/migration.ts';
 import type { Refusal } from '@idunn/kernel';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
 import {
@@ -33,12 +34,13 @@ export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): S
     return yield* abortHandover(e, { subject, launch, withdraw }, cause, isExpired(tx) ? 'expired' : 'aborted');
   }
   const why = yield* withDiagnostics(e, launch, cause);
-  const way = tx.migration === undefined ? 'return' : wayOut(h, tx.migration, why);
+  const migration = fencedMigration(tx);
+  const way = migration === undefined ? 'return' : wayOut(h, migration, why);
   if (way !== 'return') return way;
   // An arrival needs no operator: the next arrival repairs rows that differ.
   if (mayBeTorn(h) && tx.request.kind !== 'arrive') return callOperator(state, subject, why);
   // The incumbent can open this state. An earlier cut stays until a build is admitted.
-  if (tx.migration) return { ...beginReturn(e, handover, why), ...(tx.migration.earlier ? {} : { cut: null }) };
+  if (migration) return { ...beginReturn(e, handover, why), ...(migration.earlier ? {} : { cut: null }) };
   const remedy = whyBarred(e, handover);
   return remedy === null ? beginReturn(e, handover, why) : callOperator(state, subject, { ...why, remedy });
 }

@@ -1,3 +1,4 @@
+import { endOverlappingRun } from '../migration/overlap.ts';
 import type { Plan } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
@@ -17,6 +18,7 @@ export function* clearAborted(tx: TransactionRecord, e: DeployEvidence, state: S
   const { subject, launch, why } = state;
   const incumbent = onDuty(e.target);
   yield* resumeIncumbent(tx, e, state);
+  yield* endOverlappingRun(tx, e, subject);
   if (subject !== null && launch !== null) {
     if (!state.gone) {
       // A program that ran without a grant may be writing, so all of its processes must be confirmed gone (I1).

@@ -1,3 +1,4 @@
+import { fencedMigration } from '../../records/migration.ts';
 import { type Moment, type Refusal, refusal } from '@idunn/kernel';
 import type { PhaseDeadlines, Plan } from '@idunn/release';
 import { countedFromMs, UNNOTICED_MS } from '../../model/machine-evidence.ts';
@@ -58,7 +59,7 @@ export function deadlineMs(tx: TransactionRecord, phase: Phase, plan: Plan | nul
   // A restart has no deadline, because its candidate is the only running copy of the admitted release (I9).
   if (tx.clock.frozenSince !== null || tx.request.kind === 'continuity') return null;
   // A rollout may last for days. After a reboot, the new launch of its candidate gets the usual deadline.
-  if (isInStages(tx) && (phase === 'warming' || tx.migration !== undefined)) return null;
+  if (isInStages(tx) && (phase === 'warming' || fencedMigration(tx) !== undefined)) return null;
   return spanEndMs(tx, phase, plan);
 }
 

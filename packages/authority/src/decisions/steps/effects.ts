@@ -15,7 +15,7 @@ import type { CompanionRun } from '../../ports/companion-port.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows, Marking, OwnerClaim, SwapAnswer } from '../../ports/lease-port.ts';
-import type { MigrationBackup, MigrationEnd, MigrationGrant } from '../../ports/migration-port.ts';
+import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationRehearsal } from '../../ports/migration-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
 import type { ReplicaOrder } from '../../ports/replica-port.ts';
 import type { Replaced, ReplaceRequest, VerifiedBackup } from '../../ports/restore-port.ts';
@@ -65,7 +65,7 @@ interface WindowClock {
 export type TargetPart = 'route' | 'observer' | 'state' | 'files' | 'records';
 
 /** A `MigrationGrant`, with digests instead of documents. */
-export interface MigrationAsks extends Pick<MigrationGrant, 'id' | 'epoch' | 'from' | 'migrations' | 'keepsSchema'> {
+export interface MigrationAsks extends Pick<MigrationGrant, 'id' | 'epoch' | 'from' | 'migrations' | 'keepsSchema' | 'overlap' | 'withoutBackup'> {
   readonly subject: Deployable;
 }
 
@@ -177,8 +177,8 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   'read-state': { asks: { plan: Digest }; answers: { state: Plan['state']; rows: Evidence<LeaseRows> } };
   'rehearse-migration': {
-    asks: Omit<MigrationAsks, 'id' | 'epoch' | 'keepsSchema'> & Explicit;
-    answers: { expectedGapMs: number; tookMs: number; warnings?: readonly string[] };
+    asks: Pick<MigrationAsks, 'subject' | 'from' | 'migrations'> & Explicit & { incumbent?: Pick<Deployable, 'plan' | 'release'> };
+    answers: MigrationRehearsal & { tookMs: number };
   };
   'back-up': { asks: MigrationAsks; answers: MigrationBackup };
   migrate: { asks: MigrationAsks; answers: MigrationEnd };

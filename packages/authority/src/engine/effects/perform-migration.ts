@@ -22,11 +22,15 @@ export async function migration(
   const change = { plan: await planOf(context, subject), release: subject.release, from, migrations };
   if (effect.kind === 'rehearse-migration') {
     const begunMs = ports.clock.monotonicMs();
-    const passed = await port.rehearse({ ...change, plan: withRehearsalTime(change.plan, effect.explicit) }, signal);
+    const { incumbent: old, explicit } = effect;
+    const incumbent = old && { plan: withRehearsalTime(await planOf(context, old), explicit), release: old.release };
+    const plan = withRehearsalTime(change.plan, explicit);
+    const passed = await port.rehearse({ ...change, plan, ...(incumbent && { incumbent }) }, signal);
     return passed.ok ? ok({ ...passed.value, tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
   }
-  const { id, epoch, keepsSchema } = effect;
-  const grant = { ...change, id, epoch, keepsSchema, incarnation: subject.incarnation };
+  const { id, epoch, keepsSchema, overlap, withoutBackup } = effect;
+  const postgres = { ...(overlap && { overlap }), ...(withoutBackup && { withoutBackup }) };
+  const grant = { ...change, id, epoch, keepsSchema, incarnation: subject.incarnation, ...postgres };
   if (effect.kind === 'back-up') return port.backUp(grant, signal);
   if (effect.kind === 'migrate') return port.run(grant, signal);
   const end = await port.revoke(grant);

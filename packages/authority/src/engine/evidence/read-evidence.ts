@@ -1,3 +1,4 @@
+import { fencedMigration } from '../../records/migration.ts';
 import { absent, type Digest, type Evidence, isRecordId, seen, unknown } from '@idunn/kernel';
 import type { IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
@@ -55,12 +56,16 @@ export function readingsOf(
   if (phase === 'aborting') return { reads: ['predecessor', 'rows'], each: true };
   if (phase === 'stopping')
     return { reads: isForcedStop(tx) ? ['rows', 'others', 'route'] : ['rows', 'others'], each: true };
+  const migration = fencedMigration(tx);
+  if (phase === 'activation-issued' && tx.migration?.overlap && tx.migration.step !== 'migrated') return { reads: ['freeze', 'claim', 'rows'], each: true };
   // Reading the lease rows would block a migration that needs exclusive access to its database.
-  if (tx.migration?.step === 'backed-up' && tx.migration.failure === undefined) return { reads: [], each: true };
+  if (migration?.step === 'backed-up' && migration.failure === undefined) return { reads: [], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);
+  // The builds overlap only if the incumbent still runs after the rehearsal.
+  if (phase === 'sealed' && plan?.state?.postgres?.overlap && migration?.step === 'planned') return { reads: [...row.reads, 'predecessor'], each: true };
   const stops =
     plan !== null &&
-    (standsAlone(plan) || tx.migration !== undefined || tx.stopsFirst === true || runsBeforeGrant(plan)) &&
+    (standsAlone(plan) || migration !== undefined || tx.stopsFirst === true || runsBeforeGrant(plan)) &&
     isToStart(tx);
   // Lease rows are taken over only while no process runs.
   const adopts =

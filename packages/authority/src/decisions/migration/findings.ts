@@ -1,0 +1,39 @@
+import { type Plan, startKindOf } from '@idunn/release';
+import type { DatabaseFindings, Migration } from '../../records/migration.ts';
+import type { Deployable } from '../../records/replica.ts';
+import { onDuty } from '../../records/target.ts';
+import { mayOverlap } from '../checks/strategy.ts';
+import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
+import { keepsSchema, runsNothing } from './choose.ts';
+
+/** The build that uses the plan's database now. The rehearsal checks whether it survives the deployment. */
+export function incumbentOn(e: DeployEvidence, { state }: Plan): Pick<Deployable, 'plan' | 'release'> | undefined {
+  const current = onDuty(e.target);
+  if (current === null || state?.postgres === undefined) return undefined;
+  const old = planOf(e, current.plan).state;
+  const isSame = old?.postgres !== undefined && old.stateId === state.stateId;
+  return isSame ? { plan: current.plan, release: current.release } : undefined;
+}
+
+/** Decides from a rehearsal's findings whether the builds overlap, and whether a backup is due. */
+export function withFindings(
+  e: DeployEvidence,
+  plan: Plan,
+  rehearsed: Migration,
+  database: DatabaseFindings,
+): Migration {
+  const { admitted, stranded, cut } = e.target;
+  const isRoutine = keepsSchema(plan, rehearsed) && rehearsed.from === rehearsed.to && cut === undefined;
+  const serves = admitted !== null && stranded === null && !isGone(e, admitted.document.activation);
+  const overlaps = isRoutine && serves && mayOverlap(e, plan) && database.breaksOld.length === 0;
+  const backsUp = !isRoutine || database.changesState || plan.state?.postgres?.backupOnDeploy === true;
+  // Without a gate, only the migration's fence keeps the candidate from writing beside the incumbent (P1).
+  const isSkipped = !backsUp && runsNothing(plan, rehearsed) && (overlaps || startKindOf(plan) === 'gated');
+  return {
+    ...rehearsed,
+    database,
+    ...(overlaps && { overlap: true }),
+    ...(!backsUp && { withoutBackup: true }),
+    ...(isSkipped && { skipped: true, step: 'migrated' }),
+  };
+}

@@ -1,0 +1,102 @@
+import { refusal } from '@idunn/kernel';
+import type { Migration } from '../../records/migration.ts';
+import type { Deployable } from '../../records/replica.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { awaitObserver, blockedBy, type CandidateContext, lookAgain } from '../candidate/intent.ts';
+import { judgeClaim } from '../checks/claim.ts';
+import { agreedPosition } from '../checks/rows.ts';
+import { passFreeze } from '../operator/freeze.ts';
+import { late } from '../recovery/failing.ts';
+import { isPast, overdue } from '../steps/deadline.ts';
+import { act, type Persist, persist, wait } from '../steps/decision.ts';
+import type { Effect, EffectOf, EffectResult } from '../steps/effects.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { limitMs, runsNothing } from './choose.ts';
+import { failedRun, grantFor, revokeGrant } from './grant.ts';
+import { named } from './preparing.ts';
+
+/**
+ * `activation-issued`: backs up and migrates while the incumbent serves. Returns once the candidate may start. The
+ * deployment does not take the target, so continuity still restarts the incumbent (I9). A failure aborts the
+ * deployment and restores nothing, because the backup lacks the incumbent's later writes (P6).
+ */
+export function* migrateWithOverlap(context: CandidateContext): Fallible {
+  const { tx, e, plan } = context;
+  const { migration } = tx;
+  if (migration?.overlap !== true || migration.step === 'migrated') return;
+  // Copying the state may take as long as a build.
+  const spanMs = plan.deadlines.sealMs + limitMs(plan, migration, 'run');
+  const at = { ...context, untilMs: context.untilMs === null ? null : context.untilMs + spanMs };
+  if (isPast(e, at.untilMs)) {
+    yield fail(overdue(late(e, ['back-up', 'migrate'], `Time ran out in ${named(migration)}.`), plan, 'sealMs'));
+  }
+  const step = migration.epoch === undefined ? intend : migration.step === 'rehearsed' ? backUp : run;
+  yield { ...(yield* step(at, migration)), clock: 'restart' };
+}
+
+function* intend(at: CandidateContext, migration: Migration): Fallible<Persist> {
+  const { tx, e } = at;
+  // The rehearsal has checked the incumbent, and no earlier build.
+  const leaving = migration.database?.changesState === true ? e.target.draining.length : 0;
+  yield* blockedBy(at, leaving > 0 ? `${leaving} earlier processes that are still leaving` : null);
+  yield* awaitObserver(at);
+  const epoch = yield* ownEpoch(at);
+  const freeze = yield* passFreeze(tx, e, 'activation-issued');
+  const step = migration.withoutBackup ? 'backed-up' : 'rehearsed';
+  return persist(tx.state, { migration: { ...migration, epoch, step }, freeze });
+}
+
+function* backUp(at: CandidateContext, migration: Migration): Fallible<Persist> {
+  const { file: backup, digest } = yield* underGrant(at, migration, 'back-up', `the backup before ${named(migration)}`);
+  // A backup may take long, and no request waits meanwhile. So a freeze can still stop the migration (I8).
+  const freeze = yield* passFreeze(at.tx, at.e, 'activation-issued');
+  const step = runsNothing(at.plan, migration) ? 'migrated' : 'backed-up';
+  return persist(at.tx.state, { migration: { ...migration, step, backup, digest }, freeze });
+}
+
+function* run(at: CandidateContext, migration: Migration): Fallible<Persist> {
+  const end = yield* underGrant(at, migration, 'migrate', named(migration));
+  if (end.outcome !== 'succeeded') yield fail(failedRun(migration, end));
+  const { tookMs, warnings } = end;
+  const next = { ...migration, step: 'migrated', tookMs } as const;
+  return persist(at.tx.state, { migration: next, foreignMs: tookMs, ...(warnings && { warnings }) });
+}
+
+/** A restart of the incumbent raises the epoch. A call that was refused under an earlier one is repeated. */
+function* underGrant<K extends 'back-up' | 'migrate'>(
+  at: CandidateContext,
+  migration: Migration,
+  kind: K,
+  doing: string,
+): Fallible<EffectResult<K>> {
+  const { tx, e, subject, plan, untilMs } = at;
+  const what = `${doing}, while the old version keeps serving`;
+  if (e.running.includes(kind)) yield wait(what, `it ends by itself; idunn cancel ${tx.target} stops it`, { untilMs });
+  const epoch = yield* ownEpoch(at);
+  const effect: Effect = { kind, ...grantFor(tx, subject, plan, { ...migration, epoch }) };
+  const last = e.answers[kind];
+  if (last?.outcome.ok === false && 'epoch' in last.effect && last.effect.epoch !== epoch) yield act(effect);
+  return yield* attempt(e, effect as EffectOf<K>, { what, untilMs, failFast: kind === 'back-up' });
+}
+
+/** The row's epoch, if this fleet owns the state and has recorded that epoch (I1). */
+function* ownEpoch(at: CandidateContext): Fallible<number> {
+  const { tx, e, plan } = at;
+  const claim = judgeClaim(tx, e, plan);
+  if (claim.kind === 'refused') yield fail(claim.why);
+  if (claim.kind === 'unknown') yield lookAgain(at, claim.because, { incident: 'claim-unreadable' });
+  const row = agreedPosition(e.rows);
+  if (row === null) return yield lookAgain(at, 'the lease row', { incident: 'lease-row-unreadable' });
+  if (row.epoch <= e.target.highestEpoch) return row.epoch;
+  return yield fail(refusal('lease-row-unexpected', `The row has the epoch ${row.epoch}, which is in no record.`));
+}
+
+/** `aborting`: ends a run that may have begun, and locks its role out (P2). Records whether it had begun. */
+export function* endOverlappingRun(tx: TransactionRecord, e: DeployEvidence, subject: Deployable | null): Steps {
+  const { migration } = tx;
+  if (subject === null || migration?.overlap !== true || migration.step !== 'backed-up') return;
+  const end = yield* revokeGrant(e, grantFor(tx, subject, planOf(e, subject.plan), migration));
+  if (end === null || migration.tookMs !== null) return;
+  yield persist(tx.state, { migration: { ...migration, tookMs: end.tookMs } });
+}

@@ -1,0 +1,57 @@
+import { type Digest, type Refusal, refusal } from '@idunn/kernel';
+import type { Migration } from '../../records/migration.ts';
+import type { Deployable } from '../../records/replica.ts';
+import type { TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { admissionsOf } from '../checks/retention.ts';
+import type { Decision } from '../steps/decision.ts';
+import { shellWord } from './cut.ts';
+
+/** Adds to the refusal of a failed deployment what it has left in a PostgreSQL database. */
+export function withKeptChanges({ target, migration }: TransactionRecord, decision: Decision): Decision {
+  if (decision.kind !== 'persist' || !decision.result?.refusal || migration?.database === undefined) return decision;
+  const { refusal: why, outcome } = decision.result;
+  const { step, tookMs, backup, database } = migration;
+  const hasBegun = tookMs !== null || step === 'migrated' || step === 'proven';
+  // Where an exclusive migration needs an operator, its refusal describes the state already.
+  const isDescribed = outcome === 'operator-required' && why.reason.includes(backup ?? '');
+  if (!hasBegun || step === 'restored' || isDescribed || (backup === null && tookMs === null)) return decision;
+  const changes = database.changes.length === 0 ? '' : ` On the copy it ${database.changes.join(', ')}.`;
+  const saved = backup === null ? 'No backup was taken, as the rehearsal changed nothing.' : `The backup from before is ${backup}.`;
+  const reason = `${why.reason}\nNothing was restored, so the database keeps whatever this deployment has changed.${changes} ${saved}`;
+  const back = backup === null ? '' : ` To undo the changes, and lose every write since the backup: ${restoring(target, backup)}`;
+  return { ...decision, result: { ...decision.result, refusal: { ...why, reason, remedy: `${why.remedy}${back}` } } };
+}
+
+const restoring = (target: string, backup: string): string => `idunn restore ${target} --from ${shellWord(backup)}`;
+
+const rollingBack = (target: string, { release }: Pick<Deployable, 'release'>): string =>
+  `idunn rollback ${target} --to ${release.slice(7, 19)}`;
+
+/** Refuses a build that the later changes of its database would break. */
+export function brokenByDatabase(
+  { request }: TransactionRecord,
+  { target, beforeBreak }: TargetRecord,
+  subject: Deployable,
+  breaks: readonly string[],
+  pair: Digest,
+): Refusal {
+  const again = request.kind === 'rollback' ? rollingBack(target, subject) : `idunn up ${target} --ref ${subject.revision}`;
+  const backup = beforeBreak?.revision === subject.revision ? beforeBreak.backup : 'FILE';
+  const reason = `The database has changed since commit ${subject.revision.slice(0, 12)} served, and that build would fail: ${breaks.join('; ')}.`;
+  // Without the `down`, the newer build would start on the restored database, and might migrate it again.
+  const remedy =
+    `To go back to the backup from before the change (idunn backup ${target} --list), and lose every write since, ` +
+    `run: idunn down ${target} && ${restoring(target, backup)} && ${again} ; ` +
+    `to run this build on the database as it is: ${again} --allow-breaking ${pair}`;
+  return refusal('contract-breaking', reason, { detail: { pair }, remedy });
+}
+
+/** Many release commands refuse a database that has newer migrations than their build. A rollback runs none. */
+export function suggestRollback(why: Refusal, record: TargetRecord, { revision }: Deployable, migration: Migration): Refusal {
+  const [latest, ...earlier] = admissionsOf(record);
+  const retained = earlier.find((one) => one.revision === revision && revision !== latest?.revision);
+  if (retained === undefined || why.code !== 'migration-failed' || migration.releaseCommand !== true) return why;
+  const command = rollingBack(record.target, retained);
+  return { ...why, remedy: `${why.remedy} To go back to this commit without its release command: ${command}` };
+}
