@@ -1,4 +1,5 @@
 import { Worker } from 'node:worker_threads';
+import { inPostgres } from './postgres-seeds.ts';
 import { run } from './run.ts';
 import { scenarioOf } from './scenario.ts';
 import { withStages } from './staging-seeds.ts';
@@ -79,7 +80,7 @@ export async function work({ from, seeds, shared }: Share, tell: (told: Told) =>
 /** A simulation that throws counts as failed, so every seed gets a verdict. */
 async function judged(seed: number): Promise<{ readonly told: readonly string[]; readonly of: SeedTally }> {
   try {
-    const report = await run(withStages(scenarioOf(seed)));
+    const report = await run(inPostgres(withStages(scenarioOf(seed))));
     const told = report.violations.slice(0, TOLD_LIMIT).map(({ of, atMs, detail }) => `${of} at ${atMs} ms: ${detail}`);
     return { told, of: tallyOf(report) };
   } catch (fault) {

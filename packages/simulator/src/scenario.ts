@@ -6,6 +6,7 @@ import { type Dice, dice } from './seed.ts';
 import type { FaultName, Strike } from './strikes.ts';
 import type { Behaviour } from './world/behaviour.ts';
 import { BEHAVIOURS } from './world/behaviour.ts';
+import type { DriverFlaw } from './world/postgres-plan.ts';
 import type { TargetShape } from './world/sources.ts';
 import type { Answering } from './world/traffic.ts';
 import type { Unreadable } from './world/world.ts';
@@ -112,6 +113,7 @@ export interface Scenario {
   /** The proxy restarts, and forgets every share. */
   readonly proxyRestarts?: readonly { readonly atMs: number }[];
   readonly wallSteps: readonly { readonly atMs: number; readonly byMs: number }[];
+  readonly flaw?: DriverFlaw;
   readonly cuts?: readonly NetworkCut[];
 }
 

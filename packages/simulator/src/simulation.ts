@@ -304,6 +304,7 @@ export class Simulation implements Struck {
     world.listeners = silent();
     const life = new Life(world, this.#fortune, (at) => this.#died(at));
     const local = fakePorts(world, life, {
+      flaw: this.#scenario.flaw,
       shapes: this.#scenario.shapes,
       clients: this.clients,
       store: this.#counted(this.#store.open()),

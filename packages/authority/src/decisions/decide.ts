@@ -1,4 +1,3 @@
-import { withKeptChanges } from './migration/ways-back.ts';
 import { startedInBoot } from '../ports/handle.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import { issue, launchCandidate, publishExpected } from './candidate/candidate.ts';
@@ -9,6 +8,7 @@ import { type HandoverContext, handoverContext } from './handover/progress.ts';
 import { barredBeforeFence } from './life/gate.ts';
 import { whileSilent, withoutSilence } from './machine/silence.ts';
 import { decideMigration } from './migration/migrating.ts';
+import { withKeptChanges } from './migration/ways-back.ts';
 import { decideStopping } from './operator/down.ts';
 import { isThawed } from './operator/freeze.ts';
 import { beginRemoval, decideRemoving } from './operator/remove.ts';

@@ -26,6 +26,7 @@ import { observedNotConfigured } from './observed.ts';
 import { oneState } from './one-state.ts';
 import { oneWriter } from './one-writer.ts';
 import { paged } from './paged.ts';
+import { postgres } from './postgres.ts';
 import { preconditions } from './preconditions.ts';
 import { related } from './related.ts';
 import { restored } from './restored.ts';
@@ -53,6 +54,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...gated(judged.world),
   ...exchangedAlone(judged),
   ...migrations(judged),
+  ...postgres(judged),
   ...apart(judged),
   ...cut(judged),
   ...freezes(judged),

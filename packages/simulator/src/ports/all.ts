@@ -30,11 +30,13 @@ export function fakePorts(
   life: Life,
   {
     shapes,
+    flaw,
     clients,
     store,
     ids,
   }: {
     readonly shapes: Scenario['shapes'];
+    readonly flaw?: Scenario['flaw'];
     readonly clients: ReadonlyMap<string, Clients>;
     readonly store: RecordStore;
     readonly ids: EnginePorts['ids'];
@@ -61,7 +63,7 @@ export function fakePorts(
       revocations: fakeRevocations(world, life),
       removal: fakeRemoval(world, life),
       upkeep: fakeUpkeep(world, life),
-      ...fakeJobs(world, life, shapes, withServer(world, life, shapes, fakeLease(world, life))),
+      ...fakeJobs(world, life, shapes, withServer(world, life, flaw, fakeLease(world, life))),
       route: fakeRoute(world, life, clients),
       freeze: fakeFreeze(world, life),
       ...fakePolicies(world, shapes),

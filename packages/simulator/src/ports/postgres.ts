@@ -13,19 +13,17 @@ export const AWAY = 'The server does not answer.';
 export const serverAway = (): Outcome<never> => refused(refusal('evidence-unknown', AWAY));
 
 /** Adds the states in PostgreSQL to a lease port. A crash may come between any two steps of a fence. */
-export function withServer(world: World, life: Life, shapes: Scenario['shapes'], lease: LeasePort): LeasePort {
+export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lease: LeasePort): LeasePort {
   const databaseOf = (state: StateContract) => world.databaseOf(targetOf(state));
-  const flawOf = (state: StateContract) => shapes[targetOf(state)]?.postgres?.flaw;
   const rowOf = (state: StateContract): LeaseRow | undefined => world.stateOf(targetOf(state)).file.get(DATABASE);
-  const mayOpen = (state: StateContract, role: Role): boolean =>
-    !databaseOf(state).isLocked(role) || flawOf(state) === 'reopens-roles';
+  const mayOpen = (state: StateContract, role: Role): boolean => !databaseOf(state).isLocked(role);
   const open = (state: StateContract, role: Role): boolean => {
     if (mayOpen(state, role)) databaseOf(state).open(role);
     return mayOpen(state, role);
   };
 
   async function swap(state: StateContract, { from, to, overlap }: SwapRequest): Promise<SwapAnswer> {
-    const [target, database, flaw] = [targetOf(state), databaseOf(state), flawOf(state)];
+    const [target, database] = [targetOf(state), databaseOf(state)];
     const halfway = { epoch: to.epoch, activation: null };
     const stands = (at: SwapRequest['from']): boolean =>
       rowOf(state)?.epoch === at.epoch && rowOf(state)?.activation === at.activation;
@@ -73,7 +71,7 @@ export function withServer(world: World, life: Life, shapes: Scenario['shapes'],
     ...lease,
     prepare(state) {
       if (state.postgres !== undefined && databaseOf(state).isAway) return life.read(serverAway);
-      if (flawOf(state) === 'owner-logs-in') open(state, { kind: 'owner', of: targetOf(state) });
+      if (flaw === 'owner-logs-in') open(state, { kind: 'owner', of: targetOf(state) });
       return lease.prepare(state);
     },
     read(state) {
@@ -81,7 +79,7 @@ export function withServer(world: World, life: Life, shapes: Scenario['shapes'],
       // A row without a holder is reported only once the sessions of the locked roles have ended.
       return lease.read(state).then((rows) => {
         const database = databaseOf(state);
-        if (rowOf(state)?.activation === null && flawOf(state) !== 'keeps-sessions')
+        if (rowOf(state)?.activation === null && flaw !== 'keeps-sessions')
           database.endSessions(database.writers.filter((role) => database.isLocked(role)));
         return rows;
       });
@@ -107,8 +105,10 @@ export function withServer(world: World, life: Life, shapes: Scenario['shapes'],
           work([{ kind: 'service', of: activation }, ...held]);
           return ok('locked-out');
         });
-      const locked = await step('lock-roles', (roles) => database.lock(roles));
-      return locked.ok ? step('end-sessions', (roles) => database.endSessions(roles)) : locked;
+      const locked = await step('lock-roles', (roles) => database.lock(flaw === 'locks-nobody' ? [] : roles));
+      return locked.ok && flaw !== 'keeps-sessions'
+        ? step('end-sessions', (roles) => database.endSessions(roles))
+        : locked;
     },
     writers: (state) =>
       life.read(() => {

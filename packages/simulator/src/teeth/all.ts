@@ -11,6 +11,7 @@ import { TEETH_OF_INCUMBENTS } from './incumbents.ts';
 import { TEETH_OF_KINDS } from './kinds.ts';
 import { TEETH_OF_LIVES } from './lives.ts';
 import { TEETH_OF_MIGRATIONS } from './migrations.ts';
+import { TEETH_OF_POSTGRES } from './postgres.ts';
 import { TEETH_OF_PROMOTION } from './promotion.ts';
 import { TEETH_OF_RELATIONS } from './relations.ts';
 import { TEETH_OF_RESTORED } from './restored.ts';
@@ -40,6 +41,7 @@ export const TEETH: readonly Tooth[] = [
   ...TEETH_OF_STAGES,
   ...TEETH_OF_CLAIMS,
   ...TEETH_OF_MIGRATIONS,
+  ...TEETH_OF_POSTGRES,
   ...TEETH_OF_RELATIONS,
   ...TEETH_OF_CONTRACTS,
 ];

@@ -16,8 +16,10 @@ export interface Bite {
 
 /** Runs a variant, and then the correct decisions on the same scenario. */
 export async function bite(tooth: Tooth): Promise<Bite> {
-  const { name, breaks, scenario } = tooth;
-  const caughtBy = [...new Set((await run(scenario, tooth)).violations.map(({ of }) => of))];
+  const { name, breaks, scenario, flaw } = tooth;
+  const caughtBy = [
+    ...new Set((await run({ ...scenario, ...(flaw && { flaw }) }, tooth)).violations.map(({ of }) => of)),
+  ];
   const whole = await run(scenario);
   const isSeen = caughtBy.includes(breaks) && !caughtBy.includes('fault');
   const survived = !isSeen || whole.violations.length > 0;
@@ -27,8 +29,16 @@ export async function bite(tooth: Tooth): Promise<Bite> {
 /** Describes a scenario's builds, how their target is started, and its faults. */
 function inWords(scenario: Scenario): string {
   const builds = scenario.deploys.map(({ behaviour }) => behaviour).join(', then ');
-  const kinds = Object.values(scenario.shapes).map(({ attended, alone, mixed }) =>
-    alone === true ? 'stop-then-start' : attended === true ? 'gated' : mixed === true ? 'with a directory' : 'embedded',
+  const kinds = Object.values(scenario.shapes).map(({ attended, alone, mixed, postgres }) =>
+    postgres !== undefined
+      ? 'PostgreSQL'
+      : alone === true
+        ? 'stop-then-start'
+        : attended === true
+          ? 'gated'
+          : mixed === true
+            ? 'with a directory'
+            : 'embedded',
   );
   const spans = Object.entries(scenario).filter(([, value]) => Array.isArray(value) && value.length > 0);
   const faults = spans.map(([what]) => what).filter((what) => what !== 'deploys' && what !== 'strikes');

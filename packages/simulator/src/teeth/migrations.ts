@@ -21,7 +21,7 @@ export const migrating = (
   ],
 });
 
-const around =
+export const around =
   (change: (port: MigrationPort) => Partial<MigrationPort>) =>
   (ports: EnginePorts): EnginePorts =>
     ports.migration === undefined ? ports : { ...ports, migration: { ...ports.migration, ...change(ports.migration) } };

@@ -13,7 +13,9 @@ for (const tooth of TEETH) {
 test('there are at least 32 teeth, each with a name of its own, and at least one for each invariant', () => {
   assert.ok(TEETH.length >= 32, `${TEETH.length}`);
   assert.equal(new Set(TEETH.map(({ name }) => name)).size, TEETH.length);
-  const invariants = Array.from({ length: 14 }, (_, index) => `I${index + 1}`);
+  const invariants = Object.entries({ I: 14, P: 6 }).flatMap(([letter, length]) =>
+    Array.from({ length }, (_, index) => `${letter}${index + 1}`),
+  );
   const bare = invariants.filter((invariant) => !TEETH.some(({ breaks }) => breaks === invariant));
   assert.deepEqual(bare, []);
 });

@@ -1,6 +1,7 @@
 import type { DeployEvidence, decide, decideContinuity, EnginePorts } from '@idunn/authority';
 import type { Checked } from '../checkers/judged.ts';
 import type { Scenario } from '../scenario.ts';
+import type { DriverFlaw } from '../world/postgres-plan.ts';
 
 /**
  * A variant of the decision functions that breaks one guarantee, and the scenario in which the checker must detect
@@ -14,6 +15,7 @@ export interface Tooth {
   readonly decideContinuity?: typeof decideContinuity;
   /** Wraps one engine's ports, to change the order of its durable writes or what it observes. */
   readonly ports?: (ports: EnginePorts) => EnginePorts;
+  readonly flaw?: DriverFlaw;
 }
 
 export type Slots = DeployEvidence['slots'];

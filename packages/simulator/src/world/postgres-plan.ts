@@ -11,9 +11,10 @@ export interface SimulatedPostgres {
   readonly backupOnDeploy?: true;
   /** What each newer revision does to the database: in its release command, or else at its start. */
   readonly changes?: 'compatible' | 'breaking';
-  /** A defect of the driver, for the broken variants. */
-  readonly flaw?: 'keeps-sessions' | 'locks-nobody' | 'locks-later' | 'reopens-roles' | 'owner-logs-in';
 }
+
+/** A defect inside the PostgreSQL driver, for the broken variants. */
+export type DriverFlaw = 'keeps-sessions' | 'locks-nobody' | 'locks-later' | 'owner-logs-in';
 
 export function withPostgres(plan: Plan, { postgres: how, migration }: TargetShape): Plan {
   const { state, launch, transition } = plan;

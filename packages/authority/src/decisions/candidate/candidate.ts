@@ -1,14 +1,14 @@
-import { fencedMigration } from '../../records/migration.ts';
-import { migrateWithOverlap } from '../migration/overlap.ts';
 import { refusal } from '@idunn/kernel';
 import { postgresState } from '../../model/replica-plan.ts';
+import { fencedMigration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { type StateOf, type TransactionRecord } from '../../records/transaction.ts';
 import { passPromotionGate, passStartGate } from '../checks/graph.ts';
 import { heldBySomebody, unrecordedRefusal } from '../checks/lease-check.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { standsAlone } from '../checks/strategy.ts';
-import { chooseOverlap, migratesAlone } from '../database/overlap.ts';
+import { chooseOverlap } from '../database/overlap.ts';
+import { migrateWithOverlap } from '../migration/overlap.ts';
 import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
@@ -68,11 +68,11 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   const { subject, plan, untilMs } = at;
   const migration = fencedMigration(tx);
   if (state.phase === 'activation-issued') {
+    yield* migrateWithOverlap(at);
     yield* passStartGate(at);
- yield* migrateWithOverlap(at);
     if (!isPast(e, untilMs)) yield* chooseOverlap(at);
     // For these deployments, the handover begins in this phase.
-    if (migratesAlone(tx) || stopsFirst(tx, e, plan)) {
+    if (migration !== undefined || stopsFirst(tx, e, plan)) {
       yield* passStages({ ...at, phase: state.phase });
       yield* passPromotionGate(at);
     }

@@ -1,5 +1,5 @@
-import { fencedMigration } from '../../records/migration.ts';
 import { holdMsFor, LONGEST_HOLD_MS, type Plan } from '@idunn/release';
+import { fencedMigration } from '../../records/migration.ts';
 import type { ExpectedPause, TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';
 import { endsFirst } from '../checks/strategy.ts';

@@ -1,4 +1,3 @@
-import { fencedMigration } from '../../records/migration.ts';
 import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
 import {
@@ -10,6 +9,7 @@ import {
   withRehearsalTime,
 } from '@idunn/release';
 import type { SealedIncarnationRecord } from '../../records/content.ts';
+import { fencedMigration } from '../../records/migration.ts';
 import { type Deployable, deployableOf } from '../../records/replica.ts';
 import { type Admitted, servedSite } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
@@ -177,7 +177,8 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   const { migration } = tx;
   const plan = planOf(e, subject.plan);
   // A PostgreSQL database is compared together with the contracts, and only its rehearsal reads it.
-  if (migration !== undefined && plan.state?.postgres !== undefined) yield* rehearseMigration(tx, e, subject, migration);
+  if (migration !== undefined && plan.state?.postgres !== undefined)
+    yield* rehearseMigration(tx, e, subject, migration);
   const compared = yield* passContracts(tx, e, subject);
   // The rehearsal of a migration includes the start on the migrated copy.
   if (migration !== undefined) yield* rehearseMigration(tx, e, subject, migration);

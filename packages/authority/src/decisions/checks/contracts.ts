@@ -1,9 +1,9 @@
-import { brokenByDatabase } from '../migration/ways-back.ts';
 import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import type { ContractComparison } from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { lastServed } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
+import { brokenByDatabase } from '../migration/ways-back.ts';
 import { deadlineMs, isPast, outOfTime } from '../steps/deadline.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail } from '../steps/steps.ts';
@@ -38,7 +38,13 @@ export function* passContracts(
   return unfit === null ? `compatible contracts: ${ids}` : yield fail(unfit);
 }
 
-function* compare(tx: TransactionRecord, e: DeployEvidence, old: Deployable, subject: Deployable, allowed: Digest | null): Fallible<ContractComparison | null> {
+function* compare(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  old: Deployable,
+  subject: Deployable,
+  allowed: Digest | null,
+): Fallible<ContractComparison | null> {
   // The plan of a target that is down is not loaded, so only the effect can tell whether it has contracts.
   const plan = e.plans[old.plan];
   if (plan !== undefined && plan.contracts === undefined) return null;

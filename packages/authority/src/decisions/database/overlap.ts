@@ -1,4 +1,4 @@
-import { type TransactionRecord } from '../../records/transaction.ts';
+import { fencedMigration } from '../../records/migration.ts';
 import { awaitLease, awaitRestart, type CandidateContext } from '../candidate/intent.ts';
 import { prepareLease } from '../candidate/launch.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';
@@ -8,17 +8,13 @@ import { isGone, planOf } from '../steps/evidence.ts';
 import { type Fallible } from '../steps/steps.ts';
 import { lockOut } from './roles.ts';
 
-/** The deployment stops the incumbent in order to migrate. */
-export const migratesAlone = ({ migration }: TransactionRecord): boolean =>
-  migration !== undefined && migration.overlap !== true;
-
 /**
  * A program without a gate writes from its start. So Idunn checks the lease before that start, and records whether the
  * incumbent has to stop first.
  */
 export function* chooseOverlap(at: CandidateContext): Fallible {
   const { tx, e, plan } = at;
-  if (!runsBeforeGrant(plan) || tx.stopsFirst || migratesAlone(tx)) return;
+  if (!runsBeforeGrant(plan) || tx.stopsFirst || fencedMigration(tx) !== undefined) return;
   if (!mayOverlap(e, plan)) yield persist(tx.state, { stopsFirst: true });
   yield* awaitRestart(at);
   if (e.rows.kind === 'absent') yield* prepareLease(e, at.subject, at.untilMs);

@@ -1,8 +1,8 @@
-import { fencedMigration } from '../../records/migration.ts';
 import { joinedNames, longestSettleMs, type Plan } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
+import { fencedMigration } from '../../records/migration.ts';
 import { type ObservedLaunch, type Replica, replicaOf } from '../../records/replica.ts';
 import type { HANDOVER_PHASES, StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { agreedPosition, readRows, samePosition } from '../checks/rows.ts';

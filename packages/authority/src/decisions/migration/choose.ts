@@ -136,7 +136,9 @@ export const keepsSchema = (plan: Plan, { kind, from, to, migrations }: Migratio
 
 /** True for a state in PostgreSQL if no step has a program. Idunn then opens no role for a run. */
 export const runsNothing = (plan: Plan, migration: Migration): boolean =>
-  plan.state?.postgres !== undefined && migration.kind === 'migrate' && stepsOf(plan, migration).every(({ run }) => run === null);
+  plan.state?.postgres !== undefined &&
+  migration.kind === 'migrate' &&
+  stepsOf(plan, migration).every(({ run }) => run === null);
 
 /** The service does a part of the migration itself, after its grant. */
 export const migratesAtStart = (plan: Plan, migration: Migration): boolean =>

@@ -1,6 +1,6 @@
-import { runsBeforeGrant } from '../checks/strategy.ts';
 import type { Refusal } from '@idunn/kernel';
 import { breaksIncumbent, type Migration } from '../../records/migration.ts';
+import { runsBeforeGrant } from '../checks/strategy.ts';
 import { type HandoverContext, mayBeGranted } from '../handover/progress.ts';
 import { type Persist, persist, resultAbout } from '../steps/decision.ts';
 import { planOf } from '../steps/evidence.ts';

@@ -16,7 +16,14 @@ import { named } from './preparing.ts';
 export function grantFor(tx: TransactionRecord, subject: Deployable, plan: Plan, migration: Migration): MigrationAsks {
   const { from, migrations, epoch, overlap, withoutBackup } = migration;
   if (epoch === undefined) throw new Error('a migration is granted only by its intent');
-  const grant = { subject, from, migrations, id: `${tx.id}-migration`, epoch, keepsSchema: keepsSchema(plan, migration) };
+  const grant = {
+    subject,
+    from,
+    migrations,
+    id: `${tx.id}-migration`,
+    epoch,
+    keepsSchema: keepsSchema(plan, migration),
+  };
   return { ...grant, ...(overlap && { overlap }), ...(withoutBackup && { withoutBackup }) };
 }
 

@@ -1,4 +1,3 @@
-import { failedRun } from './grant.ts';
 import { refusal } from '@idunn/kernel';
 import { breaksIncumbent, fencedMigration, type Migration, type OpenCut } from '../../records/migration.ts';
 import { lastServed } from '../../records/target.ts';
@@ -23,6 +22,7 @@ import {
   stepsOf,
   unmarked,
 } from './choose.ts';
+import { failedRun } from './grant.ts';
 import { named } from './preparing.ts';
 import { awaitRows, finishMove, isVacant, vacate } from './rows.ts';
 import { grantOf, undo } from './undo.ts';

@@ -4,6 +4,7 @@ import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitObserver, blockedBy, type CandidateContext, lookAgain } from '../candidate/intent.ts';
 import { judgeClaim } from '../checks/claim.ts';
+import { passStartGate } from '../checks/graph.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { late } from '../recovery/failing.ts';
@@ -25,6 +26,7 @@ export function* migrateWithOverlap(context: CandidateContext): Fallible {
   const { tx, e, plan } = context;
   const { migration } = tx;
   if (migration?.overlap !== true || migration.step === 'migrated') return;
+  if (migration.epoch === undefined) yield* passStartGate(context);
   // Copying the state may take as long as a build.
   const spanMs = plan.deadlines.sealMs + limitMs(plan, migration, 'run');
   const at = { ...context, untilMs: context.untilMs === null ? null : context.untilMs + spanMs };

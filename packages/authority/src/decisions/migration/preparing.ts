@@ -1,5 +1,3 @@
-import { incumbentOn, withFindings } from './findings.ts';
-import { suggestRollback } from './ways-back.ts';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { LeaseRow } from '../../ports/lease-port.ts';
@@ -15,6 +13,8 @@ import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, outcomeOf, repeat } from '../steps/steps.ts';
 import { chooseMigration, keepsSchema, limitMs, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
+import { incumbentOn, withFindings } from './findings.ts';
+import { suggestRollback } from './ways-back.ts';
 
 /** Plans the deployment's migration. A refusal this early costs neither a build nor downtime (I7). */
 export function* planMigration(

@@ -1,4 +1,3 @@
-import { grantFor, revokeGrant } from './grant.ts';
 import type { Refusal } from '@idunn/kernel';
 import type { Migration, OpenCut } from '../../records/migration.ts';
 import { agreedPosition } from '../checks/rows.ts';
@@ -13,10 +12,11 @@ import { answerTo, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 import { partial, schemaAfterRun } from './choose.ts';
 import { fitsCut, givenUp, withRefusal } from './cut.ts';
+import { grantFor, revokeGrant } from './grant.ts';
 import { finishMove, vacate } from './rows.ts';
 
 export const grantOf = ({ tx, handover, plan }: HandoverContext, migration: Migration): MigrationAsks =>
- grantFor(tx, handover.successor.subject, plan, migration);
+  grantFor(tx, handover.successor.subject, plan, migration);
 
 /**
  * Undoes a failed deployment that no client has reached. Restores the state if that is allowed. Otherwise nothing

@@ -17,9 +17,11 @@ export function withKeptChanges({ target, migration }: TransactionRecord, decisi
   const isDescribed = outcome === 'operator-required' && why.reason.includes(backup ?? '');
   if (!hasBegun || step === 'restored' || isDescribed || (backup === null && tookMs === null)) return decision;
   const changes = database.changes.length === 0 ? '' : ` On the copy it ${database.changes.join(', ')}.`;
-  const saved = backup === null ? 'No backup was taken, as the rehearsal changed nothing.' : `The backup from before is ${backup}.`;
+  const saved =
+    backup === null ? 'No backup was taken, as the rehearsal changed nothing.' : `The backup from before is ${backup}.`;
   const reason = `${why.reason}\nNothing was restored, so the database keeps whatever this deployment has changed.${changes} ${saved}`;
-  const back = backup === null ? '' : ` To undo the changes, and lose every write since the backup: ${restoring(target, backup)}`;
+  const back =
+    backup === null ? '' : ` To undo the changes, and lose every write since the backup: ${restoring(target, backup)}`;
   return { ...decision, result: { ...decision.result, refusal: { ...why, reason, remedy: `${why.remedy}${back}` } } };
 }
 
@@ -36,7 +38,8 @@ export function brokenByDatabase(
   breaks: readonly string[],
   pair: Digest,
 ): Refusal {
-  const again = request.kind === 'rollback' ? rollingBack(target, subject) : `idunn up ${target} --ref ${subject.revision}`;
+  const again =
+    request.kind === 'rollback' ? rollingBack(target, subject) : `idunn up ${target} --ref ${subject.revision}`;
   const backup = beforeBreak?.revision === subject.revision ? beforeBreak.backup : 'FILE';
   const reason = `The database has changed since commit ${subject.revision.slice(0, 12)} served, and that build would fail: ${breaks.join('; ')}.`;
   // Without the `down`, the newer build would start on the restored database, and might migrate it again.
@@ -48,7 +51,12 @@ export function brokenByDatabase(
 }
 
 /** Many release commands refuse a database that has newer migrations than their build. A rollback runs none. */
-export function suggestRollback(why: Refusal, record: TargetRecord, { revision }: Deployable, migration: Migration): Refusal {
+export function suggestRollback(
+  why: Refusal,
+  record: TargetRecord,
+  { revision }: Deployable,
+  migration: Migration,
+): Refusal {
   const [latest, ...earlier] = admissionsOf(record);
   const retained = earlier.find((one) => one.revision === revision && revision !== latest?.revision);
   if (retained === undefined || why.code !== 'migration-failed' || migration.releaseCommand !== true) return why;

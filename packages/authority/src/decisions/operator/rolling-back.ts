@@ -1,4 +1,3 @@
-import { rehearsalOnly, stateIn } from '../migration/preparing.ts';
 import { refusal } from '@idunn/kernel';
 import { deployableOf } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -7,6 +6,7 @@ import { passPermit } from '../checks/permit.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { chooseRelease, whyStateMovedOn } from '../checks/rollback-choice.ts';
 import { whyUnfit } from '../migration/cut.ts';
+import { rehearsalOnly, stateIn } from '../migration/preparing.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, enter, wait } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence } from '../steps/evidence.ts';

@@ -1,6 +1,6 @@
-import { fencedMigration } from '../../records/migration.ts';
 import type { Refusal } from '@idunn/kernel';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
+import { fencedMigration } from '../../records/migration.ts';
 import {
   type Deployable,
   deployableOf,

@@ -1,4 +1,3 @@
-import { endOverlappingRun } from '../migration/overlap.ts';
 import type { Plan } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
@@ -8,6 +7,7 @@ import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isCandidate } from '../checks/retention.ts';
 import { isFencedByServer } from '../checks/strategy.ts';
 import { lockOut } from '../database/roles.ts';
+import { endOverlappingRun } from '../migration/overlap.ts';
 import { bindingFile, isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';

@@ -1,4 +1,3 @@
-import { fencedMigration } from '../../records/migration.ts';
 import { type Moment, type Refusal, refusal } from '@idunn/kernel';
 import type { PhaseDeadlines, Plan } from '@idunn/release';
 import { countedFromMs, UNNOTICED_MS } from '../../model/machine-evidence.ts';
@@ -6,6 +5,7 @@ import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import type { Handover } from '../../records/handover.ts';
+import { fencedMigration } from '../../records/migration.ts';
 import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
 import type { CommonEvidence, DeployEvidence } from './evidence.ts';
 

@@ -65,7 +65,8 @@ interface WindowClock {
 export type TargetPart = 'route' | 'observer' | 'state' | 'files' | 'records';
 
 /** A `MigrationGrant`, with digests instead of documents. */
-export interface MigrationAsks extends Pick<MigrationGrant, 'id' | 'epoch' | 'from' | 'migrations' | 'keepsSchema' | 'overlap' | 'withoutBackup'> {
+export interface MigrationAsks
+  extends Pick<MigrationGrant, 'id' | 'epoch' | 'from' | 'migrations' | 'keepsSchema' | 'overlap' | 'withoutBackup'> {
   readonly subject: Deployable;
 }
 
@@ -177,7 +178,8 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   'read-state': { asks: { plan: Digest }; answers: { state: Plan['state']; rows: Evidence<LeaseRows> } };
   'rehearse-migration': {
-    asks: Pick<MigrationAsks, 'subject' | 'from' | 'migrations'> & Explicit & { incumbent?: Pick<Deployable, 'plan' | 'release'> };
+    asks: Pick<MigrationAsks, 'subject' | 'from' | 'migrations'> &
+      Explicit & { incumbent?: Pick<Deployable, 'plan' | 'release'> };
     answers: MigrationRehearsal & { tookMs: number };
   };
   'back-up': { asks: MigrationAsks; answers: MigrationBackup };

@@ -1,4 +1,3 @@
-import { fencedMigration } from '../../records/migration.ts';
 import { absent, type Digest, type Evidence, isRecordId, seen, unknown } from '@idunn/kernel';
 import type { IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
@@ -16,6 +15,7 @@ import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows } from '../../ports/lease-port.ts';
 import { rethrowSilence } from '../../ports/machine-link.ts';
 import type { RunningLaunch } from '../../ports/workload-port.ts';
+import { fencedMigration } from '../../records/migration.ts';
 import type { Deployable, Launch, Replica } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -57,12 +57,14 @@ export function readingsOf(
   if (phase === 'stopping')
     return { reads: isForcedStop(tx) ? ['rows', 'others', 'route'] : ['rows', 'others'], each: true };
   const migration = fencedMigration(tx);
-  if (phase === 'activation-issued' && tx.migration?.overlap && tx.migration.step !== 'migrated') return { reads: ['freeze', 'claim', 'rows'], each: true };
+  if (phase === 'activation-issued' && tx.migration?.overlap && tx.migration.step !== 'migrated')
+    return { reads: ['freeze', 'claim', 'rows'], each: true };
   // Reading the lease rows would block a migration that needs exclusive access to its database.
   if (migration?.step === 'backed-up' && migration.failure === undefined) return { reads: [], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);
   // The builds overlap only if the incumbent still runs after the rehearsal.
-  if (phase === 'sealed' && plan?.state?.postgres?.overlap && migration?.step === 'planned') return { reads: [...row.reads, 'predecessor'], each: true };
+  if (phase === 'sealed' && plan?.state?.postgres?.overlap && migration?.step === 'planned')
+    return { reads: [...row.reads, 'predecessor'], each: true };
   const stops =
     plan !== null &&
     (standsAlone(plan) || migration !== undefined || tx.stopsFirst === true || runsBeforeGrant(plan)) &&

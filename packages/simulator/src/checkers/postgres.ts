@@ -1,0 +1,153 @@
+import { type Role, roleName } from '../world/database.ts';
+import type { Entry } from '../world/ledger.ts';
+import type { TargetShape } from '../world/sources.ts';
+import type { World } from '../world/world.ts';
+import type { Checked, Judged, Violation } from './judged.ts';
+
+/** One target's database, as it is just after an entry of the ledger. */
+interface Server {
+  readonly world: World;
+  readonly shape: TargetShape;
+  readonly overlaps: boolean;
+  /** The roles that can log in, or still have a session. */
+  readonly writers: Map<string, Role & { readonly isOpen: boolean }>;
+  row: { readonly epoch: number; readonly activation: string | null };
+}
+
+/** Takes the entries about a target in order, and says what is wrong with one. */
+type Rule = (server: Server) => (entry: Entry) => string | undefined;
+
+/**
+ * No write of an earlier holder commits after a grant, or once a migration has begun. With overlap, a service may go
+ * on writing, until the database changes in a way that breaks it.
+ */
+const fenced: Rule = ({ world, shape, overlaps, writers }) => {
+  const late = new Map<string, string>();
+  const fence = (since: string, isEarlier: (role: Role) => boolean): void => {
+    for (const [name, role] of writers) if (isEarlier(role)) late.set(name, since);
+  };
+  return (entry) => {
+    if (entry.kind === 'row' && entry.activation !== null) {
+      const { activation, epoch } = entry;
+      fence(`the grant to ${activation}`, (role) =>
+        role.kind === 'holder' ? role.epoch !== epoch : !overlaps && role.of !== activation,
+      );
+    }
+    const begins = entry.kind === 'role' && entry.step === 'opened' && entry.role.kind === 'migration';
+    if ((begins && !overlaps) || (entry.kind === 'altered' && shape.postgres?.changes === 'breaking')) {
+      fence(`the migration by ${entry.role.of}`, ({ of }) => of !== entry.role.of);
+    }
+    if (entry.kind === 'migration' && entry.step === 'ended' && entry.schema !== null && !shape.migration?.tolerated) {
+      const { schema } = entry;
+      fence(`the migration to ${schema}`, ({ of }) => (world.processes.get(of)?.stateSchema ?? schema) !== schema);
+    }
+    if (entry.kind !== 'commit') return undefined;
+    const name = roleName(entry.role);
+    return late.has(name) ? `${name} committed after ${late.get(name)}` : undefined;
+  };
+};
+
+/** An activation is locked out when it is retired, and a migration when its transaction ends. No role opens twice. */
+const lockedOut: Rule = ({ writers }) => {
+  const known = new Set<string>();
+  const over = new Set<string>();
+  return (entry) => {
+    if (entry.kind === 'retired') over.add(entry.activation);
+    else if (entry.kind === 'told-ended' || entry.kind === 'told-admitted') over.add(`${entry.transaction}-migration`);
+    else if (entry.kind === 'role') {
+      const name = roleName(entry.role);
+      if (entry.step === 'opened' && known.has(name)) return `${name} was opened after its lock`;
+      known.add(name);
+    } else return undefined;
+    const left = [...writers.values()].find(({ of }) => over.has(of));
+    return left && `${roleName(left)} has ended, and is not locked out`;
+  };
+};
+
+/** Between Idunn's transactions on the row, only the role of the row's holder is open for companions and jobs. */
+const inStep: Rule = (server) => (entry) => {
+  if (entry.kind !== 'lease-commit') return undefined;
+  const { activation, epoch } = server.row;
+  const open = [...server.writers.values()].filter(({ kind, isOpen }) => kind === 'holder' && isOpen).map(roleName);
+  const due = activation === null ? '' : roleName({ kind: 'holder', of: activation, epoch });
+  return open.join() === due ? undefined : `the row names ${activation ?? 'nobody'}, but open are [${open.join()}]`;
+};
+
+const ownerStaysOut: Rule = () => (entry) =>
+  entry.kind === 'role' && entry.step === 'opened' && entry.role.kind === 'owner' ? 'the owner can log in' : undefined;
+
+/** No migration reaches the live database before its rehearsal has passed. */
+const rehearsedApart: Rule = () => {
+  const passed = new Set<string>();
+  return (entry) => {
+    if (entry.kind === 'rehearsed' && entry.passed) passed.add(entry.release);
+    if (entry.kind !== 'migration' || entry.step !== 'began') return undefined;
+    const [release = ''] = entry.grant.split(' ');
+    return passed.has(release) ? undefined : `${release} ran on the live database before its rehearsal had passed`;
+  };
+};
+
+/** A restore that nobody asked for drops only the writes of the migration, and of a candidate that no client reached. */
+const nothingDropped: Rule = ({ shape, writers }) => {
+  const backups = new Map<string, { readonly beside: ReadonlySet<string>; lacks: number }>();
+  const isWork = ({ kind }: Role): boolean => kind === 'holder' || (kind === 'service' && !shape.routed);
+  return (entry) => {
+    for (const backup of backups.values()) {
+      const isKept = entry.kind === 'commit' && (isWork(entry.role) || backup.beside.has(roleName(entry.role)));
+      if (isKept || entry.kind === 'acked') backup.lacks += 1;
+    }
+    if (entry.kind !== 'migration') return undefined;
+    if (entry.step === 'backed-up') backups.set(entry.file, { beside: new Set(writers.keys()), lacks: 0 });
+    const lost = entry.step === 'put-back' && !entry.asked ? backups.get(entry.file)?.lacks : 0;
+    return lost === 0 ? undefined : `a restore that nobody asked for dropped ${lost ?? 'all'} writes`;
+  };
+};
+
+/** A migration that changes the database has a backup. */
+const backedUp: Rule =
+  ({ world, shape }) =>
+  (entry) => {
+    if (entry.kind !== 'altered' || entry.role.kind !== 'migration' || !shape.postgres?.changes) return undefined;
+    return world.migrations.get(entry.role.of)?.isBackedUp ? undefined : `${entry.role.of} ran without a backup`;
+  };
+
+const RULES: readonly (readonly [Checked, Rule])[] = [
+  ['P1', fenced],
+  ['P2', lockedOut],
+  ['P3', inStep],
+  ['P4', ownerStaysOut],
+  ['P5', rehearsedApart],
+  ['P6', nothingDropped],
+  ['I6', backedUp],
+];
+
+/** The invariants of each state in PostgreSQL. */
+export const postgres = ({ world, shapes }: Judged): readonly Violation[] =>
+  Object.entries(shapes).flatMap(([target, shape]) => {
+    if (shape.postgres === undefined) return [];
+    const overlaps = shape.postgres.overlap === true && shape.stores === 1;
+    const server: Server = { world, shape, overlaps, writers: new Map(), row: { epoch: 0, activation: null } };
+    const rules = RULES.map(([of, rule]) => ({ of, take: rule(server) }));
+    return world.ledger.entries.flatMap((entry) => {
+      if ((targetOf(world, entry) ?? target) !== target) return [];
+      follow(server, entry);
+      return rules.flatMap(({ of, take }) => {
+        const detail = take(entry);
+        return detail === undefined ? [] : [{ of, atMs: entry.atMs, detail }];
+      });
+    });
+  });
+
+function follow(server: Server, entry: Entry): void {
+  if (entry.kind === 'row') server.row = entry;
+  if (entry.kind !== 'role') return;
+  const { role, step } = entry;
+  if (step === 'locked-out') server.writers.delete(roleName(role));
+  else server.writers.set(roleName(role), { ...role, isOpen: step === 'opened' });
+}
+
+function targetOf(world: World, entry: Entry): string | undefined {
+  if (entry.kind === 'row') return entry.store.slice(0, entry.store.indexOf('/'));
+  if (entry.kind === 'acked') return world.activations.get(entry.activation)?.target;
+  return 'target' in entry ? entry.target : undefined;
+}

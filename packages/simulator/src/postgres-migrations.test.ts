@@ -1,0 +1,192 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Command } from '@idunn/authority';
+import type { Digest } from '@idunn/kernel';
+import { inPostgres } from './postgres-seeds.ts';
+import { type Report, run } from './run.ts';
+import { type Scenario, scenarioOf } from './scenario.ts';
+import { Simulation } from './simulation.ts';
+import { misfortunes } from './sweep.ts';
+import { BREAKING, COMPATIBLE, onPostgres, SECOND_AT_MS } from './teeth/postgres.ts';
+import { EVERY_POINT } from './testing/stride.ts';
+
+/** The last deployment's outcome and way, the build that serves, and what was done to the database meanwhile. */
+function end({ violations, results, world }: Report): string {
+  assert.deepEqual(violations, []);
+  const holder = world.processes.get(world.named('app')?.activation ?? '');
+  const steps = world.ledger.of('migration').filter(({ step, atMs }) => step !== 'ended' && atMs > SECOND_AT_MS);
+  const { outcome, migration } = results.at(-1) ?? {};
+  const way = migration?.overlap ? 'overlap' : 'exclusive';
+  return [outcome, way, holder?.alive ? holder.ref : 'nobody', ...steps.map(({ step }) => step)].join(' ');
+}
+
+const FAILS = { migration: { fails: 'run' } } as const;
+const HANGS = onPostgres(COMPATIBLE, { migration: { fails: 'hanging' } });
+const NAMED = onPostgres(COMPATIBLE, { migration: {} });
+const KEPT = /database keeps whatever this deployment has changed.*The backup from before is \/backups\//;
+
+const COURSES: readonly (readonly [string, Scenario, string, reason?: RegExp])[] = [
+  ['no change', onPostgres({}), 'admitted exclusive good/2'],
+  ['no change, with overlap', onPostgres({ overlap: true }), 'admitted overlap good/2'],
+  ['a release command that changes nothing', onPostgres({ releaseCommand: true }), 'admitted exclusive good/2 began'],
+  ['backup_on_deploy', onPostgres({ overlap: true, backupOnDeploy: true }), 'admitted overlap good/2 backed-up'],
+  ['a compatible change', onPostgres(COMPATIBLE), 'admitted overlap good/2 backed-up began'],
+  ['a breaking change', onPostgres(BREAKING), 'admitted exclusive good/2 backed-up began'],
+  [
+    'a breaking change at the start',
+    onPostgres({ overlap: true, changes: 'breaking' }),
+    'admitted exclusive good/2 backed-up',
+  ],
+  [
+    'an incumbent that cannot be killed',
+    onPostgres(BREAKING, {}, ['unkillable', 'good']),
+    'admitted exclusive good/2 backed-up began',
+  ],
+  ['files beside the database', onPostgres(COMPATIBLE, { stores: 2 }), 'admitted exclusive good/2 backed-up began'],
+  [
+    'a migration with from',
+    { ...NAMED, deploys: NAMED.deploys.map((one) => ({ ...one, newSchema: one.revision === 2 })) },
+    'admitted exclusive good/2! backed-up began',
+  ],
+  ['a failed backup', onPostgres(COMPATIBLE, { migration: { fails: 'backup' } }), 'aborted overlap good/1'],
+  ['a failed run', onPostgres(COMPATIBLE, FAILS), 'aborted overlap good/1 backed-up began', KEPT],
+  ['a run that hangs', HANGS, 'aborted overlap good/1 backed-up began', KEPT],
+  [
+    'a cancelled run',
+    { ...HANGS, orders: [{ atMs: 900, kind: 'cancel', target: 'app' }] },
+    'cancelled overlap good/1 backed-up began',
+    KEPT,
+  ],
+  [
+    'a failed candidate',
+    onPostgres(COMPATIBLE, {}, ['good', 'says-failed']),
+    'rolled-back overlap good/1 backed-up began',
+    KEPT,
+  ],
+  ['a failed breaking run', onPostgres(BREAKING, FAILS), 'rolled-back exclusive good/1 backed-up began put-back'],
+  [
+    'a failed run without a backup',
+    onPostgres({ releaseCommand: true }, FAILS),
+    'rolled-back exclusive good/1 began',
+    /No backup was taken/,
+  ],
+  ['a failed candidate without a backup', onPostgres({}, {}, ['good', 'says-failed']), 'rolled-back exclusive good/1'],
+  [
+    'a server that is away for a while',
+    { ...onPostgres(COMPATIBLE), unreadable: [{ what: 'lease', target: 'app', fromMs: 620, untilMs: 1_500 }] },
+    'admitted overlap good/2 backed-up began',
+  ],
+];
+
+for (const [name, scenario, expected, reason] of COURSES) {
+  test(`${name}: ${expected}`, async () => {
+    const report = await run(scenario);
+    const said = report.results.at(-1)?.refusal?.reason ?? '';
+    assert.equal(end(report), expected, `${end(report)}: ${said}`);
+    if (reason === undefined) assert.doesNotMatch(said, /database keeps/);
+    else assert.match(said, reason);
+  });
+}
+
+test('P6: after a breaking change has had traffic, neither the backup nor the old build comes back', async () => {
+  const report = await run(onPostgres(BREAKING, { worker: 'restart-process' }, ['good', 'worker-exits-at-start']));
+  assert.match(end(report), /^operator-required exclusive (?!good)\S+ backed-up began$/);
+});
+
+test('with nothing to run or back up, the candidate waits at its gate before the incumbent stops', async () => {
+  const { world } = await run(onPostgres({}));
+  const order = world.ledger.entries.map(({ kind }) => kind).filter((kind) => kind === 'started' || kind === 'ended');
+  assert.deepEqual(order, ['started', 'started', 'ended']);
+});
+
+test('I9: an incumbent that dies during a long migration is restarted meanwhile', async () => {
+  const report = await run({ ...HANGS, kills: [{ target: 'app', atMs: 900 }] });
+  assert.equal(end(report), 'aborted overlap good/1 backed-up began');
+  const told = report.world.ledger.entries.filter(({ kind }) => kind === 'told-restored' || kind === 'told-ended');
+  assert.deepEqual(
+    told.map(({ kind }) => kind),
+    ['told-restored', 'told-ended'],
+  );
+});
+
+test('I8: a freeze that comes during the backup holds the migration back', async () => {
+  const scenario = onPostgres(COMPATIBLE);
+  const timeOf = ({ world }: Report, step: string): number =>
+    world.ledger.of('migration').findLast((one) => one.step === step)?.atMs ?? 0;
+  const fromMs = timeOf(await run(scenario), 'backed-up');
+  const report = await run({ ...scenario, freezes: [{ target: 'app', fromMs, untilMs: 9_000, unreadable: false }] });
+  assert.equal(end(report), 'admitted overlap good/2 backed-up began');
+  assert.ok(timeOf(report, 'began') >= 9_000);
+});
+
+const SWEPT = [
+  ['no change', onPostgres({}), 'admitted'],
+  ['a compatible change', onPostgres(COMPATIBLE, { worker: 'restart-process' }), 'admitted'],
+  ['a breaking change', onPostgres(BREAKING, { worker: 'restart-process' }), 'admitted'],
+  ['a failed compatible change', onPostgres(COMPATIBLE, FAILS), 'aborted'],
+  ['a failed breaking change', onPostgres(BREAKING, FAILS), 'rolled-back'],
+] as const;
+
+for (const [name, scenario, outcome] of SWEPT) {
+  for (const what of ['death', 'incumbent', 'reboot'] as const) {
+    test(`P1 to P6: ${name}, with the misfortune "${what}" at each step`, async () => {
+      const struck = await misfortunes(scenario, what, EVERY_POINT ? 1 : what === 'death' ? 7 : 19);
+      assert.ok(struck.length > 0);
+      // A reboot interrupts the run, and a dead incumbent makes a deployment exclusive.
+      const isFixed = what === 'death' || (what === 'incumbent' && outcome === 'admitted');
+      assert.deepEqual(
+        struck.filter((one) => one.violations.length > 0 || (isFixed && one.outcome !== outcome)),
+        [],
+      );
+    });
+  }
+}
+
+type Request<C = Command> = C extends unknown ? Omit<C, 'target' | 'operationId' | 'actor' | 'tenant'> : never;
+
+/** Runs an operator's commands one by one. */
+function operate(scenario: Scenario) {
+  const simulation = new Simulation({ ...scenario, deploys: [] });
+  simulation.begin();
+  let count = 0;
+  return async (request: Request) => {
+    count += 1;
+    const command = { ...request, target: 'app', operationId: `command-${count}`, actor: 'ops', tenant: 'local' };
+    const taken = await simulation.ask((engine) => engine.submit(command));
+    return taken.ok ? simulation.resultOf(taken.value.transaction) : assert.fail(taken.refusal.reason);
+  };
+}
+
+for (const way of ['the pair', 'the backup']) {
+  test(`a rollback across a breaking change is refused, and then succeeds with ${way} that the refusal names`, async () => {
+    const command = operate(onPostgres(BREAKING));
+    await command({ kind: 'up', ref: 'good/1' });
+    const { migration } = await command({ kind: 'up', ref: 'good/2' });
+    const { refusal } = await command({ kind: 'rollback', to: null, allowBreaking: `sha256:${'0'.repeat(64)}` });
+    assert.equal(refusal?.code, 'contract-breaking');
+    const [, file = '', to = '', pair] = /--from (\S+).*--to (\S+) --allow-breaking (\S+)$/.exec(refusal.remedy) ?? [];
+    assert.equal(file, migration?.backup);
+    if (way === 'the backup') {
+      await command({ kind: 'down' });
+      await command({ kind: 'restore', file });
+    }
+    const back = await command({ kind: 'rollback', to, ...(way === 'the pair' && { allowBreaking: pair as Digest }) });
+    assert.deepEqual([back.refusal, back.outcome, back.migration?.tookMs], [null, 'admitted', null]);
+  });
+}
+
+test('the first deployment migrates a database that was restored before it', async () => {
+  const command = operate(onPostgres(COMPATIBLE));
+  assert.equal((await command({ kind: 'restore', file: '/backups/good' })).outcome, 'done');
+  const { outcome, migration } = await command({ kind: 'up', ref: 'good/1' });
+  assert.deepEqual([outcome, migration?.step, typeof migration?.backup], ['admitted', 'proven', 'string']);
+});
+
+test('a state in PostgreSQL keeps every invariant amid whatever else befalls it', async () => {
+  const broken: unknown[] = [];
+  for (let seed = 1; seed <= Number(process.env['POSTGRES_SEEDS'] ?? 6); seed += 1) {
+    const { violations } = await run(inPostgres(scenarioOf(seed), 1));
+    if (violations.length > 0) broken.push([seed, violations[0]]);
+  }
+  assert.deepEqual(broken, []);
+});
