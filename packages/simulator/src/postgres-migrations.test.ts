@@ -7,14 +7,15 @@ import { type Report, run } from './run.ts';
 import { type Scenario, scenarioOf } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { misfortunes } from './sweep.ts';
-import { BREAKING, COMPATIBLE, onPostgres, SECOND_AT_MS } from './teeth/postgres.ts';
+import { BREAKING, COMPATIBLE, onPostgres } from './teeth/postgres.ts';
 import { EVERY_POINT } from './testing/stride.ts';
 
 /** The last deployment's outcome and way, the build that serves, and what was done to the database meanwhile. */
 function end({ violations, results, world }: Report): string {
   assert.deepEqual(violations, []);
   const holder = world.processes.get(world.named('app')?.activation ?? '');
-  const steps = world.ledger.of('migration').filter(({ step, atMs }) => step !== 'ended' && atMs > SECOND_AT_MS);
+  const firstMs = world.ledger.of('told-admitted')[0]?.atMs ?? 0;
+  const steps = world.ledger.of('migration').filter(({ step, atMs }) => step !== 'ended' && atMs > firstMs);
   const { outcome, migration } = results.at(-1) ?? {};
   const way = migration?.overlap ? 'overlap' : 'exclusive';
   return [outcome, way, holder?.alive ? holder.ref : 'nobody', ...steps.map(({ step }) => step)].join(' ');
@@ -111,8 +112,9 @@ test('I9: an incumbent that dies during a long migration is restarted meanwhile'
 
 test('I8: a freeze that comes during the backup holds the migration back', async () => {
   const scenario = onPostgres(COMPATIBLE);
+  const beginMs = new Simulation(scenario).time.nowMs;
   const timeOf = ({ world }: Report, step: string): number =>
-    world.ledger.of('migration').findLast((one) => one.step === step)?.atMs ?? 0;
+    (world.ledger.of('migration').findLast((one) => one.step === step)?.atMs ?? 0) - beginMs;
   const fromMs = timeOf(await run(scenario), 'backed-up');
   const report = await run({ ...scenario, freezes: [{ target: 'app', fromMs, untilMs: 9_000, unreadable: false }] });
   assert.equal(end(report), 'admitted overlap good/2 backed-up began');

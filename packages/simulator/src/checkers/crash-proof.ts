@@ -91,6 +91,7 @@ function completeTooEarly(world: World): readonly Violation[] {
       case 'told-phase': {
         const left = entry.phase === 'complete' ? displaced.get(entry.transaction) : undefined;
         if (left === undefined || ended.has(left) || unknown.has(left)) return [];
+        if (world.processes.get(left)?.isLeftLockedOut === true) return [];
         const detail = `${entry.transaction} was told complete, and ${left} that it displaced still runs`;
         return [{ of: 'I6', atMs: entry.atMs, detail }];
       }

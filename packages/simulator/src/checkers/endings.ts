@@ -19,7 +19,7 @@ export function endings(judged: Judged): readonly Violation[] {
   const stuck = stuckIn(world);
   const unknown = forgotten(world);
   const byTarget = Map.groupBy(
-    [...world.processes.values()].filter(({ id, treeLives }) => treeLives && !unknown.has(id)),
+    [...world.processes.values()].filter((one) => one.treeLives && !one.isLeftLockedOut && !unknown.has(one.id)),
     ({ activation }) => activation.target,
   );
   const left = [...byTarget].flatMap(([target, living]): Violation[] =>

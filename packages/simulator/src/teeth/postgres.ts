@@ -7,8 +7,6 @@ import { ELSEWHERE, type TargetShape } from '../world/sources.ts';
 import { around } from './migrations.ts';
 import type { Tooth } from './tooth.ts';
 
-export const SECOND_AT_MS = 500;
-
 /** A build serves from PostgreSQL, and a second one follows. */
 export const onPostgres = (
   postgres: SimulatedPostgres,
@@ -20,7 +18,7 @@ export const onPostgres = (
   shapes: { app: { ...POSTGRES, ...shape, postgres } },
   deploys: [
     { target: 'app', atMs: 10, behaviour: first, revision: 1 },
-    { target: 'app', atMs: SECOND_AT_MS, behaviour: second, revision: 2 },
+    { target: 'app', atMs: 500, behaviour: second, revision: 2 },
   ],
 });
 

@@ -160,6 +160,12 @@ export class Process {
     return this.database !== null && !this.besideRows;
   }
 
+  /** Idunn has tried to stop it, and may leave it running, because the server has locked it out. */
+  get isLeftLockedOut(): boolean {
+    const isLocked = this.database?.writers.every(({ of }) => of !== this.id) === true;
+    return this.signalledAtMs !== null && this.isFencedByServer && isLocked;
+  }
+
   get id(): string {
     return this.activation.activation;
   }
