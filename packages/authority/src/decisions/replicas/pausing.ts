@@ -1,7 +1,7 @@
+import { fencedMigration } from '../../records/migration.ts';
 import { type TransactionRecord } from '../../records/transaction.ts';
 import { type CandidateContext } from '../candidate/intent.ts';
 import { passPromotionGate } from '../checks/graph.ts';
-import { migratesAlone } from '../database/overlap.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { sinceMs } from '../steps/deadline.ts';
 import { type Decision, persist } from '../steps/decision.ts';
@@ -22,7 +22,7 @@ export const mayPauseReplicas = ({ request, state }: TransactionRecord): boolean
  */
 export function* pauseReplicas(at: CandidateContext): Fallible {
   const { tx, e } = at;
-  if (!(tx.stopsFirst || migratesAlone(tx) || hasUnrehearsedBuild(at))) return;
+  if (!(tx.stopsFirst || fencedMigration(tx) !== undefined || hasUnrehearsedBuild(at))) return;
   const further = e.replicas ?? [];
   if (further.some(({ record }) => record !== null) && further.every(({ order }) => order === null)) {
     yield* passPromotionGate(at);
