@@ -57,3 +57,12 @@ test('I7: without state nothing is signed before a program is proven; with state
   assert.equal(stateOf(healthOf('unproven'), { stateful: true, epoch: 7 }), 'warming');
   assert.equal(stateOf(healthOf('good'), { stateful: true, epoch: 7 }), 'active');
 });
+
+test('I7: a program that runs before its grant warms only once it is proven', () => {
+  const under = (epoch: number | null) =>
+    (['unproven', 'good', 'bad'] as const).map((verdict) =>
+      stateOf(healthOf(verdict), { stateful: true, runsBeforeGrant: true, epoch }),
+    );
+  assert.deepEqual(under(null), [null, 'warming', 'degraded']);
+  assert.deepEqual(under(7), [null, 'active', 'degraded']);
+});

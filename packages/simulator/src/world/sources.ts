@@ -64,11 +64,15 @@ export const OUR_FLEET = 'simulated';
 
 /**
  * A ref with this suffix is built as the opposite kind to its target: attended instead of using the SDK, or the
- * reverse.
+ * reverse. In PostgreSQL, it has the opposite setting of `overlap`.
  */
 export const OTHER_KIND = '~';
-export const shapeAt = (shape: TargetShape, ref: string): TargetShape =>
-  ref.endsWith(OTHER_KIND) && shape.postgres === undefined ? { ...shape, attended: shape.attended !== true } : shape;
+export function shapeAt(shape: TargetShape, ref: string): TargetShape {
+  if (!ref.endsWith(OTHER_KIND)) return shape;
+  if (shape.postgres === undefined) return { ...shape, attended: shape.attended !== true };
+  const { overlap, ...rest } = shape.postgres;
+  return { ...shape, postgres: overlap ? rest : { ...rest, overlap: true } };
+}
 
 /** The simulated repositories and bindings have one ref for each behaviour. */
 export const refOf = (behaviour: Behaviour, revision: number): string => `${behaviour}/${revision}`;
