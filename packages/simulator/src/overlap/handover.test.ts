@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { run } from '../run.ts';
 import { diesOnce, OVERLAPPING, POSTGRES, type Scenario, twoDeploys } from '../scenario.ts';
-import { type Report, run } from '../simulation.ts';
+import type { Report } from '../simulation.ts';
 import { pointsTried } from '../sweep.ts';
 import { EVERY_POINT } from '../testing/stride.ts';
 import type { Behaviour } from '../world/behaviour.ts';

@@ -28,7 +28,7 @@ test('P2: a stray writer is reported and locked out, with or without a status', 
 
 test('a replica that cannot log in is reported until a restart replaces it', async () => {
   const { fleet, world, database, incidents } = await twoReplicas();
-  database.lockOut([{ kind: 'service', of: routed(world)[1] ?? '' }]);
+  database.lockOut(database.writers.filter(({ of }) => of === routed(world)[1]));
   assert.deepEqual(await incidents(), ['postgres-writers-differ']);
   await fleet.run({ kind: 'restart' }, 2, BOTH);
   assert.deepEqual([writing(world), await incidents()], [routed(world), []]);

@@ -12,7 +12,7 @@ import { migrateWithOverlap } from '../migration/overlap.ts';
 import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
-import { pauseReplicas } from '../replicas/pausing.ts';
+import { hasUnrehearsedBuild, pauseReplicas } from '../replicas/pausing.ts';
 import { passStages } from '../rollout/stages.ts';
 import { acceptState } from '../state/steps.ts';
 import { deadlineMs, isPast, overdue, overdueIn } from '../steps/deadline.ts';
@@ -68,6 +68,7 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   const { subject, plan, untilMs } = at;
   const migration = fencedMigration(tx);
   if (state.phase === 'activation-issued') {
+    if (hasUnrehearsedBuild(at)) yield* pauseReplicas(at);
     yield* migrateWithOverlap(at);
     yield* passStartGate(at);
     if (!isPast(e, untilMs)) yield* chooseOverlap(at);
@@ -75,8 +76,8 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
     if (migration !== undefined || stopsFirst(tx, e, plan)) {
       yield* passStages({ ...at, phase: state.phase });
       yield* passPromotionGate(at);
+      yield* pauseReplicas(at);
     }
-    yield* pauseReplicas(at);
   }
   if (isPast(e, untilMs)) yield fail(overdueIn(tooLate(tx, e, state), plan, state.phase));
   if (migration !== undefined) return yield* intendMigration(at, migration);

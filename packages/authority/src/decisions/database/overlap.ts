@@ -1,5 +1,5 @@
 import { fencedMigration } from '../../records/migration.ts';
-import { awaitLease, awaitRestart, type CandidateContext } from '../candidate/intent.ts';
+import { awaitLease, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { prepareLease } from '../candidate/launch.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';
 import { mayOverlap, runsBeforeGrant } from '../checks/strategy.ts';
@@ -16,7 +16,8 @@ export function* chooseOverlap(at: CandidateContext): Fallible {
   const { tx, e, plan } = at;
   if (!runsBeforeGrant(plan) || tx.stopsFirst || fencedMigration(tx) !== undefined) return;
   if (!mayOverlap(e, plan)) yield persist(tx.state, { stopsFirst: true });
-  yield* awaitRestart(at);
+  // That restart makes these checks, and is moving the lease.
+  if (isRestarting(tx, e, true)) return;
   if (e.rows.kind === 'absent') yield* prepareLease(e, at.subject, at.untilMs);
   // Another fleet's programs may still have roles, which only a move without overlap locks.
   if ((yield* awaitLease(at))?.takenOver === true) yield persist(tx.state, { stopsFirst: true });

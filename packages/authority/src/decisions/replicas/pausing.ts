@@ -1,4 +1,3 @@
-import { fencedMigration } from '../../records/migration.ts';
 import { type TransactionRecord } from '../../records/transaction.ts';
 import { type CandidateContext } from '../candidate/intent.ts';
 import { passPromotionGate } from '../checks/graph.ts';
@@ -22,8 +21,8 @@ export const mayPauseReplicas = ({ request, state }: TransactionRecord): boolean
  */
 export function* pauseReplicas(at: CandidateContext): Fallible {
   const { tx, e } = at;
-  if (!(tx.stopsFirst || fencedMigration(tx) !== undefined || hasUnrehearsedBuild(at))) return;
   const further = e.replicas ?? [];
+  if (further.length === 0) return;
   if (further.some(({ record }) => record !== null) && further.every(({ order }) => order === null)) {
     yield* passPromotionGate(at);
     yield* passFreeze(tx, e, 'activation-issued');
@@ -35,8 +34,9 @@ export function* pauseReplicas(at: CandidateContext): Fallible {
 }
 
 /** A roll that stopped halfway leaves older builds. The rehearsal has tried only the first replica's on the new schema. */
-const hasUnrehearsedBuild = ({ tx, e }: CandidateContext): boolean =>
-  (tx.migration?.database?.changes.length ?? 0) > 0 &&
+export const hasUnrehearsedBuild = ({ tx, e }: CandidateContext): boolean =>
+  tx.migration?.overlap === true &&
+  (tx.migration.database?.changes.length ?? 0) > 0 &&
   (e.replicas ?? []).some(
     ({ record, order }) => order !== null || (record?.admitted && record.admitted.build !== e.target.admitted?.build),
   );
