@@ -61,6 +61,7 @@ const SIMULATOR = 'packages/simulator';
 const WIDE_SWEEPS = [
   ['codes/codes', 'explore/explore', 'explore/teeth', 'region/explore/explore', 'false-answers', 'misfortunes'],
   ['table', 'moves', 'kinds', 'proxied', 'restored', 'run-seeds'],
+  ['overlap/handover', 'overlap/replicas'],
 ]
   .flat()
   .map((name) => `src/${name}`);

@@ -11,7 +11,7 @@ import { haveOverlapped, routed, writing } from './testing/roles.ts';
 
 const target = 'app';
 const BREAKING: TargetShape = { ...OVERLAPPING, postgres: { overlap: true, changes: 'breaking' } };
-const WITH_WORKER: TargetShape = { ...OVERLAPPING, worker: 'restart' };
+const WITH_WORKER: TargetShape = { ...OVERLAPPING, worker: 'restart-process' };
 
 /** With `otherKind`, the second build has the opposite setting of `overlap`. */
 const replacing = (first: Behaviour, second: Behaviour, shape: TargetShape, otherKind = false): Scenario => ({
@@ -50,6 +50,12 @@ const COURSES: Readonly<Record<string, readonly [Scenario, string, boolean, numb
   'a death without overlap': [diesOnce('good', POSTGRES), 'admitted', false],
   'a restart with overlap': [ordering('restart', WITH_WORKER), 'admitted', false],
   'a restart of an unkillable build': [ordering('restart', POSTGRES, 'unkillable'), 'admitted', false],
+  'a revocation': [
+    { ...diesOnce('good', WITH_WORKER), kills: [], lives: [{ kind: 'stop', target, ref: 'good/1', atMs: 900 }] },
+    'admitted',
+    false,
+    0,
+  ],
   'a down': [ordering('down', WITH_WORKER), 'admitted', false, 0],
   'a removal': [ordering('remove', OVERLAPPING), 'admitted', false, 0],
 };

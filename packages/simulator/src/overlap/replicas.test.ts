@@ -17,7 +17,7 @@ type Asked = Parameters<Scaling['give']>[0];
 
 /** Gives a command to three replicas of the old build, and waits until the target is at rest. */
 async function course(shape: Partial<TargetShape>, asked: Asked, scenario: Partial<Scenario> = {}) {
-  const fleet = new Scaling(scenario, {}, { ...OVERLAPPING, replicas: 3, worker: 'restart', ...shape });
+  const fleet = new Scaling(scenario, {}, { ...OVERLAPPING, replicas: 3, worker: 'restart-process', ...shape });
   const { simulation } = fleet;
   const { world } = simulation;
   await fleet.run({ kind: 'up', ref: OLD }, 0, all(OLD));

@@ -1,11 +1,11 @@
 import { type TransactionRecord } from '../../records/transaction.ts';
-import { type CandidateContext } from '../candidate/intent.ts';
+import { awaitLease, awaitObserver, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { passPromotionGate } from '../checks/graph.ts';
 import { passFreeze } from '../operator/freeze.ts';
-import { sinceMs } from '../steps/deadline.ts';
+import { isPast, outOfTime, sinceMs } from '../steps/deadline.ts';
 import { type Decision, persist } from '../steps/decision.ts';
 import { type DeployEvidence } from '../steps/evidence.ts';
-import { type Fallible } from '../steps/steps.ts';
+import { type Fallible, fail } from '../steps/steps.ts';
 import { awaited, endReplicasAbove } from './scaling.ts';
 
 const COMMANDS: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'restore']);
@@ -25,6 +25,11 @@ export function* pauseReplicas(at: CandidateContext): Fallible {
   if (further.length === 0) return;
   if (further.some(({ record }) => record !== null) && further.every(({ order }) => order === null)) {
     yield* passPromotionGate(at);
+    if (isPast(e, at.untilMs))
+      yield fail(outOfTime('The lease or the observer was not available in time.', at.plan, 'startMs'));
+    // No replica is stopped for a deployment that cannot go on (I7).
+    yield* awaitObserver(at);
+    if (e.rows.kind !== 'absent' && !isRestarting(tx, e, true)) yield* awaitLease(at);
     yield* passFreeze(tx, e, 'activation-issued');
   }
   yield* endReplicasAbove(tx, e, 1);

@@ -33,6 +33,8 @@ export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: 
     }
     const why = order.result?.refusal ?? null;
     if (why !== null && !isResuming) return stopAt(tx, e, state, one, why);
+    // No operator waits for this command any more, so its frozen replica must not block the next one.
+    if (isResuming && order.clock.frozenSince !== null && e.target.queue.length > 1) yield* cancelOrder(tx, e, one);
     // Wait for the old process to exit before the next replica begins, so that at most one extra process runs.
     if (!order.ended) return awaited(e, one);
   }
@@ -125,17 +127,16 @@ function stopAt(tx: TransactionRecord, e: DeployEvidence, state: Scaling, one: F
 function* cancel(tx: TransactionRecord, e: DeployEvidence, state: Scaling, actor: string): Steps<Decision> {
   for (const one of furtherOf(e)) {
     if (one.order === null || one.order.result !== null) continue;
-    const effect = {
-      kind: 'order-replica',
-      transaction: tx.id,
-      replica: one.replica,
-      order: { kind: 'cancel' },
-    } as const;
-    yield* bestEffort(e, effect, `replica ${one.replica} to be cancelled`);
+    yield* cancelOrder(tx, e, one);
     yield awaited(e, one);
   }
   const why = refusal('cancelled-by-operator', `${actor} cancelled it in scaling. ${whatRuns(e)}`);
   return conclude(state, 'cancelled', resultAbout(e.target.admitted, why));
+}
+
+function* cancelOrder(tx: TransactionRecord, e: DeployEvidence, { replica }: FurtherReplica): Steps {
+  const effect = { kind: 'order-replica', transaction: tx.id, replica, order: { kind: 'cancel' } } as const;
+  yield* bestEffort(e, effect, `replica ${replica} to be cancelled`);
 }
 
 function whatRuns(e: DeployEvidence): string {

@@ -39,7 +39,7 @@ export async function gather(
   const readings = kept ?? (await readNow(core, run, target, plan));
   const stop = wantsStops(run.tx, plan) ? await stops(context, run.tx, plan) : STOPS_NOT_READ;
   const { phase } = run.tx.state;
-  const pauses = mayPauseReplicas(run.tx) && plan?.state?.postgres !== undefined;
+  const pauses = mayPauseReplicas(run.tx) && Object.values(plans).some(({ state }) => state?.postgres);
   const rolls = target.scale !== undefined && (phase === 'scaling' || phase === 'stopping' || pauses);
   const replicas = rolls ? await core.ports.replicas?.read(run.tx.id, target, mayPauseReplicas(run.tx)) : undefined;
   const site = readSite(core, run, target);
