@@ -138,6 +138,7 @@ function methodsOver(socket: DaemonAddress) {
     createKey: (target: string) => ask('createKey', { body: { target } }),
     /** Creates the signing key that the target's next deployment will use. */
     rotateKey: (target: string, reason?: string) => ask('rotateKey', { body: { target, reason } }),
+    postgres: call('checkPostgres'),
     variables: call('listVariables'),
     /** Edits `[environment]` of the binding, and deploys nothing. */
     changeVariables: call('changeVariables'),

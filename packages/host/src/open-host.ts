@@ -15,6 +15,7 @@ import { createDigestMemo, releaseDirectory, stagesDirectory } from '@idunn/rele
 import { createAdoption } from './adopt/adoption.ts';
 import { openBackups } from './backups/backups.ts';
 import { createDoctor } from './doctor/checks.ts';
+import { checkPostgres } from './doctor/postgres.ts';
 import type { LocalHost, PortableHost } from './host.ts';
 import { createKeys } from './keys/keys.ts';
 import { openMigration } from './migration/migration.ts';
@@ -91,7 +92,10 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
       traffic: traffic.port,
     }),
     logs: logReader(directories.logs, workload, options.whoseLog),
-    upkeep: createUpkeep(options, drivers),
+    upkeep: {
+      ...createUpkeep(options, drivers),
+      ...(linux && { checkPostgres: (target, state) => checkPostgres(postgres, target, state) }),
+    },
     clearExec: async (run, activation) => runtime.linux?.workload.clearExec(run, activation),
     router: { ...traffic.router.driver, start: traffic.router.start },
     fileServer: traffic.fileServer,

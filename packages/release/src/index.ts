@@ -98,6 +98,7 @@ export {
   hostQuestions,
   type Lineage,
 } from './plan/host-facts.ts';
+export { boundPostgres } from './plan/postgres.ts';
 export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, withCommandSecrets } from './plan/secrets.ts';
 export {

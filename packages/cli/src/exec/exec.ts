@@ -8,6 +8,8 @@ import { printJson } from '../render/print.ts';
 
 export interface ExecOptions extends CommonOptions {
   readonly withLease?: boolean;
+  /** The command is psql, and `command` has its arguments. */
+  readonly psql?: true;
   readonly reason?: string;
 }
 
@@ -21,7 +23,7 @@ export async function execute(
   environment: Environment,
   target: string,
   command: string[],
-  { withLease = false, reason, ...options }: ExecOptions,
+  { withLease = false, psql, reason, ...options }: ExecOptions,
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -33,6 +35,7 @@ export async function execute(
     command,
     withLease,
     terminal,
+    ...(psql && { psql }),
     ...(reason === undefined ? {} : { reason }),
   });
   if (!events.ok) {
@@ -41,7 +44,11 @@ export async function execute(
   }
   if (terminal !== null && command.length === 0) {
     const state = withLease ? 'it may write the state' : 'the state is read-only';
-    environment.err.write(`A shell beside ${target}; ${state}. It ends when that process does.\n`);
+    const access = withLease
+      ? 'writable until the next deployment or restart'
+      : 'read-only; --with-lease lets you write';
+    const shell = `A shell beside ${target}; ${state}. It ends when that process does.\n`;
+    environment.err.write(psql ? `The database of ${target}, ${access}.\n` : shell);
   }
   const ended = await relay(opened.value, events.value, terminal !== null);
   if (ended === null) {

@@ -8,6 +8,7 @@ export const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
     'scale',
     'job',
     'certificate',
+    'postgres',
     'backup',
     'restore',
     'offsite',

@@ -13,6 +13,10 @@ const OWN: readonly (readonly [words: RegExp, own: string])[] = [
   [/^(?:destroy|apps:destroy)$/, 'idunn remove TARGET'],
   [/^(?:audit|events|releases)$/, 'idunn history'],
   [/^(?:domains(?::add|:set)?|letsencrypt:enable)$/, 'idunn init --domain NAME'],
+  [/^(?:postgres:(?:create|link)|accessory)$/, 'idunn postgres setup TARGET'],
+  [/^(?:postgres:connect|pg:psql|psql|dbc)$/, 'idunn postgres shell TARGET'],
+  [/^postgres:import$/, 'idunn restore TARGET --from FILE'],
+  [/^postgres:export$/, 'idunn backup TARGET'],
   [/^app$/, 'idunn logs, idunn exec or idunn restart'],
   [/^--tail$/, 'idunn logs --follow or --lines N'],
 ];

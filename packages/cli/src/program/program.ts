@@ -13,6 +13,7 @@ import { ladderCommands } from '../ladder/program.ts';
 import { machineCommands } from '../machines/program.ts';
 import { offsiteCommands } from '../offsite/program.ts';
 import { pageCommands } from '../page/program.ts';
+import { postgresCommands } from '../postgres/program.ts';
 import { regionCommands } from '../region/program.ts';
 import { releaseCommands } from '../releases/program.ts';
 import { accessCommands } from '../remote/program.ts';
@@ -337,6 +338,7 @@ export function program(environment: Environment, finish: Finish): Command {
   envCommands(idunn, environment, finish);
   maintenanceCommands(idunn, environment, finish);
   secretCommands(idunn, environment, finish);
+  postgresCommands(idunn, environment, finish);
   accessCommands(idunn, environment, finish);
   ladderCommands(idunn, environment, finish);
   completionCommands(idunn, environment, finish);

@@ -10,7 +10,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
     ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off'],
-    ['scale', 'open', 'session list', 'session end', 'graph'],
+    ['scale', 'open', 'session list', 'session end', 'graph', 'postgres shell'],
     ['status', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
     ['release show', 'release revoke', 'release retire', 'release admit', 'release push', 'release pull'],
     ['certificate list', 'certificate renew', 'machine add', 'machine list', 'machine remove'],

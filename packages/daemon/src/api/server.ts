@@ -139,6 +139,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
       ],
     }),
   );
+  serve('checkPostgres', { knows }, ({ params }) => parts.postgres(params.target));
   serve('listKeys', {}, async () => ok({ schema: 'idunn.keys/v1', ...(await parts.keys()) }));
   serve('createKey', {}, ({ body }) => parts.createKey(body.target));
   serve('rotateKey', { knows }, async ({ body, by }) => parts.rotateKey(body.target, await by()));

@@ -179,6 +179,7 @@ export function fakeParts(engine: EngineApi): ApiParts {
     batchSettings: () => ({}),
     clock,
     secrets: { list: noSecrets, set: noSecrets, remove: noSecrets, rotateKey: noSecrets },
+    postgres: noFiles,
     variables: { list: noFiles, change: noFiles },
     routes: { maintenanceOf: () => undefined, setMaintenance: noFiles, accessLog: noFiles },
     pushes: {

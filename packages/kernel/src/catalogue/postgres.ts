@@ -1,6 +1,15 @@
 import { entries, systemRetryable, userFinal } from './entry.ts';
 
 export const postgresErrors = entries({
+  'postgres-not-used': userFinal({
+    reason: 'The target has no PostgreSQL store.',
+    remedy: 'Run idunn init --postgres in its repository, which shows the lines that the recipe and the binding need.',
+  }),
+  'postgres-not-set-up': userFinal({
+    reason: 'idunn postgres setup found no server to use, or could not create Idunn’s role there.',
+    remedy:
+      'Install and start PostgreSQL on the target’s machine, or store a hosted server’s URL with idunn secret set.',
+  }),
   'postgres-unfit': userFinal({
     reason: 'Idunn cannot manage a database with this PostgreSQL URL.',
     remedy:

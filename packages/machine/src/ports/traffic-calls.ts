@@ -3,7 +3,7 @@ import type { TrafficPort } from '@idunn/host';
 import { z } from 'zod';
 import type { CallRows } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
-import { count, driverTrial, list, name, object, routeContract, text } from './words.ts';
+import { count, driverTrial, hostCheck, list, name, object, routeContract, text } from './words.ts';
 
 type Choice = Parameters<TrafficPort['accessLog']>[1];
 
@@ -17,7 +17,6 @@ const LINE_LIMIT = 1_048_576;
 const ms = z.number();
 const request = { client: text, method: text, host: text, path: text, status: count, bytes: count, durationMs: ms };
 const entry = z.union([z.literal('end'), object({ atMs: ms, ...request }), object({ atMs: ms, dropped: count })]);
-const verdict = z.enum(['good', 'note', 'bad', 'unknown']);
 
 export const trafficRows: CallRows<CarriedTraffic> = {
   accessLog: {
@@ -27,7 +26,7 @@ export const trafficRows: CallRows<CarriedTraffic> = {
   },
   checks: {
     args: z.tuple([]),
-    answer: list(object({ check: text, verdict, detail: text, remedy: text.nullable() })),
+    answer: list(hostCheck),
     about: () => ({}),
   },
   tryProxy: { args: z.tuple([routeContract]), answer: driverTrial, about: (route) => ({ route }) },

@@ -72,3 +72,6 @@ export const driverTrial = z.union([
   object({ kind: z.literal('usable'), version: text, proves: text, limit: text.exactOptional() }),
   object({ kind: z.enum(['missing', 'unusable']), because: text, remedy: text }),
 ]);
+
+const verdict = z.enum(['good', 'note', 'bad', 'unknown']);
+export const hostCheck = object({ check: text, verdict, detail: text, remedy: text.nullable() });

@@ -7,7 +7,7 @@ import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Path } from '../configuration/path.ts';
 import { isLoginSlot } from '../model/login.ts';
-import type { StateContract } from '../model/plan.ts';
+import type { PostgresStore, StateContract } from '../model/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { sourceOf } from './secrets.ts';
@@ -91,6 +91,21 @@ export function compilePostgres(recipe: Recipe, binding: Binding): Pick<StateCon
       ...(state.backup_on_deploy === true && { backupOnDeploy: true }),
     },
   };
+}
+
+/** The state as far as the binding alone defines it. That is enough to check its server, and for nothing else. */
+export function boundPostgres(binding: Binding): (StateContract & { readonly postgres: PostgresStore }) | null {
+  const { state, target } = binding;
+  if (state?.postgres === undefined) return null;
+  const { secret, pooler } = state.postgres;
+  const postgres = {
+    id: 'db',
+    secret: sourceOf(binding, secret),
+    ...(pooler !== undefined && { pooler }),
+    variables: {},
+  };
+  const ofRecipe = { schema: target, accepts: [], stores: [], lease: 'file', fence: 'sessions-ended' } as const;
+  return { ...ofRecipe, stateId: state.id ?? target, root: state.root, postgres };
 }
 
 /** Idunn's own URL can open any role, so a program that had it could never be locked out (P1). */

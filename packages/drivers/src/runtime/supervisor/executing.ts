@@ -13,6 +13,8 @@ export interface ExecOrders extends Omit<LaunchRequest, 'requestId' | 'start'> {
   readonly run: string;
   /** Empty for a shell. */
   readonly command: readonly string[];
+  /** Runs the machine's psql on the PostgreSQL store. `command` then has its arguments. */
+  readonly psql?: true;
   /** If true, the command joins the activation and may write. Otherwise the state is read-only. */
   readonly withLease: boolean;
   /** `type` is the value of `TERM`. */

@@ -2,3 +2,4 @@ export { identifier, inSession, literal, orRefusal, PostgresError } from './conn
 export { type HostLease, withPostgres } from './lease.ts';
 export { databaseOf } from './names.ts';
 export type * from './port.ts';
+export { findPrograms, majorOf } from './programs.ts';

@@ -85,7 +85,7 @@ export class Execs implements Executing {
     const ending = Promise.withResolvers<ExecCause>();
     entry.end = (cause) => {
       ending.resolve(cause);
-      if (!entry.request.withLease) return kill();
+      if (!entry.request.withLease || entry.request.psql) return kill();
       // An interactive shell ignores SIGTERM, so send SIGHUP. When the whole tree stops, that already sends SIGTERM.
       if (streams.hasTerminal) signal('SIGHUP');
       else if (cause !== 'fenced' && cause !== 'service-stopped') signal('SIGTERM');

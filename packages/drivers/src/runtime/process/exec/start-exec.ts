@@ -24,6 +24,7 @@ import { viewWords } from '../writable/mounts.ts';
 import { prepareView } from '../writable/view.ts';
 import { commandWords, imageCommandWords } from './command.ts';
 import { type KeeperOrders, startKeeper } from './keeping.ts';
+import { preparePsql } from './psql.ts';
 import { commandIn, readOnlyWords } from './read-only.ts';
 import { statePaths } from './state-paths.ts';
 import { type OpenedStreams, openFifos, openPipes } from './streams.ts';
@@ -77,6 +78,7 @@ export async function startCommand(
   const { activation } = request.activation;
   const files = processFiles(options.roots.runtime, activation);
   const main = readTicket(files);
+  if (request.psql) return startPsql(request, (main !== 'damaged' && main?.runs) || null, context, undo);
   const notServing = refused(refusal('exec-not-serving', `The admitted process of ${target} does not run.`));
   if (main === null || main === 'damaged' || statusOf(main, files, machine.from) !== 'running') return notServing;
   const isolated = main.manager === undefined ? ok(false) : await (await context.managed()).isolates(main.manager);
@@ -109,7 +111,7 @@ export async function startCommand(
   const started =
     confined.value === null
       ? await joinTree({ ...prepared.value, name: run, ...how }, context)
-      : await startReadOnly(
+      : await startSandboxed(
           run,
           request.launch,
           { words: prepared.value.command, sandbox: confined.value, runs, stdio },
@@ -122,6 +124,23 @@ export async function startCommand(
     keeper.value.watch(join(unified.mount, identity.controlGroup));
   }
   return ok({ ...started.value, streams, isJoined });
+}
+
+/** psql needs no running program, and joins none: the server ends its session before the lease moves (P1). */
+async function startPsql(
+  request: ExecOrders,
+  serviceRuns: RunsAs | null,
+  context: ExecContext,
+  undo: (() => unknown)[],
+): Promise<Outcome<StartedExec>> {
+  const { run, launch, terminal, withLease } = request;
+  const psql = await preparePsql(request, serviceRuns, context.options);
+  if (!psql.ok) return psql;
+  const { runs } = psql.value;
+  const streams = (terminal && openTerminal(terminal, runs, context.options.timers)) ?? openPipes(runs);
+  undo.push(() => streams.close());
+  const started = await startSandboxed(run, launch, { ...psql.value, stdio: streams.stdio }, context);
+  return started.ok ? ok({ ...started.value, streams, isJoined: withLease }) : started;
 }
 
 /** The start of the activation's program, with the command in its place. */
@@ -149,7 +168,7 @@ async function confine(request: ExecOrders, { options }: ExecContext, directory:
   return readOnlyWords(bubblewrap, [...statePaths(request.state), directory], runs, viewWords(view.value));
 }
 
-async function startReadOnly(...task: Parameters<typeof startAsChild>): Promise<Outcome<SpawnedCommand>> {
+async function startSandboxed(...task: Parameters<typeof startAsChild>): Promise<Outcome<SpawnedCommand>> {
   const child = await startAsChild(...task);
   if (child.ok) return ok({ ...child.value, leader: () => commandIn(child.value.pid) });
   const { code, reason } = child.refusal;

@@ -1,0 +1,116 @@
+import { resolve } from 'node:path';
+import { type Answer, answered, type DoctorCheck, declined, type PostgresServer } from '@idunn/client';
+import { findServer, isForeignRole, newAdmin, runAsOwner } from '@idunn/install/postgres';
+import { sudoCaller } from '@idunn/install/system';
+import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
+import { renderDoctor } from '../doctor/render.ts';
+import type { Environment } from '../edge/environment.ts';
+import { repeatAs } from '../edge/repeat-as.ts';
+import { EXIT } from '../exit.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { type Style, signsOf } from '../render/style.ts';
+import { type ChangeOptions, why } from '../secrets/secret.ts';
+
+export interface PostgresSetupOptions extends ChangeOptions {
+  readonly port?: number;
+  readonly socketDirectory?: string;
+  readonly sql?: boolean;
+  readonly replace?: boolean;
+}
+
+interface SetupReport {
+  readonly target: string;
+  readonly secret: string;
+  /** `null` if a URL was stored already, so that nothing was changed. */
+  readonly role: string | null;
+  /** With `--sql`: what is left to run. Nothing is checked then. */
+  readonly sql?: string;
+  readonly checks: readonly DoctorCheck[];
+}
+
+const DEFAULT_PORT = 5432;
+
+/** `idunn postgres setup TARGET`: fails if the daemon cannot use the server afterwards. */
+export async function setUpPostgres(
+  environment: Environment,
+  target: string,
+  options: PostgresSetupOptions,
+): Promise<number> {
+  const [opened, caller] = [await openContext(environment, options), sudoCaller(environment)];
+  // Root neither finds nor trusts the fleet of the user who typed sudo.
+  if (!opened.ok) return caller ? repeatAs(caller) : refuse(environment, options.json ?? false, opened.refusal);
+  const { json, style } = opened.value;
+  const report = await setUp(opened.value, target, options);
+  if (!report.ok) return refuse(environment, json, withSuggestion(report.refusal));
+  const { sql, checks } = report.value;
+  const works = checks.every(({ verdict }) => verdict === 'good' || verdict === 'note');
+  if (json) printJson(environment, { schema: 'idunn.postgres-setup/v1', ...report.value });
+  else if (sql === undefined) printLines(environment.out, render(report.value, works, style));
+  else {
+    environment.out.write(sql);
+    printLines(environment.err, [`Stored the URL. Once the SQL has run, idunn postgres setup ${target} checks it.`]);
+  }
+  return works ? EXIT.done : EXIT.failed;
+}
+
+async function setUp(context: Context, target: string, options: PostgresSetupOptions): Promise<Answer<SetupReport>> {
+  const { client } = context;
+  const before = await client.postgres(target);
+  if (!before.ok) return before;
+  const { secret, url, checks } = before.value;
+  // The URL may name another server, which has the service's data.
+  if (url === 'external' || (url === 'stored' && options.replace !== true)) {
+    if (options.sql !== true && options.replace !== true) return answered({ target, secret, role: null, checks });
+    const remedy = url === 'stored' ? 'Add --replace to replace it.' : `Remove [secret.${secret}] from its binding.`;
+    return declined('secret-exists', `${target} has the URL of a server already, in its secret ${secret}.`, remedy);
+  }
+  const admin = await createAdmin(context, before.value, options);
+  if (!admin.ok) return admin;
+  const { role, script } = admin.value;
+  const secrets = [{ name: secret, value: Buffer.from(admin.value.url).toString('base64') }];
+  const stored = await client.setSecrets(target, { secrets, ...why(options) });
+  if (!stored.ok) return stored;
+  if (options.sql === true) return answered({ target, secret, role, sql: script, checks: [] });
+  const after = await client.postgres(target);
+  return after.ok ? answered({ target, secret, role, checks: after.value.checks }) : after;
+}
+
+async function createAdmin(
+  { environment, client }: Context,
+  { target, secret, database, machine }: PostgresServer,
+  { sql, replace = false, port, socketDirectory }: PostgresSetupOptions,
+): Promise<Answer<ReturnType<typeof newAdmin>>> {
+  const daemon = await client.version();
+  if (!daemon.ok) return daemon;
+  const order = { stateId: database, fleet: `fleet ${daemon.value.fleet} in ${daemon.value.directory}`, replace };
+  if (sql === true) return answered(newAdmin({ ...order, port: port ?? DEFAULT_PORT }));
+  const hosted = `For a hosted server, give its URL to idunn secret set ${target} ${secret}.`;
+  const printing = `idunn postgres setup ${target} --sql${replace ? ' --replace' : ''}`;
+  if (machine !== daemon.value.machine) {
+    const remedy = `${hosted} Otherwise install PostgreSQL there, and run here: ${printing} | ssh ${machine} sudo -u postgres psql`;
+    return declined('postgres-not-set-up', `${target} runs on ${machine}, and needs its server there.`, remedy);
+  }
+  const server = await findServer(
+    { port, socketDirectory: socketDirectory && resolve(environment.directory, socketDirectory) },
+    hosted,
+  );
+  if (!server.ok) return server;
+  const admin = newAdmin({ ...order, port: server.value.port });
+  const { code, said } = await runAsOwner(environment, server.value, admin.script);
+  if (code === 0) return answered(admin);
+  const remedy = isForeignRole(said)
+    ? 'If another fleet uses it, set another id in [state] of this binding. Otherwise add --replace.'
+    : `Correct that, or give the output of ${printing} --port ${server.value.port} to psql as a superuser.`;
+  return declined('postgres-not-set-up', `Idunn’s role was not created: ${said.replaceAll(/\s+/g, ' ')}`, remedy);
+}
+
+const render = ({ target, secret, role, checks }: SetupReport, works: boolean, style: Style): string[] => [
+  role === null
+    ? `${target} has the URL of a server already, in its secret ${secret}. Nothing was changed.`
+    : `${style.good(signsOf(style).yes)} set up the role ${role} and its database, and stored their URL as the secret ${secret}`,
+  ...renderDoctor({ schema: 'idunn.doctor/v1', checks: [...checks] }, style),
+  '',
+  works
+    ? `Next: idunn up ${target}`
+    : `Correct that, and run this command again.${role === null ? ' With --replace, it stores a new URL.' : ''}`,
+];

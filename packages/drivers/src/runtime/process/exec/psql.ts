@@ -1,0 +1,67 @@
+import { existsSync } from 'node:fs';
+import { dirname, isAbsolute, join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { libpqVariables } from '../../../state/postgres/dump.ts';
+import { installedPrograms } from '../../../state/postgres/programs.ts';
+import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
+import type { RunsAs } from '../../../system/user/words.ts';
+import type { LaunchWords } from '../../activations/launch-words.ts';
+import type { ExecOrders } from '../../supervisor/executing.ts';
+import type { ProcessDriverOptions } from '../options.ts';
+
+/** What psql and a pager need of the machine. */
+const SYSTEM = [
+  ...['/usr', '/bin', '/lib', '/lib64', '/etc/ld.so.cache', '/etc/alternatives', '/etc/terminfo', '/etc/inputrc'],
+  ...['/etc/passwd', '/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/ssl/certs', '/etc/pki/ca-trust'],
+];
+const NOBODY: RunsAs = { uid: 65_534, gid: 65_534, stateGid: null };
+
+export interface PsqlStart {
+  readonly words: LaunchWords;
+  readonly sandbox: readonly string[];
+  readonly runs: RunsAs | null;
+}
+
+/**
+ * The start of the machine's psql, since few images have one. It can run programs and read files, and whoever may
+ * `exec` in a container must not get the machine by that. So it sees only the system's programs, and is never root.
+ */
+export async function preparePsql(
+  { run, state, activation: { activation }, command, withLease, terminal }: ExecOrders,
+  serviceRuns: RunsAs | null,
+  { logins, bubblewrap: configured = findBubblewrap }: ProcessDriverOptions,
+): Promise<Outcome<PsqlStart>> {
+  if (state?.postgres === undefined || logins === undefined) throw new TypeError('psql needs a PostgreSQL store');
+  const [bubblewrap, programs] = [pathOf(configured), (await installedPrograms('client')).at(-1)];
+  if (bubblewrap === null || programs === undefined) {
+    const missing = bubblewrap === null ? 'bubblewrap' : 'postgresql-client';
+    const remedy = `Run sudo apt install ${missing} there.`;
+    return refused(refusal('exec-not-started', `The service’s machine lacks ${missing}.`, { remedy }));
+  }
+  const url = await logins.urlOf(state, withLease ? { kind: 'holder', activation } : { kind: 'reader' });
+  if (!url.ok) return url;
+  const login = libpqVariables(url.value);
+  const installation = ['bin', 'lib', 'share'].map((name) => join(programs.directory, '..', name));
+  const shown = [...SYSTEM, ...installation, login['PGHOST'] ?? '', login['PGSSLROOTCERT'] ?? ''];
+  const runs = process.getuid?.() === 0 && !serviceRuns?.uid ? NOBODY : serviceRuns;
+  const sandbox = [
+    [bubblewrap, '--unshare-pid', '--unshare-ipc', '--die-with-parent', '--proc', '/proc', '--dev', '/dev'],
+    ['--tmpfs', '/tmp', '--chmod', '1777', '/tmp'],
+    // Bubblewrap would create the parents of a mount so that only root can enter them.
+    ...shown
+      .filter((path) => isAbsolute(path) && existsSync(path))
+      .map((path) => ['--dir', dirname(path), '--ro-bind', path, path]),
+    ['--chdir', '/tmp', '--'],
+  ].flat();
+  const environment = {
+    ...login,
+    ...(terminal && { TERM: terminal.type }),
+    PATH: '/usr/bin:/bin',
+    HOME: '/tmp',
+    LANG: 'C.UTF-8',
+    IDUNN_ACTIVATION: run,
+  };
+  // By default, psql goes on after an error in a script, and then exits with 0.
+  const argv = [join(programs.directory, 'psql'), '--no-password', '--set=ON_ERROR_STOP=1', ...command] as const;
+  return ok({ words: { argv, environment, entry: null, cwd: '/' }, sandbox, runs });
+}

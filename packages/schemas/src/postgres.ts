@@ -1,0 +1,17 @@
+import { z } from 'zod';
+import { doctorCheck } from './daemon.ts';
+
+/** The PostgreSQL server of a binding, as the target's machine sees it now. */
+export const postgresServer = z.object({
+  schema: z.literal('idunn.postgres-server/v1'),
+  target: z.string(),
+  machine: z.string(),
+  /** The program's database, which the first deployment creates. */
+  database: z.string(),
+  /** The name of the secret that holds Idunn's URL. */
+  secret: z.string(),
+  /** `external`: the binding takes it from a file or a command. */
+  url: z.enum(['missing', 'stored', 'external']),
+  checks: z.array(doctorCheck),
+});
+export type PostgresServer = z.infer<typeof postgresServer>;
