@@ -91,7 +91,7 @@ export class World {
   readonly collected: (readonly string[])[] = [];
   #markers = 0;
   readonly states = new Map<string, StateRoot>();
-  readonly #databases = new Map<string, Database>();
+  readonly databases = new Map<string, Database>();
   /** The migration driver's records, by grant. `bootId` is the boot in which the grant was spent. */
   readonly migrations = new Map<string, { isBackedUp?: true; isVoid?: true; bootId?: string; end?: MigrationEnd }>();
   readonly routes = new Map<string, Route>();
@@ -176,8 +176,8 @@ export class World {
   }
 
   databaseOf(target: string): Database {
-    const database = this.#databases.get(target) ?? new Database(this, target);
-    this.#databases.set(target, database);
+    const database = this.databases.get(target) ?? new Database(this, target);
+    this.databases.set(target, database);
     return database;
   }
 
