@@ -192,3 +192,13 @@ test('a state in PostgreSQL keeps every invariant amid whatever else befalls it'
   }
   assert.deepEqual(broken, []);
 });
+
+const ONCE_BROKEN: readonly (readonly [number, string])[] = [
+  [341, 'I12: a restart with overlap ended the old process amid a request'],
+  [380, 'a program that must run alone was started beside one that was only locked out'],
+];
+
+for (const [seed, what] of ONCE_BROKEN) {
+  test(`seed ${seed}: ${what}`, async () =>
+    assert.deepEqual((await run(inPostgres(scenarioOf(seed), 1))).violations, []));
+}

@@ -3,7 +3,13 @@ import type { LeaseMove } from '../../records/handover.ts';
 import type { Deployable, Replica } from '../../records/replica.ts';
 import { exited } from '../candidate/launch.ts';
 import { otherThanLaunched } from '../checks/sealed.ts';
-import { checksLeaseRow, handoverEndsFirst, handoverOverlaps, isFencedByServer } from '../checks/strategy.ts';
+import {
+  checksLeaseRow,
+  handoverEndsFirst,
+  handoverOverlaps,
+  isFencedByServer,
+  standsAlone,
+} from '../checks/strategy.ts';
 import { lockOut } from '../database/roles.ts';
 import { schemaAtGrant } from '../migration/cut.ts';
 import type { Decision } from '../steps/decision.ts';
@@ -112,10 +118,12 @@ function* stopTree(h: HandoverContext, activation: string): Steps {
   const effect = endOf(h, activation);
   const what = `every process of ${activation} to be gone`;
   const plan = planOf(h.e, (predecessor(h, activation) ?? h.handover.successor.subject).plan);
-  if (isFencedByServer(plan)) yield* bestEffort(h.e, effect, what, 1);
+  // The server frees no port or device, so a program that must run alone still has to exit.
+  if (isFencedByServer(plan) && ![plan, h.plan].some(standsAlone)) yield* bestEffort(h.e, effect, what, 1);
   else {
     const { kind } = yield* retryForever(h.e, effect, waitingFor(h, what));
-    if (kind !== 'gone') yield repeat(h.e, effect, waitingFor(h, `${what}: ${kind}`));
+    const hasEnded = kind === 'gone' || (kind === 'parent-gone' && isFencedByServer(plan));
+    if (!hasEnded) yield repeat(h.e, effect, waitingFor(h, `${what}: ${kind}`));
   }
   yield* lockOut(h.e, plan, activation, h.untilMs);
 }

@@ -5,7 +5,7 @@ import type { LeaseRows } from '../../ports/lease-port.ts';
 import { answered, evidence, NEW, NOW, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
 import { checkedPlan } from '../candidate/preparing.ts';
 import { decideBy } from '../steps/steps.ts';
-import { CUT, planWith, stepOf } from '../testing/migration.ts';
+import { CUT, planWith, stepOf, withDatabase } from '../testing/migration.ts';
 import { migrationFor, planMigration } from './preparing.ts';
 
 function planned(
@@ -79,4 +79,13 @@ test('a cut lifts only a mark of its own, so no program runs on one that older r
   const found = { schema, state: plan.state ?? assert.fail() };
   const runs = (from: string) => migrationFor({ ...TARGET, cut: { ...CUT, from } }, plan, found, false).ok;
   assert.deepEqual([runs('events-v1'), runs(schema)], [true, false]);
+});
+
+test('a service may gain a PostgreSQL store, or files beside it, unless its schema changes too', () => {
+  const [read, plan] = [seen(rows(4, 'act-old')), withDatabase(NEW.plan)];
+  const state = plan.state && { ...plan.state, stores: OLD.plan.state?.stores ?? [] };
+  const named = planWith([stepOf(1, 2)]);
+  assert.equal(planned(read, OLD.plan.state, plan), 'events-v1');
+  assert.equal(planned(read, plan.state, { ...plan, state }), 'events-v1');
+  assert.equal(planned(read, OLD.plan.state, { ...named, state: withDatabase(named).state }), 'migration-unsupported');
 });

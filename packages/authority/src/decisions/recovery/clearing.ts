@@ -5,7 +5,7 @@ import { type Deployable, type Launch, launchOf } from '../../records/replica.ts
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isCandidate } from '../checks/retention.ts';
-import { isFencedByServer } from '../checks/strategy.ts';
+import { isFencedByServer, runsBeforeGrant, standsAlone } from '../checks/strategy.ts';
 import { lockOut } from '../database/roles.ts';
 import { endOverlappingRun } from '../migration/overlap.ts';
 import { bindingFile, isPast } from '../steps/deadline.ts';
@@ -50,7 +50,9 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   // Expected record.
   const isShared = replica.incarnation === state.admitted.incarnation;
   // Targets with replicas use the built-in router, which counts only the requests of members that have left the route.
-  if (!isShared || state.outcome !== undefined || isFurther(tx.target)) yield* awaitRequests(tx, e, replica);
+  const isCounted = !isShared || state.outcome !== undefined || isFurther(tx.target);
+  // With overlap, the handover has not waited for the requests that were writing (I12).
+  if (isCounted || runsBeforeGrant(planOf(e, replica.plan))) yield* awaitRequests(tx, e, replica);
   yield* endProcess(e, launch, planOf(e, replica.plan));
   yield* demote(e, replica, launch);
   // A rollback may bring the same incarnation back while its old process still drains.
@@ -104,7 +106,8 @@ export function* stopProcess(
   // Nothing starts before the mint is recorded. Without control groups, a driver cannot confirm that after a refused
   // mint (I9).
   if (proof === 'unknown' && launch.step === 'issued') return;
-  if (isFencedByServer(plan) && (proof !== null || answered.attempts >= BEST_EFFORT_ATTEMPTS)) return;
+  const isTried = proof !== null || answered.attempts >= BEST_EFFORT_ATTEMPTS;
+  if (isFencedByServer(plan) && (standsAlone(plan) ? proof === 'parent-gone' : isTried)) return;
   const incident = answered.attempts < BEST_EFFORT_ATTEMPTS ? undefined : 'fence-not-proven';
   const what = `every process of ${launch.id} to be gone`;
   yield retryAfter(e, effect, wait(what, 'idunn doctor', { wakeAtMs: retryAtMs(answered), incident }));

@@ -1,7 +1,7 @@
 import { seen } from '@idunn/kernel';
 import type { Plan, PlannedMigration, TransitionContract } from '@idunn/release';
 import type { Handover } from '../../records/handover.ts';
-import type { Migration, OpenCut } from '../../records/migration.ts';
+import type { DatabaseFindings, Migration, OpenCut } from '../../records/migration.ts';
 import { buildOf, HANDOVER, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 
@@ -60,3 +60,36 @@ export const vacated = (cut: OpenCut | null = CUT, plan = planWith([stepOf(1, 2)
   target: { ...TARGET, takenBy: 'tx-1', highestEpoch: 5, ...(cut && { cut }) },
   rows: seen(rows(5, null)),
 });
+
+/** The plan with its state in PostgreSQL alone, and with a release command. */
+export const withDatabase = (plan: Plan): Plan => ({
+  ...plan,
+  state: plan.state && {
+    ...plan.state,
+    stores: [],
+    fence: 'sessions-ended',
+    postgres: { id: 'journal', secret: { name: 'postgres', storedFor: plan.target }, variables: {}, overlap: true },
+  },
+  transition: { kind: 'migrate', migrations: [stepOf(1, 1)], everyRelease: 0, permitsIrreversible: false },
+});
+
+export const FINDINGS: DatabaseFindings = {
+  copiedBytes: 1,
+  copyMs: 1,
+  leftOut: [],
+  migrationMs: 1,
+  changesState: true,
+  changes: ['adds events.note'],
+  breaksOld: [],
+  breaksNew: [],
+};
+
+/** A release command whose backup was taken while the incumbent served. */
+export const OVERLAPPING: Migration = {
+  ...MIGRATION,
+  to: MIGRATION.from,
+  releaseCommand: true,
+  epoch: 4,
+  overlap: true,
+  database: FINDINGS,
+};
