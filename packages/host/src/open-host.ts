@@ -6,6 +6,7 @@ import {
   createSqliteLease,
   logReader,
   programPorts,
+  rehearsingOnCopy,
   removeFleetGroups,
   type WorkloadDriverOptions,
   withPostgres,
@@ -18,7 +19,7 @@ import { createDoctor } from './doctor/checks.ts';
 import { checkPostgres } from './doctor/postgres.ts';
 import type { LocalHost, PortableHost } from './host.ts';
 import { createKeys } from './keys/keys.ts';
-import { openMigration } from './migration/migration.ts';
+import { openDatabases, openMigration } from './migration/migration.ts';
 import type { HostOptions } from './options.ts';
 import { createRegionHost } from './region/region.ts';
 import { createReleases } from './release/release.ts';
@@ -74,16 +75,17 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   });
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
   const { backups, restore, assemble, driver: backup } = openBackups(options, lease, postgres);
+  const databases = openDatabases(options, postgres);
   const drivers = { ...runtime, lease, channel, attendant, traffic };
   return {
     ...programPorts(drivers),
-    workload,
+    workload: { ...workload, rehearse: rehearsingOnCopy(databases, (...asked) => workload.rehearse(...asked)) },
     release,
     ...(tools && { contracts: tools.contracts }),
     ...(linux && {
       backups,
       restore,
-      migration: openMigration(options, linux, { backup, lease, release }),
+      migration: openMigration(options, linux, { backup, lease, release, databases }),
       exec: { start: (...asked) => linux.workload.startExec(...asked) },
       route: traffic.routes,
       site: traffic.site,

@@ -30,6 +30,10 @@ export const postgresErrors = entries({
     reason: 'The processes that can write to the database are not the ones that Idunn has admitted.',
     remedy: 'Idunn locks out those that do not serve. If one that serves cannot log in, run idunn restart.',
   }),
+  'postgres-copy-failed': userFinal({
+    reason: 'The database could not be copied to a temporary server for a rehearsal. The live database is unchanged.',
+    remedy: 'Remove the cause that the message names, such as a full disk or another role’s table, and deploy again.',
+  }),
   'postgres-unavailable': systemRetryable({
     reason: 'The PostgreSQL server cannot be reached, or a statement failed there.',
     remedy: 'Check that the server runs and that this machine reaches it. The server’s log may say more.',

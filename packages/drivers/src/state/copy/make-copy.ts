@@ -23,6 +23,8 @@ export async function makeCopy(
   to: string,
   context: CopyContext,
 ): Promise<CopyAnswer> {
+  // A state in PostgreSQL may have no files, and then needs no copier.
+  if (state.stores.length === 0) return makeDirectory(to).then(() => ({ kind: 'copied', bytes: 0 }));
   const orders = { from: state.root, to, stores: state.stores, carriesLease: state.lease !== 'file', ...how };
   const above = dirname(to);
   await makeDirectory(above);

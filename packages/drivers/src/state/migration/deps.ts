@@ -1,6 +1,7 @@
 import type { WorkloadPort } from '@idunn/authority';
 import type { Clock } from '@idunn/kernel';
 import type { BackupDriver } from '../backups/driver.ts';
+import type { DatabaseDeps } from '../postgres/rehearsal/source.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { MigrationTasks } from './tasks.ts';
 
@@ -12,4 +13,11 @@ export interface MigrationDeps extends Pick<WorkloadPort, 'rehearse'> {
   readonly clock: Clock;
   /** The directory for a target's backups. `backupRoot` is that of the request. */
   readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
+  /** Needed only for states in PostgreSQL. */
+  readonly databases?: DatabaseDeps;
+}
+
+export function databasesOf({ databases }: MigrationDeps): DatabaseDeps {
+  if (databases === undefined) throw new TypeError('this driver was made without PostgreSQL');
+  return databases;
 }

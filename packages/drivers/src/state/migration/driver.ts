@@ -1,14 +1,26 @@
 import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort } from '@idunn/authority';
-import { absent, messageOf, type Outcome, ok, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
+import {
+  absent,
+  type Evidence,
+  messageOf,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  seen,
+  Turns,
+  unknown,
+} from '@idunn/kernel';
 import { closeState, openState } from '../../system/user/state-access.ts';
 import { backUpFor } from '../backups/before-migration.ts';
 import { type BackupFile, backupAt } from '../backups/directory.ts';
 import { stateOf } from '../backups/restore.ts';
-import type { MigrationDeps } from './deps.ts';
+import { databasesOf, type MigrationDeps } from './deps.ts';
 import { GrantStore } from './grant-store.ts';
+import { LiveDatabase } from './live-database.ts';
 import { rehearseChange } from './rehearse.ts';
-import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
-import { programStepsOf, type TasksEnd } from './tasks.ts';
+import { checkStores, finishAside, hasFiles, setAside, whyNotFenced } from './stores.ts';
+import { type PreparedTasks, programStepsOf, type TasksEnd } from './tasks.ts';
 
 export interface MigrationDriverOptions extends MigrationDeps {
   /** A private directory on a disk, for the grants. */
@@ -59,11 +71,8 @@ export class Migrations implements MigrationPort {
     return this.#inTurn(grant, outer, async (signal) => {
       const use = this.#grants.read(grant);
       if (use.status === 'spent') return this.#endOf(grant);
-      if (use.backup === null) return isVoid('no backup was taken for it');
-      const before = await backupAt(use.backup.file).then(
-        ({ manifest }) => manifest.warnings ?? [],
-        () => [],
-      );
+      if (use.backup === null && !grant.withoutBackup) return isVoid('no backup was taken for it');
+      const before = use.backup === null ? null : await warningsOf(use.backup);
       // Queue behind other work on the state, so that no backup copies a half-migrated state.
       return this.#deps.backup.inTurn(stateOf(grant.plan).root, () => this.#runOnce(grant, before, signal));
     });
@@ -72,17 +81,25 @@ export class Migrations implements MigrationPort {
   revoke: MigrationPort['revoke'] = (grant) => {
     this.#busy.get(grant.id)?.abort();
     return this.#inTurn(grant, null, async () => {
-      if (this.#grants.read(grant).status !== 'spent')
-        return this.#grants.write(grant, { status: 'void' }).then(() => absent);
+      if (this.#grants.read(grant).status !== 'spent') return this.#void(grant);
       const end = await this.#endOf(grant);
       return end.ok ? seen(end.value) : unknown(end.refusal.reason);
     }).catch((error: unknown) => unknown(messageOf(error)));
   };
 
-  /** `before`: the warnings of its backup. */
+  async #void(grant: MigrationGrant): Promise<Evidence<never>> {
+    await this.#grants.write(grant, { status: 'void' });
+    const database = this.#databaseOf(grant);
+    const locked = database?.mayBeOpen() ? await database.lockOut() : null;
+    if (locked?.ok === false) return unknown(locked.refusal.reason);
+    await database?.forget();
+    return absent;
+  }
+
+  /** `before`: the warnings of its backup, if it has one. */
   async #runOnce(
     grant: MigrationGrant,
-    before: readonly string[],
+    before: readonly string[] | null,
     signal: AbortSignal,
   ): Promise<Outcome<MigrationEnd>> {
     const { programs, lease, backup, clock } = this.#deps;
@@ -93,34 +110,46 @@ export class Migrations implements MigrationPort {
     const runs = user.value;
     const context = backup.scratch.contextOf(id, signal);
     const beganMs = clock.monotonicMs();
-    const run = { id, change: grant, log: this.#logOf(grant) };
-    const steps = await programs.prepare(run);
-    const why = signal.aborted ? 'it was withdrawn' : await this.#whyVoid(grant);
-    if (!steps.ok || why !== null) {
+    const steps = await this.#prepare(grant, signal);
+    if (!steps.ok) {
       await programs.end(id);
-      return steps.ok ? isVoid(why ?? '') : steps;
+      return steps;
     }
     await this.#grants.write(grant, { status: 'spent' });
     const failed = (detail: string): TasksEnd => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
     const warned = (end: TasksEnd, after: readonly string[] = []) => {
-      const warnings = [...new Set([...before, ...after])];
+      const warnings = [...new Set([...(before ?? []), ...after])];
       return { ...end, ...(warnings.length > 0 && { warnings }) };
     };
     const migrate = async (): Promise<TasksEnd> => {
       if (grant.migrations.length === 0) return failed((await setAside(this.#deps, grant, signal)) ?? '');
-      if (steps.value.count === 0) return warned(await steps.value.run(signal));
+      if (steps.value.count === 0 || !hasFiles(plan)) return warned(await steps.value.run(signal));
       // Close our connections: a migration may need exclusive access, for example to change the page size.
       await lease.release(state);
       const opened = runs === null ? null : await openState(state, runs);
       if (opened?.ok === false) return failed(opened.refusal.reason);
       const account = await steps.value.run(signal);
       if (account.outcome !== 'succeeded') return account;
-      const found = await checkStores(lease, state, { epoch, runs, wasSound: before.length === 0 }, context);
+      const found = await checkStores(lease, state, { epoch, runs, wasSound: before?.length === 0 }, context);
       if ('broken' in found) return failed(`the migration left the stores unusable: ${found.broken}`);
       return warned(account, found.warnings);
     };
     const account = await migrate().catch((error: unknown) => failed(messageOf(error)));
     return this.#close(grant, { ...account, tookMs: Math.round(clock.monotonicMs() - beganMs) });
+  }
+
+  /** Does all that can be refused without spending the grant. */
+  async #prepare(grant: MigrationGrant, signal: AbortSignal): Promise<Outcome<PreparedTasks>> {
+    const database = this.#databaseOf(grant);
+    const url = await database?.url();
+    if (url?.ok === false) return url;
+    const run = { id: grant.id, change: grant, log: this.#logOf(grant), ...(url && { database: { url: url.value } }) };
+    const steps = await this.#deps.programs.prepare(run);
+    if (!steps.ok) return steps;
+    const why = signal.aborted ? 'it was withdrawn' : await this.#whyVoid(grant);
+    if (why !== null) return isVoid(why);
+    const opened = await database?.open();
+    return opened?.ok === false ? opened : steps;
   }
 
   /** The result of a migration whose single-use grant was already used. */
@@ -135,31 +164,47 @@ export class Migrations implements MigrationPort {
   }
 
   /**
-   * Records the result once no process is left and no swap is half done. For a fresh state root, the swap decides the
-   * result.
+   * Records the result once no process or session is left and no swap is half done. For a fresh state root, the swap
+   * decides the result.
    */
   async #close(grant: MigrationGrant, known: MigrationEnd): Promise<Outcome<MigrationEnd>> {
     const { programs, lease } = this.#deps;
-    const left = await programs.end(grant.id);
+    const database = this.#databaseOf(grant);
+    const surviving = await programs.end(grant.id);
+    const locked = await database?.lockOut();
+    const left = locked?.ok === false ? locked.refusal.reason.replace(/\.$/, '') : surviving;
     if (left !== null) return refused(refusal('migration-not-ended', `The migration may still write: ${left}.`));
     const aside = grant.migrations.length === 0 ? await finishAside(lease, grant) : ok(null);
     if (!aside.ok) return aside;
-    const state = stateOf(grant.plan);
-    const user = await programs.userOf(grant.plan);
+    if (hasFiles(grant.plan)) await this.#closeFiles(grant);
+    const detail = `the old stores are in ${aside.value}`;
+    const explained = (await database?.explain(known)) ?? known;
+    const end = aside.value === null ? explained : { ...known, outcome: 'succeeded' as const, detail };
+    await this.#grants.write(grant, { end });
+    await database?.forget();
+    return ok(end);
+  }
+
+  async #closeFiles({ plan }: MigrationGrant): Promise<void> {
+    const { programs, lease } = this.#deps;
+    const state = stateOf(plan);
+    const user = await programs.userOf(plan);
     // Reopen the databases: a candidate with its own user can read one only while another process has it open.
     await lease.prepare(state);
     // If closing fails now, it happens before the next start.
     if (user.ok && user.value !== null) await closeState(state, user.value);
-    const detail = `the old stores are in ${aside.value}`;
-    const end = aside.value === null ? known : { ...known, outcome: 'succeeded' as const, detail };
-    await this.#grants.write(grant, { end });
-    return ok(end);
+  }
+
+  /** `null` unless the grant runs a program on a state in PostgreSQL. */
+  #databaseOf(grant: MigrationGrant): LiveDatabase | null {
+    if (grant.plan.state?.postgres === undefined || programStepsOf(grant).length === 0) return null;
+    return new LiveDatabase(databasesOf(this.#deps).servers, grant, this.#deps.directory);
   }
 
   async #whyVoid(grant: MigrationGrant): Promise<string | null> {
     const { status } = this.#grants.read(grant);
     if (status !== 'open') return status === 'void' ? 'it was revoked' : 'it is spent';
-    return whyNotFenced(this.#deps.lease, stateOf(grant.plan), grant.epoch);
+    return whyNotFenced(this.#deps.lease, stateOf(grant.plan), grant);
   }
 
   #logOf({ id, plan }: MigrationGrant): string {
@@ -175,6 +220,12 @@ export class Migrations implements MigrationPort {
     });
   }
 }
+
+const warningsOf = ({ file }: MigrationBackup): Promise<readonly string[]> =>
+  backupAt(file).then(
+    ({ manifest }) => manifest.warnings ?? [],
+    () => [],
+  );
 
 const withSize = (backup: MigrationBackup): Promise<MigrationBackup> =>
   backupAt(backup.file).then(

@@ -4,21 +4,13 @@ import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { makeDirectory } from '../../system/files.ts';
-import { giveTo, letPass } from '../../system/user/give.ts';
 import { backUpFor } from '../backups/before-migration.ts';
 import { stateOf } from '../backups/restore.ts';
-import { runArchiver } from '../backups/run-archiver.ts';
 import { unpackedIn } from '../backups/verify.ts';
 import { inspectRoot } from '../sqlite-lease/store-file.ts';
 import type { MigrationDeps } from './deps.ts';
-import { checkStores } from './stores.ts';
-
-/** The epoch for the copy's lease rows. */
-const EPOCH = 1;
-
-const COMMAND_REMEDY =
-  'Fix the release command and deploy again. It has no network: if it needs one, as for a database server, take ' +
-  '[release_command] out and run the command by idunn exec.';
+import { migrateCopy } from './migrate-copy.ts';
+import { rehearseDatabase } from './rehearse-database.ts';
 
 /**
  * Takes a backup, unpacks it as a restore would, migrates that copy, and starts a gated program on it. The expected gap
@@ -38,6 +30,7 @@ export async function rehearseChange(
   const directory = await deps.directoryOf(target, change.backupRoot);
   const closed = await access(directory, constants.W_OK).then(() => null, messageOf);
   if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
+  if (state.postgres !== undefined) return rehearseDatabase(deps, change, signal);
   let expectedGapMs = 0;
   const timed = async <T>(work: () => Promise<T>): Promise<T> => {
     const beganMs = clock.monotonicMs();
@@ -57,8 +50,9 @@ export async function rehearseChange(
     const copy = isFresh ? join(backup.scratch.pathOf(id), 'fresh') : unpackedIn(backup.scratch, id);
     await makeDirectory(copy);
     const run = { id, change, copy, log: join(kept, 'migration.log'), wasSound: unpacked.value.warnings === undefined };
-    const migrated = await onCopy(deps, run, timed, signal);
+    const migrated = await migrateCopy(deps, run, signal);
     if (!migrated.ok) return migrated;
+    expectedGapMs += migrated.value;
     if (rehearsal !== null) {
       const request = { requestId: id, target, release, launch, state, health, rehearsal, copyOf: copy };
       const started = await timed(() => deps.rehearse(request, signal));
@@ -69,50 +63,5 @@ export async function rehearseChange(
   } finally {
     for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
     backup.discard(id);
-  }
-}
-
-async function onCopy(
-  { programs, backup: { scratch }, lease }: MigrationDeps,
-  run: {
-    readonly id: string;
-    readonly change: StateChange;
-    readonly copy: string;
-    readonly log: string;
-    readonly wasSound: boolean;
-  },
-  timed: <T>(work: () => Promise<T>) => Promise<T>,
-  signal: AbortSignal,
-): Promise<Outcome<'migrated'>> {
-  const { id, change, copy, wasSound } = run;
-  const { plan, from: stateSchema } = change;
-  const state = { ...stateOf(plan), root: copy };
-  const context = scratch.contextOf(id, signal);
-  const failed = async (because: string): Promise<Outcome<never>> => {
-    const { target, transition } = plan;
-    const more =
-      transition?.releaseCommand === true && change.migrations.length === 1 ? { remedy: COMMAND_REMEDY } : {};
-    const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${target}, ${because}`, more);
-    return refused(signal.aborted ? why : await programs.withOutput(why, run));
-  };
-  const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, context);
-  if (!rows.ok) return rows;
-  const user = await programs.userOf(plan);
-  if (!user.ok) return user;
-  const runs = user.value;
-  if (runs !== null) await giveTo(copy, runs);
-  await letPass(scratch.pathOf(id));
-  try {
-    const steps = await timed(() => programs.prepare(run));
-    if (!steps.ok || steps.value.count === 0) return steps.ok ? ok('migrated') : steps;
-    const { outcome, detail } = await timed(() => steps.value.run(signal));
-    if (outcome !== 'succeeded') return await failed(detail);
-    const found = await timed(() => checkStores(lease, state, { epoch: EPOCH, runs, wasSound }, context));
-    return 'broken' in found
-      ? await failed(`the migration left the stores unusable: ${found.broken}.`)
-      : ok('migrated');
-  } finally {
-    await lease.release(state);
-    await programs.end(id);
   }
 }

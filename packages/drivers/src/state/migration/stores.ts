@@ -7,7 +7,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere, SIDE_FILES } from '@idunn/kernel/state-files';
-import { hasOwnUser, type StateContract } from '@idunn/release';
+import { hasOwnUser, type Plan, type StateContract } from '@idunn/release';
 import { takeBack } from '../../system/user/give.ts';
 import type { RunsAs } from '../../system/user/words.ts';
 import { whyImmovable } from '../backups/obstacles.ts';
@@ -18,12 +18,19 @@ import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
 import type { MigrationDeps } from './deps.ts';
 
-/** Why the state is not fenced at this epoch; `null` if the lease has this epoch and no holder. */
-export async function whyNotFenced(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
+/** False if PostgreSQL is the only store. A migration then leaves the root alone, since the incumbent may still run. */
+export const hasFiles = ({ state }: Plan): boolean => state?.postgres === undefined || state.stores.length > 0;
+
+/** Why the state is not fenced; `null` if the lease has this epoch, and no holder unless `overlap` allows one. */
+export async function whyNotFenced(
+  lease: SqliteLease,
+  state: StateContract,
+  { epoch, overlap }: Pick<MigrationGrant, 'epoch' | 'overlap'>,
+): Promise<string | null> {
   const rows = await lease.read(state);
   if (rows.kind !== 'seen') return rows.kind === 'absent' ? 'the lease row is gone' : rows.because;
   const other = Object.values(rows.value).find(
-    (row) => row.epoch !== epoch || row.activation !== null || row.stateId !== state.stateId,
+    (row) => row.epoch !== epoch || (row.activation !== null && !overlap) || row.stateId !== state.stateId,
   );
   return other === undefined ? null : `the lease names ${other.activation ?? 'nobody'} under epoch ${other.epoch}`;
 }
@@ -52,7 +59,7 @@ export async function checkStores(
 /** Checks that the lease is unchanged, and syncs the stores. Returns the problem, or `null`. */
 async function whyUnusable(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
   const { root, stores } = state;
-  const unfenced = await whyNotFenced(lease, state, epoch);
+  const unfenced = await whyNotFenced(lease, state, { epoch });
   if (unfenced !== null) return unfenced;
   const usable = await lease.prepare(state);
   if (!usable.ok) return usable.refusal.reason.replace(/\.$/, '');

@@ -53,6 +53,7 @@ export async function dropState(db: Database): Promise<Outcome<'dropped'>> {
         EXECUTE format('DROP ROLE IF EXISTS %I', one);
       END LOOP;
       DROP ROLE IF EXISTS ${identifier(db.name)};
+      DELETE FROM idunn.catalog WHERE state_id = held.state_id;
       DELETE FROM idunn.lease WHERE state_id = held.state_id;`,
     );
   }

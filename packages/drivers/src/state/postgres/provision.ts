@@ -22,13 +22,15 @@ function ignoreDuplicate(error: unknown): void {
   if (!hasSqlState(error, '23505', '42710', '42P04', '42P06', '42P07')) throw error;
 }
 
+export const createTables = (session: Session): Promise<unknown> => session.query(CREATE_TABLES).catch(ignoreDuplicate);
+
 /** Creates the row and the owner in one transaction, so an owner without a row is never Idunn's. */
 export async function ensureRow(db: Database): Promise<Outcome<ServerRow>> {
   const fit = await checkServer(db);
   if (!fit.ok) return fit;
   const known = await readRow(db);
   if (known?.database === 'present') return ok(known);
-  await db.session.query(CREATE_TABLES).catch(ignoreDuplicate);
+  await createTables(db.session);
   const owner = identifier(db.name);
   const block = `BEGIN
     INSERT INTO idunn.lease (state_id, epoch, state_schema)

@@ -5,6 +5,8 @@
  *
  * `role` lists each role that was ever opened or locked. Its status only moves forward (P2): `open`, `locked`, `ended`
  * (it has no session), `dropped`. `epoch` is the lease's epoch when the role was opened or locked.
+ *
+ * `catalog` has the schema that each release was first rehearsed with. The first is stored before the lease row exists.
  */
 export const CREATE_TABLES = `
   CREATE SCHEMA IF NOT EXISTS idunn;
@@ -26,4 +28,11 @@ export const CREATE_TABLES = `
     activation text,
     status text NOT NULL,
     epoch bigint NOT NULL
+  );
+  CREATE TABLE IF NOT EXISTS idunn.catalog (
+    state_id text,
+    release text,
+    catalog jsonb NOT NULL,
+    used_at timestamptz NOT NULL,
+    PRIMARY KEY (state_id, release)
   )`;

@@ -1,0 +1,11 @@
+import { FINDINGS_LIMIT } from '@idunn/authority';
+
+/** The longest finding that a record holds. */
+const FINDING_CHARACTERS = 1_000;
+
+/** Cuts a list to what a record holds. */
+export function bounded(findings: readonly string[]): readonly string[] {
+  const kept = findings.length > FINDINGS_LIMIT ? FINDINGS_LIMIT - 1 : FINDINGS_LIMIT;
+  const rest = findings.length > kept ? [`and ${findings.length - kept} more`] : [];
+  return [...findings.slice(0, kept).map((text) => text.slice(0, FINDING_CHARACTERS).toWellFormed()), ...rest];
+}

@@ -1,0 +1,63 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { giveTo, letPass } from '../../system/user/give.ts';
+import { stateOf } from '../backups/restore.ts';
+import { runArchiver } from '../backups/run-archiver.ts';
+import type { MigrationDeps } from './deps.ts';
+import { checkStores, hasFiles } from './stores.ts';
+import type { TaskRun } from './tasks.ts';
+
+/** The epoch for the copy's lease rows. */
+const EPOCH = 1;
+
+const COMMAND_REMEDY =
+  'Fix the release command and deploy again. It has no network: if it needs one, as for a database server, take ' +
+  '[release_command] out and run the command by idunn exec.';
+const DATABASE_REMEDY = 'Fix the migration and deploy again. In a rehearsal it reaches only the copy of its database.';
+
+export interface CopyRun extends TaskRun {
+  readonly copy: string;
+  /** The check of the copy's SQLite databases gave no warning. */
+  readonly wasSound: boolean;
+}
+
+/** Runs a change's programs on a copy and checks its stores. Returns the time that this took, in milliseconds. */
+export async function migrateCopy(
+  { programs, backup: { scratch }, lease, clock }: MigrationDeps,
+  run: CopyRun,
+  signal: AbortSignal,
+): Promise<Outcome<number>> {
+  const { id, change, copy, wasSound } = run;
+  const { plan, from: stateSchema } = change;
+  // Without `postgres`, the lease port reads the copy's own row, and not the live server's.
+  const { postgres, ...state } = { ...stateOf(plan), root: copy };
+  const context = scratch.contextOf(id, signal);
+  const failed = async (because: string): Promise<Outcome<never>> => {
+    const isCommand = plan.transition?.releaseCommand === true && change.migrations.length === 1;
+    const more = { ...(isCommand && { remedy: COMMAND_REMEDY }), ...(postgres && { remedy: DATABASE_REMEDY }) };
+    const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${plan.target}, ${because}`, more);
+    return refused(signal.aborted ? why : await programs.withOutput(why, run));
+  };
+  if (hasFiles(plan)) {
+    const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, context);
+    if (!rows.ok) return rows;
+  }
+  const user = await programs.userOf(plan);
+  if (!user.ok) return user;
+  const runs = user.value;
+  if (runs !== null) await giveTo(copy, runs);
+  await letPass(scratch.pathOf(id));
+  const beganMs = clock.monotonicMs();
+  const done = (): Outcome<number> => ok(clock.monotonicMs() - beganMs);
+  try {
+    const steps = await programs.prepare(run);
+    if (!steps.ok || steps.value.count === 0) return steps.ok ? done() : steps;
+    const { outcome, detail } = await steps.value.run(signal);
+    if (outcome !== 'succeeded') return await failed(detail);
+    if (!hasFiles(plan)) return done();
+    const found = await checkStores(lease, state, { epoch: EPOCH, runs, wasSound }, context);
+    return 'broken' in found ? await failed(`the migration left the stores unusable: ${found.broken}.`) : done();
+  } finally {
+    await lease.release(state);
+    await programs.end(id);
+  }
+}

@@ -1,0 +1,154 @@
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import type { MigrationRehearsal, RehearsalPass, StateChange } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { Plan, RehearsalContract } from '@idunn/release';
+import { stateOf } from '../backups/restore.ts';
+import { inSession } from '../postgres/connection.ts';
+import { endSessions, watchActivity } from '../postgres/rehearsal/activity.ts';
+import { type Catalog, readCatalog } from '../postgres/rehearsal/catalog.ts';
+import { compareCatalogs } from '../postgres/rehearsal/compare.ts';
+import type { DatabaseCopy } from '../postgres/rehearsal/copy.ts';
+import { rememberCatalog } from '../postgres/rehearsal/release-catalogs.ts';
+import { bytesOf } from '../postgres/rehearsal/selection.ts';
+import { inStages, leftOutOf } from '../postgres/rehearsal/stages.ts';
+import { databasesOf, type MigrationDeps } from './deps.ts';
+import { copyFiles, fingerprintOf } from './files-copy.ts';
+import { bounded } from './findings.ts';
+import { migrateCopy } from './migrate-copy.ts';
+import { programStepsOf } from './tasks.ts';
+
+/** A rough cost of a backup, which is dumped, compressed and read back. A rehearsal takes none that it could time. */
+const BACKUP = { fixedMs: 500, bytesPerMs: 40_000 } as const;
+
+/** One try of a change, on one copy of the database and of the files. */
+interface Trial {
+  readonly deps: MigrationDeps;
+  readonly id: string;
+  readonly change: StateChange;
+  readonly database: DatabaseCopy;
+  readonly files: string;
+  readonly signal: AbortSignal;
+}
+
+/** Migrates a copy of a PostgreSQL state, starts the new build on it, and finds out whether the old build survives. */
+export function rehearseDatabase(
+  deps: MigrationDeps,
+  change: StateChange,
+  signal: AbortSignal,
+): Promise<Outcome<MigrationRehearsal>> {
+  const { backup } = deps;
+  const state = stateOf(change.plan);
+  return inStages(
+    databasesOf(deps),
+    { state, rehearsal: rehearsalOf(change.plan) },
+    signal,
+    async (database, hasLarger) => {
+      const id = `rehearsal-${randomUUID()}`;
+      try {
+        // A turn begins after the scratch directory is swept. Under its own name it waits for no backup.
+        await backup.inTurn(id, () => backup.scratch.begin(`${id}-files`));
+        const files = join(await backup.scratch.begin(id), 'state');
+        return await tryChange({ deps, id, change, database, files, signal }, hasLarger);
+      } finally {
+        for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
+      }
+    },
+  );
+}
+
+/** Answers `null` as soon as the result is seen to depend on the rows, if a larger copy can be had. */
+async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<MigrationRehearsal | null>> {
+  const { deps, id, change, database, signal } = trial;
+  const files = await copyFiles(change.plan, trial.files, deps.backup.scratch.contextOf(id, signal));
+  if (!files.ok) return files;
+  const before = await inSession(database.url, readCatalog);
+  const migrated = await migrate(trial, files.value.wasSound);
+  if (!migrated.ok) return migrated;
+  const { migrationMs, changesDatabase, changesFiles } = migrated.value;
+  if (changesDatabase && hasLarger) return ok(null);
+
+  const beganMs = deps.clock.monotonicMs();
+  const started = await start(trial, change);
+  if (!started.ok) return started;
+  const startMs = deps.clock.monotonicMs() - beganMs;
+  await endSessions(database, databasesOf(deps).timers);
+  const after = await inSession(database.url, readCatalog);
+  const { changes, breaks } = compareCatalogs(before, after);
+  if (changes.length > 0 && hasLarger) return ok(null);
+
+  const changesState = changesDatabase || changesFiles || changes.length > 0;
+  const breaksOld = changesState && breaks.length === 0 ? await tryIncumbent(trial) : breaks;
+  signal.throwIfAborted();
+  const isBackedUp = changesState || change.plan.state?.postgres?.backupOnDeploy === true;
+  const backupMs = BACKUP.fixedMs + (bytesOf(database.source.tables) + files.value.bytes) / BACKUP.bytesPerMs;
+  const warnings = [
+    ...(changesState ? database.warnings : []),
+    ...(started.value === 'passed' ? [] : started.value.warnings),
+  ];
+  return ok({
+    expectedGapMs: Math.ceil((isBackedUp ? backupMs : 0) + migrationMs + startMs),
+    database: {
+      copiedBytes: database.selection.copiedBytes,
+      copyMs: database.copyMs,
+      leftOut: bounded(leftOutOf(database.selection)),
+      migrationMs,
+      changesState,
+      changes: bounded(changes),
+      breaksOld: bounded(breaksOld),
+      breaksNew: bounded(await breaksSinceFirst(trial, after)),
+    },
+    ...(warnings.length > 0 && { warnings }),
+  });
+}
+
+interface Migrated {
+  readonly migrationMs: number;
+  readonly changesDatabase: boolean;
+  readonly changesFiles: boolean;
+}
+
+async function migrate(
+  { deps, id, change, database, files, signal }: Trial,
+  wasSound: boolean,
+): Promise<Outcome<Migrated>> {
+  if (programStepsOf(change).length === 0) return ok({ migrationMs: 0, changesDatabase: false, changesFiles: false });
+  const wasActive = await watchActivity(database, databasesOf(deps).timers);
+  const fingerprint = await fingerprintOf(files);
+  const log = join(deps.backup.scratch.pathOf(`${id}-files`), 'migration.log');
+  const tookMs = await migrateCopy(deps, { id, change, copy: files, log, wasSound, database: database.access }, signal);
+  if (!tookMs.ok) return tookMs;
+  const changesFiles = stateOf(change.plan).stores.length > 0 && fingerprint !== (await fingerprintOf(files));
+  return ok({ migrationMs: Math.round(tookMs.value), changesDatabase: await wasActive(), changesFiles });
+}
+
+function start(
+  { deps, id, database, files, signal }: Trial,
+  { plan, release }: Pick<StateChange, 'plan' | 'release'>,
+): Promise<Outcome<RehearsalPass>> {
+  const { target, launch, health } = plan;
+  const build = { target, release, launch, health, state: stateOf(plan), rehearsal: rehearsalOf(plan) };
+  return deps.rehearse({ ...build, requestId: id, copyOf: files, database: database.access }, signal);
+}
+
+/** Starts the old build on the migrated copy, if the two builds could overlap. Returns why it fails. */
+async function tryIncumbent(trial: Trial): Promise<readonly string[]> {
+  const { plan, incumbent } = trial.change;
+  if (incumbent?.plan.state?.postgres === undefined || plan.state?.postgres?.overlap !== true) return [];
+  const started = await start(trial, incumbent);
+  if (started.ok) return [];
+  const because = started.refusal.reason.replace(/^The rehearsal of \S+ failed: |\.$/g, '');
+  return [`the old build does not start on the migrated copy: ${because}`];
+}
+
+async function breaksSinceFirst({ change, database: { source } }: Trial, catalog: Catalog): Promise<readonly string[]> {
+  const { plan, release, incumbent } = change;
+  const current = { stateId: stateOf(plan).stateId, release, catalog, isFirst: !source.exists };
+  const first = await inSession(source.adminUrl, (session) => rememberCatalog(session, current));
+  return release === incumbent?.release ? [] : compareCatalogs(first, catalog).breaks;
+}
+
+function rehearsalOf({ rehearsal }: Plan): RehearsalContract {
+  if (rehearsal === null) throw new TypeError('a plan with PostgreSQL always has a rehearsal');
+  return rehearsal;
+}

@@ -1,0 +1,93 @@
+import { z } from 'zod';
+import type { Session } from '../port.ts';
+
+const columnSchema = z.object({
+  name: z.string(),
+  type: z.string(),
+  notNull: z.boolean(),
+  default: z.string().nullable(),
+});
+const constraintSchema = z.object({
+  name: z.string(),
+  kind: z.string(),
+  definition: z.string(),
+  columns: z.array(z.string()),
+});
+const tableSchema = z.object({
+  name: z.string(),
+  kind: z.enum(['table', 'view']),
+  columns: z.array(columnSchema),
+  /** Includes the unique indexes. */
+  constraints: z.array(constraintSchema),
+});
+
+/** A database's schema, as far as a program depends on it. */
+export const catalogSchema = z.object({
+  schema: z.literal('idunn.postgres-catalog/v1'),
+  tables: z.array(tableSchema),
+  enums: z.array(z.object({ name: z.string(), values: z.array(z.string()) })),
+  /** Objects whose changes are only reported. A name includes the kind, as in `index by_name`. */
+  others: z.array(z.object({ name: z.string(), digest: z.string() })),
+});
+export type Catalog = z.infer<typeof catalogSchema>;
+export type Table = z.infer<typeof tableSchema>;
+export type Column = z.infer<typeof columnSchema>;
+export type Constraint = z.infer<typeof constraintSchema>;
+
+/** The object is the program's: not built in, not temporary, and no part of an extension. */
+const isOwn = (alias: string, namespace: string): string => `${alias}.oid >= 16384
+  AND ${namespace}::regnamespace::text !~ '^pg_'
+  AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = ${alias}.tableoid AND objid = ${alias}.oid AND deptype = 'e')`;
+
+const list = (query: string): string => `(SELECT coalesce(json_agg(entry ORDER BY name), '[]') FROM (${query}) entry)`;
+
+const COLUMNS = `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, attnotnull AS "notNull",
+    CASE WHEN attidentity <> '' THEN 'identity' ELSE pg_get_expr(adbin, adrelid) END AS "default"
+  FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+  WHERE attrelid = r.oid AND attnum > 0 AND NOT attisdropped`;
+
+/** The columns that a constraint or an index uses, also in expressions. */
+const columnsOf = (objects: string): string => `ARRAY(SELECT DISTINCT attname FROM pg_depend
+  JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid
+  WHERE refclassid = 'pg_class'::regclass AND refobjid = r.oid AND objid IN (${objects}))`;
+
+const CONSTRAINTS = `SELECT conname AS name, pg_get_constraintdef(c.oid) AS definition,
+    CASE contype WHEN 'f' THEN 'foreign key' WHEN 'u' THEN 'unique constraint' ELSE 'constraint' END AS kind,
+    CASE contype WHEN 'x' THEN ${columnsOf('c.oid, conindid')}
+      ELSE ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = r.oid AND attnum = ANY (conkey)) END AS columns
+  FROM pg_constraint c WHERE conrelid = r.oid AND contype IN ('c', 'f', 'p', 'u', 'x') AND conparentid = 0
+  UNION ALL
+  SELECT relname, regexp_replace(pg_get_indexdef(indexrelid), '^.*? USING btree', 'UNIQUE'), 'unique index',
+    ${columnsOf('indexrelid')}
+  FROM pg_index JOIN pg_class i ON i.oid = indexrelid WHERE indrelid = r.oid AND indisunique AND r.relkind <> 'm'
+    AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = r.oid AND conindid = indexrelid AND contype <> 'f')`;
+
+/** A program uses a partition through its parent, so partitions may come and go. */
+const TABLES = `SELECT r.oid::regclass::text AS name, ${list(COLUMNS)} AS columns, ${list(CONSTRAINTS)} AS constraints,
+    CASE WHEN relkind IN ('v', 'm') THEN 'view' ELSE 'table' END AS kind
+  FROM relation r WHERE relkind IN ('r', 'p', 'f', 'v', 'm') AND NOT relispartition`;
+
+const ENUMS = `SELECT enumtypid::regtype::text AS name, array_agg(enumlabel ORDER BY enumsortorder) AS "values"
+  FROM pg_enum GROUP BY enumtypid`;
+
+const OTHERS = `SELECT 'index ' || oid::regclass AS name, md5(pg_get_indexdef(oid)) AS digest
+    FROM relation JOIN pg_index ON indexrelid = oid WHERE NOT indisunique AND NOT relispartition
+  UNION ALL SELECT 'view ' || oid::regclass, md5(pg_get_viewdef(oid)) FROM relation WHERE relkind IN ('v', 'm')
+  UNION ALL SELECT 'partition ' || oid::regclass, '' FROM relation WHERE relispartition AND relkind IN ('r', 'p')
+  UNION ALL SELECT 'function ' || p.oid::regprocedure, md5(pg_get_functiondef(p.oid))
+    FROM pg_proc p WHERE prokind <> 'a' AND ${isOwn('p', 'pronamespace')}
+  UNION ALL SELECT 'trigger ' || tgname || ' on ' || tgrelid::regclass, md5(pg_get_triggerdef(oid))
+    FROM pg_trigger WHERE NOT tgisinternal AND tgparentid = 0
+  UNION ALL SELECT 'policy ' || policyname || ' on ' || tablename, md5(concat(cmd, qual, with_check)) FROM pg_policies
+  UNION ALL SELECT 'extension ' || extname, extversion FROM pg_extension`;
+
+const CATALOG = `WITH relation AS (SELECT oid, relkind, relispartition FROM pg_class c WHERE ${isOwn('c', 'relnamespace')})
+  SELECT 'idunn.postgres-catalog/v1' AS schema, ${list(TABLES)} AS tables, ${list(ENUMS)} AS enums,
+    ${list(OTHERS)} AS others`;
+
+/** Names in the schema `public` are given without it. Leaves the session with only `pg_catalog` on its search path. */
+export async function readCatalog(session: Session): Promise<Catalog> {
+  // On any other path, a function of the program could run with Idunn's rights.
+  const [row] = await session.query(`SET search_path = pg_catalog; SET jit = off; ${CATALOG}`);
+  return catalogSchema.parse(JSON.parse(JSON.stringify(row).replace(/\bpublic\./g, '')));
+}

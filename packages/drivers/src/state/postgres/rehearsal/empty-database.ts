@@ -1,0 +1,83 @@
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { identifier, inSession, literal } from '../connection.ts';
+import type { Session } from '../port.ts';
+import type { Source } from './source.ts';
+import { randomPassword, type TemporaryServer } from './temporary-server.ts';
+
+export interface EmptyDatabase {
+  /** A login that is no superuser and acts as the owner, as on the live server. */
+  readonly url: string;
+  readonly warnings: readonly string[];
+}
+
+/** Does on a temporary server what Idunn and an administrator did on the live one. */
+export async function createDatabase(server: TemporaryServer, source: Source): Promise<Outcome<EmptyDatabase>> {
+  const { database, roles, databaseSettings, extensions } = source;
+  const login = { user: `${database}_rehearsal`, password: randomPassword() };
+  const [owner, user] = [identifier(database), identifier(login.user)];
+  const warnings = await inSession(server.urlOf('postgres'), async (session) => {
+    const created = [...new Set([...roles, database, login.user])].map((role) => `CREATE ROLE ${identifier(role)};`);
+    await session.query(`${created.join('')} GRANT ${owner} TO ${user};
+      ALTER ROLE ${user} LOGIN PASSWORD ${literal(login.password)}; ALTER ROLE ${user} SET role = ${owner}`);
+    const differences = await createWithLocale(session, source);
+    // `ALTER DATABASE` would need each value in the syntax of its setting.
+    if (databaseSettings.length > 0) await session.query(COPY_SETTINGS, [database, databaseSettings]);
+    return differences;
+  });
+  const missing =
+    extensions.length === 0
+      ? null
+      : await inSession(server.urlOf(database), (session) => addExtensions(session, source));
+  return missing ?? ok({ url: server.urlOf(database, login), warnings });
+}
+
+const COPY_SETTINGS = 'INSERT INTO pg_db_role_setting SELECT oid, 0, $2::text[] FROM pg_database WHERE datname = $1';
+const PROVIDERS: Readonly<Record<string, string>> = { i: 'icu', b: 'builtin' };
+
+/** Returns a warning if this machine lacks the locale. */
+async function createWithLocale(session: Session, { database, encoding, locale }: Source): Promise<readonly string[]> {
+  const { datcollate, datctype, datlocprovider, daticulocale, datlocale = daticulocale } = locale;
+  const name = identifier(database);
+  const create = (options: string): Promise<unknown> =>
+    session.query(`CREATE DATABASE ${name} OWNER ${name} TEMPLATE template0 ENCODING ${literal(encoding)} ${options}`);
+  const provider = PROVIDERS[datlocprovider ?? ''];
+  const provided = provider && datlocale ? `LOCALE_PROVIDER ${provider} ${provider}_LOCALE ${literal(datlocale)}` : '';
+  try {
+    await create(`LC_COLLATE ${literal(datcollate ?? 'C')} LC_CTYPE ${literal(datctype ?? 'C')} ${provided}`);
+    return [];
+  } catch {
+    await create(`LC_COLLATE 'C' LC_CTYPE 'C.UTF-8' ${provided}`).catch(() => create(''));
+    return [`This machine lacks the locale ${datcollate}, so the copy of the database may sort text differently.`];
+  }
+}
+
+/** Creates the administrator's extensions. The owner's come with the dump, so that a migration may drop them. */
+async function addExtensions(
+  session: Session,
+  { database, extensions, major }: Source,
+): Promise<Outcome<never> | null> {
+  const owner = identifier(database);
+  const available = await session.query<{ name: string }>('SELECT name FROM pg_available_extensions');
+  for (const { name, schema, isOwners } of extensions) {
+    const lacking = (because: string): Outcome<never> =>
+      refused(
+        refusal('postgres-programs-missing', `A copy of the database needs the extension ${name}, but ${because}.`, {
+          remedy: `Install ${name} for PostgreSQL ${major} on this machine, or drop the extension if nothing uses it.`,
+        }),
+      );
+    if (!available.some((one) => one.name === name)) return lacking('this machine lacks it');
+    if (isOwners) continue;
+    const place = identifier(schema);
+    try {
+      if (schema !== 'pg_catalog') await session.query(`CREATE SCHEMA IF NOT EXISTS ${place} AUTHORIZATION ${owner}`);
+      await session.query(`CREATE EXTENSION IF NOT EXISTS ${identifier(name)} SCHEMA ${place} CASCADE`);
+      // The owner loads the rows of its configuration tables, such as `spatial_ref_sys`.
+      if (schema !== 'pg_catalog')
+        await session.query(`GRANT ALL ON ALL TABLES IN SCHEMA ${place} TO ${owner};
+        GRANT ALL ON ALL SEQUENCES IN SCHEMA ${place} TO ${owner}`);
+    } catch (error) {
+      return lacking(`it cannot be created here: ${messageOf(error)}`);
+    }
+  }
+  return null;
+}

@@ -1,0 +1,43 @@
+import { type Clock, type Outcome, ok, type Timers } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { inSession } from '../connection.ts';
+import { databaseOf } from '../names.ts';
+import type { PostgresServers } from '../port.ts';
+import { findPrograms, type Programs } from '../programs.ts';
+import { type Contents, NO_CONTENTS, type ServerSurvey, surveyContents, surveyServer } from './survey.ts';
+import type { TemporaryServers } from './temporary-server.ts';
+
+/** What copying and migrating a PostgreSQL database need. */
+export interface DatabaseDeps {
+  readonly servers: PostgresServers;
+  readonly temporary: TemporaryServers;
+  /** The `PATH` on which to look for PostgreSQL's programs. */
+  readonly path: string | undefined;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** A live database that is about to be copied. */
+export interface Source extends ServerSurvey, Contents {
+  readonly database: string;
+  /** Idunn's own URLs: of this database, and of the one that has Idunn's tables. */
+  readonly url: string;
+  readonly adminUrl: string;
+  readonly programs: Programs;
+}
+
+/** Refuses an unfit server, also before the database exists. Throws if a query fails. */
+export async function sourceOf({ servers, path }: DatabaseDeps, state: StateContract): Promise<Outcome<Source>> {
+  const fit = await servers.check(state);
+  if (!fit.ok) return fit;
+  const database = databaseOf(state);
+  const admin = await servers.adminUrl(state);
+  if (!admin.ok) return admin;
+  const url = await servers.adminUrl(state, database);
+  if (!url.ok) return url;
+  const server = await inSession(admin.value, (session) => surveyServer(session, database));
+  const programs = await findPrograms(server.major, 'server', path);
+  if (!programs.ok) return programs;
+  const contents = server.exists ? await inSession(url.value, surveyContents) : NO_CONTENTS;
+  return ok({ ...server, ...contents, database, url: url.value, adminUrl: admin.value, programs: programs.value });
+}

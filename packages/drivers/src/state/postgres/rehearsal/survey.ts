@@ -1,0 +1,105 @@
+import type { Session } from '../port.ts';
+import { majorOf } from '../programs.ts';
+
+/** What a copy takes over from the live server. */
+export interface ServerSurvey {
+  readonly major: number;
+  /** False before the first deployment. */
+  readonly exists: boolean;
+  readonly encoding: string;
+  /** The database's row of `pg_database`, whose columns differ by version. */
+  readonly locale: Readonly<Record<string, string | null>>;
+  /** Policies and migrations may name any role. */
+  readonly roles: readonly string[];
+  /** The server's settings that decide whether a statement works. */
+  readonly serverSettings: Readonly<Record<string, string>>;
+  /** Those of `ALTER DATABASE … SET` that change what a statement means, each as `NAME=VALUE`. */
+  readonly databaseSettings: readonly string[];
+}
+
+/** A table with all its partitions. Names are quoted and have their schema. */
+export interface SizedTable {
+  readonly name: string;
+  /** The relations that hold its rows. */
+  readonly parts: readonly string[];
+  /** Without indexes, so an empty table has none. */
+  readonly bytes: number;
+  /** False if row security hides rows even from the owner. */
+  readonly isReadable: boolean;
+}
+
+export interface ForeignKey {
+  /** The names of two `SizedTable`s. */
+  readonly from: string;
+  readonly to: string;
+  /** Before version 18, a key of a partitioned table cannot be `NOT VALID`. */
+  readonly mustBeValid: boolean;
+  readonly statement: string;
+  /** How its entries in a dump's table of contents begin. */
+  readonly entries: readonly string[];
+}
+
+export interface Contents {
+  readonly tables: readonly SizedTable[];
+  readonly foreignKeys: readonly ForeignKey[];
+  /** The populated materialized views, each with the start of its entry in a dump. */
+  readonly views: readonly { readonly name: string; readonly entry: string }[];
+  /** `isOwners`: the database's owner created it, and no administrator. */
+  readonly extensions: readonly { readonly name: string; readonly schema: string; readonly isOwners: boolean }[];
+}
+
+export const NO_CONTENTS: Contents = { tables: [], foreignKeys: [], views: [], extensions: [] };
+/** Large objects count as one table. */
+export const LARGE_OBJECTS = 'pg_largeobject';
+
+/** A new database takes after `template1`. */
+const SERVER = `SELECT datname = $1 AS exists, pg_encoding_to_char(encoding) AS encoding, to_json(d) AS locale,
+    ARRAY(SELECT rolname::text FROM pg_roles WHERE rolname !~ '^pg_') AS roles,
+    (SELECT json_object_agg(name, setting) FROM pg_settings
+      WHERE name IN ('max_locks_per_transaction', 'max_prepared_transactions')) AS "serverSettings",
+    ARRAY(SELECT setting FROM pg_db_role_setting, unnest(setconfig) setting WHERE setdatabase = d.oid AND setrole = 0
+      AND setting ~* '^(search_path|timezone|datestyle|intervalstyle|default_text_search_config|[^=]+[.][^=]+)='
+    ) AS "databaseSettings"
+  FROM pg_database d WHERE datname IN ($1, 'template1') ORDER BY 1 DESC`;
+
+const rootOf = (relation: string): string => `coalesce(pg_partition_root(${relation}), ${relation}::regclass)::text`;
+
+/** The tables of extensions always come whole: `pg_dump` takes only their configuration. */
+const TABLES = `SELECT ${rootOf('oid')} AS name, array_agg(oid::regclass::text) AS parts,
+    coalesce(sum(pg_relation_size(oid) + coalesce(pg_relation_size(reltoastrelid), 0)), 0)::float8 AS bytes,
+    NOT bool_or(row_security_active(oid)) AS "isReadable"
+  FROM pg_class c WHERE relkind = 'r' AND relpersistence <> 't' AND (oid >= 16384 OR relname = '${LARGE_OBJECTS}')
+    AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = c.tableoid AND objid = c.oid AND deptype = 'e')
+  GROUP BY 1 ORDER BY 1`;
+
+const FOREIGN_KEYS = `SELECT ${rootOf('conrelid')} AS "from", ${rootOf('confrelid')} AS "to",
+    relkind = 'p' AND current_setting('server_version_num')::int < 180000 AS "mustBeValid",
+    format('ALTER TABLE %s ADD CONSTRAINT %I %s', conrelid::regclass, conname, pg_get_constraintdef(k.oid)) AS statement,
+    ARRAY[format('FK CONSTRAINT %s %s %s ', nspname, relname, conname),
+      format('COMMENT %s CONSTRAINT %I ON %I ', nspname, conname, relname)] AS entries
+  FROM pg_constraint k JOIN pg_class c ON c.oid = conrelid JOIN pg_namespace n ON n.oid = relnamespace
+  WHERE contype = 'f' AND conparentid = 0`;
+
+const VIEWS = `SELECT format('%I.%I', schemaname, matviewname) AS name,
+  format('MATERIALIZED VIEW DATA %s %s ', schemaname, matviewname) AS entry FROM pg_matviews WHERE ispopulated`;
+
+const EXTENSIONS = `SELECT extname AS name, nspname AS schema, extowner = datdba AS "isOwners"
+  FROM pg_extension e JOIN pg_namespace n ON n.oid = extnamespace, pg_database
+  WHERE datname = current_database() AND extname <> 'plpgsql' ORDER BY e.oid`;
+
+export async function surveyServer(session: Session, database: string): Promise<ServerSurvey> {
+  const [row] = await session.query<Omit<ServerSurvey, 'major'>>(SERVER, [database]);
+  if (row === undefined) throw new Error('the server has no database template1');
+  return { ...row, major: await majorOf(session) };
+}
+
+/** Reads no row of the program, so its cost does not grow with the data. */
+export async function surveyContents(session: Session): Promise<Contents> {
+  await session.query('SET search_path = pg_catalog');
+  return {
+    tables: await session.query(TABLES),
+    foreignKeys: await session.query(FOREIGN_KEYS),
+    views: await session.query(VIEWS),
+    extensions: await session.query(EXTENSIONS),
+  };
+}
