@@ -1,8 +1,9 @@
-import { existsSync, readdirSync } from 'node:fs';
-import { basename, delimiter, join } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { basename } from 'node:path';
 import { type Claim, claim, type Proof } from './lib/proof.ts';
 import type { RealApp } from './lib/real-apps/app.ts';
 import { type Deployed, deploy } from './lib/real-apps/deploy.ts';
+import { isOnPath } from './lib/real-apps/workspace.ts';
 import { withScope } from './lib/stage.ts';
 
 const APPS = new URL('lib/real-apps/apps/', import.meta.url);
@@ -65,6 +66,3 @@ function summaryOf({ typed, requests, failures, lost, longestMs }: Deployed): st
   const counts = `${failures.length} of ${requests} failed${how}, ${lost} lost`;
   return `${typed.join(', ')}; ${counts}; longest request ${Math.round(longestMs)} ms`;
 }
-
-const isOnPath = (program: string): boolean =>
-  (process.env['PATH'] ?? '').split(delimiter).some((directory) => existsSync(join(directory, program)));

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { git } from '../../../scripts/lib/ghostlight-source.mjs';
 import type { RealApp, Workspace } from './app.ts';
 
@@ -64,7 +64,10 @@ export async function bundleOf(name: string, app: RealApp): Promise<string> {
 }
 
 /** Commits what the app's own `.gitignore` lets through. */
-function commit(directory: string, message: string): void {
+export function commit(directory: string, message: string): void {
   git(directory, 'add', '--all');
   git(directory, 'commit', '--quiet', '--message', message);
 }
+
+export const isOnPath = (program: string): boolean =>
+  (process.env['PATH'] ?? '').split(delimiter).some((directory) => existsSync(join(directory, program)));
