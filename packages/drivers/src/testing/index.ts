@@ -10,6 +10,8 @@ export {
 } from '../runtime/observer-link/testing/observer-process.ts';
 export { supervisorContract } from '../runtime/supervisor/testing/contract.ts';
 export { managerContract } from '../runtime/supervisor/testing/manager-contract.ts';
+export { ownerClaim } from '../state/postgres/testing/held.ts';
+export { postgresLeaseSuite } from '../state/postgres/testing/lease-suite.ts';
 export { NO_PGBOUNCER, startPgBouncer } from '../state/postgres/testing/pooler.ts';
 export { noPostgres, startPostgres, type TestPostgres } from '../state/postgres/testing/server.ts';
 export { leaseMove, type PostgresSite, postgresSite } from '../state/postgres/testing/site.ts';

@@ -82,6 +82,7 @@ export async function lock(db: Database, { checks, change, which }: Locking, unt
     } catch (error) {
       // A role that alters itself in an open transaction blocks NOLOGIN: a lock timeout, or a concurrent update.
       if (!hasSqlState(error, '55P03', 'XX000') || (isRetry && db.clock.monotonicMs() >= untilMs)) throw error;
+      await pause(db.timers, LONGEST_POLL_MS);
     }
   }
 }

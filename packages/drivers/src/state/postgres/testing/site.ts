@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import type { SwapRequest } from '@idunn/authority';
 import { ok, systemClock, systemTimers } from '@idunn/kernel';
 import type { PostgresStore, StateContract } from '@idunn/release';
-import { createSqliteLease } from '../../sqlite-lease/driver.ts';
+import type { SqliteLease } from '../../sqlite-lease/driver.ts';
+import { LeaseStores } from '../../sqlite-lease/lease-stores.ts';
 import type { PostgresOptions } from '../access.ts';
 import { type HostLease, withPostgres } from '../lease.ts';
 import type { PostgresServers } from '../port.ts';
@@ -33,7 +34,7 @@ export function postgresSite(
   const secretStore = { read: async () => ok(Buffer.from(server.url)), list: async () => [] };
   const secrets = { secretStore, timers: systemTimers };
   const options = { fleet: 'f', key: generateKeyPairSync('ed25519'), secrets, clock: systemClock(), ...given };
-  const host = withPostgres(createSqliteLease(), options);
+  const host = withPostgres(unthreadedLease(), options);
   t.after(async () => {
     await host.lease.close();
     await rm(root, { recursive: true, force: true });
@@ -51,6 +52,13 @@ export function postgresSite(
     ...given.state,
   };
   return { ...host, state, options };
+}
+
+/** A thread takes longer to start than most tests take to run. */
+function unthreadedLease(): SqliteLease {
+  const stores = new LeaseStores(systemClock(), systemTimers);
+  const close = stores.close.bind(stores);
+  return Object.assign(stores, { close: async () => close() });
 }
 
 /** The move from `epoch` to the next. */

@@ -1,0 +1,3 @@
+import { postgresLeaseSuite } from '@idunn/drivers/testing';
+
+for (const version of [14, undefined, 18]) postgresLeaseSuite('whole', version);
