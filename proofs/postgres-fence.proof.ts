@@ -128,8 +128,11 @@ async function twoFleets(stage: Stage): Promise<void> {
   });
 }
 
-async function weakerFences({ server, newSite, results: { weaker }, note }: Stage): Promise<void> {
-  for (const [name, { intercept, kills, delaysLogin }] of Object.entries(WEAKER_FENCES)) {
+async function weakerFences({ server, newSite, results: { weaker }, note, quick }: Stage): Promise<void> {
+  for (const [name, { intercept, kills, delaysLogin }] of Object.entries(WEAKER_FENCES).slice(
+    0,
+    quick ? 1 : undefined,
+  )) {
     const site = newSite();
     const fence: Fence = async (move, old) => {
       if (kills && old.kill('SIGKILL')) await once(old, 'exit');

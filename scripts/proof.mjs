@@ -2,7 +2,13 @@
 // Builds first what they need.
 import { spawnSync } from 'node:child_process';
 import { OWN_NODE } from './lib/own-node.mjs';
-import { installDependencies, installNomad, installRegionTools, installWasmTools } from './lib/preparation.mjs';
+import {
+  installDependencies,
+  installNomad,
+  installPostgres,
+  installRegionTools,
+  installWasmTools,
+} from './lib/preparation.mjs';
 import { PROOF_RUNNER, proofNames, whySkipped } from './lib/proofs.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
 import { installWineTools } from './lib/wine-tools.mjs';
@@ -21,6 +27,7 @@ installRegionTools();
 if (words.includes('component')) installWasmTools();
 if (words.some((word) => word.endsWith('-wine'))) await installWineTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
+if (words.includes('postgres-fence') || words.includes('--all')) installPostgres();
 process.exitCode = run(OWN_NODE, ['node_modules/typescript/bin/tsc', '-b']);
 process.exitCode ||= run(OWN_NODE, ['scripts/bundle-for-tests.mjs']);
 process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;

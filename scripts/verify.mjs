@@ -10,7 +10,7 @@ import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.m
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
 import { rerunFromOpenPlace } from './lib/open-clone.mjs';
-import { installNomad, installRegionTools } from './lib/preparation.mjs';
+import { installNomad, installPostgres, installRegionTools } from './lib/preparation.mjs';
 import { prepareClone } from './lib/prepare-clone.mjs';
 import { openProgress } from './lib/progress.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
@@ -90,7 +90,10 @@ async function verify() {
   if (suites.length === 0 || SUITES.some(({ name, static: isStatic }) => suites.includes(name) && !isStatic)) {
     missing = await installDebianPackages(DEBIAN_PACKAGES);
     installRegionTools();
-    if (all || ci || suites.length > 0) installNomad();
+    if (all || ci || suites.length > 0) {
+      installNomad();
+      installPostgres();
+    }
   }
   process.env['IDUNN_E2E_COMMAND'] = TESTED_COMMAND;
   allJobs = SUITES.flatMap((suite) => jobsOf(suite, missing));

@@ -40,10 +40,11 @@ export const DEBIAN_PACKAGES = [
   {
     package: 'postgresql',
     program: 'pg_lsclusters',
-    because: 'databases are carried down the ladder',
+    because: 'databases are fenced, and carried down the ladder',
     neededBy: /data\/postgres|proofs\/bundles/,
     unit: 'postgresql',
   },
+  { package: 'pgbouncer', program: '/usr/sbin/pgbouncer', because: 'a fence must hold behind it', unit: 'pgbouncer' },
   { package: 'systemd-container', program: 'systemd-nspawn', because: 'restarts are compared with a booted systemd' },
   {
     package: 'redis-server',

@@ -64,6 +64,16 @@ export function installWasmTools() {
 
 export const installNomad = () => installFromConda('nomad', { nomad: 'nomad=1.11' });
 
+/** Installs the oldest and the newest supported server. Under root they run as a user who may not read the checkout. */
+export function installPostgres() {
+  const own = process.getuid?.() === 0 ? '/var/cache/idunn-tests/postgres' : join(ROOT, 'node_modules/.cache/postgres');
+  const places = [process.env.IDUNN_TEST_POSTGRES ?? own, own, '/usr/lib/postgresql'];
+  for (const version of ['14', '18']) {
+    if (places.some((place) => existsSync(join(place, version, 'bin/initdb')))) continue;
+    createEnvironment(join(own, version), [`postgresql=${version}`], [`PostgreSQL ${version}`]);
+  }
+}
+
 /**
  * Installs programs, each named with its conda-forge package, where they are missing and micromamba is at hand. Without
  * them their tests skip.
@@ -72,12 +82,14 @@ function installFromConda(directory, packages, elsewhere) {
   const prefix = join(ROOT, 'node_modules/.cache', directory);
   const places = [elsewhere ?? [], join(prefix, 'bin'), process.env.PATH.split(delimiter)].flat();
   const missing = Object.keys(packages).filter((name) => !places.some((place) => existsSync(join(place, name))));
-  if (missing.length === 0) return;
+  if (missing.length > 0) createEnvironment(prefix, Object.values(packages), missing);
+}
+
+function createEnvironment(prefix, names, missing) {
   if (spawnSync('micromamba', ['--version']).status !== 0) {
     console.log(`${missing.join(', ')} and micromamba are missing: the tests that need them are skipped`);
     return;
   }
-  const names = Object.values(packages);
   console.log(`installing ${names.join(', ')}`);
   // What an interrupted run left is no environment that micromamba would write into.
   rmSync(prefix, { recursive: true, force: true });

@@ -171,6 +171,7 @@ export const SUITES = [
     tier: 'ci',
     programs: [['node', '--conditions=source', 'packages/simulator/src/main.ts', '--seeds', '300']],
   },
+  { name: 'postgres', tier: 'all', tests: [{ folder: 'tests/postgres', job: 'file' }] },
   { name: 'router', tier: 'all', tests: [{ folder: 'tests/router', job: 'file', built: true }] },
   {
     name: 'unit',

@@ -8,7 +8,7 @@ export const NO_PGBOUNCER: string | false = !existsSync(PGBOUNCER) && 'PgBouncer
 /** How the pooler knows its users. Only the first is fit for a fence. */
 const LOGINS = {
   'auth-query': 'auth_user=postgres',
-  'fixed-user': 'auth_user=postgres user=postgres password=superuser-password',
+  'fixed-user': 'user=postgres password=superuser-password',
   'user-list': '',
 };
 
@@ -31,7 +31,7 @@ export async function startPgBouncer(
 listen_addr = 127.0.0.1
 listen_port = ${port}
 unix_socket_dir =
-auth_type = scram-sha-256
+auth_type = ${logins === 'fixed-user' ? 'any' : 'scram-sha-256'}
 auth_file = users.txt
 pool_mode = transaction
 `,

@@ -31,6 +31,15 @@ export function refusalTests(server: TestPostgres): void {
     assert.match(said(await lease.prepare(state)), /idunn postgres setup shop.*idunn secret set shop postgres/);
   });
 
+  test('a server that reports version 13 is refused', async (t) => {
+    const { lease, state } = postgresSite(t, server, {
+      intercept: (session) => ({
+        query: (text, values) => session.query(text.replace("current_setting('server_version_num')", '130020'), values),
+      }),
+    });
+    assert.match(said(await lease.prepare(state)), /^postgres-unfit.*version 13 is too old/);
+  });
+
   test('P4: a check refuses an owner that can log in, and tries a login, which a start does not repeat', async (t) => {
     const { lease, postgres, state } = postgresSite(t, server);
     must(await lease.prepare(state));
