@@ -3,7 +3,8 @@ import { dirname, join, resolve } from 'node:path';
 import type { Removal } from '@idunn/client';
 
 /** A path on another machine is shown as MACHINE:PATH. */
-export const isOnAgent = ({ stores }: Removal): boolean => stores.some((path) => !path.startsWith('/'));
+export const isOnAgent = ({ stores, leaves }: Removal): boolean =>
+  [...stores, ...leaves.map(({ path }) => path)].some((path) => !path.startsWith('/'));
 
 /** Why a backup cannot be written to this file or directory. `null` if no obstacle is found. */
 export async function whyNoPlace(directory: string, to: string, removal: Removal): Promise<string | null> {

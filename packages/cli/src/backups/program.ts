@@ -67,7 +67,11 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       .argument('[target]', WHAT, targetName)
       .addOption(new Option('--whole-fleet').hideHelp())
       .option('--confirm <name>', 'with --fleet: the fleet’s id, to replace records and keys that are here')
-      .option('--from <file>', 'a file that idunn backup wrote, in this fleet or another', backupPath)
+      .option(
+        '--from <file>',
+        'a file that idunn backup wrote, in this fleet or another; or one from pg_dump -Fc',
+        backupPath,
+      )
       .addOption(
         new Option('--at <time>', 'in a region: the bucket’s copy as of then, such as 10m (ago) or 2027-01-31T14:05')
           .argParser(momentName)

@@ -7,7 +7,7 @@ import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
 import { EXIT } from '../exit.ts';
 import type { FollowOptions } from '../follow/follow.ts';
-import { type Leftover, renderLeftovers } from '../removal/render.ts';
+import { type Leftover, leftoversOf, renderLeftovers } from '../removal/render.ts';
 import { confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
 
@@ -100,7 +100,7 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   for (const target of targets) {
     const removal = await client.removal(target, { deleteState: false });
     if (!removal.ok) return refuse(environment, json, removal.refusal);
-    kept.push(...removal.value.leaves.filter(({ what }) => OUTLASTING.has(what)));
+    kept.push(...leftoversOf(removal.value).filter(({ what }) => OUTLASTING.has(what)));
   }
   const details = [`Targets: ${targets.join(', ') || 'none'}`, ...renderLeftovers('It leaves:', kept)];
   const unconfirmed = await confirmRemoval(context, status.fleet, details, options);

@@ -9,7 +9,7 @@ import { EXIT } from '../exit.ts';
 import { run } from '../follow/submit.ts';
 import { confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { renderLeftovers, renderRemoval } from './render.ts';
+import { leftoversOf, renderLeftovers, renderRemoval } from './render.ts';
 
 export interface RemoveOptions extends OperationOptions {
   readonly confirm?: string;
@@ -50,7 +50,7 @@ export async function remove(environment: Environment, target: string, options: 
   const code = await run(context, request, options);
   const head = code === EXIT.done ? 'The removal left:' : 'The removal will leave:';
   const isTaken = code === EXIT.done || code === EXIT.going;
-  if (!json && isTaken) printLines(environment.out, renderLeftovers(head, removal.value.leaves));
+  if (!json && isTaken) printLines(environment.out, renderLeftovers(head, leftoversOf(removal.value)));
   return code;
 }
 
@@ -60,11 +60,11 @@ async function wantsBackup(
   removal: Removal,
   { backup, backupTo, confirm }: RemoveOptions,
 ): Promise<boolean | null> {
-  const { target, stores, deleteState } = removal;
-  if (stores.length === 0) return false;
+  const { target, stores, database, deleteState } = removal;
+  if (stores.length === 0 && database === undefined) return false;
   if (backupTo !== undefined || backup !== undefined) return backup ?? true;
   if (confirm !== undefined && !deleteState) return false;
-  if (environment.isUnattended?.() === true && isOnAgent(removal)) {
+  if (environment.isUnattended?.() === true && isOnAgent(removal) && database === undefined) {
     // Scripts that were written for agents without backups pass neither option, and must keep working.
     environment.err.write(`Deleting the state of ${target} without a backup, because --backup was not given.\n`);
     return false;

@@ -4,13 +4,14 @@ import { table } from '../render/table.ts';
 
 /** Something that remains on the machine after a target or a fleet is removed. */
 export interface Leftover {
-  readonly what: Removal['leaves'][number]['what'] | 'fleet-files' | 'other';
+  readonly what: Removal['leaves'][number]['what'] | 'database' | 'fleet-files' | 'other';
   readonly path: string;
 }
 
 const WORDS: Readonly<Record<Leftover['what'], string>> = {
   state: 'the state',
   'state-root': 'the state root, without its stores',
+  database: 'the PostgreSQL database; the service’s logins are locked',
   backups: 'backups',
   binding: 'the binding; idunn up deploys it anew',
   'steward-freeze': 'the steward’s freeze record',
@@ -25,13 +26,18 @@ export const renderLeftovers = (head: string, leaves: readonly Leftover[]): stri
   ...table(leaves.map(({ what, path }) => [`  ${printable(path)}`, WORDS[what]])),
 ];
 
+export const leftoversOf = ({ database, deleteState, leaves }: Removal): readonly Leftover[] =>
+  database === undefined || deleteState ? leaves : [{ what: 'database', path: database }, ...leaves];
+
 /** The text that the user confirms. */
-export function renderRemoval({ target, deleteState, stores, leaves }: Removal): string[] {
-  const state = deleteState && stores.length > 0 ? ['It also DELETES its state:', ...stores.map(indented)] : [];
+export function renderRemoval(removal: Removal): string[] {
+  const { target, deleteState, stores, database } = removal;
+  const all = database === undefined ? stores : [`the PostgreSQL database ${database}`, ...stores];
+  const state = deleteState && all.length > 0 ? ['It also DELETES its state:', ...all.map(indented)] : [];
   return [
     `This stops ${target}, and deletes its route, releases, caches, logs, keys, stored secrets and records.`,
     ...state,
-    ...renderLeftovers('It leaves:', leaves),
+    ...renderLeftovers('It leaves:', leftoversOf(removal)),
   ];
 }
 

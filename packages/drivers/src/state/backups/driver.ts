@@ -6,6 +6,7 @@ import { withWarnings } from './manifest.ts';
 import { obstaclesTo } from './obstacles.ts';
 import { type RestoreDeps, Restorer, stateOf } from './restore.ts';
 import { Scratch } from './scratch.ts';
+import { Staging } from './staging.ts';
 import { type TakeRequest, takeBackup } from './take.ts';
 import { type VerifyRequest, verifyBackup } from './verify.ts';
 
@@ -41,7 +42,8 @@ export interface BackupDriver extends RestorePort {
 export function createBackupDriver({ scratch: root, timers, log, ...deps }: BackupDriverOptions): BackupDriver {
   const scratch = new Scratch(root, timers);
   const swept = scratch.sweep().catch((error: unknown) => log(`${root} cannot be cleared: ${messageOf(error)}`));
-  const restorer = new Restorer({ scratch, ...deps });
+  const staging = new Staging({ scratch, ...deps });
+  const restorer = new Restorer({ scratch, ...deps }, staging);
   const closed = new AbortController();
   const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closed.signal]);
   const turns = new Map<string, Promise<unknown>>();
@@ -60,26 +62,27 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
     scratch,
     inTurn,
     take: (request, signal) =>
-      inTurn(request.state.root, async () =>
-        takeBackup({ scratch, ...deps }, { ...request, file: await request.file }, orClosed(signal)),
-      ),
+      inTurn(request.state.root, async () => {
+        await staging.sweep(request.state);
+        return takeBackup({ scratch, ...deps }, { ...request, file: await request.file }, orClosed(signal));
+      }),
     async check(request, signal) {
       await swept;
       const verified = await verifyBackup(scratch, request, orClosed(signal));
       try {
         if (!verified.ok) return verified;
         const { manifest } = verified.value;
-        const obstacles = obstaclesTo(request.state, scratch.pathOf(request.id), manifest);
+        const obstacles = await obstaclesTo({ scratch, ...deps }, request, manifest);
         return ok({ ...verified.value, manifest: withWarnings(manifest, obstacles) });
       } finally {
         await scratch.end(request.id);
       }
     },
     // `close` waits for these three but does not abort them. Only their caller's signal does.
-    unpack: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.unpack(request, signal)),
-    verify: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.verify(request, signal)),
+    unpack: (request, signal) => inTurn(stateOf(request.plan).root, () => staging.unpack(request, signal)),
+    verify: (request, signal) => inTurn(stateOf(request.plan).root, () => staging.verify(request, signal)),
     replace: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.replace(request, signal)),
-    discard: (id) => void restorer.discard(id).catch((error: unknown) => log(messageOf(error))),
+    discard: (id) => void staging.discard(id).catch((error: unknown) => log(messageOf(error))),
     async close() {
       closed.abort();
       await Promise.all(turns.values());

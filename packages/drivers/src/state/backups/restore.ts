@@ -1,128 +1,80 @@
 import { execFile } from 'node:child_process';
 import { mkdir, realpath, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import type { Replaced, ReplaceRequest, RestoreRequest, VerifiedBackup } from '@idunn/authority';
-import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isDeepStrictEqual, promisify } from 'node:util';
+import type { Replaced, ReplaceRequest } from '@idunn/authority';
+import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
-import { hasOwnUser, type Plan, type StateContract } from '@idunn/release';
+import { hasOwnUser } from '@idunn/release';
 import { takeBack } from '../../system/user/give.ts';
+import type { DatabaseRestore } from '../postgres/restore.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
-import { type BackupFile, backupAt, fileNameOf } from './directory.ts';
-import { whyImmovable, whyNoRoomBeside } from './obstacles.ts';
-import { runArchiver } from './run-archiver.ts';
-import { type BackupDeps, isComplete, takeBackup } from './take.ts';
-import type { NewRow } from './unpack.ts';
-import { unpackedIn, verifyBackup } from './verify.ts';
+import { backupAt, fileNameOf } from './directory.ts';
+import { whyImmovable } from './obstacles.ts';
+import { databaseRestoreOf, replacedPartOf, type Staging, type StagingDeps } from './staging.ts';
+import { stateOf } from './stores.ts';
+import { isComplete, serversOf, takeBackup } from './take.ts';
+import { unpackedIn } from './verify.ts';
 
-export interface RestoreDeps extends BackupDeps {
-  readonly lease: Pick<SqliteLease, 'read' | 'exchange' | 'finishExchange'>;
+export { stateOf };
+
+export interface RestoreDeps extends StagingDeps {
+  readonly lease: Pick<SqliteLease, 'read' | 'readClaim' | 'exchange' | 'finishExchange'>;
   /** The directory for the copy of a target's old state. `backupRoot` is that of the request. */
   readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
-  /** Refuses a plan whose secrets cannot be read now. */
-  readonly checkSecrets?: (plan: Plan) => Promise<Outcome<unknown>>;
-}
-
-export function stateOf({ state, target }: Plan): StateContract {
-  if (state === null) throw new TypeError(`${target} keeps no state`);
-  return state;
 }
 
 /**
- * Restores states. A verified backup stays unpacked in scratch until it is used. After a daemon crash it is verified
- * again.
+ * Replaces states. A PostgreSQL database is swapped first, because its server may refuse that. The new files then lie
+ * durably in INCOMING, and from that commit the only way is forward.
  */
 export class Restorer {
   readonly #deps: RestoreDeps;
-  /** The manifests of the unpacked backups, by restore id. */
-  readonly #waiting = new Map<string, BackupFile['manifest']>();
+  readonly #staging: Staging;
 
-  constructor(deps: RestoreDeps) {
+  constructor(deps: RestoreDeps, staging: Staging) {
     this.#deps = deps;
-  }
-
-  /** Does all that a restore can do while the service runs, so that little is left to fail once it has stopped. */
-  async verify(request: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
-    const { id, plan } = request;
-    const secrets = request.restarts === true ? await this.#deps.checkSecrets?.(plan) : undefined;
-    if (secrets?.ok === false) return secrets;
-    const unpacked = await this.unpack(request, signal);
-    const manifest = this.#waiting.get(id);
-    if (!unpacked.ok || manifest === undefined) return unpacked;
-    const state = stateOf(plan);
-    const cramped = isThere(state.root) ? whyNoRoomBeside(state, this.#deps.scratch.pathOf(id), manifest) : null;
-    // Write the rows once as a test. They are rewritten when the epoch is decided.
-    const ready = cramped === null ? await this.#writeRows(request, manifest, signal) : refused(cramped);
-    if (!ready.ok) await this.discard(id);
-    return ready.ok ? unpacked : ready;
-  }
-
-  async unpack({ id, plan, file }: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
-    const state = stateOf(plan);
-    // A missing root is created after the backup has been verified.
-    const immovable = isThere(state.root) ? whyImmovable(state) : null;
-    if (immovable !== null) return refused(immovable);
-    const verified = await verifyBackup(this.#deps.scratch, { id, file, state }, signal);
-    if (!verified.ok) return verified;
-    const { digest, takenAt, stateSchema, epoch, unverified, warnings } = verified.value.manifest;
-    this.#waiting.set(id, verified.value.manifest);
-    if (signal.aborted) await this.discard(id);
-    return ok({
-      digest,
-      takenAt,
-      stateSchema,
-      epoch,
-      ...(unverified && { unverified }),
-      ...(warnings && { warnings }),
-    });
-  }
-
-  /** Deletes the unpacked backup of a finished restore. */
-  async discard(id: string): Promise<void> {
-    if (this.#waiting.delete(id)) await this.#deps.scratch.end(id);
+    this.#staging = staging;
   }
 
   async replace(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<Replaced>> {
     const { id, plan } = request;
-    const state = stateOf(plan);
+    const state = replacedPartOf(plan, request);
     // Refuse a missing root: an unmounted disk may hold a half-finished swap (I10).
     if (!isThere(state.root)) return refused(refusal('restore-unfinished', `The state root ${state.root} is missing.`));
-    const about = aboutOld(request);
-    const file = join(await this.#deps.directoryOf(plan.target, request.backupRoot), fileNameOf(about));
+    const oldFile = join(await this.#deps.directoryOf(plan.target, request.backupRoot), fileNameOf(aboutOld(request)));
     // Take the state from the workload's user, who could plant a link for root to follow. The next start gives it back.
     if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
-    const keepsOld = async (): Promise<boolean> => !(await backupAt(file).then(isComplete, () => false));
-    await removeTree(join(state.root, INCOMING));
-    const finished = await this.#deps.lease.finishExchange(state, { id, keepsOld: await keepsOld() });
+    const database = databaseRestoreOf(this.#deps, request);
+    const swapped = (await database?.isSwapped()) ?? ok(false);
+    if (!swapped.ok) return unfinished(swapped.refusal);
+    if (!swapped.value) await removeTree(join(state.root, INCOMING));
+    const finished = await this.#deps.lease.finishExchange(state, { id, keepsOld: await keepsFiles(request, oldFile) });
     if (!finished.ok) return finished;
-    const replaced = finished.value ? finished : await this.#begin(request, file, keepsOld, signal);
+    const replaced = finished.value ? finished : await this.#put(request, oldFile, swapped.value, signal);
+    await this.#staging.discard(id);
+    if (!replaced.ok && (await mayBeSwapped(database))) return unfinished(replaced.refusal);
     if (!isRestoring(state)) await removeTree(join(state.root, INCOMING));
-    await this.discard(id);
-    return replaced.ok ? ok({ keptIn: [file, replacedIn(state, id)].filter(isThere) }) : replaced;
+    if (!replaced.ok) return replaced;
+    const kept = (await database?.finish(!isThere(oldFile))) ?? ok([]);
+    if (!kept.ok) return unfinished(kept.refusal);
+    return ok({ keptIn: [...[oldFile, replacedIn(state, id)].filter(isThere), ...kept.value] });
   }
 
-  async #begin(
+  async #put(
     request: ReplaceRequest,
-    file: string,
-    keepsOld: () => Promise<boolean>,
+    oldFile: string,
+    isSwapped: boolean,
     signal: AbortSignal,
   ): Promise<Outcome<unknown>> {
     const { id, plan, epoch, over } = request;
-    const { fleet, target, launch } = plan;
-    const state = stateOf(plan);
+    const state = replacedPartOf(plan, request);
     try {
-      await removeTree(join(state.root, INCOMING));
-      const staged = await this.#stage(request, signal);
-      if (!staged.ok) return staged;
-      // Move the new stores first, so that the backup of the old state cannot use up the space that was checked.
-      await carry(unpackedIn(this.#deps.scratch, id), join(state.root, INCOMING), id);
-      // If the old state cannot be backed up, as when it is damaged, its files are kept as they are.
-      await takeBackup(this.#deps, { id: `${id}-old`, state, launch, file, about: aboutOld(request) }, signal);
-      signal.throwIfAborted();
-      const immovable = whyImmovable(state);
-      if (immovable !== null) return refused(immovable);
+      const begun = isSwapped ? null : await this.#begin(request, oldFile, signal);
+      if (begun?.ok === false) return begun;
+      const { fleet, target } = plan;
       const claim = {
         schema: 'idunn.owner-claim/v1',
         fleet,
@@ -130,7 +82,7 @@ export class Restorer {
         stateId: state.stateId,
         highestEpoch: epoch,
       } as const;
-      return await this.#deps.lease.exchange(state, { id, claim, over, keepsOld: await keepsOld() });
+      return await this.#deps.lease.exchange(state, { id, claim, over, keepsOld: await keepsFiles(request, oldFile) });
     } catch (error) {
       const hasBegun = isRestoring(state) || isRestoredBy(state, id);
       const reason = `The backup could not be put into ${state.root}: ${messageOf(error)}.`;
@@ -138,28 +90,47 @@ export class Restorer {
     }
   }
 
-  /** Leaves the verified content in scratch, with its new lease rows. */
-  async #stage(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<unknown>> {
-    const { id, file, digest } = request;
-    const verified = this.#waiting.has(id) ? null : await this.verify(request, signal);
-    if (verified?.ok === false) return verified;
-    if (this.#waiting.get(id)?.digest !== digest) {
-      return refused(refusal('restore-failed', `${file} has changed since it was verified.`));
-    }
-    return this.#writeRows(request, request, signal);
+  /** Does everything before the exchange of the files. */
+  async #begin(request: ReplaceRequest, oldFile: string, signal: AbortSignal): Promise<Outcome<unknown>> {
+    const { id, plan } = request;
+    const state = stateOf(plan);
+    const database = databaseRestoreOf(this.#deps, request);
+    await removeTree(join(state.root, INCOMING));
+    const staged = await this.#staging.stage(request, signal);
+    const fenced = staged.ok && database !== null ? await this.#lockOut(request) : staged;
+    if (!fenced.ok) return fenced;
+    // Move the new stores first, so that the backup of the old state cannot use up the space that was checked.
+    await carry(unpackedIn(this.#deps.scratch, id), join(state.root, INCOMING), id);
+    // If the old state cannot be backed up, as when it is damaged, its files and its database are kept as they are.
+    const old = { id: `${id}-old`, state, launch: plan.launch, file: oldFile, about: aboutOld(request) };
+    await takeBackup(this.#deps, old, signal);
+    signal.throwIfAborted();
+    const immovable = whyImmovable(replacedPartOf(plan, request));
+    if (immovable !== null) return refused(immovable);
+    return database?.swap(request) ?? ok(null);
   }
 
-  #writeRows(
-    { id, plan }: RestoreRequest,
-    { epoch, stateSchema }: NewRow,
-    signal: AbortSignal,
-  ): Promise<Outcome<unknown>> {
-    const { scratch } = this.#deps;
-    const row = { epoch, stateSchema };
-    const orders = { kind: 'rows', copy: unpackedIn(scratch, id), state: stateOf(plan), row } as const;
-    return runArchiver(orders, scratch.contextOf(id, signal));
+  /** Locks every role out, unless another owner has claimed the database since the intent (I1). */
+  async #lockOut({ plan, over }: ReplaceRequest): Promise<Outcome<unknown>> {
+    const claim = await this.#deps.lease.readClaim(stateOf(plan));
+    if (claim.kind === 'unknown') return refused(refusal('claim-unreadable', `Nothing is restored: ${claim.because}.`));
+    const { fleet, target } = claim.kind === 'seen' && !isDeepStrictEqual(claim.value, over) ? claim.value : plan;
+    if (fleet === plan.fleet && target === plan.target) return serversOf(this.#deps).lockOutAll(stateOf(plan));
+    return refused(refusal('foreign-claim', `The state of ${plan.target} belongs to ${fleet}/${target}.`));
   }
 }
+
+const unfinished = (why: Refusal): Outcome<never> => refused({ ...why, code: 'restore-unfinished' });
+
+/** A swap whose answer was lost may have committed (I10). */
+async function mayBeSwapped(database: DatabaseRestore | null): Promise<boolean> {
+  const swapped = (await database?.isSwapped()) ?? ok(false);
+  return !swapped.ok || swapped.value;
+}
+
+/** Whether the old files must stay, because no backup holds all of them. */
+const keepsFiles = async (request: ReplaceRequest, oldFile: string): Promise<boolean> =>
+  replacedPartOf(request.plan, request).stores.length > 0 && !(await backupAt(oldFile).then(isComplete, () => false));
 
 /** Deterministic, so that a retried restore makes only one backup of the old state. */
 const aboutOld = ({ id, plan, actor, askedAtMs }: ReplaceRequest) =>

@@ -1,5 +1,10 @@
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import type { StateContract, StateStore } from '@idunn/release';
+import type { Plan, StateContract, StateStore } from '@idunn/release';
+
+export function stateOf({ state, target }: Plan): StateContract {
+  if (state === null) throw new TypeError(`${target} keeps no state`);
+  return state;
+}
 
 /** The dump of a PostgreSQL database in a backup. No store may have such a name. */
 export const DUMP: string = `${OWN_FILES}postgres.dump`;

@@ -82,7 +82,7 @@ export async function takeBackup(
     if (existsSync(file)) return unwritable(file, EXISTS);
     await rename(draft, file);
     syncDirectory(dirname(file));
-    const manifest = withWarnings(packed.value, obstaclesTo(state, scratch.pathOf(id), packed.value));
+    const manifest = withWarnings(packed.value, await obstaclesTo(deps, request, packed.value));
     return ok({ file, bytes: (await stat(file)).size, manifest });
   } catch (error) {
     return failed(request, messageOf(error));

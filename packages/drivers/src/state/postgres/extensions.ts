@@ -1,0 +1,34 @@
+import { type Refusal, refusal } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { hasSqlState, identifier, inSession } from './connection.ts';
+import { databaseOf } from './names.ts';
+import type { PostgresServers } from './port.ts';
+
+const UNTRUSTED = `SELECT name FROM pg_available_extension_versions
+  WHERE installed AND superuser AND NOT trusted AND name <> 'pg_stat_statements'`;
+const NO_PRIVILEGE = '42501';
+
+export function withoutExtension(name: string, because: string): Refusal {
+  const remedy =
+    'Install its package on the server if it is missing, and give it to new databases: ' +
+    `sudo -u postgres psql template1 -c 'CREATE EXTENSION ${identifier(name)}'`;
+  return refusal('postgres-programs-missing', `The data needs the extension ${name}: ${because}.`, { remedy });
+}
+
+/** Finds an extension of the state's database that a restore could not create again. `null` if none is known. */
+export async function whyExtensionLost(servers: PostgresServers, state: StateContract): Promise<Refusal | null> {
+  const ask = async (text: string, database?: string): Promise<readonly string[]> => {
+    const url = await servers.adminUrl(state, database);
+    const rows = url.ok ? await inSession(url.value, (session) => session.query<{ name: string }>(text)) : [];
+    return rows.map(({ name }) => name);
+  };
+  const untrustedIn = (database: string): Promise<readonly string[]> => ask(UNTRUSTED, database).catch(() => []);
+  for (const name of await untrustedIn(databaseOf(state))) {
+    if ((await untrustedIn('template1')).includes(name)) continue;
+    // Only a trial shows what a hosted server allows.
+    const trial = ask(`BEGIN; CREATE EXTENSION IF NOT EXISTS ${identifier(name)} CASCADE; ROLLBACK`);
+    const failure: unknown = await trial.catch((error: unknown) => error);
+    if (hasSqlState(failure, NO_PRIVILEGE)) return withoutExtension(name, 'only a superuser can create it');
+  }
+  return null;
+}

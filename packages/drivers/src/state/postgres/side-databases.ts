@@ -1,0 +1,74 @@
+import { createHash } from 'node:crypto';
+import { liken, originOf, type TextSession } from '@idunn/ladder/postgres';
+import type { StateContract } from '@idunn/release';
+import { hasSqlState, identifier } from './connection.ts';
+import { databaseOf } from './names.ts';
+import type { Session } from './port.ts';
+
+/** A restore loads into an `incoming` database, and renames the state's own to a `replaced` one. */
+type Side = 'incoming' | 'replaced';
+
+/** The SQLSTATE for a template with another encoding or locale. */
+const TEMPLATE_DIFFERS = '22023';
+/** Whether Idunn may end a session of `pg_stat_activity`. */
+const MAY_END = `(pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')
+  AND usesysid NOT IN (SELECT oid FROM pg_roles WHERE rolsuper))`;
+
+export const sideDatabaseOf = (state: StateContract, side: Side, restore: string): string =>
+  `${databaseOf(state)}_${side}_${createHash('sha256').update(restore).digest('hex').slice(0, 8)}`;
+
+/** The databases of the state's owner. Of a `side`, only those that restores made. */
+export async function ownedDatabases(session: Session, state: StateContract, side?: Side): Promise<readonly string[]> {
+  const rows = await session.query<{ datname: string }>(
+    'SELECT datname FROM pg_database WHERE pg_get_userbyid(datdba) = $1 AND datname ~ $2',
+    [databaseOf(state), side === undefined ? '' : `_${side}_[0-9a-f]{8}$`],
+  );
+  return rows.map(({ datname }) => datname);
+}
+
+const asText = (session: Session): TextSession => ({
+  ask: async (query) => (await session.query<Record<string, string>>(query)).flatMap((row) => Object.values(row)),
+  perform: (statement) => session.query(statement),
+});
+
+/** Creates an empty database with the owner, encoding and locale of the state's own. */
+export async function createLike(
+  session: Session,
+  state: StateContract,
+  name: string,
+  template: 'template0' | 'template1',
+): Promise<void> {
+  const own = databaseOf(state);
+  const options = `OWNER ${identifier(own)} ${(await originOf(asText(session), own)) ?? ''}`;
+  const create = (from: string): Promise<unknown> =>
+    session.query(`CREATE DATABASE ${identifier(name)} TEMPLATE ${from} ${options}`);
+  await create(template).catch((error: unknown) => {
+    if (!hasSqlState(error, TEMPLATE_DIFFERS)) throw error;
+    return create('template0');
+  });
+  await session.query(`REVOKE ALL ON DATABASE ${identifier(name)} FROM PUBLIC`);
+}
+
+/** Gives a database the privileges, limit and settings of the state's own. */
+export const copySettings = (session: Session, state: StateContract, name: string): Promise<void> =>
+  liken(asText(session), name, databaseOf(state));
+
+/** Ends the sessions that Idunn may end. A rename or a drop then waits for them by itself. */
+export async function endSessions(session: Session, database: string): Promise<void> {
+  const query = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = $1 AND ${MAY_END}`;
+  await session.query(query, [database]);
+}
+
+/** The roles with the other sessions. */
+export async function foreignRolesIn(session: Session, database: string): Promise<readonly string[]> {
+  const query = `SELECT DISTINCT usename FROM pg_stat_activity
+    WHERE datname = $1 AND usename IS NOT NULL AND NOT ${MAY_END}`;
+  return (await session.query<{ usename: string }>(query, [database])).map(({ usename }) => usename);
+}
+
+/** Drops a side database and the role that loaded it. The role goes first, since only the database is listed. */
+export async function dropSide(session: Session, name: string): Promise<void> {
+  await endSessions(session, name);
+  await session.query(`DROP ROLE IF EXISTS ${identifier(name)}`);
+  await session.query(`DROP DATABASE IF EXISTS ${identifier(name)}`);
+}
