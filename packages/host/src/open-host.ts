@@ -95,7 +95,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     }),
     logs: logReader(directories.logs, workload, options.whoseLog),
     upkeep: {
-      ...createUpkeep(options, drivers),
+      ...createUpkeep(options, { ...drivers, postgres }),
       ...(linux && { checkPostgres: (target, state) => checkPostgres(postgres, target, state) }),
     },
     clearExec: async (run, activation) => runtime.linux?.workload.clearExec(run, activation),

@@ -66,7 +66,13 @@ export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...asked, kind: z.literal('takeover'), confirm: z.string().min(1).max(255) }),
   z.strictObject({ ...asked, kind: z.literal('restart') }),
   /** `file` is an absolute path on the daemon's machine. */
-  z.strictObject({ ...asked, kind: z.literal('restore'), file: z.string().startsWith('/').max(4_096) }),
+  z.strictObject({
+    ...asked,
+    kind: z.literal('restore'),
+    file: z.string().startsWith('/').max(4_096),
+    /** If the PostgreSQL server still has the state's database, it stays, and only the files are restored. */
+    keepsDatabase: z.exactOptional(z.literal(true)),
+  }),
   z.strictObject({ ...asked, kind: z.literal('scale'), replicas: z.int().min(1).max(1_000) }),
   z.strictObject({ ...asked, kind: z.literal('down') }),
   z.strictObject({ ...asked, kind: z.literal('rollback'), to: retained, ...allowance }),

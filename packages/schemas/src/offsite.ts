@@ -90,6 +90,8 @@ export interface TargetRecovery {
   /** The remote machine that the target's binding names. */
   readonly machine: string | null;
   readonly isInRegion: boolean;
+  /** Its state has a PostgreSQL database, whose server may have outlived the machine. */
+  readonly hasDatabase?: true;
   /** `isClaimed`: the root holds a state that Idunn has owned. */
   readonly state: { readonly root: string; readonly isClaimed: boolean; readonly backup: StoredBackup | null } | null;
   /** The target's origin, if that is a local repository, and the Git bundle with its commits. */

@@ -11,6 +11,8 @@ export interface RestoreRequest {
   readonly file: string;
   /** The plan's release is to start on the restored state, so its secrets must be readable. */
   readonly restarts?: boolean;
+  /** If the PostgreSQL server still has the state's database, it stays, and only the files are restored. */
+  readonly keepsDatabase?: boolean;
 }
 
 /** The metadata of a backup that passed every check. */

@@ -1,7 +1,11 @@
 import { z } from 'zod';
 import { epochSchema, nameSchema } from './fields.ts';
 
-export const restoreRequestSchema = z.strictObject({ kind: z.literal('restore'), file: z.string().min(1).max(4_096) });
+export const restoreRequestSchema = z.strictObject({
+  kind: z.literal('restore'),
+  file: z.string().min(1).max(4_096),
+  keepsDatabase: z.literal(true).exactOptional(),
+});
 
 /** The intent of a restore, durable before any process stops (I6). */
 export const restoreIntentSchema = z.strictObject({

@@ -142,7 +142,7 @@ async function endTargets(
   return runBatch(context, { kind, title: `fleet ${kind}`, targets }, options);
 }
 
-const OUTLASTING: ReadonlySet<Leftover['what']> = new Set(['state', 'backups', 'steward-freeze']);
+const OUTLASTING: ReadonlySet<Leftover['what']> = new Set(['state', 'database', 'backups', 'steward-freeze']);
 
 const leftoverAt = ({ directories }: Context, path: string): Leftover => ({
   what: path === `${directories.state}/backups` ? 'backups' : 'other',

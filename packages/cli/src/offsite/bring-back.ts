@@ -40,6 +40,8 @@ export async function bringBack(context: Context, targets: readonly TargetRecove
   return [...results.values()];
 }
 
+const KEPT_DATABASE = 'If its PostgreSQL server survived, the database keeps its newer rows.';
+
 type Prepared = Omit<Result, 'target'> & { readonly isReady: boolean };
 
 const left = (outcome: Result['outcome'], note: string | null): Prepared => ({
@@ -91,13 +93,16 @@ async function prepare(
   const made = await makeStateRoot(state.root);
   const file = made.ok ? await fetch(state.backup) : made;
   if (!file.ok) return failed(file);
+  // A database that survived the machine has writes that the backup lacks (P6).
+  const keeping = recovery.hasDatabase && ({ keepsDatabase: true } as const);
+  const note = keeping ? `${KEPT_DATABASE} ${ready.note ?? ''}`.trim() : ready.note;
   const code = await run(
     context,
-    { kind: 'restore', operationId: operation(environment), target, file: file.value },
+    { kind: 'restore', operationId: operation(environment), target, file: file.value, ...keeping },
     {},
   );
   return code === EXIT.done
-    ? { ...ready, dataAsOf: state.backup.uploadedAt ?? state.backup.takenAt }
+    ? { ...ready, note, dataAsOf: state.backup.uploadedAt ?? state.backup.takenAt }
     : left('failed', `Its data is not restored. If the backup is damaged, add --skip ${state.backup.name}.`);
 }
 

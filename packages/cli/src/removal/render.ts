@@ -11,7 +11,7 @@ export interface Leftover {
 const WORDS: Readonly<Record<Leftover['what'], string>> = {
   state: 'the state',
   'state-root': 'the state root, without its stores',
-  database: 'the PostgreSQL database; the service’s logins are locked',
+  database: 'the PostgreSQL database',
   backups: 'backups',
   binding: 'the binding; idunn up deploys it anew',
   'steward-freeze': 'the steward’s freeze record',

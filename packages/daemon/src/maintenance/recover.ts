@@ -145,6 +145,7 @@ function recoveryOf(
     commit: binding?.source.selection === 'ref-head' && binding.source.package === undefined ? commit : null,
     machine: binding === undefined || binding.node === MACHINE ? null : binding.node,
     isInRegion: binding?.region !== undefined,
+    ...(binding?.state?.postgres && { hasDatabase: true }),
     state: root === undefined ? null : { root, isClaimed: existsSync(join(root, CLAIM_FILE)), backup },
     repository: origin !== null && existsSync(bundle) ? { ...origin, bundle } : null,
   };

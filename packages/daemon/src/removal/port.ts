@@ -9,7 +9,7 @@ import type { Drivers } from '../drivers.ts';
 import { asRefused } from '../machines/refusals.ts';
 import { listRecords } from '../records.ts';
 import { recordedPlan, recordedState } from './records.ts';
-import { hostUnlessRemoved, type StateDrivers, whyNotDeletable } from './state.ts';
+import { hostUnlessRemoved, lacksServerUrl, type StateDrivers, stateToLock, whyNotDeletable } from './state.ts';
 
 interface RemovalDrivers extends StateDrivers {
   readonly packages: { readonly store: Pick<Drivers['packages']['store'], 'goneElsewhere'> };
@@ -29,6 +29,8 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       const kept = await recordedState(store, target);
       const host = kept === null ? null : hostUnlessRemoved(drivers, kept.machine);
       if (kept === null || host === null) return ok('erased');
+      // A repeat after a crash: the stored secrets are deleted only after the database.
+      if (await lacksServerUrl(context, kept)) return ok('erased');
       // Check again, because another owner may have claimed the state since the command was accepted (I1).
       const why = await whyNotDeletable(context, drivers, target, kept);
       if (why?.code === 'claim-unreadable') throw new Error(why.reason);
@@ -69,7 +71,8 @@ async function removeOnHosts(context: DaemonContext, drivers: RemovalDrivers, ta
       (machines.entry(plan.machine)?.name ?? machine.name) === name ? (plan.launch ?? []) : [],
     );
     const withDynamicUsers = launches.find(hasDynamicUser);
-    const files = { activations, ...builds, ...(withDynamicUsers && { withDynamicUsers }) };
+    const state = name === last ? await stateToLock(context, host, target) : null;
+    const files = { activations, ...(state && { state }), ...builds, ...(withDynamicUsers && { withDynamicUsers }) };
     const removing = removeCertificates(store, host.certificates, target, name).then(() =>
       host.upkeep.removeFiles(target, files),
     );

@@ -1,8 +1,8 @@
 import type { Host } from '@idunn/host';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { fleetOn } from '@idunn/release';
+import { fleetOn, type StateContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
-import type { RecordedState } from './records.ts';
+import { type RecordedState, recordedState } from './records.ts';
 
 type StateHost = Pick<Host, 'lease' | 'upkeep' | 'link' | 'certificates' | 'backups'>;
 
@@ -47,6 +47,27 @@ export async function whyNotDeletable(
   if (claim.kind === 'unknown') return refusal('claim-unreadable', `The owner claim: ${claim.because}.`);
   if (claim.kind === 'absent' || (claim.value.fleet === id && claim.value.target === target)) return null;
   return refusal('state-not-deletable', `${state.root} belongs to ${claim.value.fleet}/${claim.value.target}.`);
+}
+
+/** Whether the stored secret with the URL of the state's PostgreSQL server is gone. */
+export async function lacksServerUrl({ secrets }: DaemonContext, { state }: RecordedState): Promise<boolean> {
+  const secret = state.postgres?.secret;
+  if (secret === undefined || !('storedFor' in secret)) return false;
+  return !(await secrets.list(secret.storedFor)).some(({ name }) => name === (secret.storedAs ?? secret.name));
+}
+
+/** The target's PostgreSQL state, if it still owns it. A server that may be gone for good does not block a removal. */
+export async function stateToLock(
+  { store, fleet, log }: DaemonContext,
+  host: StateHost,
+  target: string,
+): Promise<StateContract | null> {
+  const state = (await recordedState(store, target))?.state;
+  if (state?.postgres === undefined) return null;
+  const claim = await host.lease.readClaim(state);
+  if (claim.kind === 'unknown') log.warn({ part: 'removal' }, `roles of ${target} may stay open: ${claim.because}`);
+  const isOwn = claim.kind === 'seen' && claim.value.fleet === fleet.last.fleet.id && claim.value.target === target;
+  return isOwn ? state : null;
 }
 
 const asDirectory = (path: string): string => `${path}/`.replaceAll(/[\\/]+/g, '/');

@@ -51,6 +51,8 @@ export interface TargetFiles {
   readonly inputs: readonly Digest[];
   /** A launch for which a manager has reserved users. */
   readonly withDynamicUsers?: LaunchContract;
+  /** A state in PostgreSQL, whose roles must not outlive the target. */
+  readonly state?: StateContract;
 }
 
 /** What the daemon's commands ask of a machine, beside the engine's calls. Every call can be repeated. */

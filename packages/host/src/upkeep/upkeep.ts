@@ -5,6 +5,7 @@ import {
   deleteState,
   gitCachesOf,
   grantFile,
+  type PostgresServers,
   removeActivations,
   type SqliteLease,
 } from '@idunn/drivers';
@@ -21,6 +22,7 @@ type UpkeepOptions = Pick<HostOptions, 'directories' | 'key' | 'keyring' | 'cloc
 interface UpkeepDrivers extends Pick<Runtime, 'workload' | 'runner' | 'linux'> {
   readonly attendant: AttendantDriver;
   readonly lease: SqliteLease;
+  readonly postgres: PostgresServers;
   readonly traffic: TrafficDrivers;
 }
 
@@ -38,7 +40,7 @@ export async function removeTargetBuilds(
 
 export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): HostUpkeep {
   const { directories, key, keyring } = options;
-  const { workload, attendant, lease, linux, traffic } = drivers;
+  const { workload, attendant, lease, postgres, linux, traffic } = drivers;
   return {
     redact: (_target, activation, text) => workload.redact(activation, text),
     async attended(target) {
@@ -73,11 +75,15 @@ export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): Ho
     realPaths: (_target, paths) => Promise.all(paths.map((path) => realpath(path).catch(() => null))),
     closeState: (_target, state) => lease.release(state).then(() => null),
     async removeState(_target, state) {
+      const dropped = state.postgres && (await postgres.drop(state));
+      if (dropped?.ok === false) return dropped;
       await lease.release(state);
       await deleteState(state);
       return ok('erased');
     },
     async removeFiles(target, files) {
+      const locked = files.state && (await postgres.lockOutAll(files.state));
+      if (locked?.ok === false) return locked;
       await removeActivations(workload, directories.runtime, target, files.activations);
       const cleared = await linux?.workload.clearManagers(target);
       if (cleared?.ok === false) return cleared;

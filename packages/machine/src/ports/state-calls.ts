@@ -72,7 +72,13 @@ export const migration: CallRows<MigrationPort> = {
   revoke: { args: grant, answer: evidence(end), about: ofState },
 };
 
-const restoring = { id: name, plan: stateful, file: text, restarts: z.boolean().exactOptional() };
+const restoring = {
+  id: name,
+  plan: stateful,
+  file: text,
+  restarts: z.boolean().exactOptional(),
+  keepsDatabase: z.boolean().exactOptional(),
+};
 const backup = { digest: text, stateSchema: text, epoch: count };
 
 export const restore: CallRows<RestorePort> = {

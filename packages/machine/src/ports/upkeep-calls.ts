@@ -101,10 +101,11 @@ export const upkeep: CallRows<UpkeepPort> = {
         releases: list(digest),
         inputs: list(digest),
         withDynamicUsers: launch.exactOptional(),
+        state: state.exactOptional(),
       }),
     ]),
     answer: done('erased'),
-    about,
+    about: (target, files) => ({ target, ...(files.state && { state: files.state }) }),
     turn: 'holds',
   },
 };

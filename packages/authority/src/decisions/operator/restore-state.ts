@@ -37,6 +37,7 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
     plan: digest,
     file,
     ...(current?.plan === digest ? ({ restarts: true } as const) : {}),
+    ...('keepsDatabase' in tx.request && ({ keepsDatabase: true } as const)),
   };
   const backup = yield* attempt(e, { kind: 'verify-backup', ...asked, ...undoing(e, plan) }, verifying);
   // Do not stop the service if its release could not start again.

@@ -169,7 +169,14 @@ export interface EffectShapes extends SiteEffectShapes {
   'withdraw-expected': { asks: { incarnation: IncarnationKey }; answers: 'acknowledged' };
   /** `restore` is the transaction's id. `undoes`: schemas from before migrations, which are also accepted. */
   'verify-backup': {
-    asks: { restore: string; plan: Digest; file: string; undoes?: readonly string[]; restarts?: true };
+    asks: {
+      restore: string;
+      plan: Digest;
+      file: string;
+      undoes?: readonly string[];
+      restarts?: true;
+      keepsDatabase?: true;
+    };
     answers: VerifiedBackup;
   };
   'replace-state': {

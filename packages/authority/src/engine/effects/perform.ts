@@ -305,7 +305,13 @@ async function restore(
     const isUnknown = !replaced.ok && replaced.refusal.code.startsWith('agent-');
     return isUnknown ? refused({ ...replaced.refusal, code: 'restore-unfinished' }) : replaced;
   }
-  const request = { id: effect.restore, plan, file: effect.file, restarts: effect.restarts === true };
+  const request = {
+    id: effect.restore,
+    plan,
+    file: effect.file,
+    restarts: effect.restarts === true,
+    ...(effect.keepsDatabase && { keepsDatabase: true }),
+  };
   const verified = await machine.restore.verify(request, signal);
   // On a new machine the state root does not exist yet. Only an operator's restore may create it, because that state
   // does not start empty.

@@ -232,7 +232,7 @@ function requestOf(
     case 'takeover':
       return { kind: 'takeover', confirm: command.confirm };
     case 'restore':
-      return { kind: 'restore', file: command.file };
+      return { kind: 'restore', file: command.file, ...(command.keepsDatabase && { keepsDatabase: true }) };
     case 'restart':
       return { kind: 'restart' };
     case 'scale':

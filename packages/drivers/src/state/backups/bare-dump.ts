@@ -6,15 +6,12 @@ import { constants, gunzipSync } from 'node:zlib';
 import type { VerifiedBackup } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
+import { restoringOnly } from './stores.ts';
 
-/** The digest is in the restore's intent, so a later daemon knows by it that the file stores stay. */
-const DIGEST_PREFIX = 'pgdump:';
 const HEAD_BYTES = 4_096;
 const CUSTOM = 'PGDMP';
 /** The start of SQL, of the tar format, and of a custom dump that was packed again. */
 const OTHER_FORMATS = /^(?:\s*(?:--|SET |CREATE |BEGIN|\\restrict )|toc\.dat\0|PGDMP)/;
-
-export const isBareDump = ({ digest }: Pick<VerifiedBackup, 'digest'>): boolean => digest.startsWith(DIGEST_PREFIX);
 
 /** Describes a file that `pg_dump -Fc` wrote, and refuses its other formats. Returns `null` for any other file. */
 export async function readBareDump(file: string, state: StateContract): Promise<Outcome<VerifiedBackup> | null> {
@@ -24,7 +21,7 @@ export async function readBareDump(file: string, state: StateContract): Promise<
   if (!head.toString('latin1').startsWith(CUSTOM)) return whyOtherFormat(file, unzipped(head).toString('latin1'));
   const hash = createHash('sha256');
   for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer);
-  const digest = `${DIGEST_PREFIX}${hash.digest('hex')}`;
+  const digest = restoringOnly('database', `sha256:${hash.digest('hex')}`);
   return ok({ digest, takenAt: status.mtime.toISOString(), stateSchema: state.schema, epoch: 0 });
 }
 

@@ -15,7 +15,8 @@ import { DUMP } from './stores.ts';
 /** How long a dump waits for a table that another session has locked against reading. */
 const LOCK_WAIT_MS = 60_000;
 /** Close to the size of an uncompressed dump, which holds no indexes. */
-const TABLE_BYTES = "SELECT sum(pg_table_size(oid))::float8 AS bytes FROM pg_class WHERE relkind = 'r'";
+const TABLE_BYTES = `SET search_path = pg_catalog; SET lock_timeout = ${LOCK_WAIT_MS};
+  SELECT sum(pg_table_size(oid))::float8 AS bytes FROM pg_class WHERE relkind = 'r'`;
 
 /** Dumps the state's database into a new private directory, and returns the file. Throws if the server fails. */
 export async function dumpState(

@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
 import { mkdir, realpath, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isDeepStrictEqual, promisify } from 'node:util';
-import type { Replaced, ReplaceRequest } from '@idunn/authority';
+import { promisify } from 'node:util';
+import type { OwnerClaim, Replaced, ReplaceRequest } from '@idunn/authority';
 import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
@@ -13,15 +13,15 @@ import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
 import { backupAt, fileNameOf } from './directory.ts';
 import { whyImmovable } from './obstacles.ts';
-import { databaseRestoreOf, replacedPartOf, type Staging, type StagingDeps } from './staging.ts';
-import { stateOf } from './stores.ts';
+import { databaseRestoreOf, type Staging, type StagingDeps } from './staging.ts';
+import { replacedPartOf, restoresOnly, stateOf } from './stores.ts';
 import { isComplete, serversOf, takeBackup } from './take.ts';
 import { unpackedIn } from './verify.ts';
 
 export { stateOf };
 
 export interface RestoreDeps extends StagingDeps {
-  readonly lease: Pick<SqliteLease, 'read' | 'readClaim' | 'exchange' | 'finishExchange'>;
+  readonly lease: Pick<SqliteLease, 'read' | 'readClaim' | 'writeClaim' | 'exchange' | 'finishExchange'>;
   /** The directory for the copy of a target's old state. `backupRoot` is that of the request. */
   readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
 }
@@ -69,19 +69,12 @@ export class Restorer {
     isSwapped: boolean,
     signal: AbortSignal,
   ): Promise<Outcome<unknown>> {
-    const { id, plan, epoch, over } = request;
+    const { id, plan, over } = request;
     const state = replacedPartOf(plan, request);
     try {
       const begun = isSwapped ? null : await this.#begin(request, oldFile, signal);
       if (begun?.ok === false) return begun;
-      const { fleet, target } = plan;
-      const claim = {
-        schema: 'idunn.owner-claim/v1',
-        fleet,
-        target,
-        stateId: state.stateId,
-        highestEpoch: epoch,
-      } as const;
+      const claim = claimOf(request);
       return await this.#deps.lease.exchange(state, { id, claim, over, keepsOld: await keepsFiles(request, oldFile) });
     } catch (error) {
       const hasBegun = isRestoring(state) || isRestoredBy(state, id);
@@ -107,18 +100,27 @@ export class Restorer {
     signal.throwIfAborted();
     const immovable = whyImmovable(replacedPartOf(plan, request));
     if (immovable !== null) return refused(immovable);
-    return database?.swap(request) ?? ok(null);
+    if (database === null) return ok(null);
+    return restoresOnly('files', request) ? database.keep(request) : database.swap(request);
   }
 
-  /** Locks every role out, unless another owner has claimed the database since the intent (I1). */
-  async #lockOut({ plan, over }: ReplaceRequest): Promise<Outcome<unknown>> {
-    const claim = await this.#deps.lease.readClaim(stateOf(plan));
-    if (claim.kind === 'unknown') return refused(refusal('claim-unreadable', `Nothing is restored: ${claim.because}.`));
-    const { fleet, target } = claim.kind === 'seen' && !isDeepStrictEqual(claim.value, over) ? claim.value : plan;
-    if (fleet === plan.fleet && target === plan.target) return serversOf(this.#deps).lockOutAll(stateOf(plan));
-    return refused(refusal('foreign-claim', `The state of ${plan.target} belongs to ${fleet}/${target}.`));
+  /** Locks every role out. Only the state's owner may do that, so an existing claim is renewed or taken over first (I1). */
+  async #lockOut(request: ReplaceRequest): Promise<Outcome<unknown>> {
+    const { lease } = this.#deps;
+    const state = stateOf(request.plan);
+    const isNew = (await lease.readClaim(state)).kind === 'absent';
+    const claimed = isNew ? ok(null) : await lease.writeClaim(state, claimOf(request), request.over);
+    return claimed.ok ? serversOf(this.#deps).lockOutAll(state) : claimed;
   }
 }
+
+const claimOf = ({ plan, epoch }: ReplaceRequest): OwnerClaim => ({
+  schema: 'idunn.owner-claim/v1',
+  fleet: plan.fleet,
+  target: plan.target,
+  stateId: stateOf(plan).stateId,
+  highestEpoch: epoch,
+});
 
 const unfinished = (why: Refusal): Outcome<never> => refused({ ...why, code: 'restore-unfinished' });
 

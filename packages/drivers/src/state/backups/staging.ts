@@ -4,12 +4,12 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
 import type { Plan, StateContract } from '@idunn/release';
 import { unlinkIfThere } from '../../system/files.ts';
-import { DatabaseRestore, dropSides } from '../postgres/restore.ts';
-import { isBareDump, readBareDump } from './bare-dump.ts';
+import { DatabaseRestore, dropIncoming } from '../postgres/restore.ts';
+import { readBareDump } from './bare-dump.ts';
 import type { BackupManifest } from './manifest.ts';
 import { whyImmovable, whyNoRoomBeside } from './obstacles.ts';
 import { runArchiver } from './run-archiver.ts';
-import { DUMP, stateOf } from './stores.ts';
+import { DUMP, replacedPartOf, restoresOnly, restoringOnly, stateOf } from './stores.ts';
 import { type BackupDeps, serversOf } from './take.ts';
 import { unpackedIn, verifyBackup } from './verify.ts';
 
@@ -31,10 +31,6 @@ export const databaseRestoreOf = (
 ): DatabaseRestore | null =>
   plan.state?.postgres === undefined ? null : new DatabaseRestore(serversOf(deps), plan.state, id);
 
-/** The state with the stores that a backup replaces in the root. A bare dump replaces none of them. */
-export const replacedPartOf = (plan: Plan, backup: Pick<VerifiedBackup, 'digest'>): StateContract =>
-  isBareDump(backup) ? { ...stateOf(plan), stores: [] } : stateOf(plan);
-
 /**
  * Keeps verified backups ready until they are used: their files unpacked in scratch, and their dump loaded into a new
  * database. After a daemon crash a backup is verified again.
@@ -53,8 +49,6 @@ export class Staging {
     const { id, plan } = request;
     const secrets = request.restarts === true ? await this.#deps.checkSecrets?.(plan) : undefined;
     if (secrets?.ok === false) return secrets;
-    const sessions = await databaseRestoreOf(this.#deps, request)?.checkSessions();
-    if (sessions?.ok === false) return sessions;
     const unpacked = await this.unpack(request, signal);
     const staged = this.#waiting.get(id);
     if (!unpacked.ok || staged === undefined) return unpacked;
@@ -66,6 +60,7 @@ export class Staging {
     const ready = cramped === null ? await this.#writeRows(request, unpacked.value, signal) : refused(cramped);
     const loaded = ready.ok ? await this.#load(request, unpacked.value, signal) : ready;
     if (!loaded.ok || signal.aborted) await this.#clear(id, plan);
+    else this.#waiting.set(id, { ...staged, digest: loaded.value.digest });
     return loaded;
   }
 
@@ -100,7 +95,8 @@ export class Staging {
   /** Leaves the verified content ready, with its new lease rows. */
   async stage(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<unknown>> {
     const { id, file, digest } = request;
-    const verified = this.#waiting.has(id) ? null : await this.verify(request, signal);
+    const keepsDatabase = restoresOnly('files', request);
+    const verified = this.#waiting.has(id) ? null : await this.verify({ ...request, keepsDatabase }, signal);
     if (verified?.ok === false) return verified;
     if (this.#waiting.get(id)?.digest !== digest) {
       return refused(refusal('restore-failed', `${file} has changed since it was verified.`));
@@ -116,8 +112,8 @@ export class Staging {
 
   /** Drops a loaded database that no restore waits for. A crash or an absent server leaves one. */
   async sweep(state: StateContract): Promise<void> {
-    const isAwaited = this.#waiting.values().some(({ plan }) => plan.state?.stateId === state.stateId);
-    if (state.postgres !== undefined && !isAwaited) await dropSides(serversOf(this.#deps), state, 'incoming');
+    const isAwaited = [...this.#waiting.values()].some(({ plan }) => plan.state?.stateId === state.stateId);
+    if (state.postgres !== undefined && !isAwaited) await dropIncoming(serversOf(this.#deps), state);
   }
 
   async #clear(id: string, plan: Plan): Promise<void> {
@@ -129,9 +125,21 @@ export class Staging {
   async #load(request: RestoreRequest, backup: VerifiedBackup, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
     const database = databaseRestoreOf(this.#deps, request);
     if (database === null) return ok(backup);
+    const surviving =
+      request.keepsDatabase === true && !restoresOnly('database', backup) ? await database.survivingSchema() : ok(null);
+    if (!surviving.ok) return surviving;
+    if (surviving.value !== null) {
+      const warnings = [...(backup.warnings ?? []), 'The server still has the database, so Idunn kept it.'];
+      return ok({ ...backup, digest: restoringOnly('files', backup.digest), stateSchema: surviving.value, warnings });
+    }
+    const sessions = await database.checkSessions();
+    if (!sessions.ok) return sessions;
     const unpacked = join(unpackedIn(this.#deps.scratch, request.id), DUMP);
     const hasDump = this.#waiting.get(request.id)?.manifest?.stores.some(({ kind }) => kind === 'postgres');
-    const loaded = await database.load(isBareDump(backup) ? request.file : hasDump ? unpacked : null, signal);
+    const loaded = await database.load(
+      restoresOnly('database', backup) ? request.file : hasDump ? unpacked : null,
+      signal,
+    );
     await unlinkIfThere(unpacked);
     if (!loaded.ok) return loaded;
     const warnings = [...(backup.warnings ?? []), ...loaded.value];

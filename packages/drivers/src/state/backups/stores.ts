@@ -14,3 +14,15 @@ export const backedUpStores = ({ stores, postgres }: StateContract): StateStore[
   ...(postgres === undefined ? [] : [{ id: postgres.id, kind: 'postgres', path: DUMP } as const]),
   ...stores,
 ];
+
+type Part = 'database' | 'files';
+
+/** Marks a backup's digest. The restore's intent records the digest, so a later daemon also leaves the other part alone. */
+export const restoringOnly = (part: Part, digest: string): string => `${part}:${digest}`;
+
+export const restoresOnly = (part: Part, { digest }: { readonly digest: string }): boolean =>
+  digest.startsWith(`${part}:`);
+
+/** The state with the stores that a restore replaces in the root. */
+export const replacedPartOf = (plan: Plan, backup: { readonly digest: string }): StateContract =>
+  restoresOnly('database', backup) ? { ...stateOf(plan), stores: [] } : stateOf(plan);

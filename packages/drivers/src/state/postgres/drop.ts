@@ -5,6 +5,7 @@ import { lockOutAll } from './fence.ts';
 import { removeMarker } from './marker.ts';
 import { inOwnSession, runInDatabase } from './provision.ts';
 import { readRow, underRow } from './row.ts';
+import { dropSide, endSessions, sideDatabases } from './side-databases.ts';
 
 /** The most roles that one call of `dropOldRoles` drops. */
 const DROP_LIMIT = 32;
@@ -46,7 +47,11 @@ export async function dropState(db: Database): Promise<Outcome<'dropped'>> {
   if (row !== null) {
     const locked = await lockOutAll(db);
     if (!locked.ok) return locked;
-    await inOwnSession(db, (session) => session.query(`DROP DATABASE IF EXISTS ${identifier(db.name)}`));
+    await inOwnSession(db, async (session) => {
+      for (const name of await sideDatabases(session, db.state)) await dropSide(session, name);
+      await endSessions(session, db.name);
+      await session.query(`DROP DATABASE IF EXISTS ${identifier(db.name)}`);
+    });
     await underRow(
       db,
       `FOR one IN SELECT name FROM idunn.role WHERE state_id = held.state_id LOOP

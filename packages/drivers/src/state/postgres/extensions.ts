@@ -3,8 +3,9 @@ import type { StateContract } from '@idunn/release';
 import { hasSqlState, identifier, inSession } from './connection.ts';
 import { databaseOf } from './names.ts';
 import type { PostgresServers } from './port.ts';
+import { SESSION_SETTINGS } from './shared-sessions.ts';
 
-const UNTRUSTED = `SELECT name FROM pg_available_extension_versions
+const UNTRUSTED = `${SESSION_SETTINGS}; SELECT name FROM pg_available_extension_versions
   WHERE installed AND superuser AND NOT trusted AND name <> 'pg_stat_statements'`;
 const NO_PRIVILEGE = '42501';
 

@@ -1,9 +1,7 @@
 import { type Outcome, ok } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import type { Database } from './access.ts';
 import { hasSqlState, identifier, inSession, literal } from './connection.ts';
 import { checkServer } from './fitness.ts';
-import { databaseOf } from './names.ts';
 import type { Session } from './port.ts';
 import { readRow, refusalOf, type ServerRow, underRow } from './row.ts';
 import { ANSWER_LIMIT_MS, SESSION_SETTINGS } from './shared-sessions.ts';
@@ -43,12 +41,6 @@ export async function ensureRow(db: Database): Promise<Outcome<ServerRow>> {
   await db.session.query(`DO ${literal(block)}`);
   const row = await readRow(db);
   return row === null ? refusalOf(db, 'no-row') : ok(row);
-}
-
-/** Creates a database of the state's owner, to which only the state's roles may connect. */
-export async function createDatabase(session: Session, state: StateContract, name: string): Promise<void> {
-  await session.query(`CREATE DATABASE ${identifier(name)} OWNER ${identifier(databaseOf(state))}`);
-  await session.query(`REVOKE ALL ON DATABASE ${identifier(name)} FROM PUBLIC`);
 }
 
 /** Creates whatever the server lacks of the state. A repeat finishes an interrupted call. */

@@ -1,3 +1,4 @@
+import type { LeaseRow } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { identifier, inSession, literal, orRefusal } from './connection.ts';
@@ -9,9 +10,16 @@ import {
   dropSide,
   endSessions,
   foreignRolesIn,
-  ownedDatabases,
   sideDatabaseOf,
+  sideDatabases,
 } from './side-databases.ts';
+
+/** Dropping a database may wait for a checkpoint. */
+const ANSWER_LIMIT_MS = 120_000;
+
+type RestoredRow = Pick<LeaseRow, 'epoch' | 'stateSchema'>;
+
+const rename = (from: string, to: string): string => `ALTER DATABASE ${identifier(from)} RENAME TO ${identifier(to)};`;
 
 /** One restore of a state's database. The server holds all its progress, so each step can be repeated after a crash. */
 export class DatabaseRestore {
@@ -40,11 +48,26 @@ export class DatabaseRestore {
     });
   }
 
+  /** The schema of a database that the server still has from an earlier start, or else `null`. */
+  async survivingSchema(): Promise<Outcome<string | null>> {
+    const known = await this.#servers.ensureRow(this.#state);
+    if (!known.ok) return known;
+    return onServer(this.#servers, this.#state, async (session) => {
+      const query = `SELECT state_schema FROM idunn.lease, pg_database
+        WHERE state_id = $1 AND claim IS NOT NULL AND datname = $2`;
+      const [row] = await session.query<{ state_schema: string }>(query, [
+        this.#state.stateId,
+        databaseOf(this.#state),
+      ]);
+      return ok(row?.state_schema ?? null);
+    });
+  }
+
   /** Loads a dump into a new database, and returns warnings. The state's own database is not touched. */
   async load(file: string | null, signal: AbortSignal): Promise<Outcome<readonly string[]>> {
     const state = this.#state;
     const row = await this.#servers.ensureRow(state);
-    const cleared = row.ok ? await dropSides(this.#servers, state, 'incoming') : row;
+    const cleared = row.ok ? await dropIncoming(this.#servers, state) : row;
     const url = cleared.ok ? await this.#servers.adminUrl(state) : cleared;
     if (!url.ok) return url;
     return loadDatabase(url.value, { state, name: this.#incoming, file, signal }).catch((error: unknown) => {
@@ -55,25 +78,34 @@ export class DatabaseRestore {
   }
 
   /** Renames both databases and raises the epoch, in one transaction. Every role must be locked out. */
-  swap({ epoch, stateSchema }: { readonly epoch: number; readonly stateSchema: string }): Promise<Outcome<unknown>> {
+  swap(row: RestoredRow): Promise<Outcome<unknown>> {
     const state = this.#state;
     const own = databaseOf(state);
-    const rename = (from: string, to: string): string =>
-      `ALTER DATABASE ${identifier(from)} RENAME TO ${identifier(to)};`;
     return onServer(this.#servers, state, async (session) => {
-      const exists = (await ownedDatabases(session, state)).includes(own);
-      if (exists) await copySettings(session, state, this.#incoming);
-      if (exists) await endSessions(session, own);
-      const body = `BEGIN
-        UPDATE idunn.lease SET epoch = ${epoch}, activation = NULL, release = NULL, nonce = NULL, fencing = false,
-          state_schema = ${literal(stateSchema)}, restored = ${literal(this.#id)}
-          WHERE state_id = ${literal(state.stateId)} AND epoch <= ${epoch};
-        IF NOT FOUND THEN RAISE 'the lease has moved since the restore began'; END IF;
-        ${exists ? rename(own, this.#replaced) : ''} ${rename(this.#incoming, own)}
-      END`;
-      // One statement, so that a daemon that is cut off holds no lock.
-      return ok(await session.query(`SET LOCAL synchronous_commit = on; DO ${literal(body)}`));
+      const placing = rename(this.#incoming, own);
+      if ((await session.query('SELECT FROM pg_database WHERE datname = $1', [own])).length === 0)
+        return this.#commit(session, row, placing);
+      await copySettings(session, state, this.#incoming);
+      await endSessions(session, own);
+      return this.#commit(session, row, rename(own, this.#replaced) + placing);
     });
+  }
+
+  /** In the place of `swap`, for a restore of only the files. */
+  keep(row: RestoredRow): Promise<Outcome<unknown>> {
+    return onServer(this.#servers, this.#state, (session) => this.#commit(session, row, ''));
+  }
+
+  async #commit(session: Session, { epoch, stateSchema }: RestoredRow, renames: string): Promise<Outcome<unknown>> {
+    const body = `BEGIN
+      UPDATE idunn.lease SET epoch = ${epoch}, activation = NULL, release = NULL, nonce = NULL,
+        state_schema = ${literal(stateSchema)}, restored = ${literal(this.#id)}
+        WHERE state_id = ${literal(this.#state.stateId)} AND epoch <= ${epoch};
+      IF NOT FOUND THEN RAISE 'the lease has moved since the restore began'; END IF;
+      ${renames}
+    END`;
+    // One message, so that a daemon that is cut off holds no lock.
+    return ok(await session.query(`SET LOCAL synchronous_commit = on; DO ${literal(body)}`));
   }
 
   /** Whether `swap` has committed. Waits for one that a dead daemon left running. */
@@ -92,7 +124,7 @@ export class DatabaseRestore {
     return onServer(this.#servers, this.#state, async (session) => {
       // The service need not wait for a drop that fails: the answer then names the database.
       if (!keepsOld) await dropSide(session, this.#replaced).catch(() => {});
-      const isKept = (await ownedDatabases(session, this.#state)).includes(this.#replaced);
+      const isKept = (await sideDatabases(session, this.#state)).includes(this.#replaced);
       return ok(isKept ? [`the database ${this.#replaced}`] : []);
     });
   }
@@ -103,19 +135,13 @@ export class DatabaseRestore {
   }
 }
 
-/** Drops the databases that earlier restores left. */
-export function dropSides(
-  servers: PostgresServers,
-  state: StateContract,
-  ...sides: readonly ('incoming' | 'replaced')[]
-): Promise<Outcome<unknown>> {
-  return onServer(servers, state, async (session) => {
-    for (const side of sides) {
-      for (const name of await ownedDatabases(session, state, side)) await dropSide(session, name);
-    }
+/** Drops the databases that earlier restores loaded and never used. */
+export const dropIncoming = (servers: PostgresServers, state: StateContract): Promise<Outcome<unknown>> =>
+  onServer(servers, state, async (session) => {
+    const isIncoming = (name: string): boolean => /^_incoming_[0-9a-f]{8}$/.test(name.slice(databaseOf(state).length));
+    for (const name of (await sideDatabases(session, state)).filter(isIncoming)) await dropSide(session, name);
     return ok(null);
   });
-}
 
 async function onServer<T>(
   servers: PostgresServers,
@@ -123,5 +149,5 @@ async function onServer<T>(
   work: (session: Session) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
   const url = await servers.adminUrl(state);
-  return url.ok ? orRefusal(() => inSession(url.value, work)) : url;
+  return url.ok ? orRefusal(() => inSession(url.value, work, { answerLimitMs: ANSWER_LIMIT_MS })) : url;
 }

@@ -10,6 +10,7 @@ type Side = 'incoming' | 'replaced';
 
 /** The SQLSTATE for a template with another encoding or locale. */
 const TEMPLATE_DIFFERS = '22023';
+const NO_PRIVILEGE = '42501';
 /** Whether Idunn may end a session of `pg_stat_activity`. */
 const MAY_END = `(pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')
   AND usesysid NOT IN (SELECT oid FROM pg_roles WHERE rolsuper))`;
@@ -17,13 +18,11 @@ const MAY_END = `(pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backe
 export const sideDatabaseOf = (state: StateContract, side: Side, restore: string): string =>
   `${databaseOf(state)}_${side}_${createHash('sha256').update(restore).digest('hex').slice(0, 8)}`;
 
-/** The databases of the state's owner. Of a `side`, only those that restores made. */
-export async function ownedDatabases(session: Session, state: StateContract, side?: Side): Promise<readonly string[]> {
-  const rows = await session.query<{ datname: string }>(
-    'SELECT datname FROM pg_database WHERE pg_get_userbyid(datdba) = $1 AND datname ~ $2',
-    [databaseOf(state), side === undefined ? '' : `_${side}_[0-9a-f]{8}$`],
-  );
-  return rows.map(({ datname }) => datname);
+/** The databases that restores and a ladder's loads have left beside the state's own. */
+export async function sideDatabases(session: Session, state: StateContract): Promise<readonly string[]> {
+  const query = `SELECT datname FROM pg_database WHERE pg_get_userbyid(datdba) = $1 AND starts_with(datname, $1)
+    AND substr(datname, length($1) + 1) ~ '^_(incoming|replaced|previous)(_[0-9a-f]{8})?$'`;
+  return (await session.query<{ datname: string }>(query, [databaseOf(state)])).map(({ datname }) => datname);
 }
 
 const asText = (session: Session): TextSession => ({
@@ -50,8 +49,14 @@ export async function createLike(
 }
 
 /** Gives a database the privileges, limit and settings of the state's own. */
-export const copySettings = (session: Session, state: StateContract, name: string): Promise<void> =>
-  liken(asText(session), name, databaseOf(state));
+export async function copySettings(session: Session, state: StateContract, name: string): Promise<void> {
+  const perform = (statement: string): Promise<unknown> =>
+    session.query(statement).catch((error: unknown) => {
+      // What only a superuser can set must not keep the data from coming back.
+      if (!hasSqlState(error, NO_PRIVILEGE)) throw error;
+    });
+  await liken({ ...asText(session), perform }, name, databaseOf(state));
+}
 
 /** Ends the sessions that Idunn may end. A rename or a drop then waits for them by itself. */
 export async function endSessions(session: Session, database: string): Promise<void> {

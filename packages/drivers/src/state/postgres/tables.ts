@@ -2,6 +2,7 @@
  * Idunn's tables, in the database of its own URL.
  *
  * `lease` has one row for each state. `identity` is random, and tells this row from one on another server (I15).
+ * `restored` is the id of the last restore that raised the epoch.
  *
  * `role` lists each role that was ever opened or locked. Its status only moves forward (P2): `open`, `locked`, `ended`
  * (it has no session), `dropped`. `epoch` is the lease's epoch when the role was opened or locked.
@@ -18,6 +19,7 @@ export const CREATE_TABLES = `
     release text,
     state_schema text NOT NULL,
     nonce text,
+    restored text,
     claim jsonb
   );
   CREATE TABLE IF NOT EXISTS idunn.role (

@@ -1,0 +1,176 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { noPostgres, sqlAt, startPostgres, type TestPostgres } from '@idunn/drivers/testing';
+import { endFleet } from '../../scripts/lib/end-fleet.mjs';
+import { type Fleet, makeFleet } from './lib/fleet.ts';
+import { needsGroups } from './lib/groups.ts';
+import { NO_MINIO, startMinio } from './lib/minio.ts';
+import { addOrders, COMPATIBLE, type OrdersOptions } from './lib/orders.ts';
+import { makeFleetWithAgent } from './lib/routed-agent.ts';
+import { until } from './lib/until.ts';
+
+const skip = needsGroups || noPostgres();
+
+async function ordersIn(t: TestContext, fleet: Fleet, server: TestPostgres, options?: OrdersOptions) {
+  const orders = await addOrders(fleet, server.url, options);
+  async function idunn(...words: string[]): Promise<string> {
+    const { code, out, err } = await fleet.idunn(...words);
+    t.diagnostic(`$ idunn ${words.join(' ')}\n${err}${out}`);
+    assert.equal(code, 0, err + out);
+    return out;
+  }
+  const ask = async (path: string, method = 'GET'): Promise<unknown> =>
+    (await fetch(orders.url + path, { method, headers: { connection: 'close' } })).json();
+  return {
+    ...orders,
+    fleet,
+    idunn,
+    order: () => ask('/', 'POST'),
+    count: async () => ((await ask('/orders')) as { part: string }[]).filter(({ part }) => part === 'web').length,
+    backUp: async (): Promise<string> => JSON.parse(await idunn('backup', 'orders', '--json')).file,
+  };
+}
+
+async function newOrders(t: TestContext, server: TestPostgres, options?: OrdersOptions) {
+  const fleet = await makeFleet(t);
+  const daemon = await fleet.daemon();
+  return { ...(await ordersIn(t, fleet, server, options)), daemon };
+}
+
+const urlOf = (server: TestPostgres, database: string): string => server.superuserUrl.replace(/postgres$/, database);
+const databasesOf = (server: TestPostgres) =>
+  sqlAt(server.url, "SELECT datname FROM pg_database WHERE datname ~ '^orders' ORDER BY 1");
+
+test('a PostgreSQL app is backed up, restored, copied down a ladder and removed', { skip }, async (t) => {
+  await using server = await startPostgres();
+  const { fleet, daemon, idunn, order, count, backUp } = await newOrders(t, server, {
+    state: 'backup_schedule = "0 3 * * *"',
+  });
+  await idunn('up', 'orders');
+  await order();
+  const file = await backUp();
+  await order();
+  assert.match(await idunn('backup', 'orders', '--verify', file), /stores +the PostgreSQL database/);
+  await until(
+    () => idunn('backup', 'orders', '--list'),
+    (list) => list.includes('_scheduled.tar.gz'),
+  );
+  await idunn('backup', '--fleet');
+
+  await t.test('a restore outlives the daemon, and can be undone', async () => {
+    const restore = ['restore', 'orders', '--from', file, '--operation-id', 'op-restore'];
+    await fleet.idunn(...restore, '--detach');
+    await until(
+      () => databasesOf(server),
+      ({ length }) => length > 1,
+    );
+    process.kill(daemon, 'SIGKILL');
+    await fleet.daemon();
+    await idunn(...restore);
+    assert.equal(await count(), 1);
+    const [replaced = ''] = /\S+_replaced\.tar\.gz/.exec(await idunn('backup', 'orders', '--list')) ?? [];
+    await idunn('restore', 'orders', '--from', replaced);
+    assert.equal(await count(), 2);
+    assert.deepEqual(await databasesOf(server), ['orders']);
+  });
+
+  const qa = await newOrders(t, server, { state: 'id = "orders-qa"', overlap: false });
+  await t.test('a dump becomes the data of a target that has never run', async () => {
+    const dump = join(qa.fleet.work, 'orders.dump');
+    execFileSync(join(server.bin, 'pg_dump'), ['-Fc', '-f', dump, urlOf(server, 'orders')]);
+    await qa.migrate(COMPATIBLE);
+    await qa.idunn('restore', 'orders', '--from', dump);
+    await qa.idunn('up', 'orders');
+    assert.equal(await qa.count(), 2);
+  });
+
+  await t.test('a ladder copies the data down, and the lower build migrates it', async () => {
+    await sqlAt(server.superuserUrl, `CREATE ROLE ladder LOGIN CREATEDB PASSWORD 'rung' IN ROLE orders, "orders-qa"`);
+    await writeFile(join(fleet.work, 'pgpass'), '*:*:*:ladder:rung\n', { mode: 0o600 });
+    const login = { host: '127.0.0.1', port: server.port, user: 'ladder', password_file: 'pgpass' };
+    const neutralise = [{ what: 'notes', statement: "UPDATE orders SET note = 'hidden'" }];
+    const place = ({ directory }: Fleet, database: string) => ({
+      runs: { kind: 'idunn', fleet: directory },
+      data: {
+        kind: 'postgres',
+        description: 'orders',
+        standstill: 'sleep',
+        target: 'orders',
+        database,
+        neutralise,
+        ...login,
+      },
+    });
+    const slots = [
+      { name: 'qa', namespace: qa.fleet.id, role: 'qa', guarded: false, promotes_to: ['live'] },
+      { name: 'live', namespace: fleet.id, role: 'production', guarded: true },
+    ];
+    const places = { audit: 'audit.log', slots: { qa: place(qa.fleet, 'orders-qa'), live: place(fleet, 'orders') } };
+    await writeFile(join(fleet.work, 'ladder.yaml'), JSON.stringify({ apiVersion: 'idunn.ladder/v1', slots }));
+    await writeFile(join(fleet.work, 'places.yaml'), JSON.stringify({ apiVersion: 'idunn.places/v1', ...places }));
+    await order();
+    await idunn('ladder', 'copy', 'live', 'qa', '--confirm', 'qa', '--ladder', join(fleet.work, 'ladder.yaml'));
+    await qa.order();
+    assert.equal(await qa.count(), 4);
+    const first = await sqlAt(urlOf(server, 'orders-qa'), 'SELECT note, coupon FROM orders ORDER BY id LIMIT 1');
+    assert.deepEqual(first, ['hidden']);
+  });
+
+  await t.test('a removal locks every role, and drops the database only if told to', async () => {
+    await qa.idunn('remove', 'orders', '--confirm', 'orders', '--delete-state', '--backup');
+    assert.match(await idunn('remove', 'orders', '--confirm', 'orders'), /orders +the PostgreSQL database/);
+    assert.deepEqual(await databasesOf(server), ['orders']);
+    const left = "SELECT rolname FROM pg_roles WHERE rolname ~ '^orders-qa' OR rolname ~ '^orders' AND rolcanlogin";
+    assert.deepEqual(await sqlAt(server.url, left), []);
+  });
+});
+
+test('the bucket brings a database back, but never over one that survived', { skip: skip || NO_MINIO }, async (t) => {
+  await using server = await startPostgres();
+  const minio = await startMinio(t);
+  const safe = await mkdtemp('/tmp/idunn-key-');
+  t.after(() => rm(safe, { recursive: true }));
+  const { fleet, idunn, order, count } = await newOrders(t, server);
+  const access = [minio.url, '--key', join(safe, 'key'), '--credentials-file', minio.credentialsFile];
+  async function loseMachine(): Promise<void> {
+    await idunn('offsite', 'backup');
+    await order();
+    await endFleet({ fleet: fleet.directory, runtime: fleet.runtime, graceMs: 0 });
+    execFileSync('chmod', ['-R', 'u+w', fleet.work]);
+    for (const name of await readdir(fleet.work)) await rm(join(fleet.work, name), { recursive: true });
+  }
+  const recover = () => idunn('offsite', 'restore', ...access, '--yes', '--no-setup');
+  await idunn('up', 'orders');
+  await idunn('offsite', 'init', ...access);
+  await loseMachine();
+  await recover();
+  assert.equal(await count(), 1);
+
+  await loseMachine();
+  await sqlAt(server.superuserUrl, 'DROP DATABASE orders WITH (FORCE)');
+  const roles = await sqlAt(server.url, "SELECT rolname FROM pg_roles WHERE rolname ~ '^orders'");
+  await sqlAt(server.url, `DROP SCHEMA idunn CASCADE; DROP ROLE ${roles.join()}`);
+  await recover();
+  assert.equal(await count(), 1);
+});
+
+test('an agent backs up a database, and restores it after it was dropped', { skip }, async (t) => {
+  await using server = await startPostgres();
+  const raven = await makeFleetWithAgent(t);
+  await raven.add();
+  const { fleet, idunn, order, count, backUp } = await ordersIn(t, raven.fleet, server);
+  await raven.place('orders');
+  await raven.grant(['orders'], ['route', 'secrets', 'migrations', 'backups', 'restore'], [join(fleet.work, 'orders')]);
+  await raven.start();
+  await idunn('up', 'orders');
+  await order();
+  const file = await backUp();
+  await idunn('backup', 'orders', '--verify', file);
+  await sqlAt(server.superuserUrl, 'DROP DATABASE orders WITH (FORCE)');
+  await idunn('restore', 'orders', '--from', file);
+  assert.equal(await count(), 1);
+  assert.match(await idunn('remove', 'orders', '--confirm', 'orders'), /orders +the PostgreSQL database/);
+});
