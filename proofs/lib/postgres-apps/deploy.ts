@@ -1,4 +1,4 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { OutcomeEvent } from '@idunn/client';
 import { startPostgres } from '@idunn/drivers/testing';
@@ -48,8 +48,7 @@ export async function* deployments(
   await fleet.daemon();
   await idunn('init', '--repository', repository, '--target', name, '--port', `${portOf(fleet)}`);
   commit(repository, 'Say how the app is deployed');
-  await writeFile(join(fleet.work, 'url'), server.url);
-  await idunn('secret', 'set', name, 'postgres', '--from-file', join(fleet.work, 'url'));
+  await fleet.client.setSecrets(name, { secrets: [{ name: 'postgres', value: btoa(server.url) }] });
   await idunn('up', name);
 
   const written: string[] = [];
