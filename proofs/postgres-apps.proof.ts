@@ -23,7 +23,7 @@ export const proof: Proof = {
     for (const [name, app] of Object.entries(APPS).filter(([one]) => names.includes(one))) {
       const failure = await withScope(async (scope) => {
         if (!isOnPath(app.needs)) throw new Error(`${app.needs} is not on PATH`);
-        for await (const one of deployments(scope, name, app, versions)) {
+        for await (const one of deployments(scope, app, versions)) {
           done.push({ ...one, app: name });
           note(`${name}, ${lineOf(one)}`);
         }

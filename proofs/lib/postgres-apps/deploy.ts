@@ -10,6 +10,7 @@ import { commit, workspaceAt } from '../real-apps/workspace.ts';
 import { portOf } from '../stage.ts';
 import { FIRST, FIRST_TABLE, type PostgresApp, type Version } from './versions.ts';
 
+const TARGET = 'notes';
 const RECORDS = recordsAt('/notes');
 
 /** One `up` or `rollback` under load. */
@@ -26,7 +27,6 @@ export interface Deployment extends Tally {
 /** Takes an app live by `init`, one secret and `up`. Then deploys each version under writes, with default settings. */
 export async function* deployments(
   scope: Scope,
-  name: string,
   app: PostgresApp,
   versions: readonly Version[],
 ): AsyncGenerator<Deployment> {
@@ -36,7 +36,7 @@ export async function* deployments(
     const { code, out, err } = await fleet.idunn(...words);
     if (code !== 0) throw new Error(`idunn ${words[0]} ended with ${code}:\n${out}${err}`);
   };
-  const repository = join(fleet.work, name);
+  const repository = join(fleet.work, TARGET);
   const workspace = workspaceAt(repository);
   await mkdir(repository);
   git(repository, 'init', '--quiet', '--initial-branch=main');
@@ -46,16 +46,16 @@ export async function* deployments(
   // The app takes the port of ghostlight, which is never deployed here.
   await fleet.bind((text) => text.replace(`port = ${portOf(fleet)} `, `port = ${portOf(fleet) - 1} `));
   await fleet.daemon();
-  await idunn('init', '--repository', repository, '--target', name, '--port', `${portOf(fleet)}`);
+  await idunn('init', '--repository', repository, '--target', TARGET, '--port', `${portOf(fleet)}`);
   commit(repository, 'Say how the app is deployed');
-  await fleet.client.setSecrets(name, { secrets: [{ name: 'postgres', value: btoa(server.url) }] });
-  await idunn('up', name);
+  await fleet.client.setSecrets(TARGET, { secrets: [{ name: 'postgres', value: btoa(server.url) }] });
+  await idunn('up', TARGET);
 
   const written: string[] = [];
   async function measured(command: string, change: string, expected: string): Promise<Deployment> {
     let last = '';
     const tally = await underLoad(fleet.url, RECORDS, async () => {
-      last = (await fleet.idunn(command, name, '--json')).out.trim().split('\n').at(-1) ?? '';
+      last = (await fleet.idunn(command, TARGET, '--json')).out.trim().split('\n').at(-1) ?? '';
     });
     const { migration, refusal, requests } = JSON.parse(last) as OutcomeEvent;
     if (refusal !== null && !expected.startsWith(refusal.code)) throw new Error(`${change}: ${last}`);
@@ -79,8 +79,8 @@ export async function* deployments(
     const back = breaks ? summary('contract-breaking', false, number) : summary('overlap', false, number - 1);
     yield await measured('rollback', `rollback of the ${change}`, back);
   }
-  await idunn('verify', name);
-  await idunn('down', name);
+  await idunn('verify', TARGET);
+  await idunn('down', TARGET);
 }
 
 const summary = (way: string, hasBackup: boolean, version: number): string =>

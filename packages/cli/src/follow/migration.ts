@@ -28,19 +28,17 @@ export function migrationOutcome(event: OutcomeEvent, hasRun: boolean = false): 
   const { migration, outcome } = event;
   // The refusal describes the state then.
   if (outcome === 'operator-required') return [];
-  if (migration?.database !== undefined) return databaseLines(migration, event, hasRun).map(printable);
+  if (migration?.database !== undefined) return databaseLines(migration).map(printable);
   const isUndone = /^(?:aborted|cancelled|expired|rolled-back)$/.test(outcome);
   return [...(migration ? stateLines(migration, event) : []), ...(hasRun && isUndone ? [UNMANAGED_DATA] : [])];
 }
 
-function databaseLines(migration: Migration, { outcome }: OutcomeEvent, hasRun: boolean): string[] {
-  const { step, backup, tookMs } = migration;
+/** After a failure without a restore, the refusal says what the database keeps. */
+function databaseLines(migration: Migration): string[] {
+  const { step, backup } = migration;
   const rows = [...findingRows(migration), ...(backup === null ? [] : [['backup', backup] as const])];
   const lines = rows.map(([label, text]) => `  ${label.padEnd(13)}${text}`);
-  if (outcome === 'admitted') return lines;
-  if (step === 'restored' && backup !== null) return [...lines, 'The database is restored from that backup.'];
-  const mayHaveWritten = hasRun || step !== 'rehearsed' || tookMs !== null;
-  return mayHaveWritten ? [...lines, 'Nothing was restored: the database keeps every change and write.'] : lines;
+  return step === 'restored' && backup !== null ? [...lines, 'The database is restored from that backup.'] : lines;
 }
 
 function stateLines(migration: Migration, { outcome }: OutcomeEvent): string[] {

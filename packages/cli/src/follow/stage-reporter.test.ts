@@ -166,6 +166,6 @@ test('a PostgreSQL deployment says what the copy showed, and what a failure left
   assert.match(await shown({ breaksOld: ['note.body is gone'] }, {}), /must stop first: note.body is gone/);
   assert.match(await shown({ changesState: false }, { backup: null }), /changed nothing on a copy of the database$/);
   const failed = { outcome: 'aborted', refusal: FAILED };
-  assert.match(await shown({}, { overlap: true, step: 'backed-up' }, failed), /Nothing was restored/);
+  assert.doesNotMatch(await shown({}, { overlap: true, step: 'backed-up' }, failed), /restored|touched/);
   assert.match(await shown({}, { step: 'restored' }, failed), /restored from that backup/);
 });
