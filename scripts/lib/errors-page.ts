@@ -11,6 +11,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   offsite: 'Off-site backups',
   'static releases': 'Static releases',
   migrations: 'Migrations',
+  postgres: 'PostgreSQL',
   graph: 'Dependencies',
   batches: 'Batches and scheduled deployments',
   replicas: 'Replicas',

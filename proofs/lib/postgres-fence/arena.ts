@@ -35,7 +35,11 @@ export async function swappedWith(
   intercept: Intercept,
 ): Promise<void> {
   const { lease } = withPostgres(createSqliteLease(), { ...options, intercept });
-  await swapped({ lease, state }, move).finally(() => lease.close());
+  try {
+    await swapped({ lease, state }, move);
+  } finally {
+    await lease.close();
+  }
 }
 
 /** One handover under load. The site's holder writes, `fence` moves the lease, and a superuser counts the rows. */

@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
-import pg from 'pg';
+import { Client } from 'pg';
 
 export interface BuildOrders {
   readonly url: string;
@@ -16,14 +16,14 @@ export interface BuildOrders {
 const [{ url, activation, writers, delaysLogin }] = (await once(process, 'message')) as [BuildOrders];
 const INSERT = `INSERT INTO writes SELECT '${activation}'`;
 let isFenced = false;
-const fenced = once(process, 'message').then(() => {
+const fenced = once(process, 'message').finally(() => {
   isFenced = true;
 });
 process.on('disconnect', () => process.exit(1));
 
-async function connected(work: (client: pg.Client) => Promise<unknown>, options?: string): Promise<void> {
+async function connected(work: (client: Client) => Promise<unknown>, options?: string): Promise<void> {
   // PgBouncer keeps the clients of a locked role waiting.
-  const client = new pg.Client({
+  const client = new Client({
     connectionString: url,
     options,
     connectionTimeoutMillis: 10_000,

@@ -184,6 +184,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     rule: 'write',
     because: 'keeps the owner claim beside a state',
   },
+  { path: `${drivers}/state/postgres/marker.ts`, rule: 'write', because: 'keeps the marker of a database' },
   { path: `${drivers}/state/sqlite-lease/marker-file.ts`, rule: 'write', because: 'keeps the marker of a state' },
   { path: `${drivers}/state/sqlite-lease/state-marks.ts`, rule: 'write', because: 'makes the root of a new state' },
   { path: `${drivers}/state/sqlite-lease/store-connection.ts`, rule: 'write', because: 'opens stores' },

@@ -19,7 +19,7 @@ import {
 import { type IncarnationKey, type ObserverRequest, SILENCE_MS } from '@idunn/readiness';
 import { Correlations } from './correlations.ts';
 import { MAX_REQUESTS, RECONNECT_FROM_MS, RECONNECT_TO_MS, REQUEST_LIMIT_MS } from './limits.ts';
-import { type ObserverSelf, type ObserverWord, Session } from './session.ts';
+import { type ObserverSelf, ObserverSession, type ObserverWord } from './session.ts';
 
 export interface ObserverLinkOptions {
   /** The observer's stable `link.sock`. */
@@ -61,7 +61,7 @@ export function createObserverLink(options: ObserverLinkOptions): ObserverDriver
   const correlations = new Correlations();
   const waiting = new Map<string, Waiting>();
   const listeners: ((event: ObserverEvent) => void)[] = [];
-  let link: { socket: Socket; session: Session; self: ObserverSelf | null; up: boolean } | null = null;
+  let link: { socket: Socket; session: ObserverSession; self: ObserverSelf | null; up: boolean } | null = null;
   let waitMs = RECONNECT_FROM_MS;
   let cancelReconnect: (() => void) | null = null;
   let cancelSilence: (() => void) | null = null;
@@ -90,7 +90,7 @@ export function createObserverLink(options: ObserverLinkOptions): ObserverDriver
     });
     socket.once('connect', () => {
       heardAtMs = clock.monotonicMs();
-      const session = new Session(socket, { ...options, observer }, (word) => hear(socket, word));
+      const session = new ObserverSession(socket, { ...options, observer }, (word) => hear(socket, word));
       link = { socket, session, self: null, up: false };
       watchSilence(socket);
     });

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { type Envelope, type Json, type SigningKey, signEnvelope } from '@idunn/kernel';
 import { LINK_SCHEMAS, type LinkLineType } from '@idunn/readiness';
 import { audience, authorityKey, foreignKey, observerKey, sampleWorkload, verifierOf } from '@idunn/readiness/testing';
-import { type ObserverWord, Session } from './session.ts';
+import { ObserverSession, type ObserverWord } from './session.ts';
 
 const ghost = sampleWorkload({ target: 'ghostlight' });
 const odin = sampleWorkload({ target: 'observer', stateful: false });
@@ -29,7 +29,7 @@ function open(name = 'session') {
     ids,
     log: (text: string) => dropped.push(text),
   };
-  const session = new Session(socket, options, (word) => words.push(word));
+  const session = new ObserverSession(socket, options, (word) => words.push(word));
   const receive = (line: string) => void socket.emit('data', Buffer.from(line));
   const challenge = () => sent[0]?.payload['challenge'] as string;
   return { session, words, dropped, sent, receive, challenge };

@@ -74,7 +74,7 @@ export interface SessionOptions {
  * One connection to the observer. It opens with a fresh challenge. Messages after the signed welcome must have rising
  * sequence numbers, so none can be replayed from an earlier connection (I5).
  */
-export class Session {
+export class ObserverSession {
   readonly #socket: SessionSocket;
   readonly #options: SessionOptions;
   readonly #challenge: string;

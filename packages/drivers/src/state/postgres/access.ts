@@ -9,7 +9,7 @@ import type { Session } from './port.ts';
 import { SharedSessions } from './shared-sessions.ts';
 import { type ConnectionSettings, formatUrl } from './url.ts';
 
-export interface PostgresOptions {
+export interface ServerAccessOptions {
   readonly fleet: string;
   /** The host's key. The roles' passwords are derived from it, so none is stored. */
   readonly key: Pick<SigningKey, 'privateKey'>;
@@ -20,7 +20,7 @@ export interface PostgresOptions {
 }
 
 /** One state's database, as Idunn manages it from its own. */
-export interface Database extends Pick<PostgresOptions, 'fleet' | 'clock'> {
+export interface StateDatabase extends Pick<ServerAccessOptions, 'fleet' | 'clock'> {
   readonly state: StateContract;
   readonly store: PostgresStore;
   /** The name of the database and of its owner. */
@@ -32,16 +32,16 @@ export interface Database extends Pick<PostgresOptions, 'fleet' | 'clock'> {
   passwordOf(role: string): string;
 }
 
-export type Work<T> = (db: Database) => Promise<Outcome<T>>;
+type Work<T> = (db: StateDatabase) => Promise<Outcome<T>>;
 
 /** Finds a state's server, and turns the server's failures into refusals. */
-export class DatabaseAccess {
-  readonly #options: PostgresOptions;
+export class ServerAccess {
+  readonly #options: ServerAccessOptions;
   readonly #urls: AdminUrls;
   readonly #sessions: SharedSessions;
   readonly #turns = new Turns();
 
-  constructor(options: PostgresOptions) {
+  constructor(options: ServerAccessOptions) {
     this.#options = options;
     this.#urls = new AdminUrls(options.secrets, options.clock);
     this.#sessions = new SharedSessions(options.secrets.timers);
@@ -68,7 +68,7 @@ export class DatabaseAccess {
     return this.#sessions.close();
   }
 
-  #databaseOf(state: StateContract, admin: ConnectionSettings): Database {
+  #databaseOf(state: StateContract, admin: ConnectionSettings): StateDatabase {
     const { fleet, key, clock, secrets, intercept } = this.#options;
     const session = this.#sessions.of(formatUrl(admin));
     return {

@@ -1,6 +1,6 @@
 import type { LeasePort, OwnerClaim } from '@idunn/authority';
 import { type Evidence, type Outcome, ok, seen } from '@idunn/kernel';
-import type { Database } from './access.ts';
+import type { StateDatabase } from './access.ts';
 import { literal } from './connection.ts';
 import { readMarker, writeMarker } from './marker.ts';
 import { readRow, refusalOf, stopIf, underRow } from './row.ts';
@@ -11,7 +11,7 @@ const hasSameOwner = (one: OwnerClaim, other: OwnerClaim | null): boolean =>
   one.fleet === other?.fleet && one.target === other.target;
 
 /** A foreign claim comes first, the server's before the file's. Of two own claims, the later one counts. */
-export async function readClaim(db: Database, files: LeasePort): Promise<Evidence<OwnerClaim>> {
+export async function readClaim(db: StateDatabase, files: LeasePort): Promise<Evidence<OwnerClaim>> {
   const [row, file] = await Promise.all([readRow(db), files.readClaim(db.state)]);
   if (file.kind === 'unknown' || !row?.claim) return file;
   if (file.kind === 'absent' || row.claim.fleet !== db.fleet) return seen(row.claim);
@@ -21,7 +21,7 @@ export async function readClaim(db: Database, files: LeasePort): Promise<Evidenc
 
 /** Writes the server's claim by the rule of `LeasePort.writeClaim`. Returns the `over` for the file's claim. */
 export async function claimServer(
-  db: Database,
+  db: StateDatabase,
   files: LeasePort,
   claim: OwnerClaim,
   over: OwnerClaim | null,

@@ -20,7 +20,7 @@ export function literal(value: string | number | null): string {
 }
 
 /** A failed connection or statement. It holds neither the URL nor the statement, since both may have a password. */
-export class PostgresError extends Error {
+export class SqlError extends Error {
   /** The SQLSTATE; `null` if the server did not answer. */
   readonly code: string | null;
 
@@ -33,32 +33,32 @@ export class PostgresError extends Error {
 }
 
 export const hasSqlState = (error: unknown, ...codes: readonly string[]): boolean =>
-  error instanceof PostgresError && codes.includes(error.code ?? '');
+  error instanceof SqlError && codes.includes(error.code ?? '');
 
-/** Turns a `PostgresError` into a refusal. */
+/** Turns a `SqlError` into a refusal. */
 export async function orRefusal<T>(work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
   try {
     return await work();
   } catch (error) {
-    if (!(error instanceof PostgresError)) throw error;
+    if (!(error instanceof SqlError)) throw error;
     return refused(
       refusal(UNFIT.test(error.code ?? '') ? 'postgres-unfit' : 'postgres-unavailable', `${error.message}.`),
     );
   }
 }
 
-export interface Connection extends Session {
+export interface SqlConnection extends Session {
   isOpen(): boolean;
   close(): Promise<void>;
 }
 
-export interface SessionOptions {
+interface SessionOptions {
   /** A statement without an answer for so long fails and closes the connection. The default is no limit. */
   readonly answerLimitMs?: number;
 }
 
 /**
- * Runs `work` on a new connection, and closes it. Throws `PostgresError`. A text without values may have several
+ * Runs `work` on a new connection, and closes it. Throws `SqlError`. A text without values may have several
  * statements: they form one transaction, and the last one gives the rows. A `bigint` arrives as a string.
  */
 export async function inSession<T>(
@@ -74,11 +74,11 @@ export async function inSession<T>(
   }
 }
 
-export async function connect(url: string, options: SessionOptions = {}): Promise<Connection> {
+export async function connect(url: string, options: SessionOptions = {}): Promise<SqlConnection> {
   const settings = parseUrl(url);
   if (settings === null) throw new Error('not a PostgreSQL URL with a user');
   const client = await logIn(settings, options).catch((error: unknown) => {
-    throw new PostgresError(settings, error);
+    throw new SqlError(settings, error);
   });
   const { stream } = client.connection;
   client.on('error', () => stream.destroy());
@@ -89,7 +89,7 @@ export async function connect(url: string, options: SessionOptions = {}): Promis
         const results: QueryResult | QueryResult[] = await client.query(text, [...values]);
         return [results].flat().at(-1)?.rows ?? [];
       } catch (error) {
-        const failure = new PostgresError(settings, error);
+        const failure = new SqlError(settings, error);
         if (failure.code === null) stream.destroy();
         throw failure;
       }
@@ -133,7 +133,7 @@ async function logIn(settings: ConnectionSettings, { answerLimitMs }: SessionOpt
       client.connection.stream.destroy();
       if (failure === undefined || messageOf(failure) === NO_TLS) failure = error;
       // The other way can only help if the server has no TLS, or if pg_hba.conf has no line for this way.
-      if (messageOf(error) !== NO_TLS && new PostgresError(settings, error).code !== '28000') break;
+      if (messageOf(error) !== NO_TLS && new SqlError(settings, error).code !== '28000') break;
     }
   }
   throw failure;

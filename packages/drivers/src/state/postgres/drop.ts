@@ -1,5 +1,5 @@
 import { type Outcome, ok } from '@idunn/kernel';
-import type { Database } from './access.ts';
+import type { StateDatabase } from './access.ts';
 import { hasSqlState, identifier, literal, orRefusal } from './connection.ts';
 import { lockOutAll } from './fence.ts';
 import { removeMarker } from './marker.ts';
@@ -16,7 +16,7 @@ const REMEMBERED_EPOCHS = 100;
  * Drops the roles that were locked out in an earlier epoch. The server would also drop a role that still has a session,
  * and nobody could then find that session by its name.
  */
-export async function dropOldRoles(db: Database): Promise<void> {
+export async function dropOldRoles(db: StateDatabase): Promise<void> {
   const text = `
     WITH held AS (SELECT epoch FROM idunn.lease WHERE state_id = $1), forgotten AS (
       DELETE FROM idunn.role WHERE state_id = $1 AND status = 'dropped' AND epoch < (TABLE held) - ${REMEMBERED_EPOCHS})
@@ -28,7 +28,7 @@ export async function dropOldRoles(db: Database): Promise<void> {
   }
 }
 
-async function dropRole(db: Database, name: string): Promise<void> {
+async function dropRole(db: StateDatabase, name: string): Promise<void> {
   const role = identifier(name);
   const drop = `DROP ROLE IF EXISTS ${role}; UPDATE idunn.role SET status = 'dropped' WHERE name = ${literal(name)}`;
   try {
@@ -42,7 +42,7 @@ async function dropRole(db: Database, name: string): Promise<void> {
 }
 
 /** The row goes last, so a repeat finishes an interrupted call. */
-export async function dropState(db: Database): Promise<Outcome<'dropped'>> {
+export async function dropState(db: StateDatabase): Promise<Outcome<'dropped'>> {
   const row = await readRow(db);
   if (row !== null) {
     const locked = await lockOutAll(db);

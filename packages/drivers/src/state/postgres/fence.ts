@@ -1,8 +1,8 @@
 import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
-import type { Database } from './access.ts';
+import type { StateDatabase } from './access.ts';
 import { hasSqlState, literal } from './connection.ts';
-import { listRole, lockRoles, type Role } from './roles.ts';
-import { describe, isForeign, refusalOf, stopIf, underRow, type Verdict } from './row.ts';
+import { type LoginRole, listRole, lockRoles } from './roles.ts';
+import { describe, isForeign, type RowVerdict, refusalOf, stopIf, underRow } from './row.ts';
 
 /** The deadline of a lock-out whose caller has none. */
 const LOCK_OUT_LIMIT_MS = 30_000;
@@ -18,7 +18,7 @@ const TERMINATE = `
   WHERE usename = ANY ($2) OR (datname = $1 AND usesysid IS NOT NULL AND usename IS NULL)`;
 const PREPARED = 'SELECT gid AS id FROM pg_prepared_xacts WHERE database = $1';
 
-async function idsOf(db: Database, text: string, ...values: readonly unknown[]): Promise<readonly string[]> {
+async function idsOf(db: StateDatabase, text: string, ...values: readonly unknown[]): Promise<readonly string[]> {
   return (await db.session.query<{ id: string }>(text, values)).map(({ id }) => id);
 }
 
@@ -26,7 +26,7 @@ async function idsOf(db: Database, text: string, ...values: readonly unknown[]):
  * Step 2: ends the sessions of all locked roles, and confirms that they are gone (P1). `untilMs` is monotonic. Idunn
  * never resolves a prepared transaction, since only its coordinator knows the outcome.
  */
-export async function endSessions(db: Database, untilMs: number): Promise<Outcome<'locked-out'>> {
+export async function endSessions(db: StateDatabase, untilMs: number): Promise<Outcome<'locked-out'>> {
   const listed = "SELECT name AS id FROM idunn.role WHERE state_id = $1 AND status = 'locked'";
   const locked = await idsOf(db, listed, db.state.stateId);
   if (locked.length === 0) return ok('locked-out');
@@ -46,9 +46,9 @@ export async function endSessions(db: Database, untilMs: number): Promise<Outcom
   return ok('locked-out');
 }
 
-/** Waits for what `list` finds now, and returns what is left at the deadline. What comes later belongs to open roles. */
+/** Waits for what `list` finds now, and returns what is left at the deadline. Later ones belong to open roles. */
 async function outlasting(
-  db: Database,
+  db: StateDatabase,
   untilMs: number,
   list: () => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
@@ -61,7 +61,7 @@ async function outlasting(
   return left;
 }
 
-const notProven = (db: Database, what: string, remedy: string): Outcome<never> =>
+const notProven = (db: StateDatabase, what: string, remedy: string): Outcome<never> =>
   refused(refusal('fence-not-proven', `${what} in the ${describe(db)} has not ended.`, { remedy }));
 
 export interface Locking {
@@ -73,7 +73,11 @@ export interface Locking {
 }
 
 /** Step 1: locks roles in one transaction with a change of the row (P3). */
-export async function lock(db: Database, { checks, change, which }: Locking, untilMs: number): Promise<Verdict> {
+export async function lock(
+  db: StateDatabase,
+  { checks, change, which }: Locking,
+  untilMs: number,
+): Promise<RowVerdict> {
   const terminate = `PERFORM pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = ANY (
     ARRAY(SELECT name FROM idunn.role WHERE state_id = held.state_id AND (${which})));`;
   for (let isRetry = false; ; isRetry = true) {
@@ -88,7 +92,7 @@ export async function lock(db: Database, { checks, change, which }: Locking, unt
 }
 
 async function lockAndEnd(
-  db: Database,
+  db: StateDatabase,
   locking: Locking,
   deadlineMs = LOCK_OUT_LIMIT_MS,
 ): Promise<Outcome<'locked-out'>> {
@@ -100,18 +104,19 @@ async function lockAndEnd(
 }
 
 /** Locks a role out for good, with the other roles of its activation, whether or not it was opened (P2). */
-export function lockOut(db: Database, role: Role, deadlineMs?: number): Promise<Outcome<'locked-out'>> {
+export function lockOut(db: StateDatabase, role: LoginRole, deadlineMs?: number): Promise<Outcome<'locked-out'>> {
   const which = `name = ${literal(role.name)} OR activation = ${literal(role.activation ?? null)}`;
-  const isTheirs = `EXISTS (SELECT FROM idunn.role WHERE name = ${literal(role.name)} AND fleet <> ${literal(db.fleet)})`;
+  const isTheirs = `EXISTS (SELECT FROM idunn.role
+    WHERE name = ${literal(role.name)} AND fleet <> ${literal(db.fleet)})`;
   const checks = stopIf(`${isForeign(db)} AND ${isTheirs}`, 'foreign');
   return lockAndEnd(db, { checks, change: listRole(db, role, 'dropped'), which }, deadlineMs);
 }
 
-export const lockOutAll = (db: Database): Promise<Outcome<'locked-out'>> =>
+export const lockOutAll = (db: StateDatabase): Promise<Outcome<'locked-out'>> =>
   lockAndEnd(db, { checks: stopIf(isForeign(db), 'foreign'), change: '', which: 'true' });
 
 /** Takes the row from its owner and its holder, under an epoch of at least `epoch`. */
-export function disown(db: Database, epoch: number): Promise<Outcome<'locked-out'>> {
+export function disown(db: StateDatabase, epoch: number): Promise<Outcome<'locked-out'>> {
   const change = `UPDATE idunn.lease SET activation = NULL, release = NULL, nonce = NULL, claim = NULL,
     epoch = greatest(${epoch}, epoch + (activation IS NOT NULL)::int, (claim->>'highestEpoch')::bigint)
     WHERE state_id = held.state_id;`;

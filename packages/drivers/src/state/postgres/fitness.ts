@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Database } from './access.ts';
-import { identifier, inSession, PostgresError } from './connection.ts';
+import type { StateDatabase } from './access.ts';
+import { identifier, inSession, SqlError } from './connection.ts';
 import { lockOut } from './fence.ts';
 import { roleOf } from './names.ts';
-import { createRole, type Role, roleUrl } from './roles.ts';
+import { createRole, type LoginRole, roleUrl } from './roles.ts';
 import { describe, readRow, refusalOf, underRow } from './row.ts';
 import { ANSWER_LIMIT_MS } from './shared-sessions.ts';
 import { addressOf } from './url.ts';
@@ -35,7 +35,7 @@ const FACTS = `
   FROM pg_roles WHERE rolname = current_user`;
 
 /** Refuses a server on which Idunn could not fence this state, or whose database is not Idunn's. Changes nothing. */
-export async function checkServer(db: Database): Promise<Outcome<'fit'>> {
+export async function checkServer(db: StateDatabase): Promise<Outcome<'fit'>> {
   const [facts] = await db.session.query<ServerFacts>(FACTS, [db.name]);
   if (facts === undefined) throw new Error('a session has a role');
   const unfit = (why: string, remedy: string): Outcome<never> =>
@@ -60,7 +60,7 @@ export async function checkServer(db: Database): Promise<Outcome<'fit'>> {
   }
   if ((facts.hasDatabase || facts.ownerCanLogIn !== null) && (await readRow(db)) === null) {
     const what = facts.hasDatabase ? describe(db) : `role ${db.name} at ${addressOf(db.admin)}`;
-    const remedy = `Rename it, or ${rename}. To bring data along, run pg_dump -Fc and idunn restore TARGET --from FILE.`;
+    const remedy = `Rename it, or ${rename}. To move data, run pg_dump -Fc and idunn restore TARGET --from FILE.`;
     return refused(
       refusal('foreign-claim', `The ${what} already exists, and this fleet did not create it.`, { remedy }),
     );
@@ -74,8 +74,8 @@ export async function checkServer(db: Database): Promise<Outcome<'fit'>> {
 }
 
 /** Logs in as a program would. Behind a pooler with a fixed user, a locked role would go on writing. */
-export async function tryLogin(db: Database): Promise<Outcome<'fit'>> {
-  const role: Role = { name: roleOf(db.state, randomUUID()), kind: 'trial' };
+export async function tryLogin(db: StateDatabase): Promise<Outcome<'fit'>> {
+  const role: LoginRole = { name: roleOf(db.state, randomUUID()), kind: 'trial' };
   const verdict = await underRow(db, createRole(db, role));
   if (verdict !== 'done') return refusalOf(db, verdict);
   const why = await whyLoginUnfit(db, role);
@@ -84,7 +84,7 @@ export async function tryLogin(db: Database): Promise<Outcome<'fit'>> {
   return why === null ? ok('fit') : refused(refusal('postgres-login-unfit', why));
 }
 
-async function whyLoginUnfit(db: Database, { name }: Role): Promise<string | null> {
+async function whyLoginUnfit(db: StateDatabase, { name }: LoginRole): Promise<string | null> {
   const { pooler } = db.store;
   const text = "SELECT concat(session_user, ' as ', current_user, ' in ', current_database()) AS who";
   try {
@@ -96,9 +96,10 @@ async function whyLoginUnfit(db: Database, { name }: Role): Promise<string | nul
     );
     const expected = `${name} as ${db.name} in ${db.name}`;
     if (found?.who === expected) return null;
-    return `A trial login at ${pooler ?? addressOf(db.admin)} became ${found?.who}, not ${expected}. Idunn could not lock an old build out.`;
+    const address = pooler ?? addressOf(db.admin);
+    return `A trial login at ${address} became ${found?.who}, not ${expected}. So no fence would hold there.`;
   } catch (error) {
-    if (error instanceof PostgresError) return `A trial role cannot log in to ${error.message}.`;
+    if (error instanceof SqlError) return `A trial role cannot log in to ${error.message}.`;
     throw error;
   }
 }

@@ -1,4 +1,4 @@
-export { identifier, inSession, literal, orRefusal, PostgresError } from './connection.ts';
+export { identifier, inSession, literal, orRefusal, SqlError } from './connection.ts';
 export { type HostLease, withPostgres } from './lease.ts';
 export { databaseOf } from './names.ts';
 export type * from './port.ts';

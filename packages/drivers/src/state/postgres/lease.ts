@@ -2,7 +2,7 @@ import type { LeasePort, StateSight } from '@idunn/authority';
 import { absent, type Evidence, type Outcome, ok, type Refusal, seen } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
-import { type Database, DatabaseAccess, type PostgresOptions } from './access.ts';
+import { ServerAccess, type ServerAccessOptions, type StateDatabase } from './access.ts';
 import { claimServer, readClaim } from './claim.ts';
 import { literal } from './connection.ts';
 import { dropOldRoles } from './drop.ts';
@@ -24,9 +24,9 @@ export type HostLease = SqliteLease & Required<LeasePort>;
  */
 export function withPostgres(
   files: SqliteLease,
-  options: PostgresOptions,
+  options: ServerAccessOptions,
 ): { readonly lease: HostLease; readonly postgres: PostgresServers } {
-  const access = new DatabaseAccess(options);
+  const access = new ServerAccess(options);
   const server = serverLease(files, access);
   const of = (state: StateContract): ServerLease => (state.postgres === undefined ? files : server);
   const lease: HostLease = {
@@ -56,7 +56,7 @@ export function withPostgres(
 
 type ServerLease = Omit<SqliteLease, 'finishExchange' | 'release' | 'close'>;
 
-const serverLease = (files: SqliteLease, access: DatabaseAccess): ServerLease => ({
+const serverLease = (files: SqliteLease, access: ServerAccess): ServerLease => ({
   prepare: (state) => access.inTurn(state, (db) => prepare(db, files)),
   adopt: (state, epoch) => access.inTurn(state, (db) => adopt(db, files, epoch)),
   look: (state) => look(files, access, state),
@@ -101,7 +101,7 @@ const serverLease = (files: SqliteLease, access: DatabaseAccess): ServerLease =>
     }),
 });
 
-async function look(files: SqliteLease, access: DatabaseAccess, state: StateContract): Promise<Evidence<StateSight>> {
+async function look(files: SqliteLease, access: ServerAccess, state: StateContract): Promise<Evidence<StateSight>> {
   const sight = await files.look(state);
   if (sight.kind !== 'seen') return sight;
   // The marker is written after the row, so it is read before it.
@@ -116,9 +116,9 @@ async function look(files: SqliteLease, access: DatabaseAccess, state: StateCont
 }
 
 async function observe<T>(
-  access: DatabaseAccess,
+  access: ServerAccess,
   state: StateContract,
-  read: (db: Database) => Promise<Evidence<T>>,
+  read: (db: StateDatabase) => Promise<Evidence<T>>,
 ): Promise<Evidence<T>> {
   const answer: Outcome<Evidence<T>> = await access.use(state, (db) => read(db).then(ok));
   return answer.ok ? answer.value : unknownAfter(answer.refusal);

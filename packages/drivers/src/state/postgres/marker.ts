@@ -5,7 +5,7 @@ import { messageOf, type Outcome, ok, readPlainFile, refusal, refused } from '@i
 import { OWN_FILES } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
 import { z } from 'zod';
-import type { Database } from './access.ts';
+import type { StateDatabase } from './access.ts';
 import { describe, type ServerRow } from './row.ts';
 
 const LARGEST_MARKER_BYTES = 4_096;
@@ -64,7 +64,7 @@ export async function writeMarker(
 export const removeMarker = (state: StateContract): Promise<void> => rm(fileOf(state), { force: true });
 
 /** What has happened to the marker's database, or `null` if the server still has it. */
-export function lackOf(db: Database, marker: DatabaseMarker, row: ServerRow | null): string | null {
+export function lackOf(db: StateDatabase, marker: DatabaseMarker, row: ServerRow | null): string | null {
   const database = `the ${describe(db)}`;
   if (row?.identity !== marker.identity) {
     const what = row === null ? 'is unknown there' : 'is another one';

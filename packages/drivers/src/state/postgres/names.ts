@@ -7,7 +7,7 @@ type Named = Pick<StateContract, 'stateId'>;
 export const databaseOf = ({ stateId }: Named): string => stateId;
 
 /**
- * The role of an activation or of a migration's grant. PostgreSQL cuts a name at 63 bytes, so it has a digest of the id.
+ * The role of an activation or a migration's grant. PostgreSQL cuts a name at 63 bytes, so it has a digest of the id.
  */
 export const roleOf = (state: Named, id: string): string =>
   `${databaseOf(state)}_${createHash('sha256').update(id).digest('hex').slice(0, 16)}`;

@@ -2,7 +2,7 @@ import type { Outcome } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 
 /** Who logs in to a state's database. Each has a role of its own. */
-export type Login =
+export type DatabaseLogin =
   /** The main process of an activation. */
   | { readonly kind: 'service'; readonly activation: string }
   /** The companions, jobs and `exec --with-lease` of the activation that holds the lease. */
@@ -18,7 +18,7 @@ export interface DatabaseLogins {
    * The URL of a login, with its password. For a service or a migration it needs no server, and works only once the
    * role is open. For a holder, it is refused unless the lease row names that activation.
    */
-  urlOf(state: StateContract, login: Login): Promise<Outcome<string>>;
+  urlOf(state: StateContract, login: DatabaseLogin): Promise<Outcome<string>>;
 }
 
 /** One connection. A failed statement throws. */

@@ -1,6 +1,6 @@
 import type { LeasePort, LeaseRows } from '@idunn/authority';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import type { Database } from './access.ts';
+import type { StateDatabase } from './access.ts';
 import { disown } from './fence.ts';
 import { tryLogin } from './fitness.ts';
 import { lackOf, readMarker, writeMarker } from './marker.ts';
@@ -10,7 +10,7 @@ import { requireRows, setRow } from './swap.ts';
 import { addressOf } from './url.ts';
 
 /** Every start calls this, often while requests wait. So only a new database or address is checked and tried. */
-export async function prepare(db: Database, files: LeasePort): Promise<Outcome<LeaseRows>> {
+export async function prepare(db: StateDatabase, files: LeasePort): Promise<Outcome<LeaseRows>> {
   const inFile = await files.prepare(db.state);
   if (!inFile.ok) return inFile;
   const marker = await readMarker(db.state);
@@ -29,7 +29,7 @@ export async function prepare(db: Database, files: LeasePort): Promise<Outcome<L
 }
 
 /** A build without PostgreSQL moves only the lease file. Its holder and its epoch carry over to the server (I1). */
-async function catchUp(db: Database, inFile: LeaseRows): Promise<Outcome<LeaseRows>> {
+async function catchUp(db: StateDatabase, inFile: LeaseRows): Promise<Outcome<LeaseRows>> {
   const rows = await requireRows(db);
   const [file] = Object.values(inFile);
   const epoch = rows.ok ? rows.value[db.store.id]?.epoch : undefined;
@@ -41,7 +41,7 @@ async function catchUp(db: Database, inFile: LeaseRows): Promise<Outcome<LeaseRo
 }
 
 /** Whatever the server holds now becomes the state's database. A missing one is created empty. */
-export async function acceptDatabase(db: Database): Promise<Outcome<'written'>> {
+export async function acceptDatabase(db: StateDatabase): Promise<Outcome<'written'>> {
   const row = await provision(db);
   if (!row.ok) return row;
   const marker = await readMarker(db.state);
@@ -51,7 +51,7 @@ export async function acceptDatabase(db: Database): Promise<Outcome<'written'>> 
 
 /** The database stays where it is, and the roles that the other machine has opened are locked out. */
 export async function adopt(
-  db: Database,
+  db: StateDatabase,
   files: Required<Pick<LeasePort, 'adopt'>>,
   least: number,
 ): Promise<Outcome<LeaseRows>> {

@@ -1,5 +1,5 @@
 import { type Outcome, ok } from '@idunn/kernel';
-import type { Database } from './access.ts';
+import type { StateDatabase } from './access.ts';
 import { hasSqlState, identifier, inSession, literal } from './connection.ts';
 import { checkServer } from './fitness.ts';
 import type { Session } from './port.ts';
@@ -12,7 +12,7 @@ import { formatUrl } from './url.ts';
 const SLOW_LIMIT_MS = 120_000;
 
 /** A connection of its own for a slow statement, which would hold up the fences of other states. */
-export const inOwnSession = <T>(db: Database, work: (session: Session) => Promise<T>): Promise<T> =>
+export const inOwnSession = <T>(db: StateDatabase, work: (session: Session) => Promise<T>): Promise<T> =>
   inSession(formatUrl(db.admin), work, { answerLimitMs: SLOW_LIMIT_MS });
 
 /** Another host has created the same thing at the same time. `IF NOT EXISTS` does not cover that. */
@@ -23,7 +23,7 @@ function ignoreDuplicate(error: unknown): void {
 export const createTables = (session: Session): Promise<unknown> => session.query(CREATE_TABLES).catch(ignoreDuplicate);
 
 /** Creates the row and the owner in one transaction, so an owner without a row is never Idunn's. */
-export async function ensureRow(db: Database): Promise<Outcome<ServerRow>> {
+export async function ensureRow(db: StateDatabase): Promise<Outcome<ServerRow>> {
   const fit = await checkServer(db);
   if (!fit.ok) return fit;
   const known = await readRow(db);
@@ -43,12 +43,25 @@ export async function ensureRow(db: Database): Promise<Outcome<ServerRow>> {
   return row === null ? refusalOf(db, 'no-row') : ok(row);
 }
 
+/** The encoding option of a new database. A server without a locale defaults to SQL_ASCII, which knows only bytes. */
+export async function encodingOption(session: Session): Promise<string> {
+  const unencoded = await session.query(`SELECT FROM pg_database
+    WHERE datname = 'template1' AND pg_encoding_to_char(encoding) = 'SQL_ASCII' AND datctype IN ('C', 'POSIX')`);
+  return unencoded.length > 0 ? "ENCODING 'UTF8'" : '';
+}
+
+async function createDatabase(session: Session, name: string): Promise<void> {
+  const encoding = await encodingOption(session);
+  const options = encoding && `TEMPLATE template0 ${encoding}`;
+  await session.query(`CREATE DATABASE ${identifier(name)} OWNER ${identifier(name)} ${options}`);
+}
+
 /** Creates whatever the server lacks of the state. A repeat finishes an interrupted call. */
-export async function provision(db: Database): Promise<Outcome<ServerRow>> {
+export async function provision(db: StateDatabase): Promise<Outcome<ServerRow>> {
   const row = await ensureRow(db);
   if (!row.ok || row.value.database === 'present') return row;
   const name = identifier(db.name);
-  await inOwnSession(db, (session) => session.query(`CREATE DATABASE ${name} OWNER ${name}`).catch(ignoreDuplicate));
+  await inOwnSession(db, (session) => createDatabase(session, db.name).catch(ignoreDuplicate));
   const verdict = await underRow(
     db,
     `ALTER DATABASE ${name} OWNER TO ${name}; REVOKE ALL ON DATABASE ${name} FROM PUBLIC;`,
@@ -57,7 +70,7 @@ export async function provision(db: Database): Promise<Outcome<ServerRow>> {
 }
 
 /** Runs statements in the program's database. Its owner can set a default role there, so the session resets that. */
-export async function runInDatabase(db: Database, text: string): Promise<void> {
+export async function runInDatabase(db: StateDatabase, text: string): Promise<void> {
   const url = formatUrl({ ...db.admin, dbname: db.name });
   await inSession(url, (session) => session.query(`SET ROLE NONE; ${SESSION_SETTINGS}; ${text}`), {
     answerLimitMs: ANSWER_LIMIT_MS,

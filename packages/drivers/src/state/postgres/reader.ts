@@ -1,20 +1,20 @@
 import { randomUUID } from 'node:crypto';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { Database } from './access.ts';
+import type { StateDatabase } from './access.ts';
 import { identifier, literal } from './connection.ts';
 import { roleOf } from './names.ts';
 import { runInDatabase } from './provision.ts';
-import { createRole, type Role, roleUrl, stopIfSpent } from './roles.ts';
+import { createRole, type LoginRole, roleUrl, stopIfSpent } from './roles.ts';
 import { isForeign, queryTables, refusalOf, stopIf, underRow } from './row.ts';
 
 /**
  * Opens a role that may read the present tables, and returns its URL. It lasts until all roles are locked out. Only a
  * superuser could grant `pg_read_all_data`, which would also cover the server's other databases.
  */
-export async function openReader(db: Database): Promise<Outcome<string>> {
+export async function openReader(db: StateDatabase): Promise<Outcome<string>> {
   const listed = "SELECT name, kind FROM idunn.role WHERE state_id = $1 AND kind = 'reader' AND status = 'open'";
-  const [open] = await queryTables<Role>(db, listed, [db.state.stateId]);
-  const role: Role = open ?? { name: roleOf(db.state, randomUUID()), kind: 'reader' };
+  const [open] = await queryTables<LoginRole>(db, listed, [db.state.stateId]);
+  const role: LoginRole = open ?? { name: roleOf(db.state, randomUUID()), kind: 'reader' };
   const name = identifier(role.name);
   const verdict = await underRow(
     db,

@@ -1,32 +1,32 @@
 import { type Outcome, ok } from '@idunn/kernel';
-import type { Database } from './access.ts';
+import type { StateDatabase } from './access.ts';
 import { identifier, literal } from './connection.ts';
 import { roleOf } from './names.ts';
-import type { Login } from './port.ts';
+import type { DatabaseLogin } from './port.ts';
 import { isForeign, queryTables, refusalOf, stopIf, underRow } from './row.ts';
 import { loginUrl } from './url.ts';
 
-export interface Role {
+export interface LoginRole {
   readonly name: string;
-  readonly kind: Login['kind'] | 'trial';
+  readonly kind: DatabaseLogin['kind'] | 'trial';
   readonly activation?: string;
 }
 
-export const serviceRole = ({ state }: Database, activation: string): Role => ({
+export const serviceRole = ({ state }: StateDatabase, activation: string): LoginRole => ({
   name: roleOf(state, activation),
   kind: 'service',
   activation,
 });
 
-export const migrationRole = ({ state }: Database, grant: string): Role => ({
+export const migrationRole = ({ state }: StateDatabase, grant: string): LoginRole => ({
   name: roleOf(state, grant),
   kind: 'migration',
 });
 
-export const roleUrl = (db: Database, user: string, pooler?: string): string =>
+export const roleUrl = (db: StateDatabase, user: string, pooler?: string): string =>
   loginUrl(db.admin, { user, password: db.passwordOf(user), dbname: db.name }, pooler);
 
-const SETTINGS: Readonly<Partial<Record<Role['kind'], readonly string[]>>> = {
+const SETTINGS: Readonly<Partial<Record<LoginRole['kind'], readonly string[]>>> = {
   // While a migration waits for a lock, every query of the old build waits behind it.
   migration: ["lock_timeout = '2s'"],
   // A forgotten transaction in a shell would block migrations.
@@ -36,16 +36,20 @@ const SETTINGS: Readonly<Partial<Record<Role['kind'], readonly string[]>>> = {
 // The next four functions return PL/pgSQL for `underRow`.
 
 /** Lists a role unless it is listed. A role that is listed as `dropped` can never be opened (P2). */
-export const listRole = (db: Database, { name, kind, activation }: Role, status: 'open' | 'dropped'): string => `
+export const listRole = (
+  db: StateDatabase,
+  { name, kind, activation }: LoginRole,
+  status: 'open' | 'dropped',
+): string => `
   INSERT INTO idunn.role (state_id, epoch, name, fleet, kind, activation, status)
   VALUES (held.state_id, held.epoch, ${[name, db.fleet, kind, activation ?? null, status].map(literal).join(', ')})
   ON CONFLICT DO NOTHING;`;
 
-export const stopIfSpent = ({ name }: Role): string =>
+export const stopIfSpent = ({ name }: LoginRole): string =>
   stopIf(`EXISTS (SELECT FROM idunn.role WHERE name = ${literal(name)} AND status <> 'open')`, 'spent');
 
 /** A writer acts as the owner, so what it creates belongs to the owner. As its member, Idunn may end its sessions. */
-export function createRole(db: Database, role: Role): string {
+export function createRole(db: StateDatabase, role: LoginRole): string {
   const [name, owner] = [identifier(role.name), identifier(db.name)];
   const asOwner = `GRANT ${owner} TO ${name}; ALTER ROLE ${name} SET role = ${owner};`;
   return `${listRole(db, role, 'open')}
@@ -61,7 +65,7 @@ export function createRole(db: Database, role: Role): string {
  * Locks the open roles for which the SQL condition `which` holds. A login that is past the check of NOLOGIN and has no
  * lock on the database yet still needs CONNECT. A program can grant that to itself, so Idunn takes it away too.
  */
-export function lockRoles(db: Database, which: string): string {
+export function lockRoles(db: StateDatabase, which: string): string {
   const name = literal(db.name);
   return `
     FOR one IN UPDATE idunn.role SET status = 'locked', epoch = held.epoch
@@ -72,21 +76,22 @@ export function lockRoles(db: Database, which: string): string {
       IF pg_has_role(one, to_regrole(quote_ident(${name})), 'MEMBER') THEN
         EXECUTE format('REVOKE %I FROM %I', ${name}, one);
       END IF;
-      IF (SELECT datacl IS NOT NULL AND has_database_privilege(one, oid, 'CONNECT') FROM pg_database WHERE datname = ${name}) THEN
+      IF (SELECT datacl IS NOT NULL AND has_database_privilege(one, oid, 'CONNECT')
+        FROM pg_database WHERE datname = ${name}) THEN
         EXECUTE format('REVOKE ALL ON DATABASE %I FROM PUBLIC, %I CASCADE', ${name}, one);
       END IF;
     END LOOP;`;
 }
 
 /** Opens a role outside a swap. */
-export async function openRole(db: Database, role: Role, epoch: number): Promise<Outcome<'open'>> {
+export async function openRole(db: StateDatabase, role: LoginRole, epoch: number): Promise<Outcome<'open'>> {
   const checks = [stopIf(isForeign(db), 'foreign'), stopIf(`held.epoch <> ${epoch}`, 'differs'), stopIfSpent(role)];
   const verdict = await underRow(db, ...checks, createRole(db, role));
   return verdict === 'done' ? ok('open') : refusalOf(db, verdict);
 }
 
 /** A fleet that has lost the state sees only its own activations, because it must not lock the new owner's out. */
-export async function writersOf(db: Database): Promise<readonly string[]> {
+export async function writersOf(db: StateDatabase): Promise<readonly string[]> {
   const text = `
     SELECT DISTINCT role.activation FROM idunn.role JOIN idunn.lease held USING (state_id)
     WHERE state_id = $1 AND role.activation IS NOT NULL AND status IN ('open', 'locked')

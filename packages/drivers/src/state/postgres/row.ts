@@ -1,6 +1,6 @@
 import type { LeaseRow, OwnerClaim } from '@idunn/authority';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import type { Database } from './access.ts';
+import type { StateDatabase } from './access.ts';
 import { hasSqlState, literal } from './connection.ts';
 import { addressOf } from './url.ts';
 
@@ -29,7 +29,7 @@ const READ_ROW = `
 
 /** No rows if Idunn has never used this server. */
 export async function queryTables<Row>(
-  { session }: Database,
+  { session }: StateDatabase,
   text: string,
   values?: readonly unknown[],
 ): Promise<readonly Row[]> {
@@ -41,23 +41,23 @@ export async function queryTables<Row>(
   }
 }
 
-export async function readRow(db: Database): Promise<ServerRow | null> {
+export async function readRow(db: StateDatabase): Promise<ServerRow | null> {
   const [row = null] = await queryTables<ServerRow>(db, READ_ROW, [db.state.stateId, db.name]);
   return row;
 }
 
 /** How a change under the row's lock has ended. Only after `done` has anything changed. */
-export type Verdict = 'done' | 'no-row' | 'differs' | 'spent' | 'foreign';
+export type RowVerdict = 'done' | 'no-row' | 'differs' | 'spent' | 'foreign';
 
 /** PL/pgSQL that ends the change with `verdict` if `condition` holds. */
-export const stopIf = (condition: string, verdict: Verdict): string =>
+export const stopIf = (condition: string, verdict: RowVerdict): string =>
   `IF ${condition} THEN PERFORM set_config('idunn.verdict', '${verdict}', true); RETURN; END IF;`;
 
 /**
  * Runs PL/pgSQL in one transaction that holds the state's row, as `held` (P3). It is one message, so a daemon that is
  * cut off keeps no lock. It raises no error for a verdict, because the server would log the text with its passwords.
  */
-export async function underRow(db: Database, ...statements: readonly string[]): Promise<Verdict> {
+export async function underRow(db: StateDatabase, ...statements: readonly string[]): Promise<RowVerdict> {
   const block = `DECLARE held idunn.lease; one text; BEGIN
     SELECT * INTO held FROM idunn.lease WHERE state_id = ${literal(db.state.stateId)} FOR UPDATE;
     ${stopIf('NOT FOUND', 'no-row')}
@@ -65,16 +65,17 @@ export async function underRow(db: Database, ...statements: readonly string[]): 
     ${stopIf('true', 'done')}
   END`;
   const text = `DO ${literal(block)}; SELECT current_setting('idunn.verdict') AS verdict`;
-  const [answer] = await queryTables<{ verdict: Verdict }>(db, text);
+  const [answer] = await queryTables<{ verdict: RowVerdict }>(db, text);
   return answer?.verdict ?? 'no-row';
 }
 
 /** An SQL condition on `held`. */
-export const isForeign = ({ fleet }: Database): string => `coalesce(held.claim->>'fleet' <> ${literal(fleet)}, false)`;
+export const isForeign = ({ fleet }: StateDatabase): string =>
+  `coalesce(held.claim->>'fleet' <> ${literal(fleet)}, false)`;
 
-export const describe = ({ name, admin }: Database): string => `database ${name} at ${addressOf(admin)}`;
+export const describe = ({ name, admin }: StateDatabase): string => `database ${name} at ${addressOf(admin)}`;
 
-export async function refusalOf(db: Database, verdict: Exclude<Verdict, 'done'>): Promise<Outcome<never>> {
+export async function refusalOf(db: StateDatabase, verdict: Exclude<RowVerdict, 'done'>): Promise<Outcome<never>> {
   switch (verdict) {
     case 'no-row':
       return refused(refusal('lease-row-missing', `The ${describe(db)} has no lease row.`));

@@ -1,17 +1,17 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Database, DatabaseAccess } from './access.ts';
+import type { ServerAccess, StateDatabase } from './access.ts';
 import { dropState } from './drop.ts';
 import { lockOut, lockOutAll } from './fence.ts';
 import { checkServer, tryLogin } from './fitness.ts';
 import { holderRoleOf, roleOf } from './names.ts';
-import type { Login, PostgresServers } from './port.ts';
+import type { DatabaseLogin, PostgresServers } from './port.ts';
 import { ensureRow } from './provision.ts';
 import { openReader } from './reader.ts';
 import { migrationRole, openRole, roleUrl } from './roles.ts';
 import { describe, readRow } from './row.ts';
 import { formatUrl } from './url.ts';
 
-export const createServers = (access: DatabaseAccess): PostgresServers => ({
+export const createServers = (access: ServerAccess): PostgresServers => ({
   urlOf: (state, login) => access.use(state, (db) => urlOf(db, login)),
   adminUrl: (state, dbname) =>
     access.use(state, async ({ admin }) => ok(formatUrl({ ...admin, ...(dbname && { dbname }) }))),
@@ -32,7 +32,7 @@ export const createServers = (access: DatabaseAccess): PostgresServers => ({
   lockOutAll: (state) => access.use(state, lockOutAll),
 });
 
-async function urlOf(db: Database, login: Login): Promise<Outcome<string>> {
+async function urlOf(db: StateDatabase, login: DatabaseLogin): Promise<Outcome<string>> {
   const { state, store } = db;
   switch (login.kind) {
     case 'service':

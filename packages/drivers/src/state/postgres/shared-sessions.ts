@@ -1,5 +1,5 @@
 import { type Timers, Turns } from '@idunn/kernel';
-import { type Connection, connect } from './connection.ts';
+import { connect, type SqlConnection } from './connection.ts';
 import type { Session } from './port.ts';
 
 export const ANSWER_LIMIT_MS = 10_000;
@@ -16,12 +16,12 @@ export const SESSION_SETTINGS = `
   SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') = 'off'`;
 
 interface Shared {
-  readonly opening: Promise<Connection>;
-  connection?: Connection;
+  readonly opening: Promise<SqlConnection>;
+  connection?: SqlConnection;
   cancelClose?: () => void;
 }
 
-/** One connection for each URL, however many states use it. So each statement must be short, and a whole transaction. */
+/** One connection for each URL, shared by its states. So each statement must be short, and a whole transaction. */
 export class SharedSessions {
   readonly #timers: Timers;
   readonly #shared = new Map<string, Shared>();
@@ -64,7 +64,7 @@ export class SharedSessions {
   }
 }
 
-async function open(url: string): Promise<Connection> {
+async function open(url: string): Promise<SqlConnection> {
   const connection = await connect(url, { answerLimitMs: ANSWER_LIMIT_MS });
   try {
     await connection.query(SESSION_SETTINGS);

@@ -4,6 +4,7 @@ import type { StateContract } from '@idunn/release';
 import { hasSqlState, identifier } from './connection.ts';
 import { databaseOf } from './names.ts';
 import type { Session } from './port.ts';
+import { encodingOption } from './provision.ts';
 
 /** A restore loads into an `incoming` database, and renames the state's own to a `replaced` one. */
 type Side = 'incoming' | 'replaced';
@@ -38,7 +39,8 @@ export async function createLike(
   template: 'template0' | 'template1',
 ): Promise<void> {
   const own = databaseOf(state);
-  const options = `OWNER ${identifier(own)} ${(await originOf(asText(session), own)) ?? ''}`;
+  const origin = (await originOf(asText(session), own)) ?? (await encodingOption(session));
+  const options = `OWNER ${identifier(own)} ${origin}`;
   const create = (from: string): Promise<unknown> =>
     session.query(`CREATE DATABASE ${identifier(name)} TEMPLATE ${from} ${options}`);
   await create(template).catch((error: unknown) => {

@@ -1,12 +1,12 @@
 import type { LeasePort, LeaseRows, SwapAnswer, SwapRequest } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import { placeOf } from '../sqlite-lease/place.ts';
-import type { Database } from './access.ts';
+import type { StateDatabase } from './access.ts';
 import { literal } from './connection.ts';
 import { endSessions, type Locking, lock } from './fence.ts';
 import { holderRoleOf } from './names.ts';
 import { createRole, serviceRole, stopIfSpent } from './roles.ts';
-import { readRow, refusalOf, stopIf, underRow, type Verdict } from './row.ts';
+import { type RowVerdict, readRow, refusalOf, stopIf, underRow } from './row.ts';
 
 /** How long a read works on a fence that it finds unfinished. */
 const READ_PATIENCE_MS = 2_000;
@@ -15,7 +15,7 @@ const READ_PATIENCE_MS = 2_000;
  * The row, or `null` if there is none. Readers take a row without a holder as proof that no earlier holder writes. So
  * this first finishes step 2 of an interrupted swap, and is refused if it cannot (P1).
  */
-export async function readRows(db: Database): Promise<Outcome<LeaseRows | null>> {
+export async function readRows(db: StateDatabase): Promise<Outcome<LeaseRows | null>> {
   const row = await readRow(db);
   if (row?.isFencing && row.lease.activation === null) {
     const ended = await endSessions(db, db.clock.monotonicMs() + READ_PATIENCE_MS);
@@ -24,14 +24,14 @@ export async function readRows(db: Database): Promise<Outcome<LeaseRows | null>>
   return ok(row && { [db.store.id]: row.lease });
 }
 
-export async function requireRows(db: Database): Promise<Outcome<LeaseRows>> {
+export async function requireRows(db: StateDatabase): Promise<Outcome<LeaseRows>> {
   const rows = await readRows(db);
   if (!rows.ok) return rows;
   return rows.value === null ? refusalOf(db, 'no-row') : ok(rows.value);
 }
 
 /** Moves the lease in three steps: lock, end the sessions, grant. A repeat goes on from wherever the row stands. */
-export async function swap(db: Database, files: LeasePort, request: SwapRequest): Promise<Outcome<SwapAnswer>> {
+export async function swap(db: StateDatabase, files: LeasePort, request: SwapRequest): Promise<Outcome<SwapAnswer>> {
   if (request.to.epoch <= request.from.epoch) throw new RangeError('an epoch only rises');
   const untilMs = db.clock.monotonicMs() + request.deadlineMs;
   const locked = await lock(db, revocation(db, request), untilMs);
@@ -49,7 +49,7 @@ export const setRow = ({ epoch, activation, release, stateSchema }: SwapRequest[
   UPDATE idunn.lease SET epoch = ${epoch}, activation = ${literal(activation)}, release = ${literal(release)},
     state_schema = ${literal(stateSchema)} WHERE state_id = held.state_id RETURNING * INTO held;`;
 
-function revocation(db: Database, { from, to, overlap }: SwapRequest): Locking {
+function revocation(db: StateDatabase, { from, to, overlap }: SwapRequest): Locking {
   const successor = to.activation === null ? null : serviceRole(db, to.activation);
   const revoked = successor === null ? to : { ...to, activation: null, release: null };
   const checks = [
@@ -64,7 +64,7 @@ function revocation(db: Database, { from, to, overlap }: SwapRequest): Locking {
   return { checks: checks.join('\n'), change: setRow(revoked), which };
 }
 
-async function grant(db: Database, to: SwapRequest['to']): Promise<Verdict> {
+async function grant(db: StateDatabase, to: SwapRequest['to']): Promise<RowVerdict> {
   const { epoch, activation } = to;
   if (activation === null) return 'done';
   return underRow(
@@ -79,7 +79,7 @@ async function grant(db: Database, to: SwapRequest['to']): Promise<Verdict> {
 }
 
 /** A gated launcher reads the lease file, which follows the server's row from any lower epoch. */
-async function copyToFile({ state }: Database, files: LeasePort, request: SwapRequest): Promise<SwapAnswer> {
+async function copyToFile({ state }: StateDatabase, files: LeasePort, request: SwapRequest): Promise<SwapAnswer> {
   const rows = await files.read(state);
   if (rows.kind === 'unknown') return rows;
   const [from] = rows.kind === 'seen' ? Object.values(rows.value) : [];
@@ -89,7 +89,7 @@ async function copyToFile({ state }: Database, files: LeasePort, request: SwapRe
   return { kind: 'unknown', because: `the lease file in ${state.root} already has epoch ${from.epoch}` };
 }
 
-async function answerOf(db: Database, verdict: Verdict): Promise<Outcome<SwapAnswer>> {
+async function answerOf(db: StateDatabase, verdict: RowVerdict): Promise<Outcome<SwapAnswer>> {
   if (verdict === 'done') return ok({ kind: 'swapped' });
   const rows = verdict === 'differs' ? await requireRows(db) : await refusalOf(db, verdict);
   return rows.ok ? ok({ kind: 'differs', rows: rows.value }) : rows;

@@ -6,9 +6,10 @@ const PRIVATE = ['sslcert', 'sslkey'];
 /** What a provider's page or an env file puts around a URL. */
 const WRAPPING = /^(?:psql\s+|(?:export\s+)?\w+\s*=\s*)?(['"]?)(?:jdbc:)?(.*)\1$/;
 const SCHEME = /^postgres(?:ql)?(?:\+\w+)?:\/\//i;
-const ADDRESS = String.raw`(?<host>\[[\da-fA-F:.]+\]|[\w.%-]*)(?::(?<port>\d+))?(?:/(?<dbname>[^?@]*))?(?:\?(?<query>\w+=.*)?)?$`;
+const ADDRESS = String.raw`(?<host>\[[\da-fA-F:.]+\]|[\w.%-]*)(?::(?<port>\d+))?`;
+const REST = String.raw`(?:/(?<dbname>[^?@]*))?(?:\?(?<query>\w+=.*)?)?`;
 /** The password may have characters that should have been percent-encoded. */
-const PARTS = new RegExp(`^(?:(?<user>[^:/?]*)(?::(?<password>.*?))?@)??${ADDRESS}`);
+const PARTS = new RegExp(`^(?:(?<user>[^:/?]*)(?::(?<password>.*?))?@)??${ADDRESS}${REST}$`);
 
 function decoded(text: string): string {
   try {

@@ -5,14 +5,14 @@ import { must } from '@idunn/authority/testing';
 import type { Outcome } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { connect, inSession } from '../connection.ts';
-import type { Login, Session } from '../port.ts';
+import type { DatabaseLogin, Session } from '../port.ts';
 import { leaseMove, type PostgresSite, postgresSite, type SiteOptions } from './site.ts';
 
 export const SWAPPED = { kind: 'swapped' };
 export const WRITE = 'INSERT INTO orders DEFAULT VALUES';
 
-export const service = (activation: string): Login => ({ kind: 'service', activation });
-export const holder = (activation: string): Login => ({ kind: 'holder', activation });
+export const service = (activation: string): DatabaseLogin => ({ kind: 'service', activation });
+export const holder = (activation: string): DatabaseLogin => ({ kind: 'holder', activation });
 
 export const sql = (url: string, text: string): Promise<readonly unknown[]> =>
   inSession(url, (session) => session.query(text));
@@ -36,7 +36,7 @@ interface Program extends Session {
 interface HeldSite extends PostgresSite {
   /** The service of the activation `a`. */
   readonly old: Program;
-  readonly logIn: (login: Login) => Promise<Program>;
+  readonly logIn: (login: DatabaseLogin) => Promise<Program>;
 }
 
 /** A state with the table `orders`, whose lease the activation `a` holds under epoch 1. */
@@ -50,7 +50,7 @@ export async function heldSite(
   must(await lease.prepare(state));
   must(await lease.writeClaim(state, ownerClaim(state, 'f', 1), null));
   assert.deepEqual(await lease.swap(state, leaseMove(0, null, 'a')), SWAPPED);
-  async function logIn(login: Login): Promise<Program> {
+  async function logIn(login: DatabaseLogin): Promise<Program> {
     const url = must(await postgres.urlOf(state, login));
     const connection = await connect(url);
     t.after(() => connection.close());

@@ -108,6 +108,12 @@ export function restartTests(server: TestPostgres): void {
     assert.deepEqual(await lease.swap(state, leaseMove(1, 'a', 'b')), SWAPPED);
   });
 
+  test('a database is in UTF-8 on a server without an encoding', async (t) => {
+    await sql(server.superuserUrl, "UPDATE pg_database SET encoding = 0 WHERE datname = 'template1'");
+    const { old } = await heldSite(t, server);
+    assert.deepEqual(await old.query("SELECT length('ð')"), [{ length: 1 }]);
+  });
+
   test('a standby is refused', async (t) => {
     const { lease, state } = postgresSite(t, server);
     await server.restart(async () => writeFileSync(join(server.directory, 'data/standby.signal'), ''));

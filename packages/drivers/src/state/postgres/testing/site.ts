@@ -8,7 +8,7 @@ import { ok, systemClock, systemTimers } from '@idunn/kernel';
 import type { PostgresStore, StateContract } from '@idunn/release';
 import type { SqliteLease } from '../../sqlite-lease/driver.ts';
 import { LeaseStores } from '../../sqlite-lease/lease-stores.ts';
-import type { PostgresOptions } from '../access.ts';
+import type { ServerAccessOptions } from '../access.ts';
 import { type HostLease, withPostgres } from '../lease.ts';
 import type { PostgresServers } from '../port.ts';
 
@@ -16,10 +16,10 @@ export interface PostgresSite {
   readonly lease: HostLease;
   readonly postgres: PostgresServers;
   readonly state: StateContract;
-  readonly options: PostgresOptions;
+  readonly options: ServerAccessOptions;
 }
 
-export interface SiteOptions extends Partial<PostgresOptions> {
+export interface SiteOptions extends Partial<ServerAccessOptions> {
   readonly state?: Partial<StateContract>;
   readonly store?: Partial<PostgresStore>;
 }
