@@ -121,6 +121,22 @@ test('I8: a freeze that comes during the backup holds the migration back', async
   assert.ok(timeOf(report, 'began') >= 9_000);
 });
 
+test('P6: records from the middle of a migration neither take the lease nor restore its backup', async () => {
+  for (const scenario of [onPostgres(BREAKING), onPostgres(BREAKING, FAILS), onPostgres(COMPATIBLE)]) {
+    for (let takenAtMs = 520; takenAtMs < 740; takenAtMs += EVERY_POINT ? 5 : 60) {
+      const { violations } = await run({ ...scenario, restored: { takenAtMs, atMs: 3_000 } });
+      assert.deepEqual([takenAtMs, violations.slice(0, 1)], [takenAtMs, []]);
+    }
+  }
+});
+
+test('a server that goes away for long during a failed migration delays the restore, and needs no operator', async () => {
+  for (let fromMs = 600; fromMs < 720; fromMs += EVERY_POINT ? 3 : 40) {
+    const unreadable = [{ what: 'lease', target: 'app', fromMs, untilMs: 20_000 }] as const;
+    assert.match(end(await run({ ...onPostgres(BREAKING, FAILS), unreadable })), /^rolled-back exclusive good\/1/);
+  }
+});
+
 const SWEPT = [
   ['no change', onPostgres({}), 'admitted'],
   ['a compatible change', onPostgres(COMPATIBLE, { worker: 'restart-process' }), 'admitted'],

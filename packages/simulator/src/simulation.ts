@@ -258,6 +258,8 @@ export class Simulation implements Struck {
       const backMs = world.ledger.of('routed').at(-1)?.atMs ?? 0;
       untilMs = Math.max(untilMs, backMs + SETTLE_STEP_MS);
     }
+    // With overlap, a restart stops the dead process's children only after its successor serves.
+    if (world.databases.size > 0) await this.pass(SETTLE_STEP_MS);
   }
 
   /** Kills every engine and every process, and begins a new boot. */

@@ -8,7 +8,6 @@ import type { Checked, Judged, Violation } from './judged.ts';
 interface Server {
   readonly world: World;
   readonly shape: TargetShape;
-  readonly overlaps: boolean;
   /** The roles that can log in, or still have a session. */
   readonly writers: Map<string, Role & { readonly isOpen: boolean }>;
   row: { readonly epoch: number; readonly activation: string | null };
@@ -18,10 +17,12 @@ interface Server {
 type Rule = (server: Server) => (entry: Entry) => string | undefined;
 
 /**
- * No write of an earlier holder commits after a grant, or once a migration has begun. With overlap, a service may go
+ * No write of an earlier holder commits after a grant, or once another role is open. With overlap, a service may go
  * on writing, until the database changes in a way that breaks it.
  */
-const fenced: Rule = ({ world, shape, overlaps, writers }) => {
+const fenced: Rule = ({ world, shape, writers }) => {
+  // A plan without overlap starts its program behind a gate.
+  const isExclusive = (activation: string): boolean => (world.processes.get(activation)?.gate ?? 'none') !== 'none';
   const late = new Map<string, string>();
   const fence = (since: string, isEarlier: (role: Role) => boolean): void => {
     for (const [name, role] of writers) if (isEarlier(role)) late.set(name, since);
@@ -30,11 +31,15 @@ const fenced: Rule = ({ world, shape, overlaps, writers }) => {
     if (entry.kind === 'row' && entry.activation !== null) {
       const { activation, epoch } = entry;
       fence(`the grant to ${activation}`, (role) =>
-        role.kind === 'holder' ? role.epoch !== epoch : !overlaps && role.of !== activation,
+        role.kind === 'holder'
+          ? role.epoch !== epoch
+          : role.of !== activation && [role.of, activation].some(isExclusive),
       );
     }
-    const begins = entry.kind === 'role' && entry.step === 'opened' && entry.role.kind === 'migration';
-    if ((begins && !overlaps) || (entry.kind === 'altered' && shape.postgres?.changes === 'breaking')) {
+    if (entry.kind === 'role' && entry.step === 'opened') {
+      fence(`the opening of ${roleName(entry.role)}`, ({ of }) => of !== entry.role.of && isExclusive(of));
+    }
+    if (entry.kind === 'altered' && shape.postgres?.changes === 'breaking') {
       fence(`the migration by ${entry.role.of}`, ({ of }) => of !== entry.role.of);
     }
     if (entry.kind === 'migration' && entry.step === 'ended' && entry.schema !== null && !shape.migration?.tolerated) {
@@ -125,8 +130,7 @@ const RULES: readonly (readonly [Checked, Rule])[] = [
 export const postgres = ({ world, shapes }: Judged): readonly Violation[] =>
   Object.entries(shapes).flatMap(([target, shape]) => {
     if (shape.postgres === undefined) return [];
-    const overlaps = shape.postgres.overlap === true && shape.stores === 1;
-    const server: Server = { world, shape, overlaps, writers: new Map(), row: { epoch: 0, activation: null } };
+    const server: Server = { world, shape, writers: new Map(), row: { epoch: 0, activation: null } };
     const rules = RULES.map(([of, rule]) => ({ of, take: rule(server) }));
     return world.ledger.entries.flatMap((entry) => {
       if ((targetOf(world, entry) ?? target) !== target) return [];

@@ -34,5 +34,11 @@ export function sealed(world: World): readonly Violation[] {
 const UNSEEN_MS = 5;
 
 /** Once the row names the program, it can do no harm, because every other one was seen to exit first. */
-const isNamed = (world: World, ran: { readonly activation: string; readonly atMs: number }): boolean =>
-  world.ledger.of('row').some(({ activation, atMs }) => activation === ran.activation && atMs - ran.atMs <= UNSEEN_MS);
+function isNamed(world: World, ran: { readonly activation: string; readonly atMs: number }): boolean {
+  const rows = world.ledger.of('row');
+  const named = rows.find(({ activation }) => activation === ran.activation);
+  // In PostgreSQL the move begins with a row of the same epoch that names nobody.
+  return rows.some(
+    ({ store, epoch, atMs }) => store === named?.store && epoch === named.epoch && atMs - ran.atMs <= UNSEEN_MS,
+  );
+}

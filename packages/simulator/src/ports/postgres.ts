@@ -10,7 +10,7 @@ import { denied } from './lies.ts';
 import type { Life } from './life.ts';
 
 export const AWAY = 'The server does not answer.';
-export const serverAway = (): Outcome<never> => refused(refusal('evidence-unknown', AWAY));
+export const serverAway = (): Outcome<never> => refused(refusal('postgres-unavailable', AWAY));
 
 /** Adds the states in PostgreSQL to a lease port. A crash may come between any two steps of a fence. */
 export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lease: LeasePort): LeasePort {

@@ -5,6 +5,7 @@ import { type HandoverContext, mayBeGranted } from '../handover/progress.ts';
 import { type Persist, persist, resultAbout } from '../steps/decision.ts';
 import { planOf } from '../steps/evidence.ts';
 import { fitsCut, givenUp, withRefusal } from './cut.ts';
+import { isOvertaken } from './rows.ts';
 
 /**
  * Decides what follows when the candidate fails on the migrated state. The backup is restored only if no client can
@@ -12,7 +13,7 @@ import { fitsCut, givenUp, withRefusal } from './cut.ts';
  */
 export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): Persist | 'return' {
   const { e, plan, handover, state } = h;
-  if (migration.withoutBackup) return 'return';
+  if (migration.withoutBackup || isOvertaken(h)) return 'return';
   const { cut } = e.target;
   if (cut === undefined) throw new Error('a candidate is launched only after its cut');
   const mayHaveRun = mayBeGranted(handover) || runsBeforeGrant(plan);

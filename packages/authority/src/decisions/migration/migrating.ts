@@ -24,7 +24,7 @@ import {
 } from './choose.ts';
 import { failedRun } from './grant.ts';
 import { named } from './preparing.ts';
-import { awaitRows, finishMove, isVacant, vacate } from './rows.ts';
+import { awaitRows, finishMove, isOvertaken, isVacant, vacate } from './rows.ts';
 import { grantOf, undo } from './undo.ts';
 
 /**
@@ -34,7 +34,7 @@ import { grantOf, undo } from './undo.ts';
 export function decideMigration(context: HandoverContext): Decision | null {
   const { tx, state } = context;
   const migration = fencedMigration(tx);
-  if (migration === undefined) return null;
+  if (migration === undefined || isOvertaken(context)) return null;
   if (migration.failure === undefined && (migration.step === 'migrated' || migration.step === 'proven')) return null;
   const h = { ...context, untilMs: tx.clock.startedAt.monotonicMs + spanMs(context, migration) };
   if (migration.failure !== undefined) return undo(h, migration, migration.failure);

@@ -11,6 +11,13 @@ export const isVacant = ({ e, handover: { move } }: HandoverContext): boolean =>
   return row?.activation === null && move?.to.activation === null && row.epoch === move.to.epoch;
 };
 
+/**
+ * True if the lease in PostgreSQL has moved on without these records, as after their restore or another fleet's
+ * takeover. The migration then neither takes the lease nor restores its backup, which lacks the later writes (P6).
+ */
+export const isOvertaken = ({ e, plan }: HandoverContext): boolean =>
+  plan.state?.postgres !== undefined && (agreedPosition(e.rows)?.epoch ?? 0) > e.target.highestEpoch;
+
 export const awaitRows = ({ e, untilMs }: HandoverContext, why: string): Decision =>
   wait(`the lease row: ${why}`, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident: 'lease-row-unreadable' });
 

@@ -13,7 +13,7 @@ import { ask, bestEffort, decideBy, retryAfter, retryAtMs, type Steps } from '..
 import { partial, schemaAfterRun } from './choose.ts';
 import { fitsCut, givenUp, withRefusal } from './cut.ts';
 import { grantFor, revokeGrant } from './grant.ts';
-import { finishMove, vacate } from './rows.ts';
+import { awaitRows, finishMove, vacate } from './rows.ts';
 
 export const grantOf = ({ tx, handover, plan }: HandoverContext, migration: Migration): MigrationAsks =>
   grantFor(tx, handover.successor.subject, plan, migration);
@@ -29,6 +29,9 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
   const { e, plan, handover, state } = h;
   if (migration.step === 'restored') return yield* resume(h, migration, why);
   if (migration.restoreEpoch !== undefined) return yield* restore(h, migration, why, migration.restoreEpoch);
+  // Every way back needs the database server, and only its row shows that no later holder has written (P6).
+  if (plan.state?.postgres !== undefined && e.rows.kind === 'unknown')
+    yield awaitRows({ ...h, untilMs: null }, e.rows.because);
   yield* spend(e, handover.successor.launch, plan, { wholeTree: true, graceMs: plan.deadlines.relinquishMs });
   if (!(yield* mayHaveChanged(h, migration)) || migration.withoutBackup) {
     if (h.progress.at === 'moving' && !isPast(e, h.untilMs)) yield* finishMove(h, migration.from);
@@ -84,11 +87,11 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
     return persist(state, { migration: { ...migration, step: 'restored' }, cut: earlier });
   }
   const { code, reason, remedy } = answered.outcome.refusal;
-  // Wait for the disk, unless another command is queued. A disk that is lost for good must not block the command that
-  // gives the service a state again.
-  const awaitsDisk = code === 'state-gone' && e.target.queue.length === 1;
+  // Wait for the disk or the server, unless another command is queued. One that is lost for good must not block the
+  // command that gives the service a state again.
+  const awaitsState = (code === 'state-gone' || code === 'postgres-unavailable') && e.target.queue.length === 1;
   // A driver that threw may already have begun the restore (I10).
-  if (code !== 'restore-unfinished' && code !== 'driver-fault' && !awaitsDisk) {
+  if (code !== 'restore-unfinished' && code !== 'driver-fault' && !awaitsState) {
     return yield* halt(h, migration, why, `The restore failed, so nothing serves: ${reason}`);
   }
   const unfinished = { wakeAtMs: retryAtMs(answered), incident: 'restore-unfinished' } as const;
