@@ -89,6 +89,7 @@ test(`the agent of ${RELEASE} under this daemon`, { skip: lacksRelease(RELEASE) 
       ['echo', '[workload]', '$&\ndriver = "systemd"'],
       ['echo', '[source]', '$&\npush = true'],
       ['ghostlight', '[state]', '$&\ntransition = "migrate"'],
+      ['ghostlight', '[state]', '$&\npostgres = { secret = "postgres" }'],
       ['ghostlight', '[state]', '$&\nbackup_schedule = "0 0 1 1 *"'],
     ] as const) {
       const file = join(fleet.directory, `bindings/${target}.toml`);

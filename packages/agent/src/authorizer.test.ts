@@ -90,6 +90,22 @@ test('each program of the machine must be named, wherever the plan has it', asyn
   }
 });
 
+test('the source of a database’s URL needs a grant in a lease call, and an old build in a rehearsal', async (t) => {
+  const powers = 'powers = ["route", "migrations"]';
+  const { authorize, codeOf } = machine(t, ...ALL.slice(0, 2), powers, ...NODE);
+  assert.ok(state !== null && launch.program.kind === 'interpreter');
+  const lockOut = (source: { file: string } | { storedFor: string }) => ({
+    method: 'lease.lockOut',
+    state: { ...state, postgres: { id: 'db', secret: { name: 'postgres', ...source }, variables: {} } },
+  });
+  assert.equal(await codeOf(lockOut({ file: '/opt/other' })), 'agent-not-granted');
+  assert.equal(await codeOf(lockOut({ storedFor: target })), null);
+  const program = { ...launch.program, origin: 'host', path: '/opt/other' } as const;
+  const incumbent = { ...plan, launch: { ...launch, program } };
+  const why = await authorize({ ...start, method: 'migration.rehearse', plan, incumbent });
+  assert.match(why?.reason ?? '', /has not granted \/opt\/other\.$/);
+});
+
 test('a manager needs its power, and a place for each mount, device and store', async (t) => {
   const { authorize, write } = machine(t, ...ALL, ...NODE);
   const reaches = { mounts: [{ source: '/srv/shown', destination: '/a', writable: false }], devices: ['/dev/kvm'] };

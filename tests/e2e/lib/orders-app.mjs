@@ -27,11 +27,11 @@ async function answer({ method, url: path }) {
   if (path === '/login') return { url };
   if (path === '/orders') return (await pool.query('SELECT id, part, role FROM orders ORDER BY id')).rows;
   const { rows } = await pool.query('SELECT session_user AS role');
-  return { ...rows[0], migrations: migrations.length };
+  return { ...rows[0], migrations: migrations.length, pid: process.pid };
 }
 
 if (part === 'release') await migrate();
-if (part === 'probe') await pool.query('SELECT FROM migrations');
+if (part === 'probe') await Promise.all([pool.query('SELECT 1'), fetch(`http://127.0.0.1:${port}`)]);
 if (part === 'job' || part === 'worker') await order();
 if (part === 'worker') setInterval(() => {}, 60_000);
 if (part === 'web') {

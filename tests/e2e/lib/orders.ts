@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { realpathSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 import { addAttended } from './attended.ts';
@@ -49,10 +49,19 @@ export interface OrdersOptions {
 }
 
 export interface Orders {
-  /** `GET /` answers `{role, migrations}`, `GET /orders` the rows, `GET /login` `{url}`, and `POST /` a new `{id}`. */
+  /** `GET /` gives `{role, migrations, pid}`, `GET /orders` the rows, `GET /login` `{url}`, and `POST /` `{id}`. */
   readonly url: string;
   /** Commits a build with one more migration. */
   migrate(sql: string): Promise<string>;
+}
+
+export function storeServerUrl({ command, directory }: Fleet, input: string): void {
+  execFileSync(process.execPath, [command, '--fleet', directory, 'secret', 'set', 'orders', 'postgres'], { input });
+}
+
+export async function rebindOrders(fleet: Fleet, change: (text: string) => string): Promise<void> {
+  const file = join(fleet.directory, 'bindings/orders.toml');
+  await writeFile(file, change(await readFile(file, 'utf8')));
 }
 
 /** Binds the target `orders` to a server, and does not deploy it. The fleet's daemon runs. */
@@ -81,8 +90,7 @@ PORT = "{endpoint-port}"
 DATABASE_URL = "{state-url:db}"
 `,
   });
-  const words = [fleet.command, '--fleet', fleet.directory, 'secret', 'set', 'orders', 'postgres'];
-  execFileSync(process.execPath, words, { input: serverUrl });
+  storeServerUrl(fleet, serverUrl);
   const later: string[] = [];
   return {
     url: `http://127.0.0.1:${port}`,

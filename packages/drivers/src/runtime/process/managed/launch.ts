@@ -6,7 +6,7 @@ import type { LaunchWords } from '../../activations/launch-words.ts';
 import { probeEnvironment } from '../../activations/probe-words.ts';
 import type { ManagedStart, ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
-import { withWayToServer } from '../database-relay/addresses.ts';
+import { filesToReach, withWayToServer } from '../database-relay/addresses.ts';
 import { type LauncherBirth, orderLauncher, orderTask } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';
 import type { ProcessFiles } from '../process-files.ts';
@@ -14,7 +14,7 @@ import type { ProcessContext } from '../start.ts';
 import type { Ticket } from '../ticket.ts';
 import { bindsFor } from '../writable/binds.ts';
 import { namespaceFor } from '../writable/view.ts';
-import { ownProgram, pathsOf, resolverFiles, withoutWrites } from './paths.ts';
+import { ownProgram, pathsOf, withoutWrites } from './paths.ts';
 
 export interface LaunchOrder extends Pick<ManagedStart<ManagerContract>, 'attached' | 'isolation'> {
   /** A task is a companion, job, migration or command. It has no gate and no port. */
@@ -75,8 +75,8 @@ export async function prepareLaunch(
   if (!ordered.ok) return ordered;
   const launcher = ordered.value;
   const { read, write } = pathsOf(request, program.value.words, launcher?.words ?? null, files, options);
-  const resolver = role === 'task' && isolation?.network === true && images === undefined ? resolverFiles() : [];
-  const more = [isLaunchedTask ? files.orders : [], wrapper?.read ?? [], server?.read ?? [], resolver].flat();
+  const database = isolation !== undefined && images === undefined ? filesToReach(request.login) : [];
+  const more = [isLaunchedTask ? files.orders : [], wrapper?.read ?? [], server?.read ?? [], database].flat();
   const needed = { read: [...new Set([...read, ...more])], write };
   const paths = attached?.isReadOnly === true ? withoutWrites(needed, request.state) : needed;
   const opened = isolates ? ok(null) : await namespaceFor(request, runs, options);

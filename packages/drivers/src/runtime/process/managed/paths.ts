@@ -1,4 +1,3 @@
-import { existsSync, realpathSync } from 'node:fs';
 import { findPackageJSON } from 'node:module';
 import { basename, dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -14,10 +13,6 @@ import type { ProcessFiles } from '../process-files.ts';
 type Paths = ManagedStart<ManagerContract>['paths'];
 
 export const packageOf = (file: string): string => dirname(findPackageJSON(pathToFileURL(file)) ?? file);
-
-/** A migration cannot see /run, where most systems keep the file that names their DNS servers. */
-export const resolverFiles = (): readonly string[] =>
-  ['/etc/resolv.conf'].filter(existsSync).map((path) => realpathSync(path));
 
 /** One of Idunn's own Node programs as a managed process starts it, and the paths that it needs there. */
 export function ownProgram(

@@ -1,8 +1,9 @@
 import { dirname } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
+import { filesToReach } from '../database-relay/addresses.ts';
 import { behindRelay } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';
-import { packageOf, resolverFiles } from '../managed/paths.ts';
+import { packageOf } from '../managed/paths.ts';
 import type { ProcessContext } from '../start.ts';
 import { prepareView } from '../writable/view.ts';
 import { runAsChild } from './runner.ts';
@@ -47,7 +48,7 @@ export async function inSandbox(
     if (!first.ok) return first;
     const socket = request.login?.socket;
     const relay = socket ? [dirname(socket), process.execPath, packageOf(first.value.entry ?? '')] : [];
-    const shown = [...relay, ...(network ? resolverFiles() : [])];
+    const shown = [...relay, ...filesToReach(request.login)];
     const sandbox = bubblewrap === null ? [] : migrationSandbox(bubblewrap, { ...view, shown });
     return runAsChild({ request, files, runs, words: first.value, sandbox }, { options, machine }, signal);
   });
