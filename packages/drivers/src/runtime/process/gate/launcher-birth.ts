@@ -53,14 +53,13 @@ export async function orderLauncher(
   const [program = words.argv[0], ...args] = [...wrapper, ...words.argv];
   const { manager } = request.launch;
   const port = manager?.driver === 'container' ? manager.port : undefined;
-  const ports = [port, ...(request.login?.socket ? [addressOf(request.login.url).port] : [])].map(String);
   const orders = {
     stateId: state?.stateId ?? '',
     opened: files.opened,
     lease: state === null ? null : leaseFileOf(state),
     ...(port === undefined
       ? {}
-      : { portRelay: [...nodeIn(inside), PORT_RELAY, endpointSocketIn(files.directory), ...ports] as const }),
+      : { portRelay: [...nodeIn(inside), PORT_RELAY, endpointSocketIn(files.directory), `${port}`] as const }),
     ...(probe && { probe }),
     argv: [program, ...args] as const,
   };
@@ -88,7 +87,7 @@ async function placeOrders(
   files: ProcessFiles,
   runs: RunsAs | null,
   inside: Inside | undefined,
-  own: Omit<GateOrders, 'schema' | 'activation' | 'socket' | 'environment'>,
+  { portRelay, ...own }: Omit<GateOrders, 'schema' | 'activation' | 'socket' | 'environment'>,
 ): Promise<Outcome<LauncherBirth>> {
   const { memoryBytes, processes } = launch.limits;
   if ((memoryBytes ?? LEAST.memoryBytes) < LEAST.memoryBytes) return tooLittle('memoryBytes', LEAST.memoryBytes);
@@ -98,7 +97,7 @@ async function placeOrders(
     activation,
     socket: files.gate,
     ...(inside === undefined ? {} : { log: inside.log }),
-    ...(login?.socket && { databaseRelay: innerRelayWords(login.url, login.socket, inside) }),
+    ...relayOrders(portRelay, login, inside),
     ...own,
     environment: words.environment,
   };
@@ -111,9 +110,16 @@ async function placeOrders(
   });
 }
 
-function innerRelayWords(url: string, socket: string, inside: Inside | undefined): LaunchWords['argv'] {
-  const { host, port } = addressOf(url);
-  return [...nodeIn(inside), '--max-semi-space-size=1', INNER_RELAY, host, String(port), socket];
+/** A port relay also does the inner relay's work. That saves a process, and the attendant notices its death. */
+function relayOrders(
+  portRelay: GateOrders['portRelay'],
+  login: StartRequest['login'],
+  inside: Inside | undefined,
+): Pick<GateOrders, 'portRelay' | 'databaseRelay'> {
+  if (login?.socket === undefined) return portRelay === undefined ? {} : { portRelay };
+  const { host, port } = addressOf(login.url);
+  const program: LaunchWords['argv'] = portRelay ?? [...nodeIn(inside), '--max-semi-space-size=1', INNER_RELAY];
+  return { databaseRelay: [...program, host, String(port), login.socket] };
 }
 
 /** The command of a task in a sandbox. If its database needs a relay, that is a launcher, which starts both. */
