@@ -34,7 +34,7 @@ test('a PostgreSQL app runs on an agent’s machine', { skip: needsGroups || noP
   });
 
   await t.test('the service is removed with its database', async () => {
-    await succeeds('remove', 'orders', '--delete-state', '--confirm', 'orders');
+    await succeeds('remove', 'orders', '--delete-state', '--no-backup', '--confirm', 'orders');
     const left = await place.run([
       'psql',
       server.url,

@@ -65,14 +65,14 @@ export async function runOrders(t: TestContext, place: OrdersPlace): Promise<voi
 
   /** Answers whether the two builds overlapped. */
   async function deploy(): Promise<boolean> {
-    const { receipt } = JSON.parse((await succeeds('up', 'orders', '--json')).trim().split('\n').at(-1) ?? '');
+    const { migration } = JSON.parse((await succeeds('up', 'orders', '--json')).trim().split('\n').at(-1) ?? '');
     for (const retired of given) assert.match((await logIn(retired)).err, /not permitted|authentication failed/);
     const logins = [(await ask<{ url: string }>('/login')).url, await urlInExec('--with-lease')];
     for (const url of logins) assert.equal((await logIn(url)).out, 'orders\n');
     given.push(...logins);
     await whenWorkers(given.length / 2);
     await ask('/', 'POST');
-    return receipt.migration.overlap === true;
+    return migration.overlap === true;
   }
 
   await deploy();
