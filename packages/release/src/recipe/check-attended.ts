@@ -17,7 +17,7 @@ export function checkAttended(document: Document, recipe: Sections<RecipeShape>)
     // The probe command of an image runs inside its container, and ends with it.
     ...(service === undefined || service.image !== undefined || health.kind !== 'command'
       ? []
-      : [...checkCommand(document, health, service), ...checkCommandBesideState(document)]),
+      : [...checkCommand(document, health, service), ...checkCommandBesideState(document, recipe)]),
   ];
 }
 
@@ -89,10 +89,10 @@ function checkCommand(
 
 /**
  * I1: the fence is the exit of the program's process tree. A probe command runs outside that tree and could keep
- * writing.
+ * writing. PostgreSQL locks it out with the program, because both have one role.
  */
-function checkCommandBesideState(document: Document): readonly ConfigFault[] {
-  if (!Object.hasOwn(document.value, 'state')) return [];
+function checkCommandBesideState(document: Document, { state }: Sections<RecipeShape>): readonly ConfigFault[] {
+  if (!Object.hasOwn(document.value, 'state') || state?.store.every(({ kind }) => kind === 'postgres')) return [];
   const message = 'command probes of a program with state: not yet supported';
   return [faultAt(document, ['health', 'kind'], 'feature-not-yet-supported', message, document.place(['state']))];
 }
