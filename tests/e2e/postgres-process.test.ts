@@ -36,7 +36,7 @@ test('a PostgreSQL app runs as plain processes', { skip: needsGroups || noPostgr
 
   await t.test('without overlap, with a probe command, and with a rehearsal in the machine’s network', async () => {
     await rebindOrders(fleet, (text) => `${text.replace('overlap = true', '')}[rehearsal]\nnetwork = true\n`);
-    const probe = 'kind = "command"\nargv = ["node", "app.mjs", "probe"]';
+    const probe = 'kind = "command"\nroute_path = "/"\nargv = ["node", "app.mjs", "probe"]';
     await fleet.edit('deployment/orders.toml', (text) => text.replace('kind = "http"\npath = "/"', probe));
     await succeeds('up', 'orders');
     await crash();

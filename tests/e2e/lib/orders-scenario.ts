@@ -66,13 +66,20 @@ export async function runOrders(t: TestContext, place: OrdersPlace): Promise<voi
   /** Answers whether the two builds overlapped. */
   async function deploy(): Promise<boolean> {
     const { migration } = JSON.parse((await succeeds('up', 'orders', '--json')).trim().split('\n').at(-1) ?? '');
+    const overlaps = migration.overlap === true;
+    // With overlap, the old build keeps its role while it drains, and `up` does not wait for that.
+    if (overlaps)
+      await until(
+        () => place.idunn('status', 'orders', '--json'),
+        ({ out }) => !out.includes('"draining"'),
+      );
     for (const retired of given) assert.match((await logIn(retired)).err, /not permitted|authentication failed/);
     const logins = [(await ask<{ url: string }>('/login')).url, await urlInExec('--with-lease')];
     for (const url of logins) assert.equal((await logIn(url)).out, 'orders\n');
     given.push(...logins);
     await whenWorkers(given.length / 2);
     await ask('/', 'POST');
-    return migration.overlap === true;
+    return overlaps;
   }
 
   await deploy();

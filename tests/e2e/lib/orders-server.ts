@@ -26,6 +26,7 @@ protocol = "http"
 routed = true
 [health]
 kind = "command"
+route_path = "/"
 argv = ["node", "app.mjs", "probe"]
 ${ordersTables()}`;
 
