@@ -137,6 +137,16 @@ test('a server that goes away for long during a failed migration delays the rest
   }
 });
 
+test('I9: a reboot between the steps of the fence ends with a new launch', async () => {
+  const scenario = onPostgres({});
+  const { world } = await run(scenario);
+  const lockedMs = world.ledger.of('row').at(-2)?.atMs ?? 0;
+  const report = await run({ ...scenario, reboots: [{ atMs: lockedMs + 0.5 - new Simulation(scenario).time.nowMs }] });
+  assert.equal(end(report), 'admitted exclusive good/2');
+  const rows = report.world.ledger.of('row').map(({ activation }) => activation !== null);
+  assert.deepEqual(rows.slice(-3), [false, false, true]);
+});
+
 const SWEPT = [
   ['no change', onPostgres({}), 'admitted'],
   ['a compatible change', onPostgres(COMPATIBLE, { worker: 'restart-process' }), 'admitted'],

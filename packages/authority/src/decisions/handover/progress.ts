@@ -1,7 +1,7 @@
 import { joinedNames, longestSettleMs, type Plan } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
-import type { Handover, LeasePosition } from '../../records/handover.ts';
+import type { Handover, LeaseMove, LeasePosition } from '../../records/handover.ts';
 import { fencedMigration } from '../../records/migration.ts';
 import { type ObservedLaunch, type Replica, replicaOf } from '../../records/replica.ts';
 import type { HANDOVER_PHASES, StateOf, TransactionRecord } from '../../records/transaction.ts';
@@ -31,7 +31,7 @@ export interface HandoverContext {
 /** The handover's progress, according to the lease row. */
 export type HandoverProgress =
   | { readonly at: 'granted'; readonly epoch: number | null }
-  /** The row is unchanged since the intent was recorded. */
+  /** The row is unchanged since the intent was recorded, or `halfway` has given the move up. */
   | { readonly at: 'before-move'; readonly row: LeasePosition }
   | { readonly at: 'moving' }
   /** The successor was relaunched. A new move is recorded once it is warming. */
@@ -115,7 +115,7 @@ export function progressOf(e: DeployEvidence, handover: Handover): HandoverProgr
   }
   const reading = readRows(e.rows.value, move);
   if (reading.kind === 'differing') return { at: 'unreadable', detail: reading.detail };
-  if (reading.kind === 'moving') return { at: 'moving' };
+  if (reading.kind === 'moving') return halfway(e, handover, move);
   const row = reading.position;
   const isTo = row.epoch === move.to.epoch && row.activation === move.to.activation;
   const isFrom = row.epoch === move.from.epoch && row.activation === move.from.activation;
@@ -124,6 +124,18 @@ export function progressOf(e: DeployEvidence, handover: Handover): HandoverProgr
   }
   if (move.to.activation !== launch.id) return { at: 'relaunched', row };
   return isTo ? { at: 'granted', epoch: row.epoch } : { at: 'before-move', row };
+}
+
+/**
+ * A move that has begun is finished first. In PostgreSQL that is impossible once its launch has ended and is locked out
+ * (P2). There is only one row, so the next move can begin where this one stopped.
+ */
+function halfway(e: DeployEvidence, handover: Handover, { to }: LeaseMove): HandoverProgress {
+  if (planFor(e, handover).state?.postgres === undefined) return { at: 'moving' };
+  const { id } = handover.successor.launch;
+  const row = { epoch: to.epoch, activation: null };
+  if (to.activation !== id) return { at: 'relaunched', row };
+  return isGone(e, id) ? { at: 'before-move', row } : { at: 'moving' };
 }
 
 /** The successor's launch that the row names or named last; `null` if it never named one. */

@@ -5,6 +5,7 @@ import { type Deployable, type Launch, launchOf } from '../../records/replica.ts
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isCandidate } from '../checks/retention.ts';
+import { agreedPosition } from '../checks/rows.ts';
 import { isFencedByServer, runsBeforeGrant, standsAlone } from '../checks/strategy.ts';
 import { lockOut } from '../database/roles.ts';
 import { endOverlappingRun } from '../migration/overlap.ts';
@@ -85,8 +86,8 @@ export function* awaitRequests(
 /** Stops a launch, and then locks it out of PostgreSQL (P2). It may use its database while it shuts down. */
 export function* endProcess(...[e, launch, plan, options]: Parameters<typeof stopProcess>): Steps {
   yield* stopProcess(e, launch, plan, options);
-  // No role is opened before the mint is recorded.
-  if (launch.step !== 'issued') yield* lockOut(e, plan, launch.id);
+  // No role is opened before the mint is recorded. Restored records may lack that step, and then the row shows it.
+  if (launch.step !== 'issued' || agreedPosition(e.rows)?.activation === launch.id) yield* lockOut(e, plan, launch.id);
 }
 
 /**
