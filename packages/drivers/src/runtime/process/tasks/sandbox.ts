@@ -41,7 +41,7 @@ export function migrationSandbox(bubblewrap: string, view: MigrationSight): read
   const parentOf = (path: string) => (covered.some((over) => isBelow(path, over)) ? ['--dir', dirname(path)] : []);
   const show = (path: string): Mount => [path, [...parentOf(path), '--ro-bind', path, path]];
   const mounts: readonly Mount[] = [
-    ...[...new Set(covered)].map((path): Mount => [path, cover(path, view.temporary)]),
+    ...[...new Set(covered)].map((path): Mount => [path, [...parentOf(path), ...cover(path, view.temporary)]]),
     ...[...new Set(sockets)].map((path): Mount => [path, ['--ro-bind', '/dev/null', path]]),
     ...interpreterPaths(view.interpreter, covered).map(show),
     ...view.shown.flatMap(namesOf).map(show),
