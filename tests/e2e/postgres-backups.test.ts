@@ -14,11 +14,10 @@ import { until } from './lib/until.ts';
 
 const skip = needsGroups || noPostgres();
 
-async function ordersIn(t: TestContext, fleet: Fleet, server: TestPostgres, options?: OrdersOptions) {
+async function ordersIn(fleet: Fleet, server: TestPostgres, options?: OrdersOptions) {
   const orders = await addOrders(fleet, server.url, options);
   async function idunn(...words: string[]): Promise<string> {
     const { code, out, err } = await fleet.idunn(...words);
-    t.diagnostic(`$ idunn ${words.join(' ')}\n${err}${out}`);
     assert.equal(code, 0, err + out);
     return out;
   }
@@ -37,7 +36,7 @@ async function ordersIn(t: TestContext, fleet: Fleet, server: TestPostgres, opti
 async function newOrders(t: TestContext, server: TestPostgres, options?: OrdersOptions) {
   const fleet = await makeFleet(t);
   const daemon = await fleet.daemon();
-  return { ...(await ordersIn(t, fleet, server, options)), daemon };
+  return { ...(await ordersIn(fleet, server, options)), daemon };
 }
 
 const urlOf = (server: TestPostgres, database: string): string => server.superuserUrl.replace(/postgres$/, database);
@@ -161,7 +160,7 @@ test('an agent backs up a database, and restores it after it was dropped', { ski
   await using server = await startPostgres();
   const raven = await makeFleetWithAgent(t);
   await raven.add();
-  const { fleet, idunn, order, count, backUp } = await ordersIn(t, raven.fleet, server);
+  const { fleet, idunn, order, count, backUp } = await ordersIn(raven.fleet, server);
   await raven.place('orders');
   await raven.grant(['orders'], ['route', 'secrets', 'migrations', 'backups', 'restore'], [join(fleet.work, 'orders')]);
   await raven.start();

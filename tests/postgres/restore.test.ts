@@ -171,6 +171,16 @@ test('restores of a PostgreSQL state', { skip: noPostgres() }, async (t) => {
     assert.deepEqual(await site.strays(), []);
   });
 
+  await t.test('the backup of an empty database undoes a first migration', async (t) => {
+    const site = postgresBackups(t, server);
+    const url = await site.serve();
+    const { file } = await site.take();
+    await site.write(url, 'a');
+    await site.restore(file);
+    await site.write(await site.serve(), 'b');
+    assert.deepEqual(await site.content(), holding('b'));
+  });
+
   await t.test('the next backup drops what a forgotten restore loaded', async (t) => {
     const { site, file } = await backedUp(t, server);
     await site.intend(file);
