@@ -135,7 +135,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
     guesses,
     doubts,
   };
-  return answered(withWholeWorkspace(facts, withDatabase(proposal, postgres)));
+  return answered(withWholeWorkspace(facts, withDatabase(proposal, postgres, wishes)));
 }
 
 const PLACES = /^(?:port|host|state-)/;

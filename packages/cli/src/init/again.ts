@@ -64,7 +64,7 @@ export const admittedIn = (binding: string): string =>
 export function decidedIn(
   binding: string | null,
   repository: string,
-): Partial<BindingResources> & { readonly commit?: string; readonly postgres?: false } {
+): Partial<BindingResources> & { readonly commit?: string; readonly postgres?: boolean } {
   const [source = '', route = '', workload = '', state = ''] = ['source', 'route', 'workload', 'state'].map((name) =>
     tableOf(binding ?? '', name),
   );
@@ -80,8 +80,8 @@ export function decidedIn(
   const prefix = textsOf(route, 'prefixes');
   return {
     ...(push && { push }),
-    // A service that has its data elsewhere must not get an empty database unasked.
-    ...(!/^(?:postgres\s*[=.]|\[state\.postgres\])/m.test(binding ?? '') && { postgres: false }),
+    // A service must not get another, empty database unasked.
+    postgres: /^(?:postgres\s*[=.]|\[state\.postgres\])/m.test(binding ?? ''),
     ...(commit !== undefined && { commit }),
     ...(stateRoot !== undefined && { stateRoot }),
     ...(port !== undefined && { port: Number(port.replaceAll('_', '')) }),

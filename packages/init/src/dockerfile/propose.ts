@@ -155,7 +155,7 @@ function proposeImage(
       ...composeDoubts(found, postgres !== null),
     ],
   };
-  return withDatabase(proposal, postgres);
+  return withDatabase(proposal, postgres, wishes);
 }
 
 function stateDoubts(hasState: boolean, wishes: Wishes): readonly Doubt[] {

@@ -68,3 +68,8 @@ test('--postgres replaces the SQLite file that a URL defaults to', () => {
   assert.equal(proposedFor(files).postgres, undefined);
   assert.deepEqual(proposedFor(files, { postgres: true }).postgres, { id: 'db', overlap: true });
 });
+
+test('--postgres says so if the framework’s settings name another database', () => {
+  const files = node('drizzle-kit', URL, { ...DRIZZLE, 'drizzle.config.ts': `dialect: 'mysql', url: ${URL}` });
+  assert.match(doubtsOf(proposedFor(files, { postgres: true })), /gets no PostgreSQL store/);
+});

@@ -40,7 +40,7 @@ export function postgresSign(facts: Facts): string | null {
 
 /** The database of a program whose framework does not say where its data is. */
 export function findDatabase(facts: Facts, { postgres }: Wishes): FoundDatabase | null {
-  const because = postgres === true ? ASKED : postgresSign(facts);
+  const because = postgresSign(facts) ?? (postgres === true ? ASKED : null);
   if (postgres === false || because === null) return null;
   const variables = loginsOf(facts);
   if (postgres === true)
@@ -71,9 +71,14 @@ export function databaseAt(
   };
 }
 
+const NO_LOGIN = {
+  what: 'it gets no PostgreSQL store, since its settings for production would not use Idunn’s login',
+  remedy: 'Let them take one PostgreSQL database from DATABASE_URL, commit that, and run idunn init --postgres again.',
+};
+
 /** Adds the store and its variables to a proposal, and says how its deployments will go. */
-export function withDatabase(proposal: Proposal, database: FoundDatabase | null): Proposal {
-  if (database === null) return proposal;
+export function withDatabase(proposal: Proposal, database: FoundDatabase | null, { postgres }: Wishes): Proposal {
+  if (database === null) return postgres ? { ...proposal, doubts: [NO_LOGIN, ...proposal.doubts] } : proposal;
   const { stores, health, variables, guesses, doubts } = proposal;
   const names = database.variables.map(({ name }) => name);
   const kept: Guess = {

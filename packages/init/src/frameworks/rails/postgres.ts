@@ -24,9 +24,14 @@ export const urlVariable = ([name, { url }]: DatabaseEntry): string =>
   /^\$(\w+)$/.exec(url ?? '')?.[1] ?? (name === 'primary' ? 'DATABASE_URL' : `${name.toUpperCase()}_DATABASE_URL`);
 
 /** `null` unless Idunn can keep all of these entries. A release command would migrate the others too. */
-export function railsDatabase(entries: readonly DatabaseEntry[], because: string): RailsDatabase | null {
+export function railsDatabase(
+  entries: readonly DatabaseEntry[],
+  because: string,
+  isAsked: boolean,
+): RailsDatabase | null {
   const [primary] = entries;
-  const isFixed = ([, { url, host }]: DatabaseEntry) => !/^(?:\$\w+)?$/.test(url ?? '') || ELSEWHERE.test(host ?? '');
+  const isFixed = ([, { url, host }]: DatabaseEntry) =>
+    !/^(?:\$\w+)?$/.test(url ?? '') || (!isAsked && ELSEWHERE.test(host ?? ''));
   if (primary === undefined || entries.some(isFixed)) return null;
   const further = entries.filter((one) => urlVariable(one) !== urlVariable(primary));
   const isSame = ([, { database, url }]: DatabaseEntry) => database === primary[1].database && !url;

@@ -63,7 +63,7 @@ const isSqlite = ([, { adapter, url }]: DatabaseEntry): boolean => (adapter ?? u
 export function railsPostgres(facts: Facts, { postgres }: Wishes): RailsDatabase | null {
   const entries = databasesOf(facts).filter((one) => !isSqlite(one));
   const arePostgres = entries.every((one) => isPostgres(one) || (!one[1].adapter && postgresSign(facts) !== null));
-  return postgres !== false && arePostgres ? railsDatabase(entries, `${DATABASES} names it`) : null;
+  return postgres !== false && arePostgres ? railsDatabase(entries, `${DATABASES} names it`, postgres === true) : null;
 }
 
 /** The databases of config/database.yml and the files of Active Storage, in production. */
