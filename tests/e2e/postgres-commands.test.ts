@@ -26,7 +26,8 @@ test('postgres setup, doctor and postgres shell', { skip: noPostgres() || (!IS_R
   const shell = ['postgres', 'shell', 'orders'];
   const argv = [fleet.command, '--fleet', fleet.directory, ...shell];
 
-  await t.test('without a server, setup says what to do', async () => {
+  await t.test('without a server, up and setup say what to do', async () => {
+    assert.match(await said(3, 'up', 'orders'), /Run idunn postgres setup orders/);
     assert.match(await setup(3, '--socket-directory', fleet.work), /No PostgreSQL server runs[^]*secret set orders/);
     assert.match(await setup(3, '--port', '1'), new RegExp(`--port ${server.port}`));
     assert.match(await said(3, 'postgres', 'setup', 'echo'), /postgres-not-used/);

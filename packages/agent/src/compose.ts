@@ -132,7 +132,12 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
     }
     const fits = isStaticPlan(plan) ? null : host.accepts(plan);
     if (fits?.ok === false) return fits;
-    const readable = await checkReadable(plan.target, plannedSecrets(plan), secrets);
+    const readable = await checkReadable(
+      plan.target,
+      plannedSecrets(plan),
+      secrets,
+      'state' in plan ? plan.state : null,
+    );
     return readable.ok ? ok('accepted') : readable;
   }
 

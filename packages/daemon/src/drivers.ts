@@ -180,7 +180,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     const needed = request.retained === undefined ? plannedSecrets(plan) : (plan.launch?.secrets ?? []);
     const generated = await generateSecrets(context, plan.target, needed);
     if (!generated.ok) return generated;
-    const readable = await checkReadable(plan.target, needed, secrets);
+    const readable = await checkReadable(plan.target, needed, secrets, 'state' in plan ? plan.state : null);
     return readable.ok ? planned : readable;
   };
   const release: ReleaseService = {

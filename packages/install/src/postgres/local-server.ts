@@ -43,7 +43,7 @@ export async function findServer(
 function howToStart(): string {
   const has = (program: string): boolean => findProgram(program, SYSTEM_PATH) !== null;
   const start = 'sudo systemctl enable --now postgresql';
-  if (has('pg_ctlcluster')) return 'Run sudo service postgresql restart';
+  if (has('pg_ctlcluster')) return 'Run sudo service postgresql start';
   if (has('postgres')) return `Run ${start} (the first time, after sudo postgresql-setup --initdb)`;
   if (has('apt-get')) return 'Run sudo apt install postgresql';
   if (!has('dnf')) return 'Install and start PostgreSQL 14 or newer';

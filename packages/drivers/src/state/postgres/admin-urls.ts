@@ -1,5 +1,6 @@
 import { type Clock, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SecretGrant } from '@idunn/release';
+import { noServer } from '../../system/secrets/check.ts';
 import { hurried, readSecret, type SecretSources } from '../../system/secrets/gather.ts';
 import { type ConnectionSettings, parseUrl } from './url.ts';
 
@@ -56,10 +57,7 @@ async function readUrl(secret: SecretGrant, sources: SecretSources): Promise<Out
   const read = await readSecret(secret, sources);
   if (!read.ok) {
     if (read.refusal.code !== 'secret-not-set' || !('storedFor' in secret)) return read;
-    const remedy =
-      `For a server on this machine, run sudo idunn postgres setup ${secret.storedFor}. ` +
-      `For any other, store its URL with idunn secret set ${secret.storedFor} ${secret.name}.`;
-    return refused(refusal('secret-not-set', `${secret.storedFor} has no PostgreSQL server yet.`, { remedy }));
+    return noServer(secret.storedFor, secret.name);
   }
   const settings = parseUrl(read.value.toString());
   if (settings !== null) return ok(settings);
