@@ -87,7 +87,8 @@ async function createAdmin(
   const hosted = `For a hosted server, give its URL to idunn secret set ${target} ${secret}.`;
   const printing = `idunn postgres setup ${target} --sql${replace ? ' --replace' : ''}`;
   if (machine !== daemon.value.machine) {
-    const remedy = `${hosted} Otherwise install PostgreSQL there, and run here: ${printing} | ssh ${machine} sudo -u postgres psql`;
+    const line = `${printing} | ssh ${machine} sudo -u postgres psql`;
+    const remedy = `${hosted} Otherwise install PostgreSQL there, and run here: ${line}`;
     return declined('postgres-not-set-up', `${target} runs on ${machine}, and needs its server there.`, remedy);
   }
   const server = await findServer(
@@ -107,7 +108,7 @@ async function createAdmin(
 const render = ({ target, secret, role, checks }: SetupReport, works: boolean, style: Style): string[] => [
   role === null
     ? `${target} has the URL of a server already, in its secret ${secret}. Nothing was changed.`
-    : `${style.good(signsOf(style).yes)} set up the role ${role} and its database, and stored their URL as the secret ${secret}`,
+    : `${style.good(signsOf(style).yes)} set up the role ${role}, and stored its URL as the secret ${secret}`,
   ...renderDoctor({ schema: 'idunn.doctor/v1', checks: [...checks] }, style),
   '',
   works

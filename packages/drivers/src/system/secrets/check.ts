@@ -24,6 +24,8 @@ export async function checkReadable(
 
 /** The secret with Idunn's URL of a PostgreSQL server is not set. */
 export function noServer(target: string, name: string): Outcome<never> {
-  const remedy = `Run idunn postgres setup ${target}. For a hosted server, store its URL with idunn secret set ${target} ${name}.`;
+  const remedy =
+    `Run idunn postgres setup ${target}. ` +
+    `For a hosted server, store its URL with idunn secret set ${target} ${name}.`;
   return refused(refusal('secret-not-set', `${target} has no PostgreSQL server yet.`, { remedy }));
 }

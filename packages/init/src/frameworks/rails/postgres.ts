@@ -55,6 +55,7 @@ export function railsDatabase(
 export function prepareCommand(schemas: readonly string[]): readonly string[] {
   if (schemas.length === 0) return ['rails', 'db:prepare'];
   const create = schemas.map((name) => `CREATE SCHEMA IF NOT EXISTS ${name}`).join('; ');
-  const task = `Rake::Task.define_task('db:prepare' => :environment) { ActiveRecord::Base.connection.execute('${create}') }`;
+  const action = `ActiveRecord::Base.connection.execute('${create}')`;
+  const task = `Rake::Task.define_task('db:prepare' => :environment) { ${action} }`;
   return ['ruby', 'bin/rake', '--execute-continue', task, 'db:prepare'];
 }
