@@ -33,7 +33,8 @@ export async function removeTree(path: string): Promise<void> {
     await takeDirectory(entry);
     if (depth > DEPTH_LIMIT) return await rename(name, `${top.path}/${randomUUID()}`);
     for (let left = await entriesOf(entry); left.length > 0; left = await entriesOf(entry)) {
-      for (const below of left) await remove(below, depth + 1);
+      // Most entries are files, which need no pin: `unlink` follows no link, and fails for a directory.
+      for (const below of left) await unlink(below).catch(() => remove(below, depth + 1));
     }
     await rmdir(name);
   };

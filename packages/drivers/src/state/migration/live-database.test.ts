@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { MigrationGrant } from '@idunn/authority';
@@ -48,7 +48,7 @@ describe('a migration of the live database', { skip: noPostgres() || NO_SANDBOX 
     const { state, port, grantOf } = await databaseBench(t, server, SCHEMA, [
       { id: 'uploads', kind: 'files', path: 'uploads' },
     ]);
-    writeFileSync(join(state.root, 'uploads/a'), 'old');
+    mkdirSync(join(state.root, 'uploads'));
     const end = must(await port.run(grantOf({ migrate: [ADDS, 'touch'] }), signal));
     assert.deepEqual([end.detail, readFileSync(join(state.root, 'uploads/a'), 'utf8')], ['exit code 0', 'new']);
   });

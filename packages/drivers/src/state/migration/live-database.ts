@@ -9,10 +9,9 @@ import { databaseOf } from '../postgres/names.ts';
 import type { PostgresServers, Session } from '../postgres/port.ts';
 import { catalogSchema, readCatalog } from '../postgres/rehearsal/catalog.ts';
 import { compareCatalogs } from '../postgres/rehearsal/compare.ts';
+import { LIVE_SESSION } from '../postgres/rehearsal/source.ts';
 import { bounded } from './findings.ts';
 
-/** Reading the catalog waits behind an exclusive lock on a table. */
-const ANSWER_LIMIT_MS = 30_000;
 const INVALID_INDEXES = `SELECT indexrelid::regclass::text AS name FROM pg_index JOIN pg_class c ON c.oid = indexrelid
   WHERE NOT indisvalid AND relkind = 'i' ORDER BY 1`;
 
@@ -94,7 +93,7 @@ export class LiveDatabase {
     const state = stateOf(this.#grant.plan);
     const url = await this.#servers.adminUrl(state, databaseOf(state));
     return url.ok
-      ? orRefusal(async () => ok(await inSession(url.value, work, { answerLimitMs: ANSWER_LIMIT_MS })))
+      ? orRefusal(async () => ok(await inSession(url.value, work, LIVE_SESSION)))
       : url;
   }
 }

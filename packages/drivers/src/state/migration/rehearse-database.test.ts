@@ -107,6 +107,9 @@ for (const version of [14, 18]) {
       assert.deepEqual(found.changes, ['drops the extension citext']);
     });
 
+    // The rest does not depend on the version.
+    if (version < 18) return;
+
     test('an extension that this machine lacks is named', async (t) => {
       const renamed = "CREATE EXTENSION citext; RESET ROLE; UPDATE pg_extension SET extname = 'rare' WHERE oid > 16384";
       const { port, grantOf } = await databaseBench(t, server, renamed);

@@ -11,6 +11,7 @@ import { compareCatalogs } from '../postgres/rehearsal/compare.ts';
 import type { DatabaseCopy } from '../postgres/rehearsal/copy.ts';
 import { rememberCatalog } from '../postgres/rehearsal/release-catalogs.ts';
 import { bytesOf } from '../postgres/rehearsal/selection.ts';
+import { LIVE_SESSION } from '../postgres/rehearsal/source.ts';
 import { inStages, leftOutOf } from '../postgres/rehearsal/stages.ts';
 import { databasesOf, type MigrationDeps } from './deps.ts';
 import { copyFiles, fingerprintOf } from './files-copy.ts';
@@ -144,7 +145,7 @@ async function tryIncumbent(trial: Trial): Promise<readonly string[]> {
 async function breaksSinceFirst({ change, database: { source } }: Trial, catalog: Catalog): Promise<readonly string[]> {
   const { plan, release, incumbent } = change;
   const current = { stateId: stateOf(plan).stateId, release, catalog, isFirst: !source.exists };
-  const first = await inSession(source.adminUrl, (session) => rememberCatalog(session, current));
+  const first = await inSession(source.adminUrl, (session) => rememberCatalog(session, current), LIVE_SESSION);
   return release === incumbent?.release ? [] : compareCatalogs(first, catalog).breaks;
 }
 

@@ -7,6 +7,9 @@ import { findPrograms, type Programs } from '../programs.ts';
 import { type Contents, NO_CONTENTS, type ServerSurvey, surveyContents, surveyServer } from './survey.ts';
 import type { TemporaryServers } from './temporary-server.ts';
 
+/** A read of the live catalog waits behind an exclusive lock on any table, so it needs a limit. */
+export const LIVE_SESSION = { answerLimitMs: 30_000 } as const;
+
 /** What copying and migrating a PostgreSQL database need. */
 export interface DatabaseDeps {
   readonly servers: PostgresServers;
@@ -35,9 +38,9 @@ export async function sourceOf({ servers, path }: DatabaseDeps, state: StateCont
   if (!admin.ok) return admin;
   const url = await servers.adminUrl(state, database);
   if (!url.ok) return url;
-  const server = await inSession(admin.value, (session) => surveyServer(session, database));
+  const server = await inSession(admin.value, (session) => surveyServer(session, database), LIVE_SESSION);
   const programs = await findPrograms(server.major, 'server', path);
   if (!programs.ok) return programs;
-  const contents = server.exists ? await inSession(url.value, surveyContents) : NO_CONTENTS;
+  const contents = server.exists ? await inSession(url.value, surveyContents, LIVE_SESSION) : NO_CONTENTS;
   return ok({ ...server, ...contents, database, url: url.value, adminUrl: admin.value, programs: programs.value });
 }

@@ -1,5 +1,6 @@
 import { messageOf, type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { RehearsalContract, StateContract } from '@idunn/release';
+import { orRefusal } from '../connection.ts';
 import { type DatabaseCopy, withCopy } from './copy.ts';
 import { type Selection, selectTables } from './selection.ts';
 import { type DatabaseDeps, sourceOf } from './source.ts';
@@ -25,7 +26,7 @@ export async function inStages<T>(
   attempt: Attempt<T>,
 ): Promise<Outcome<T>> {
   try {
-    const found = await sourceOf(deps, state);
+    const found = await orRefusal(() => sourceOf(deps, state));
     if (!found.ok) return found;
     const source = found.value;
     const limitBytes = Math.min(rehearsal.copyLimitBytes, (await deps.temporary.freeBytes()) / DISK_FACTOR);

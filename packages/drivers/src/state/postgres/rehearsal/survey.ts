@@ -90,7 +90,9 @@ const EXTENSIONS = `SELECT extname AS name, nspname AS schema, extowner = datdba
 export async function surveyServer(session: Session, database: string): Promise<ServerSurvey> {
   const [row] = await session.query<Omit<ServerSurvey, 'major'>>(SERVER, [database]);
   if (row === undefined) throw new Error('the server has no database template1');
-  return { ...row, major: await majorOf(session) };
+  // As `provision` will create it.
+  const isUnencoded = !row.exists && row.encoding === 'SQL_ASCII' && /^(?:C|POSIX)$/.test(row.locale['datctype'] ?? '');
+  return { ...row, ...(isUnencoded && { encoding: 'UTF8' }), major: await majorOf(session) };
 }
 
 /** Reads no row of the program, so its cost does not grow with the data. */

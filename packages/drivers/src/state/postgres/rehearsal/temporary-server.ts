@@ -59,7 +59,9 @@ export class TemporaryServers {
   constructor(directories: ServerDirectories) {
     this.#directories = directories;
     // The templates go too: they are never synced, so a power cut may have damaged them.
-    this.#swept = Promise.allSettled([removeTree(directories.data), removeTree(directories.sockets)]);
+    // A server that is still ending deletes its lock files, which can fail the first try.
+    const sweep = (root: string): Promise<void> => removeTree(root).catch(() => removeTree(root));
+    this.#swept = Promise.allSettled([sweep(directories.data), sweep(directories.sockets)]);
   }
 
   async freeBytes(): Promise<number> {

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { connect, inSession } from '../connection.ts';
+import { installedPrograms } from '../programs.ts';
+import { noPostgres, serverDirectory } from '../testing/server.ts';
+import { SUPERUSER } from './template.ts';
+import { TemporaryServers } from './temporary-server.ts';
+
+const DAEMON = `import '${import.meta.resolve('pg')}';
+  import { TemporaryServers } from '${import.meta.resolve('./temporary-server.ts')}';
+  const { uid, directories, programs } = JSON.parse(process.argv[1]);
+  process.setuid(uid);
+  const server = await new TemporaryServers(directories).start(programs, {}, new AbortController().signal);
+  console.log(JSON.stringify({ url: server.urlOf('postgres'), socket: server.socket }));`;
+
+const own = process.getuid?.() ?? 0;
+for (const uid of own === 0 ? [0, 65_534] : [own]) {
+  test(`the server of user ${uid} is not root, dies with its daemon, and is swept`, { skip: noPostgres() }, async (t) => {
+    const root = serverDirectory({});
+    chmodSync(root, 0o711);
+    t.after(() => rmSync(root, { recursive: true }));
+    const directories = { data: join(root, 'data'), sockets: join(root, 'sockets') };
+    const [programs] = await installedPrograms('server', '');
+    const argv = ['--conditions=source', '--eval', DAEMON, JSON.stringify({ uid, directories, programs })];
+    using daemon = spawn(process.execPath, argv, { cwd: '/', stdio: ['ignore', 'pipe', 'inherit'] });
+    const [line] = await once(daemon.stdout, 'data');
+    const { url, socket } = JSON.parse(String(line)) as { url: string; socket: string };
+    assert.notEqual(statSync(socket).uid, 0);
+    await assert.rejects(connect(url.replace(/:\w+@/, `:${encodeURIComponent(SUPERUSER)}@`)), /authentication failed/);
+    await inSession(url, async (session) => {
+      daemon.kill('SIGKILL');
+      await assert.rejects(session.query('SELECT pg_sleep(60)'));
+    });
+    await new TemporaryServers(directories).freeBytes();
+    assert.deepEqual([readdirSync(directories.data), readdirSync(directories.sockets)], [[], []]);
+  });
+}
