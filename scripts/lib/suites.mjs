@@ -58,7 +58,11 @@ const BUILT_IN_ONE = ['packages/cli', 'packages/daemon', 'packages/install'];
 const INIT = 'packages/cli/src/init';
 const DRIVERS = 'packages/drivers';
 /** These start a PostgreSQL server or a sandbox for each case. */
-const DATABASE_COPIES = ['migration/rehearse-database', 'migration/live-database', 'postgres/rehearsal/temporary-server'].map((name) => `src/state/${name}`);
+const DATABASE_COPIES = [
+  'migration/rehearse-database',
+  'migration/live-database',
+  'postgres/rehearsal/temporary-server',
+].map((name) => `src/state/${name}`);
 const SIMULATOR = 'packages/simulator';
 /** These try every state or every pair of fault and point, and take more than half of the simulator's time. */
 const WIDE_SWEEPS = [
@@ -174,12 +178,23 @@ export const SUITES = [
     tier: 'ci',
     programs: [['node', '--conditions=source', 'packages/simulator/src/main.ts', '--seeds', '300']],
   },
-  { name: 'postgres', tier: 'all', tests: [{ folder: 'tests/postgres', job: 'file' }, { folder: DRIVERS, job: 'file', built: true, only: DATABASE_COPIES }] },
+  {
+    name: 'postgres',
+    tier: 'all',
+    tests: [
+      { folder: 'tests/postgres', job: 'file' },
+      { folder: DRIVERS, job: 'file', built: true, only: DATABASE_COPIES },
+    ],
+  },
   { name: 'router', tier: 'all', tests: [{ folder: 'tests/router', job: 'file', built: true }] },
   {
     name: 'unit',
     tests: [
-      ...inEach(BUILT, { job: 'directory', built: true, except: DATABASE_COPIES.map((name) => `${DRIVERS}/${name}.test.ts`) }),
+      ...inEach(BUILT, {
+        job: 'directory',
+        built: true,
+        except: DATABASE_COPIES.map((name) => `${DRIVERS}/${name}.test.ts`),
+      }),
       { folder: INIT, job: 'one-process', built: true },
       ...inEach(BUILT_IN_ONE, { job: 'one-process', built: true, except: [INIT] }),
       { folder: 'packages', job: 'directory', except: [...BUILT, ...BUILT_IN_ONE, ...ONE_PROCESS, SIMULATOR] },

@@ -92,9 +92,7 @@ export class LiveDatabase {
   async #read<T>(work: (session: Session) => Promise<T>): Promise<Outcome<T>> {
     const state = stateOf(this.#grant.plan);
     const url = await this.#servers.adminUrl(state, databaseOf(state));
-    return url.ok
-      ? orRefusal(async () => ok(await inSession(url.value, work, LIVE_SESSION)))
-      : url;
+    return url.ok ? orRefusal(async () => ok(await inSession(url.value, work, LIVE_SESSION))) : url;
   }
 }
 

@@ -19,7 +19,9 @@ const DAEMON = `import '${import.meta.resolve('pg')}';
 
 const own = process.getuid?.() ?? 0;
 for (const uid of own === 0 ? [0, 65_534] : [own]) {
-  test(`the server of user ${uid} is not root, dies with its daemon, and is swept`, { skip: noPostgres() }, async (t) => {
+  test(`the server of user ${uid} is not root, dies with its daemon, and is swept`, {
+    skip: noPostgres(),
+  }, async (t) => {
     const root = serverDirectory({});
     chmodSync(root, 0o711);
     t.after(() => rmSync(root, { recursive: true }));
