@@ -68,7 +68,7 @@ async function measure(scope: Scope, { quick, note }: Run): Promise<Outcome> {
 const grow = (url: string, megabytes: number): Promise<void> =>
   inSession(url, async (session) => {
     let size = 0;
-    while (size < megabytes) size = Number((await session.query<{ megabytes: number }>(GROW))[0]?.megabytes);
+    while (size < megabytes) size = (await session.query<{ megabytes: number }>(GROW))[0]?.megabytes ?? assert.fail();
     // Otherwise the server would do this work during a measurement.
     for (const statement of ['VACUUM ANALYZE', 'CHECKPOINT']) await session.query(statement);
   });

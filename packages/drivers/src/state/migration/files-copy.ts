@@ -42,7 +42,7 @@ export async function fingerprintOf(root: string): Promise<string> {
   const hash = createHash('sha256');
   // Names are bytes, because a file's need not be UTF-8.
   const visit = async (directory: Buffer): Promise<void> => {
-    for (const name of (await readdir(directory, 'buffer')).toSorted(Buffer.compare)) {
+    for (const name of (await readdir(directory, 'buffer')).toSorted((a, b) => a.compare(b))) {
       const [path, text] = [Buffer.concat([directory, Buffer.from('/'), name]), name.toString()];
       const status = await lstat(path, { bigint: true });
       // A mere reader of a SQLite database creates these.

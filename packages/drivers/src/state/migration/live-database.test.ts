@@ -56,7 +56,7 @@ describe('a migration of the live database', { skip: noPostgres() || NO_SANDBOX 
   test('names the changes and the invalid index that its failure left', async (t) => {
     const { port, grantOf } = await databaseBench(t, server, SCHEMA);
     const grant = grantOf({ migrate: [ADDS, 'CREATE UNIQUE INDEX CONCURRENTLY once ON orders (note)'] });
-    assert.match(must(await port.run(grant, signal)).detail, /committed.*adds orders.coupon.*DROP INDEX public.once/s);
+    assert.match(must(await port.run(grant, signal)).detail, /committed.*adds orders.coupon.*IF EXISTS public.once/s);
   });
 
   test('explains a lock timeout', async (t) => {

@@ -78,7 +78,7 @@ export class LiveDatabase {
     const found = await this.#read(async (session) => {
       const { changes } = compareCatalogs(catalogSchema.parse(JSON.parse(noted)), await readCatalog(session));
       const invalid = bounded((await session.query<{ name: string }>(INVALID_INDEXES)).map(({ name }) => name));
-      const drop = `An index was left invalid. If it is still there, run DROP INDEX ${invalid.join(', ')} before you retry.`;
+      const drop = `An index is invalid. Before you retry, run DROP INDEX IF EXISTS ${invalid.join(', ')}.`;
       return [
         changes.length === 0
           ? 'It left the schema unchanged, but may have changed rows.'

@@ -88,7 +88,8 @@ for (const version of [14, 18]) {
       const { state, sql, findings } = await databaseBench(t, server, LARGE);
       await sql(`COMMENT ON CONSTRAINT refunds_id_fkey ON refunds IS 'a key';
         CREATE SCHEMA "My app"; CREATE TABLE "My app"."Big.*" (id int PRIMARY KEY, note text) PARTITION BY RANGE (id);
-        CREATE TABLE "My app"."Big ""1""" PARTITION OF "My app"."Big.*" DEFAULT; INSERT INTO "My app"."Big.*" TABLE orders;
+        CREATE TABLE "My app"."Big ""1""" PARTITION OF "My app"."Big.*" DEFAULT;
+        INSERT INTO "My app"."Big.*" TABLE orders;
         CREATE TABLE "My app"."a b" (id int REFERENCES "My app"."Big.*"); INSERT INTO "My app"."a b" VALUES (1);
         CREATE TABLE log (id int REFERENCES orders) PARTITION BY LIST (id);
         CREATE TABLE log_1 PARTITION OF log DEFAULT; INSERT INTO log VALUES (1);

@@ -35,7 +35,7 @@ export const NO_SANDBOX = GROUPS.skip || (!(await sandbox()).ok && 'bubblewrap d
 export const signal = new AbortController().signal;
 
 /** The statements of a build's migration and of its start. */
-export interface Build {
+export interface SqlBuild {
   readonly migrate?: readonly string[];
   readonly start?: readonly string[];
   readonly copyLimitBytes?: number;
@@ -70,7 +70,11 @@ export async function databaseBench(
   const daemon = (): MigrationPort =>
     createMigrationDriver({
       ...bench.driver.context,
-      ...{ backup, lease, sandbox, directoryOf, databases },
+      backup,
+      lease,
+      sandbox,
+      directoryOf,
+      databases,
       directory: join(bench.root, 'migrations'),
       hidden: () => [],
       installed: async () => ok({ target: 'game', artifacts: [{ id: 'app', files }] } as unknown as SealedRelease),
@@ -79,12 +83,16 @@ export async function databaseBench(
   const port = daemon();
   let grants = 0;
 
-  function grantOf({ migrate, start = [], copyLimitBytes = 1e9 }: Build): MigrationGrant {
+  function grantOf({ migrate, start = [], copyLimitBytes = 1e9 }: SqlBuild): MigrationGrant {
     const words = (texts: readonly string[]) => [{ slot: 'state-root' }, ...texts.map((literal) => ({ literal }))];
     const run = migrate === undefined ? null : { program, args: [{ literal: 'none' }, ...words(migrate)] };
     const migrations = [{ from: [state.schema], to: state.schema, run, reversible: true, timeoutMs: 60_000 }];
     const plan = {
-      ...{ fleet: 'bench', target: 'game', source: { commit: 'new' }, state, health: http('/') },
+      fleet: 'bench',
+      target: 'game',
+      source: { commit: 'new' },
+      state,
+      health: http('/'),
       launch: { ...service, args: [{ slot: 'endpoint-port' }, ...words(start)] },
       transition: { kind: 'none', migrations, everyRelease: 0, releaseCommand: true },
       rehearsal: { timeoutMs: 60_000, copyLimitBytes },
@@ -95,7 +103,7 @@ export async function databaseBench(
     return { ...change, id, incarnation: `game@${RELEASE}`, epoch: 0, keepsSchema: true, withoutBackup: true };
   }
 
-  async function findings(build: Build, incumbent?: Build): Promise<DatabaseFindings> {
+  async function findings(build: SqlBuild, incumbent?: SqlBuild): Promise<DatabaseFindings> {
     const change = { ...grantOf(build), ...(incumbent && { incumbent: grantOf(incumbent) }) };
     return must(await port.rehearse(change, signal)).database ?? assert.fail('no findings');
   }

@@ -12,7 +12,8 @@ const END_SESSIONS = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
 const NEXT_TRANSACTION = 'SELECT pg_snapshot_xmax(pg_current_snapshot())::text AS id';
 
 /** Knex and Liquibase take a lock by changing a row, and change it back. */
-const LOCK_TABLES = `SELECT oid::regclass::text AS name, query_to_xml('TABLE ' || oid::regclass, true, false, '')::text AS rows
+const LOCK_TABLES = `SELECT oid::regclass::text AS name,
+    query_to_xml('TABLE ' || oid::regclass, true, false, '')::text AS rows
   FROM pg_class WHERE oid >= 16384 AND relkind = 'r' AND relname ~* '(migrations?_?|changelog)lock$' ORDER BY 1`;
 const SEQUENCES = 'SELECT last_value FROM pg_sequences ORDER BY schemaname, sequencename';
 

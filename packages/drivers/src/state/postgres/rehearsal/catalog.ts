@@ -81,7 +81,8 @@ const OTHERS = `SELECT 'index ' || oid::regclass AS name, md5(pg_get_indexdef(oi
   UNION ALL SELECT 'policy ' || policyname || ' on ' || tablename, md5(concat(cmd, qual, with_check)) FROM pg_policies
   UNION ALL SELECT 'extension ' || extname, extversion FROM pg_extension`;
 
-const CATALOG = `WITH relation AS (SELECT oid, relkind, relispartition FROM pg_class c WHERE ${isOwn('c', 'relnamespace')})
+const CATALOG = `WITH relation AS (
+    SELECT oid, relkind, relispartition FROM pg_class c WHERE ${isOwn('c', 'relnamespace')})
   SELECT 'idunn.postgres-catalog/v1' AS schema, ${list(TABLES)} AS tables, ${list(ENUMS)} AS enums,
     ${list(OTHERS)} AS others`;
 

@@ -1,7 +1,7 @@
 import type { Catalog, Column, Constraint, Table } from './catalog.ts';
 import { widens } from './widening.ts';
 
-export interface Comparison {
+export interface CatalogComparison {
   /** Each change, such as `adds shop_order.coupon`. */
   readonly changes: readonly string[];
   /** Why a build for the earlier schema may fail on the later one, such as `shop_order.note is gone`. */
@@ -11,7 +11,7 @@ export interface Comparison {
 type Difference = readonly [change: string, breaks?: string | false];
 
 /** Compares two schemas. A renamed table or column counts as dropped and added. */
-export function compareCatalogs(before: Catalog, after: Catalog): Comparison {
+export function compareCatalogs(before: Catalog, after: Catalog): CatalogComparison {
   const found = [
     ...match(before.tables, after.tables, {
       dropped: ({ kind, name }) => [`drops the ${kind} ${name}`, `the ${kind} ${name} is gone`],

@@ -6,12 +6,12 @@ import { inSession } from '../connection.ts';
 import { dumpDatabase, loadDump } from '../dump.ts';
 import { createDatabase, type EmptyDatabase } from './empty-database.ts';
 import type { Selection } from './selection.ts';
-import type { DatabaseDeps, Source } from './source.ts';
+import type { DatabaseDeps, SourceDatabase } from './source.ts';
 import { LARGE_OBJECTS } from './survey.ts';
 
 /** A copy of a database on a temporary server. */
 export interface DatabaseCopy extends EmptyDatabase {
-  readonly source: Source;
+  readonly source: SourceDatabase;
   readonly selection: Selection;
   /** For the programs. */
   readonly access: DatabaseAccess;

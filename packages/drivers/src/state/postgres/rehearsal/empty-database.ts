@@ -1,7 +1,7 @@
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { identifier, inSession, literal } from '../connection.ts';
 import type { Session } from '../port.ts';
-import type { Source } from './source.ts';
+import type { SourceDatabase } from './source.ts';
 import { randomPassword, type TemporaryServer } from './temporary-server.ts';
 
 export interface EmptyDatabase {
@@ -11,7 +11,7 @@ export interface EmptyDatabase {
 }
 
 /** Does on a temporary server what Idunn and an administrator did on the live one. */
-export async function createDatabase(server: TemporaryServer, source: Source): Promise<Outcome<EmptyDatabase>> {
+export async function createDatabase(server: TemporaryServer, source: SourceDatabase): Promise<Outcome<EmptyDatabase>> {
   const { database, roles, databaseSettings, extensions } = source;
   const login = { user: `${database}_rehearsal`, password: randomPassword() };
   const [owner, user] = [identifier(database), identifier(login.user)];
@@ -35,7 +35,10 @@ const COPY_SETTINGS = 'INSERT INTO pg_db_role_setting SELECT oid, 0, $2::text[] 
 const PROVIDERS: Readonly<Record<string, string>> = { i: 'icu', b: 'builtin' };
 
 /** Returns a warning if this machine lacks the locale. */
-async function createWithLocale(session: Session, { database, encoding, locale }: Source): Promise<readonly string[]> {
+async function createWithLocale(
+  session: Session,
+  { database, encoding, locale }: SourceDatabase,
+): Promise<readonly string[]> {
   const { datcollate, datctype, datlocprovider, daticulocale, datlocale = daticulocale } = locale;
   const name = identifier(database);
   const create = (options: string): Promise<unknown> =>
@@ -54,7 +57,7 @@ async function createWithLocale(session: Session, { database, encoding, locale }
 /** Creates the administrator's extensions. The owner's come with the dump, so that a migration may drop them. */
 async function addExtensions(
   session: Session,
-  { database, extensions, major }: Source,
+  { database, extensions, major }: SourceDatabase,
 ): Promise<Outcome<never> | null> {
   const owner = identifier(database);
   const available = await session.query<{ name: string }>('SELECT name FROM pg_available_extensions');

@@ -1,4 +1,4 @@
-import type { Contents, ForeignKey, SizedTable } from './survey.ts';
+import type { DatabaseContents, ForeignKey, SizedTable } from './survey.ts';
 
 /** Which rows a copy gets. Every table is either whole or empty. */
 export interface Selection {
@@ -16,7 +16,7 @@ export const bytesOf = (tables: readonly SizedTable[]): number => tables.reduce(
  * out if one of its keys would dangle and `mustBeValid`.
  */
 export function selectTables(
-  { tables, foreignKeys }: Pick<Contents, 'tables' | 'foreignKeys'>,
+  { tables, foreignKeys }: Pick<DatabaseContents, 'tables' | 'foreignKeys'>,
   limitBytes: number,
   mustBeValid = (key: ForeignKey): boolean => key.mustBeValid,
 ): Selection {

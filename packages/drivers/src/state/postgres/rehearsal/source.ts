@@ -4,7 +4,7 @@ import { inSession } from '../connection.ts';
 import { databaseOf } from '../names.ts';
 import type { PostgresServers } from '../port.ts';
 import { findPrograms, type Programs } from '../programs.ts';
-import { type Contents, NO_CONTENTS, type ServerSurvey, surveyContents, surveyServer } from './survey.ts';
+import { type DatabaseContents, NO_CONTENTS, type ServerSurvey, surveyContents, surveyServer } from './survey.ts';
 import type { TemporaryServers } from './temporary-server.ts';
 
 /** A read of the live catalog waits behind an exclusive lock on any table, so it needs a limit. */
@@ -21,7 +21,7 @@ export interface DatabaseDeps {
 }
 
 /** A live database that is about to be copied. */
-export interface Source extends ServerSurvey, Contents {
+export interface SourceDatabase extends ServerSurvey, DatabaseContents {
   readonly database: string;
   /** Idunn's own URLs: of this database, and of the one that has Idunn's tables. */
   readonly url: string;
@@ -30,7 +30,10 @@ export interface Source extends ServerSurvey, Contents {
 }
 
 /** Refuses an unfit server, also before the database exists. Throws if a query fails. */
-export async function sourceOf({ servers, path }: DatabaseDeps, state: StateContract): Promise<Outcome<Source>> {
+export async function sourceOf(
+  { servers, path }: DatabaseDeps,
+  state: StateContract,
+): Promise<Outcome<SourceDatabase>> {
   const fit = await servers.check(state);
   if (!fit.ok) return fit;
   const database = databaseOf(state);

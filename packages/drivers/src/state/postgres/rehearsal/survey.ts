@@ -39,7 +39,7 @@ export interface ForeignKey {
   readonly entries: readonly string[];
 }
 
-export interface Contents {
+export interface DatabaseContents {
   readonly tables: readonly SizedTable[];
   readonly foreignKeys: readonly ForeignKey[];
   /** The populated materialized views, each with the start of its entry in a dump. */
@@ -48,7 +48,7 @@ export interface Contents {
   readonly extensions: readonly { readonly name: string; readonly schema: string; readonly isOwners: boolean }[];
 }
 
-export const NO_CONTENTS: Contents = { tables: [], foreignKeys: [], views: [], extensions: [] };
+export const NO_CONTENTS: DatabaseContents = { tables: [], foreignKeys: [], views: [], extensions: [] };
 /** Large objects count as one table. */
 export const LARGE_OBJECTS = 'pg_largeobject';
 
@@ -74,7 +74,8 @@ const TABLES = `SELECT ${rootOf('oid')} AS name, array_agg(oid::regclass::text) 
 
 const FOREIGN_KEYS = `SELECT ${rootOf('conrelid')} AS "from", ${rootOf('confrelid')} AS "to",
     relkind = 'p' AND current_setting('server_version_num')::int < 180000 AS "mustBeValid",
-    format('ALTER TABLE %s ADD CONSTRAINT %I %s', conrelid::regclass, conname, pg_get_constraintdef(k.oid)) AS statement,
+    format('ALTER TABLE %s ADD CONSTRAINT %I %s', conrelid::regclass, conname,
+      pg_get_constraintdef(k.oid)) AS statement,
     ARRAY[format('FK CONSTRAINT %s %s %s ', nspname, relname, conname),
       format('COMMENT %s CONSTRAINT %I ON %I ', nspname, conname, relname)] AS entries
   FROM pg_constraint k JOIN pg_class c ON c.oid = conrelid JOIN pg_namespace n ON n.oid = relnamespace
@@ -96,7 +97,7 @@ export async function surveyServer(session: Session, database: string): Promise<
 }
 
 /** Reads no row of the program, so its cost does not grow with the data. */
-export async function surveyContents(session: Session): Promise<Contents> {
+export async function surveyContents(session: Session): Promise<DatabaseContents> {
   await session.query('SET search_path = pg_catalog');
   return {
     tables: await session.query(TABLES),

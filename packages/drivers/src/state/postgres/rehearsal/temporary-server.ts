@@ -130,7 +130,7 @@ function launch(
   const ready = new Promise<void>((resolve, reject) => {
     let output = '';
     child.stderr.on('data', (chunk: Buffer) => {
-      output = `${output.slice(-OUTPUT_CHARACTERS)}${chunk}`;
+      output = `${output.slice(-OUTPUT_CHARACTERS)}${chunk.toString()}`;
       if (output.includes(READY)) resolve();
     });
     child.on('error', reject);
