@@ -14,7 +14,7 @@ export const postgresErrors = entries({
     reason: 'Idunn cannot manage a database with this PostgreSQL URL.',
     remedy:
       'Store the URL of a primary server of version 14 or newer with idunn secret set. Its role needs CREATEROLE and ' +
-      'CREATEDB. For a server on this machine, sudo idunn postgres setup TARGET does that.',
+      'CREATEDB. For a server on this machine, idunn postgres setup TARGET does that.',
   }),
   'postgres-login-unfit': userFinal({
     reason: 'A new role cannot log in as itself at the address that the program would use.',

@@ -32,7 +32,7 @@ import { asksForNewState, beginNewState } from '../state/steps.ts';
 import { deadlineMs, isPast, nextLookMs, outOfTime, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
-import { answerTo, can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
+import { answerTo, can, type DeployEvidence, isGone, NOT_READ, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
 import { drainAhead, pauseNote, pauseOf } from './pause.ts';
 
@@ -110,9 +110,23 @@ export function* checkedPlan(
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') yield fail(claim.why);
   if (claim.kind === 'unknown') {
+    if (plan.state?.postgres !== undefined) yield* awaitServer(tx, e);
     yield wait(claim.because, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident: 'claim-unreadable' });
   }
   return planned;
+}
+
+/** Enough for a server's restart. A wrong URL or a stopped server needs the operator, who should hear of it soon. */
+const SERVER_PATIENCE_MS = 5_000;
+
+function* awaitServer(tx: TransactionRecord, e: DeployEvidence): Fallible {
+  const { claim, machine } = e;
+  if (claim.kind !== 'unknown' || claim === NOT_READ || (machine && machine.standing !== 'attached')) return;
+  const untilMs = tx.clock.startedAt.monotonicMs + SERVER_PATIENCE_MS;
+  const what = `the database of ${tx.target}`;
+  if (!isPast(e, untilMs)) yield wait(what, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
+  const remedy = 'Start the server, or correct its URL with idunn secret set. idunn doctor checks both.';
+  yield fail(refusal('claim-unreadable', `Idunn cannot use ${what}: ${claim.because}.`, { remedy }));
 }
 
 /** Compares two plans, ignoring whether the commit was named directly or selected as the head of a ref. */

@@ -1,5 +1,5 @@
 import type { LeasePort, StateSight } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, type Refusal, seen } from '@idunn/kernel';
+import { absent, catalogue, type Evidence, type Outcome, ok, type Refusal, seen } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { ServerAccess, type ServerAccessOptions, type StateDatabase } from './access.ts';
@@ -124,8 +124,8 @@ async function observe<T>(
   return answer.ok ? answer.value : unknownAfter(answer.refusal);
 }
 
-/** Evidence has no remedy of its own, so the text carries it. */
-const unknownAfter = ({ reason, remedy }: Refusal): { readonly kind: 'unknown'; readonly because: string } => ({
+/** Evidence has no remedy of its own, so the text carries one that says more than the catalogue's. */
+const unknownAfter = ({ code, reason, remedy }: Refusal): { readonly kind: 'unknown'; readonly because: string } => ({
   kind: 'unknown',
-  because: `${reason} ${remedy}`.replace(/\.$/, ''),
+  because: (remedy === catalogue[code].remedy ? reason : `${reason} ${remedy}`).replace(/\.$/, ''),
 });
