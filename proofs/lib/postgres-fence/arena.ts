@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { SwapRequest } from '@idunn/authority';
 import { must } from '@idunn/authority/testing';
-import { createSqliteLease, inSession, type Session, withPostgres } from '@idunn/drivers';
-import { leaseMove, type PostgresSite, type TestPostgres } from '@idunn/drivers/testing';
+import { inSession, type Session } from '@idunn/drivers';
+import { leaseMove, type PostgresSite, postgresSite, type TestPostgres } from '@idunn/drivers/testing';
 import type { BuildOrders } from './old-build.ts';
 
 export const WRITERS = 32;
@@ -34,12 +34,9 @@ export async function swappedWith(
   move: SwapRequest,
   intercept: Intercept,
 ): Promise<void> {
-  const { lease } = withPostgres(createSqliteLease(), { ...options, intercept });
-  try {
-    await swapped({ lease, state }, move);
-  } finally {
-    await lease.close();
-  }
+  await using ends = new AsyncDisposableStack();
+  // The options bring the secret along.
+  await swapped(postgresSite({ after: (end) => ends.defer(end) }, { url: '' }, { ...options, state, intercept }), move);
 }
 
 /** One handover under load. The site's holder writes, `fence` moves the lease, and a superuser counts the rows. */
