@@ -15,7 +15,15 @@ test('a server that is not set, down, exchanged or emptied is named as such', { 
   const orders = await addOrders(fleet, server.url, { overlap: false });
   const setSecret = [fleet.command, '--fleet', fleet.directory, 'secret', 'set', 'orders', 'postgres'];
   const use = (input: string): unknown => execFileSync(process.execPath, setSecret, { input });
-  const writes = () => until(() => fetch(orders.url, { method: 'POST' }).then(({ ok }) => ok, () => false), Boolean);
+  const writes = () =>
+    until(
+      () =>
+        fetch(orders.url, { method: 'POST' }).then(
+          ({ ok }) => ok,
+          () => false,
+        ),
+      Boolean,
+    );
   async function up(expected: RegExp, ...flags: string[]): Promise<void> {
     const { out, err } = await fleet.idunn('up', 'orders', ...flags);
     assert.match(out + err, expected);

@@ -7,6 +7,7 @@ import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitRestart, blockedBy, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { prepareStop } from '../candidate/stopping.ts';
+import { asksForNewState } from '../state/steps.ts';
 import { deadlineMs, isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -24,7 +25,9 @@ export function* planMigration(
   digest: Digest,
 ): Fallible<{ readonly migration?: Migration }> {
   const found = plan.transition === undefined ? null : yield* currentState(tx, e, plan);
-  const chosen = migrationFor(e.target, plan, found, onDuty(e.target)?.plan === digest);
+  // A new database has no tables, even for the build that runs now.
+  const isNewDatabase = plan.state?.postgres !== undefined && asksForNewState(tx);
+  const chosen = migrationFor(e.target, plan, found, onDuty(e.target)?.plan === digest && !isNewDatabase);
   if (!chosen.ok) return yield fail(chosen.refusal);
   if (chosen.value !== null) return { migration: chosen.value };
   yield* failOn(whyForeign(tx, e, plan));
