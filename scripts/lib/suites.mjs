@@ -67,7 +67,7 @@ const SIMULATOR = 'packages/simulator';
 /** These try every state or every pair of fault and point, and take more than half of the simulator's time. */
 const WIDE_SWEEPS = [
   ['codes/codes', 'explore/explore', 'explore/teeth', 'region/explore/explore', 'false-answers', 'misfortunes'],
-  ['table', 'moves', 'kinds', 'proxied', 'restored', 'run-seeds'],
+  ['table', 'moves', 'kinds', 'proxied', 'restored', 'run-seeds', 'postgres-migrations'],
   ['overlap/handover', 'overlap/replicas'],
 ]
   .flat()

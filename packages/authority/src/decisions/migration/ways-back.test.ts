@@ -16,7 +16,8 @@ function said(change: Partial<Migration>) {
 }
 
 test('a refusal says that the database keeps its changes only if a run began and nothing was restored', () => {
-  assert.deepEqual([said({}), said({ tookMs: 5, step: 'restored' })], [WHY, WHY]);
+  assert.deepEqual(said({}), WHY);
+  assert.match(said({ tookMs: 5, step: 'restored' }).reason, /restored the backup/);
   assert.match(said({ tookMs: 5 }).reason, /database keeps/);
   assert.match(said({ tookMs: 5, backup: '/my backups/1' }).remedy, /--from '\/my backups\/1'$/);
 });

@@ -11,18 +11,22 @@ import { shellWord } from './cut.ts';
 export function withKeptChanges({ target, migration }: TransactionRecord, decision: Decision): Decision {
   if (decision.kind !== 'persist' || !decision.result?.refusal || migration?.database === undefined) return decision;
   const { refusal: why, outcome } = decision.result;
-  const { step, tookMs, backup, database } = migration;
-  const hasBegun = tookMs !== null || step === 'migrated' || step === 'proven';
-  // Where an exclusive migration needs an operator, its refusal describes the state already.
-  const isDescribed = outcome === 'operator-required' && why.reason.includes(backup ?? '');
-  if (!hasBegun || step === 'restored' || isDescribed || (backup === null && tookMs === null)) return decision;
-  const changes = database.changes.length === 0 ? '' : ` On the copy it ${database.changes.join(', ')}.`;
-  const saved =
-    backup === null ? 'No backup was taken, as the rehearsal changed nothing.' : `The backup from before is ${backup}.`;
-  const reason = `${why.reason}\nNothing was restored, so the database keeps whatever this deployment has changed.${changes} ${saved}`;
-  const back =
-    backup === null ? '' : ` To undo the changes, and lose every write since the backup: ${restoring(target, backup)}`;
-  return { ...decision, result: { ...decision.result, refusal: { ...why, reason, remedy: `${why.remedy}${back}` } } };
+  // Where an exclusive migration needs an operator, its refusal describes the state and the backup already.
+  if (outcome === 'operator-required' && why.reason.includes(migration.backup ?? '')) return decision;
+  return { ...decision, result: { ...decision.result, refusal: withDatabase(why, target, migration) } };
+}
+
+function withDatabase(why: Refusal, target: string, { step, tookMs, backup, database }: Migration): Refusal {
+  const saying = (text: string): Refusal => ({ ...why, reason: `${why.reason}\n${text}` });
+  if (step === 'restored') return saying('Idunn restored the backup, which undid the changes of this deployment.');
+  const mayHaveStarted = step === 'migrated' || step === 'proven';
+  if (tookMs === null && (backup === null || !mayHaveStarted)) return why;
+  const kept = 'Nothing was restored, so the database keeps whatever this deployment has changed.';
+  if (backup === null) return saying(`${kept} No backup was taken, as the rehearsal changed nothing.`);
+  // A failed run reports its own changes.
+  const changes = mayHaveStarted && database?.changes.length ? ` On the copy: ${database.changes.join(', ')}.` : '';
+  const remedy = `${why.remedy} To undo the changes, and lose every write since: ${restoring(target, backup)}`;
+  return { ...saying(`${kept}${changes} The backup from before is ${backup}.`), remedy };
 }
 
 const restoring = (target: string, backup: string): string => `idunn restore ${target} --from ${shellWord(backup)}`;
@@ -41,7 +45,7 @@ export function brokenByDatabase(
   const again =
     request.kind === 'rollback' ? rollingBack(target, subject) : `idunn up ${target} --ref ${subject.revision}`;
   const backup = beforeBreak?.revision === subject.revision ? beforeBreak.backup : 'FILE';
-  const reason = `The database has changed since commit ${subject.revision.slice(0, 12)} served, and that build would fail: ${breaks.join('; ')}.`;
+  const reason = `Commit ${subject.revision.slice(0, 12)} would fail on the database as it is now: ${breaks.join('; ')}.`;
   // Without the `down`, the newer build would start on the restored database, and might migrate it again.
   const remedy =
     `To go back to the backup from before the change (idunn backup ${target} --list), and lose every write since, ` +
