@@ -130,7 +130,7 @@ test('P6: records from the middle of a migration neither take the lease nor rest
   }
 });
 
-test('a server that goes away for long during a failed migration delays the restore, and needs no operator', async () => {
+test('a server that goes away during a failed migration delays the restore, and needs no operator', async () => {
   for (let fromMs = 600; fromMs < 720; fromMs += EVERY_POINT ? 3 : 40) {
     const unreadable = [{ what: 'lease', target: 'app', fromMs, untilMs: 20_000 }] as const;
     assert.match(end(await run({ ...onPostgres(BREAKING, FAILS), unreadable })), /^rolled-back exclusive good\/1/);
@@ -186,7 +186,7 @@ function operate(scenario: Scenario) {
 }
 
 for (const way of ['the pair', 'the backup']) {
-  test(`a rollback across a breaking change is refused, and then succeeds with ${way} that the refusal names`, async () => {
+  test(`a rollback across a breaking change succeeds only with ${way} that its refusal names`, async () => {
     const command = operate(onPostgres(BREAKING));
     await command({ kind: 'up', ref: 'good/1' });
     const { migration } = await command({ kind: 'up', ref: 'good/2' });

@@ -9,7 +9,7 @@ export interface StateChange {
   readonly release: Digest;
   /** The schema that the state has. */
   readonly from: string;
-  /** Indexes into `plan.transition.migrations`, in run order. Empty for a fresh root, or if only the start is rehearsed. */
+  /** Indexes into `plan.transition.migrations`, in run order. Empty for a fresh root, or to rehearse only a start. */
   readonly migrations: readonly number[];
   /** The directory for the backup. Without it, the machine uses its own directory for the target. */
   readonly backupRoot?: string;

@@ -92,7 +92,7 @@ export const migrationSchema = z.strictObject({
 });
 export type Migration = z.infer<typeof migrationSchema>;
 
-/** The transaction's migration, if it runs after the incumbent's fence. The candidate then starts inside the handover. */
+/** The transaction's migration, if it runs after the fence. The candidate then starts inside the handover. */
 export const fencedMigration = ({ migration }: { readonly migration?: Migration }): Migration | undefined =>
   migration?.overlap || migration?.skipped ? undefined : migration;
 

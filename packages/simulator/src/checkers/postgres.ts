@@ -1,4 +1,4 @@
-import { type Role, roleName } from '../world/database.ts';
+import { type DatabaseRole, roleName } from '../world/database.ts';
 import type { Entry } from '../world/ledger.ts';
 import type { TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
@@ -9,7 +9,7 @@ interface Server {
   readonly world: World;
   readonly shape: TargetShape;
   /** The roles that can log in, or still have a session. */
-  readonly writers: Map<string, Role & { readonly isOpen: boolean }>;
+  readonly writers: Map<string, DatabaseRole & { readonly isOpen: boolean }>;
   row: { readonly epoch: number; readonly activation: string | null };
 }
 
@@ -24,7 +24,7 @@ const fenced: Rule = ({ world, shape, writers }) => {
   // A plan without overlap starts its program behind a gate.
   const isExclusive = (activation: string): boolean => (world.processes.get(activation)?.gate ?? 'none') !== 'none';
   const late = new Map<string, string>();
-  const fence = (since: string, isEarlier: (role: Role) => boolean): void => {
+  const fence = (since: string, isEarlier: (role: DatabaseRole) => boolean): void => {
     for (const [name, role] of writers) if (isEarlier(role)) late.set(name, since);
   };
   return (entry) => {
@@ -92,10 +92,10 @@ const rehearsedApart: Rule = () => {
   };
 };
 
-/** A restore that nobody asked for drops only the writes of the migration, and of a candidate that no client reached. */
+/** An automatic restore drops only the writes of the migration, and of a candidate that no client reached. */
 const nothingDropped: Rule = ({ shape, writers }) => {
   const backups = new Map<string, { readonly beside: ReadonlySet<string>; lacks: number }>();
-  const isWork = ({ kind }: Role): boolean => kind === 'holder' || (kind === 'service' && !shape.routed);
+  const isWork = ({ kind }: DatabaseRole): boolean => kind === 'holder' || (kind === 'service' && !shape.routed);
   return (entry) => {
     for (const backup of backups.values()) {
       const isKept = entry.kind === 'commit' && (isWork(entry.role) || backup.beside.has(roleName(entry.role)));

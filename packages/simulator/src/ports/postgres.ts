@@ -2,7 +2,7 @@ import type { LeasePort, LeaseRow, SwapAnswer, SwapRequest } from '@idunn/author
 import { type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import type { Scenario } from '../scenario.ts';
-import type { Role } from '../world/database.ts';
+import type { DatabaseRole } from '../world/database.ts';
 import { DATABASE } from '../world/postgres-plan.ts';
 import type { World } from '../world/world.ts';
 import { targetOf } from './lease.ts';
@@ -16,8 +16,8 @@ export const serverAway = (): Outcome<never> => refused(refusal('postgres-unavai
 export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lease: LeasePort): LeasePort {
   const databaseOf = (state: StateContract) => world.databaseOf(targetOf(state));
   const rowOf = (state: StateContract): LeaseRow | undefined => world.stateOf(targetOf(state)).file.get(DATABASE);
-  const mayOpen = (state: StateContract, role: Role): boolean => !databaseOf(state).isLocked(role);
-  const open = (state: StateContract, role: Role): boolean => {
+  const mayOpen = (state: StateContract, role: DatabaseRole): boolean => !databaseOf(state).isLocked(role);
+  const open = (state: StateContract, role: DatabaseRole): boolean => {
     if (mayOpen(state, role)) databaseOf(state).open(role);
     return mayOpen(state, role);
   };
@@ -27,7 +27,7 @@ export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lea
     const halfway = { epoch: to.epoch, activation: null };
     const stands = (at: SwapRequest['from']): boolean =>
       rowOf(state)?.epoch === at.epoch && rowOf(state)?.activation === at.activation;
-    const isOld = ({ kind, of }: Role): boolean => kind === 'holder' || (!overlap && of !== to.activation);
+    const isOld = ({ kind, of }: DatabaseRole): boolean => kind === 'holder' || (!overlap && of !== to.activation);
     const commit = (activation: string | null): void => {
       world.stateOf(target).file.set(DATABASE, { stateId: state.stateId, nonce: null, ...to, activation });
       world.ledger.note({ kind: 'row', store: `${target}/${DATABASE}`, epoch: to.epoch, activation });
@@ -98,7 +98,7 @@ export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lea
       ),
     async lockOut(state, activation) {
       const database = databaseOf(state);
-      const step = (name: string, work: (roles: readonly Role[]) => void) =>
+      const step = (name: string, work: (roles: readonly DatabaseRole[]) => void) =>
         life.effect(name, (): Outcome<'locked-out'> => {
           if (database.isAway) return serverAway();
           const held = database.writers.filter(({ kind, of }) => kind === 'holder' && of === activation);

@@ -4,7 +4,7 @@ import type { World } from './world.ts';
 /** How long the server works on the last statement of a process that has ended. */
 const LAST_STATEMENT_MS = 60;
 
-export interface Role {
+export interface DatabaseRole {
   /** `holder`: the companions and jobs of an activation. `owner`: the role that owns every object. */
   readonly kind: 'service' | 'holder' | 'migration' | 'owner';
   /** The activation, the migration's grant, or the owner's target. */
@@ -13,23 +13,23 @@ export interface Role {
   readonly epoch?: number;
 }
 
-export const roleName = ({ kind, of, epoch }: Role): string => `${kind} ${of}${epoch ? `/${epoch}` : ''}`;
+export const roleName = ({ kind, of, epoch }: DatabaseRole): string => `${kind} ${of}${epoch ? `/${epoch}` : ''}`;
 
 export type DatabaseDeed = { readonly target: string } & (
-  | { readonly kind: 'commit'; readonly role: Role }
+  | { readonly kind: 'commit'; readonly role: DatabaseRole }
   /** A commit has brought the database to a newer revision. */
-  | { readonly kind: 'altered'; readonly role: Role }
+  | { readonly kind: 'altered'; readonly role: DatabaseRole }
   /** `locked-out`: the role is locked, and has no session. */
-  | { readonly kind: 'role'; readonly role: Role; readonly step: 'opened' | 'locked' | 'locked-out' }
+  | { readonly kind: 'role'; readonly role: DatabaseRole; readonly step: 'opened' | 'locked' | 'locked-out' }
   /** One of Idunn's transactions on the lease row has ended. Its changes are the entries before this one. */
   | { readonly kind: 'lease-commit' }
 );
 
 /** One database in a PostgreSQL server. As there, a session outlives both its process and the lock of its role. */
-export class Database {
+export class SimulatedDatabase {
   readonly #world: World;
   readonly #target: string;
-  readonly #roles = new Map<string, { readonly role: Role; isOpen: boolean; hasSession: boolean }>();
+  readonly #roles = new Map<string, { readonly role: DatabaseRole; isOpen: boolean; hasSession: boolean }>();
   /** The newest revision whose migration the database has. */
   revision = 0;
   /** That revision in each backup. */
@@ -46,22 +46,22 @@ export class Database {
   }
 
   /** The roles that can log in, or still have a session. */
-  get writers(): readonly Role[] {
+  get writers(): readonly DatabaseRole[] {
     return [...this.#roles.values()].filter((one) => one.isOpen || one.hasSession).map(({ role }) => role);
   }
 
-  isLocked(role: Role): boolean {
+  isLocked(role: DatabaseRole): boolean {
     return this.#roles.get(roleName(role))?.isOpen === false;
   }
 
-  open(role: Role): void {
+  open(role: DatabaseRole): void {
     if (this.#roles.get(roleName(role))?.isOpen === true) return;
     this.#roles.set(roleName(role), { role, isOpen: true, hasSession: false });
     this.#note(role, 'opened');
   }
 
   /** A missing role is created locked. */
-  lock(roles: readonly Role[]): void {
+  lock(roles: readonly DatabaseRole[]): void {
     for (const role of roles.filter((one) => !this.isLocked(one))) {
       const hasSession = this.#roles.get(roleName(role))?.hasSession ?? false;
       this.#roles.set(roleName(role), { role, isOpen: false, hasSession });
@@ -69,7 +69,7 @@ export class Database {
     }
   }
 
-  endSessions(roles: readonly Role[]): void {
+  endSessions(roles: readonly DatabaseRole[]): void {
     for (const role of roles) {
       const known = this.#roles.get(roleName(role));
       if (known?.hasSession !== true) continue;
@@ -78,13 +78,13 @@ export class Database {
     }
   }
 
-  lockOut(roles: readonly Role[]): void {
+  lockOut(roles: readonly DatabaseRole[]): void {
     this.lock(roles);
     this.endSessions(roles);
   }
 
   /** Writes in the role's session. Like a pool, the client logs in again if it has none. */
-  commit(role: Role): boolean {
+  commit(role: DatabaseRole): boolean {
     const known = this.#roles.get(roleName(role));
     if (known === undefined || !(known.isOpen || known.hasSession)) return false;
     known.hasSession = true;
@@ -93,7 +93,7 @@ export class Database {
   }
 
   /** Commits the changes of a revision, unless the database has them. */
-  migrate(role: Role, revision: number): boolean {
+  migrate(role: DatabaseRole, revision: number): boolean {
     if (!this.commit(role)) return false;
     if (revision <= this.revision) return true;
     this.revision = revision;
@@ -110,7 +110,7 @@ export class Database {
     });
   }
 
-  #note(role: Role, step: 'opened' | 'locked' | 'locked-out'): void {
+  #note(role: DatabaseRole, step: 'opened' | 'locked' | 'locked-out'): void {
     this.#world.ledger.note({ kind: 'role', target: this.#target, role, step });
   }
 }

@@ -1,4 +1,4 @@
-import type { Role } from './database.ts';
+import type { DatabaseRole } from './database.ts';
 import type { Process } from './process.ts';
 import type { World } from './world.ts';
 
@@ -24,7 +24,7 @@ export function startChild(world: World, process: Process): void {
   childWrites(world, process, process.worker === null ? { kind: 'service', of } : { kind: 'holder', of, epoch });
 }
 
-function childWrites(world: World, process: Process, role: Role): void {
+function childWrites(world: World, process: Process, role: DatabaseRole): void {
   if (!process.child) return;
   process.database?.commit(role);
   const epoch = process.isFencedByServer ? null : mayWriteUnder(world, process);

@@ -1,7 +1,7 @@
 import type { JobEnd, LeaseRow, ProcessHandle } from '@idunn/authority';
 import type { Activation, ObservedRuntime, Presence } from '@idunn/readiness';
 import type { Behaviour } from './behaviour.ts';
-import type { Database } from './database.ts';
+import type { SimulatedDatabase } from './database.ts';
 import { digestOf } from './sources.ts';
 
 /** One process of a job. */
@@ -31,7 +31,7 @@ export class Process {
   readonly stateSchema: string | null;
   readonly capabilities: Presence['capabilities'];
   /** Its store in PostgreSQL. */
-  database: Database | null = null;
+  database: SimulatedDatabase | null = null;
   /** It has no release command, and migrates that database when it starts. */
   migratesItself = false;
   /** When Idunn first tried to stop it. */

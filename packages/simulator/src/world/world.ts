@@ -4,7 +4,7 @@ import type { Plan, SealedRelease } from '@idunn/release';
 import type { Dice } from '../seed.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { Behaviour } from './behaviour.ts';
-import { Database } from './database.ts';
+import { SimulatedDatabase } from './database.ts';
 import { type Deed, Ledger } from './ledger.ts';
 import { Pace } from './pace.ts';
 import type { Process, SimulatedRun } from './process.ts';
@@ -91,7 +91,7 @@ export class World {
   readonly collected: (readonly string[])[] = [];
   #markers = 0;
   readonly states = new Map<string, StateRoot>();
-  readonly databases = new Map<string, Database>();
+  readonly databases = new Map<string, SimulatedDatabase>();
   /** The migration driver's records, by grant. `bootId` is the boot in which the grant was spent. */
   readonly migrations = new Map<string, { isBackedUp?: true; isVoid?: true; bootId?: string; end?: MigrationEnd }>();
   readonly routes = new Map<string, Route>();
@@ -175,8 +175,8 @@ export class World {
     return made;
   }
 
-  databaseOf(target: string): Database {
-    const database = this.databases.get(target) ?? new Database(this, target);
+  databaseOf(target: string): SimulatedDatabase {
+    const database = this.databases.get(target) ?? new SimulatedDatabase(this, target);
     this.databases.set(target, database);
     return database;
   }

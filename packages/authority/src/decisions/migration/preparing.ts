@@ -84,7 +84,8 @@ export function migrationFor(
   if (hasDatabase && found.state.lease === plan.state.lease && keepsSchema(plan, migration)) return ok(migration);
   const reason = `The build changes the stores of ${plan.target}, or where its lease lies, and also needs a migration.`;
   const standing = plan.transition?.releaseCommand === true ? '[release_command]' : 'what runs at every release';
-  const remedy = `Deploy the two changes apart.${hasDatabase ? '' : ` For the one of the stores, leave out ${standing}.`}`;
+  const how = hasDatabase ? '' : ` For the one of the stores, leave out ${standing}.`;
+  const remedy = `Deploy the two changes apart.${how}`;
   return refused(refusal('migration-unsupported', reason, { remedy }));
 }
 

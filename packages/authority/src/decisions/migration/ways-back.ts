@@ -45,7 +45,7 @@ export function brokenByDatabase(
   const again =
     request.kind === 'rollback' ? rollingBack(target, subject) : `idunn up ${target} --ref ${subject.revision}`;
   const backup = beforeBreak?.revision === subject.revision ? beforeBreak.backup : 'FILE';
-  const reason = `Commit ${subject.revision.slice(0, 12)} would fail on the database as it is now: ${breaks.join('; ')}.`;
+  const reason = `Commit ${subject.revision.slice(0, 12)} would fail on the current database: ${breaks.join('; ')}.`;
   // Without the `down`, the newer build would start on the restored database, and might migrate it again.
   const remedy =
     `To go back to the backup from before the change (idunn backup ${target} --list), and lose every write since, ` +
