@@ -7,7 +7,7 @@ import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
 import { EXIT } from '../exit.ts';
 import type { FollowOptions } from '../follow/follow.ts';
-import { type Leftover, leftoversOf, renderLeftovers } from '../removal/render.ts';
+import { keptDatabases, type Leftover, renderLeftovers } from '../removal/render.ts';
 import { confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
 
@@ -96,13 +96,15 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
     });
   }
   const targets = status.targets.map(({ target }) => target).filter((target) => target !== OBSERVER);
+  const databases: string[] = [];
   const kept: Leftover[] = [{ what: 'fleet-files', path: located.directory }];
   for (const target of targets) {
     const removal = await client.removal(target, { deleteState: false });
     if (!removal.ok) return refuse(environment, json, removal.refusal);
-    kept.push(...leftoversOf(removal.value).filter(({ what }) => OUTLASTING.has(what)));
+    databases.push(...keptDatabases(removal.value));
+    kept.push(...removal.value.leaves.filter(({ what }) => OUTLASTING.has(what)));
   }
-  const details = [`Targets: ${targets.join(', ') || 'none'}`, ...renderLeftovers('It leaves:', kept)];
+  const details = [`Targets: ${targets.join(', ') || 'none'}`, ...renderLeftovers('It leaves:', kept, databases)];
   const unconfirmed = await confirmRemoval(context, status.fleet, details, options);
   if (unconfirmed !== null) return unconfirmed;
   const code = await endTargets(context, status, 'remove', targets, options);
@@ -121,7 +123,7 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   const leaves = [...kept, ...rest.map((path) => leftoverAt(context, path))];
   const head = `The fleet ${ended.fleet} is removed: ${exited(ended)}. Left on this machine:`;
   if (json) printJson(environment, { ...ended, schema: 'idunn.fleet-ended/v1', leaves });
-  else printLines(environment.out, renderLeftovers(head, leaves));
+  else printLines(environment.out, renderLeftovers(head, leaves, databases));
   return EXIT.done;
 }
 
@@ -142,7 +144,7 @@ async function endTargets(
   return runBatch(context, { kind, title: `fleet ${kind}`, targets }, options);
 }
 
-const OUTLASTING: ReadonlySet<Leftover['what']> = new Set(['state', 'database', 'backups', 'steward-freeze']);
+const OUTLASTING: ReadonlySet<Leftover['what']> = new Set(['state', 'backups', 'steward-freeze']);
 
 const leftoverAt = ({ directories }: Context, path: string): Leftover => ({
   what: path === `${directories.state}/backups` ? 'backups' : 'other',

@@ -9,7 +9,7 @@ import { EXIT } from '../exit.ts';
 import { run } from '../follow/submit.ts';
 import { confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { leftoversOf, renderLeftovers, renderRemoval } from './render.ts';
+import { keptDatabases, renderLeftovers, renderRemoval } from './render.ts';
 
 export interface RemoveOptions extends OperationOptions {
   readonly confirm?: string;
@@ -50,7 +50,8 @@ export async function remove(environment: Environment, target: string, options: 
   const code = await run(context, request, options);
   const head = code === EXIT.done ? 'The removal left:' : 'The removal will leave:';
   const isTaken = code === EXIT.done || code === EXIT.going;
-  if (!json && isTaken) printLines(environment.out, renderLeftovers(head, leftoversOf(removal.value)));
+  if (!json && isTaken)
+    printLines(environment.out, renderLeftovers(head, removal.value.leaves, keptDatabases(removal.value)));
   return code;
 }
 

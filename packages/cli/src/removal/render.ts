@@ -4,14 +4,13 @@ import { table } from '../render/table.ts';
 
 /** Something that remains on the machine after a target or a fleet is removed. */
 export interface Leftover {
-  readonly what: Removal['leaves'][number]['what'] | 'database' | 'fleet-files' | 'other';
+  readonly what: Removal['leaves'][number]['what'] | 'fleet-files' | 'other';
   readonly path: string;
 }
 
 const WORDS: Readonly<Record<Leftover['what'], string>> = {
   state: 'the state',
   'state-root': 'the state root, without its stores',
-  database: 'the PostgreSQL database',
   backups: 'backups',
   binding: 'the binding; idunn up deploys it anew',
   'steward-freeze': 'the steward’s freeze record',
@@ -21,13 +20,20 @@ const WORDS: Readonly<Record<Leftover['what'], string>> = {
   other: 'not made by this fleet, or not deletable',
 };
 
-export const renderLeftovers = (head: string, leaves: readonly Leftover[]): string[] => [
+export const renderLeftovers = (
+  head: string,
+  leaves: readonly Leftover[],
+  databases: readonly string[] = [],
+): string[] => [
   head,
-  ...table(leaves.map(({ what, path }) => [`  ${printable(path)}`, WORDS[what]])),
+  ...table([
+    ...databases.map((name) => [indented(name), 'the PostgreSQL database']),
+    ...leaves.map(({ what, path }) => [indented(path), WORDS[what]]),
+  ]),
 ];
 
-export const leftoversOf = ({ database, deleteState, leaves }: Removal): readonly Leftover[] =>
-  database === undefined || deleteState ? leaves : [{ what: 'database', path: database }, ...leaves];
+export const keptDatabases = ({ database, deleteState }: Removal): readonly string[] =>
+  database === undefined || deleteState ? [] : [database];
 
 /** The text that the user confirms. */
 export function renderRemoval(removal: Removal): string[] {
@@ -37,7 +43,7 @@ export function renderRemoval(removal: Removal): string[] {
   return [
     `This stops ${target}, and deletes its route, releases, caches, logs, keys, stored secrets and records.`,
     ...state,
-    ...renderLeftovers('It leaves:', leftoversOf(removal)),
+    ...renderLeftovers('It leaves:', removal.leaves, keptDatabases(removal)),
   ];
 }
 

@@ -163,7 +163,8 @@ async function carryOut(options: FleetOptions, order: Order, deadlineMs: number)
   const { target: workload, kind } = order;
   const end = await followRollout(options, { workload, transaction: receipt.value.transaction, deadlineMs }, () => {});
   if (end.kind === 'ready') return ok(undefined);
-  const reason = `${workload} did not ${kind === 'down' ? 'stop' : 'start'}${end.kind === 'failed' ? `: ${end.because}` : ' in time.'}`;
+  const why = end.kind === 'failed' ? `: ${end.because}` : ' in time.';
+  const reason = `${workload} did not ${kind === 'down' ? 'stop' : 'start'}${why}`;
   return refused(refusal('fleet-refused', reason, { remedy: `See idunn status ${workload} in that fleet.` }));
 }
 

@@ -6,7 +6,7 @@ import { withWarnings } from './manifest.ts';
 import { obstaclesTo } from './obstacles.ts';
 import { type RestoreDeps, Restorer, stateOf } from './restore.ts';
 import { Scratch } from './scratch.ts';
-import { Staging } from './staging.ts';
+import { RestoreStaging } from './staging.ts';
 import { type TakeRequest, takeBackup } from './take.ts';
 import { type VerifyRequest, verifyBackup } from './verify.ts';
 
@@ -42,7 +42,7 @@ export interface BackupDriver extends RestorePort {
 export function createBackupDriver({ scratch: root, timers, log, ...deps }: BackupDriverOptions): BackupDriver {
   const scratch = new Scratch(root, timers);
   const swept = scratch.sweep().catch((error: unknown) => log(`${root} cannot be cleared: ${messageOf(error)}`));
-  const staging = new Staging({ scratch, ...deps });
+  const staging = new RestoreStaging({ scratch, ...deps });
   const restorer = new Restorer({ scratch, ...deps }, staging);
   const closed = new AbortController();
   const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closed.signal]);

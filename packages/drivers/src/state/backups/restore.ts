@@ -13,7 +13,7 @@ import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
 import { backupAt, fileNameOf } from './directory.ts';
 import { whyImmovable } from './obstacles.ts';
-import { databaseRestoreOf, type Staging, type StagingDeps } from './staging.ts';
+import { databaseRestoreOf, type RestoreStaging, type StagingDeps } from './staging.ts';
 import { replacedPartOf, restoresOnly, stateOf } from './stores.ts';
 import { isComplete, serversOf, takeBackup } from './take.ts';
 import { unpackedIn } from './verify.ts';
@@ -32,9 +32,9 @@ export interface RestoreDeps extends StagingDeps {
  */
 export class Restorer {
   readonly #deps: RestoreDeps;
-  readonly #staging: Staging;
+  readonly #staging: RestoreStaging;
 
-  constructor(deps: RestoreDeps, staging: Staging) {
+  constructor(deps: RestoreDeps, staging: RestoreStaging) {
     this.#deps = deps;
     this.#staging = staging;
   }
@@ -104,7 +104,7 @@ export class Restorer {
     return restoresOnly('files', request) ? database.keep(request) : database.swap(request);
   }
 
-  /** Locks every role out. Only the state's owner may do that, so an existing claim is renewed or taken over first (I1). */
+  /** Locks every role out. Only the owner may do that, so an existing claim is renewed or taken over first (I1). */
   async #lockOut(request: ReplaceRequest): Promise<Outcome<unknown>> {
     const { lease } = this.#deps;
     const state = stateOf(request.plan);

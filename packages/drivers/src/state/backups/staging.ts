@@ -35,7 +35,7 @@ export const databaseRestoreOf = (
  * Keeps verified backups ready until they are used: their files unpacked in scratch, and their dump loaded into a new
  * database. After a daemon crash a backup is verified again.
  */
-export class Staging {
+export class RestoreStaging {
   readonly #deps: StagingDeps;
   /** By restore id. */
   readonly #waiting = new Map<string, Staged>();

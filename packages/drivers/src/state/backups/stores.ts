@@ -17,7 +17,7 @@ export const backedUpStores = ({ stores, postgres }: StateContract): StateStore[
 
 type Part = 'database' | 'files';
 
-/** Marks a backup's digest. The restore's intent records the digest, so a later daemon also leaves the other part alone. */
+/** Marks a backup's digest. The restore's intent records it, so a later daemon also leaves the other part alone. */
 export const restoringOnly = (part: Part, digest: string): string => `${part}:${digest}`;
 
 export const restoresOnly = (part: Part, { digest }: { readonly digest: string }): boolean =>

@@ -11,7 +11,7 @@ import { findPrograms, installedPrograms, majorOf, type Programs } from './progr
 import { createLike } from './side-databases.ts';
 import { formatUrl, loginUrl, parseUrl } from './url.ts';
 
-export interface LoadRequest {
+export interface DatabaseLoad {
   readonly state: StateContract;
   /** The name of the new database, and of the role that loads it. */
   readonly name: string;
@@ -35,7 +35,7 @@ const isExtension = (entry: string): boolean => entry.startsWith('EXTENSION ') &
  * Creates a database beside the state's, and loads a dump into it. Returns warnings, and throws if a statement fails.
  * Loading runs the dump's functions, so a role does it that has only the owner's privileges, and not Idunn's.
  */
-export async function loadDatabase(adminUrl: string, request: LoadRequest): Promise<Outcome<readonly string[]>> {
+export async function loadDatabase(adminUrl: string, request: DatabaseLoad): Promise<Outcome<readonly string[]>> {
   const { state, name, file, signal } = request;
   const dump = file === null ? null : await openDump(file, await inSession(adminUrl, majorOf));
   if (dump?.ok === false) return dump;

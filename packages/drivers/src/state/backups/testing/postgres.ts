@@ -75,7 +75,8 @@ export function postgresBackups(t: TestContext, server: TestPostgres) {
     async write(url: string, name: string): Promise<void> {
       await sqlAt(
         url,
-        `CREATE TABLE IF NOT EXISTS notes (id serial PRIMARY KEY, name text); INSERT INTO notes (name) VALUES ('${name}')`,
+        `CREATE TABLE IF NOT EXISTS notes (id serial PRIMARY KEY, name text);
+        INSERT INTO notes (name) VALUES ('${name}')`,
       );
       writeFileSync(join(uploads, name), '');
     },
