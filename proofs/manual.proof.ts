@@ -11,7 +11,7 @@ import { withScope } from './lib/stage.ts';
 const PROGRAMS = ['sudo', 'script', 'sqlite3', 'psql', 'npm'].map((name) => `/usr/bin/${name}`);
 const SERVERS = ['sshd', 'nginx', 'haproxy'].map((name) => `/usr/sbin/${name}`);
 const MISSING = [...PROGRAMS, ...SERVERS].find((program) => !existsSync(program));
-/** The other four boot eight servers between them. */
+/** The other five boot nine servers between them. */
 const QUICK = ['promises', 'operation', 'shop', 'several', 'names'];
 
 export const proof: Proof = {

@@ -46,7 +46,7 @@ import { attendedElsewhere, plannedUser } from './machines/attended.ts';
 import { combinationChecks } from './machines/combinations-check.ts';
 import { placesOfMachine, whyMachineRefuses } from './machines/refusals.ts';
 import { firstLink } from './observer/first-link.ts';
-import { postgresChecks, postgresServer } from './postgres/server.ts';
+import { checkBoundServer, postgresChecks } from './postgres/server.ts';
 import { pushParts } from './pushes.ts';
 import { readerCheck } from './reader-check.ts';
 import { packageTransfers } from './registry/transfers.ts';
@@ -236,7 +236,7 @@ export function apiParts(
       ...(await attendedByTarget(local.attendant, machine.clock, only)),
     }),
     certificates,
-    postgres: (target) => postgresServer(context, drivers.hosts, target),
+    postgres: (target) => checkBoundServer(context, drivers.hosts, target),
     doctor: async () => [
       ...(await observerStarted().then(() => doctorChecks(context, drivers))),
       ...(await driverChecks(context, drivers.hosts)),

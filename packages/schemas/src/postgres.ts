@@ -2,8 +2,8 @@ import { z } from 'zod';
 import { doctorCheck } from './daemon.ts';
 
 /** The PostgreSQL server of a binding, as the target's machine sees it now. */
-export const postgresServer = z.object({
-  schema: z.literal('idunn.postgres-server/v1'),
+export const postgresCheck = z.object({
+  schema: z.literal('idunn.postgres-check/v1'),
   target: z.string(),
   machine: z.string(),
   /** The program's database, which the first deployment creates. */
@@ -14,4 +14,4 @@ export const postgresServer = z.object({
   url: z.enum(['missing', 'stored', 'external']),
   checks: z.array(doctorCheck),
 });
-export type PostgresServer = z.infer<typeof postgresServer>;
+export type PostgresCheck = z.infer<typeof postgresCheck>;

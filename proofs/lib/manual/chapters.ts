@@ -1,6 +1,7 @@
 import { agents } from './agents.ts';
 import { offsite } from './offsite.ts';
 import { names, operation, several, shop } from './operation.ts';
+import { postgres } from './postgres.ts';
 import { promises } from './promises.ts';
 import { region } from './region.ts';
 import { server } from './server.ts';
@@ -16,5 +17,6 @@ export const CHAPTERS: Readonly<Record<string, Chapter>> = {
   several,
   names,
   agents,
+  postgres,
   lost: offsite,
 };

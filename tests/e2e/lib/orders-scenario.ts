@@ -93,6 +93,12 @@ export async function runOrders(t: TestContext, place: OrdersPlace): Promise<voi
     assert.equal(await urlInExec(), '');
   });
 
+  await t.test('postgres shell reads, and with the lease has the holder’s role', async () => {
+    const shell = (...words: string[]) => succeeds('postgres', 'shell', 'orders', ...words, '--', '-At');
+    assert.equal(await shell('-c', 'SELECT count(*) FROM orders'), '3\n');
+    assert.equal(await shell('--with-lease', '-c', 'SELECT session_user'), `${new URL(given[1] ?? '').username}\n`);
+  });
+
   await t.test('P2: a compatible migration overlaps, and the old build is locked out', async () => {
     await place.migrate(COMPATIBLE);
     assert.equal(await deploy(), true);

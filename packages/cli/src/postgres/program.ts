@@ -19,6 +19,8 @@ Examples:
   idunn postgres shell shop -c 'TABLE orders' -- --csv > orders.csv
   idunn postgres shell shop --with-lease < mend.sql`;
 
+const collect = (one: string, earlier: readonly string[] = []): readonly string[] => [...earlier, one];
+
 export function postgresCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const postgres = idunn.command('postgres').description('prepare a PostgreSQL server, or open a service’s database');
   postgres
@@ -41,7 +43,7 @@ export function postgresCommands(idunn: Command, environment: Environment, finis
     .description('run psql on a service’s database, read-only by default')
     .argument('<target>', 'a target', targetName)
     .argument('[arguments...]', 'after --: further options of psql')
-    .option('-c, --command <sql>', 'run this and exit; may be repeated', (sql, all: string[] = []) => [...all, sql])
+    .option('-c, --command <sql>', 'run this and exit; may be repeated', collect)
     .option('--with-lease', 'let it write; the next deployment or restart ends it')
     .addOption(reason)
     .addHelpText('after', SHELL_EXAMPLES)

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { type Answer, answered, type DoctorCheck, declined, type PostgresServer } from '@idunn/client';
+import { type Answer, answered, type DoctorCheck, declined, type PostgresCheck } from '@idunn/client';
 import { findServer, isForeignRole, newAdmin, runAsOwner } from '@idunn/install/postgres';
 import { sudoCaller } from '@idunn/install/system';
 import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
@@ -77,7 +77,7 @@ async function setUp(context: Context, target: string, options: PostgresSetupOpt
 
 async function createAdmin(
   { environment, client }: Context,
-  { target, secret, database, machine }: PostgresServer,
+  { target, secret, database, machine }: PostgresCheck,
   { sql, replace = false, port, socketDirectory }: PostgresSetupOptions,
 ): Promise<Answer<ReturnType<typeof newAdmin>>> {
   const daemon = await client.version();

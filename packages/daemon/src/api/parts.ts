@@ -23,7 +23,7 @@ import type {
   OffsiteInitRequest,
   PlanAnswer,
   PlannedPolicy,
-  PostgresServer,
+  PostgresCheck,
   Releases,
   SecretChanges,
   SecretKeyRotated,
@@ -162,7 +162,7 @@ export interface ApiParts {
   readonly ending: EndingParts;
   /** The attendant's latest probe results by target. `only` restricts the targets. */
   attended(only?: readonly string[]): Promise<Readonly<Record<string, TargetStatus['attended']>>>;
-  postgres(target: string): Promise<Outcome<PostgresServer>>;
+  postgres(target: string): Promise<Outcome<PostgresCheck>>;
   doctor(): Promise<readonly DoctorCheck[]>;
   keys(): Promise<Omit<Keys, 'schema'>>;
   createKey(target: string): Promise<Outcome<KeyAnswer>>;

@@ -1,4 +1,4 @@
-import type { DoctorCheck, PostgresServer } from '@idunn/client';
+import type { DoctorCheck, PostgresCheck } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { boundPostgres } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
@@ -9,7 +9,11 @@ type Context = Pick<DaemonContext, 'fleet' | 'secrets'>;
 type State = NonNullable<ReturnType<typeof boundPostgres>>;
 
 /** Checks the server that a binding names. That needs no plan, so it works before the first deployment. */
-export async function postgresServer(context: Context, hosts: Hosts, target: string): Promise<Outcome<PostgresServer>> {
+export async function checkBoundServer(
+  context: Context,
+  hosts: Hosts,
+  target: string,
+): Promise<Outcome<PostgresCheck>> {
   const reading = await context.fleet.readFor(target);
   if (!reading.ok) return reading;
   const binding = reading.value.fleet.bindings.get(target)?.binding;
@@ -19,7 +23,7 @@ export async function postgresServer(context: Context, hosts: Hosts, target: str
   const stored = 'storedFor' in secret ? await context.secrets.read(target, secret.name) : null;
   const isMissing = stored?.ok === false && stored.refusal.code === 'secret-not-set';
   return ok({
-    schema: 'idunn.postgres-server/v1',
+    schema: 'idunn.postgres-check/v1',
     target,
     machine: binding.node,
     database: state.stateId,

@@ -6,7 +6,7 @@ export const postgresErrors = entries({
     remedy: 'Run idunn init --postgres in its repository, which shows the lines that the recipe and the binding need.',
   }),
   'postgres-not-set-up': userFinal({
-    reason: 'idunn postgres setup found no server to use, or could not create Idunn’s role there.',
+    reason: 'The setup found no server to use, or could not create Idunn’s role there.',
     remedy:
       'Install and start PostgreSQL on the target’s machine, or store a hosted server’s URL with idunn secret set.',
   }),

@@ -11,9 +11,9 @@ import type { ProcessDriverOptions } from '../options.ts';
 
 /** What psql and a pager need of the machine. */
 const SYSTEM = [
-  ...['/usr', '/bin', '/lib', '/lib64', '/etc/ld.so.cache', '/etc/alternatives', '/etc/terminfo', '/etc/inputrc'],
-  ...['/etc/passwd', '/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/ssl/certs', '/etc/pki/ca-trust'],
-];
+  ['/usr', '/bin', '/lib', '/lib64', '/etc/ld.so.cache', '/etc/alternatives', '/etc/terminfo', '/etc/inputrc'],
+  ['/etc/passwd', '/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/ssl/certs', '/etc/pki/ca-trust'],
+].flat();
 const NOBODY: RunsAs = { uid: 65_534, gid: 65_534, stateGid: null };
 
 export interface PsqlStart {
