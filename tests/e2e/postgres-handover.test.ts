@@ -52,7 +52,9 @@ test('a service returns, changes its overlap, and leaves and regains PostgreSQL'
 
   // Its worker exits at once, which shows only after the lease and the route have moved.
   await fleet.commit({
-    [recipe]: asked.replace('["worker"]', '["probe"]').replace('settle_ms = 300', 'settle_ms = 20000'),
+    [recipe]: asked
+      .replace('["worker"]', '["probe"]')
+      .replace('settle_ms = 300', 'settle_ms = 20000\nrehearse = false'),
   });
   await up('rolled-back');
   assert.deepEqual([await login(), await order()], [first, 200]);
@@ -85,17 +87,24 @@ test('a takeover locks the other fleet out, and that fleet opens no new role', {
   const [one, other] = [await fleetOn(t, server.url), await fleetOn(t, server.url)];
   await one.up('admitted');
   assert.equal(refusalOf(await other.up('rejected'))?.code, 'foreign-claim');
-  for (const [from, to] of [
-    [one, other],
-    [other, one],
-  ] as const) {
-    const old = await from.login();
-    const taken = await to.fleet.idunn('takeover', 'orders', '--confirm', `${from.fleet.id}/orders`);
+  const takeOver = async ({ fleet }: typeof one, from: typeof one): Promise<void> => {
+    const taken = await fleet.idunn('takeover', 'orders', '--confirm', `${from.fleet.id}/orders`);
     assert.equal(taken.code, 0, taken.out + taken.err);
-    await to.up('admitted');
-    const restarted = await from.fleet.idunn('restart', 'orders');
-    assert.match(restarted.out + restarted.err, /foreign-claim/);
-    await from.fleet.idunn('status');
-    assert.deepEqual([await logsIn(old), await logsIn(await to.login())], [false, true]);
-  }
+  };
+  const look = async () => {
+    const status = await one.fleet.client.status('orders');
+    return status.ok ? status.value.targets[0] : undefined;
+  };
+  const first = await one.login();
+  await takeOver(other, one);
+  await other.up('admitted');
+  const second = await other.login();
+  for (const { pid } of (await look())?.admitted?.processes ?? []) process.kill(pid, 'SIGKILL');
+  await until(look, (view) => view?.incidents.some(({ code }) => code === 'foreign-claim') === true);
+  assert.deepEqual([await logsIn(first), await logsIn(second)], [false, true]);
+
+  // The waiting restart goes on.
+  await takeOver(one, other);
+  await until(look, (view) => view?.health === 'healthy' && view.transaction === null);
+  assert.deepEqual([await logsIn(second), await logsIn(await one.login())], [false, true]);
 });
