@@ -38,7 +38,7 @@ export function* pauseReplicas(at: CandidateContext): Fallible {
   if (isSince) yield persist(tx.state, { clock: 'restart' });
 }
 
-/** A roll that stopped halfway leaves older builds. The rehearsal has tried only the first replica's on the new schema. */
+/** A roll that stopped halfway leaves older builds. The rehearsal has tried only the first replica's. */
 export const hasUnrehearsedBuild = ({ tx, e }: CandidateContext): boolean =>
   tx.migration?.overlap === true &&
   (tx.migration.database?.changes.length ?? 0) > 0 &&

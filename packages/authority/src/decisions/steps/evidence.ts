@@ -123,7 +123,7 @@ export interface DeployEvidence extends CommonEvidence {
   readonly consent: TakeoverRecord | null;
   /** The last reading of the current plan's state root. Absent for a target without state. */
   readonly state?: StateEvidence;
-  /** Read in `scaling`, in `stopping` and around an exclusive deployment, where the target may have further replicas. */
+  /** Read in `scaling`, in `stopping` and around an exclusive deployment. */
   readonly replicas?: readonly FurtherReplica[];
   readonly site?: SiteEvidence;
   /** Absent if the transaction cannot be in rollout stages now. */

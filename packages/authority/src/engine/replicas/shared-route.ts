@@ -79,7 +79,7 @@ export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): Ro
       }),
     publish: (staged) => sharing.inTurn(() => publish(staged)),
     observe,
-    // Only the first replica holds requests, and only after the others have gone. The router counts from a hold onwards.
+    // Only the first replica holds requests, after the others have gone. The router counts from a hold onwards.
     hold: async (...asked) => (isFurther(name) ? ok('held') : port.hold(...asked)),
     release: async (route) => (isFurther(name) ? ok('released') : port.release(route)),
     switchReport: async (...asked) => (isFurther(name) ? absent : port.switchReport(...asked)),
