@@ -7,7 +7,6 @@ import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitRestart, blockedBy, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { prepareStop } from '../candidate/stopping.ts';
-import { asksForNewState } from '../state/steps.ts';
 import { deadlineMs, isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -26,7 +25,7 @@ export function* planMigration(
 ): Fallible<{ readonly migration?: Migration }> {
   const found = plan.transition === undefined ? null : yield* currentState(tx, e, plan);
   // A new database has no tables, even for the build that runs now.
-  const isNewDatabase = plan.state?.postgres !== undefined && asksForNewState(tx);
+  const isNewDatabase = plan.state?.postgres !== undefined && tx.request.kind === 'up' && tx.request.newState === true;
   const chosen = migrationFor(e.target, plan, found, onDuty(e.target)?.plan === digest && !isNewDatabase);
   if (!chosen.ok) return yield fail(chosen.refusal);
   if (chosen.value !== null) return { migration: chosen.value };
