@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { noPostgres, startPostgres } from '@idunn/drivers/testing';
-import pg from 'pg';
+import { Client } from 'pg';
 import { makeFleet, type Outcome, refusalOf } from './lib/fleet.ts';
 import { addOrders } from './lib/orders.ts';
 import { until } from './lib/until.ts';
@@ -28,7 +28,7 @@ async function fleetOn(t: TestContext, serverUrl: string) {
 }
 
 async function logsIn(url: string): Promise<boolean> {
-  const client = new pg.Client(url).on('error', () => {});
+  const client = new Client(url).on('error', () => {});
   try {
     await client.connect();
     return true;

@@ -3,7 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { noPostgres, startPostgres } from '@idunn/drivers/testing';
-import pg from 'pg';
+import { Client } from 'pg';
 import { makeFleet, type Outcome, refusalOf } from './lib/fleet.ts';
 import { addOrders, BREAKING, COMPATIBLE } from './lib/orders.ts';
 import { until } from './lib/until.ts';
@@ -91,7 +91,7 @@ test('replicas, a worker, a job and stages share one PostgreSQL database', { ski
     return [...urls];
   };
   const assertLockedOut = async (urls: readonly string[]): Promise<void> => {
-    for (const url of urls) await assert.rejects(new pg.Client(url).connect(), { code: /^28/ });
+    for (const url of urls) await assert.rejects(new Client(url).connect(), { code: /^28/ });
   };
 
   await up('admitted');
