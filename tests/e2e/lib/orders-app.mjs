@@ -2,13 +2,13 @@
 // `migrations.json` lies beside it, and lists SQL texts.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import pg from 'pg';
+import { Pool } from 'pg';
 
 const [part] = process.argv.slice(2);
 const { DATABASE_URL: url, PORT: port } = process.env;
 if (url === undefined) throw new Error('DATABASE_URL is not set');
 const migrations = JSON.parse(readFileSync(new URL('migrations.json', import.meta.url), 'utf8'));
-const pool = new pg.Pool({ connectionString: url, allowExitOnIdle: true }).on('error', () => {});
+const pool = new Pool({ connectionString: url, allowExitOnIdle: true }).on('error', () => {});
 const order = async () => (await pool.query('INSERT INTO orders (part) VALUES ($1) RETURNING id', [part])).rows[0];
 
 // Careless programs do this, and no log may show it.

@@ -43,7 +43,7 @@ export function ordersClient({ idunn, run, url }: OrdersPlace) {
     rows,
     succeeds: async (...words: readonly string[]): Promise<string> => output(await idunn(...words)),
     /** Kills a service that is a plain process of this machine, and waits until another one answers. */
-    async crash(): Promise<void> {
+    async crash(this: void): Promise<void> {
       const { role, pid } = await ask<{ role: string; pid: number }>('/');
       process.kill(pid, 'SIGKILL');
       await until(
