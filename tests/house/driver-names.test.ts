@@ -38,6 +38,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'daemon/region/doctor.ts': 1,
     'drivers/runtime/containers/images.ts': 1,
     'drivers/runtime/containers/manager.ts': 1,
+    'drivers/runtime/process/database-relay/addresses.ts': 1,
     'drivers/runtime/process/gate/launcher-birth.ts': 1,
     'drivers/runtime/process/rehearsal/outside-stores.ts': 1,
     'release/fleet/region.ts': 1,

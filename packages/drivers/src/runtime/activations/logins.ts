@@ -7,7 +7,7 @@ import type { SecretValue } from '../../system/secrets/records.ts';
 import type { StartRequest } from '../supervisor/start-request.ts';
 import { activationFiles } from './activation-directory.ts';
 import type { WorkloadDriverOptions } from './options.ts';
-import { LOGIN_VARIABLE, rememberSecrets } from './secrets.ts';
+import { loginSecretNames, rememberSecrets } from './secrets.ts';
 
 // A PostgreSQL login joins Idunn's private copy of the activation's secrets. There the redaction of logs and the
 // attendant find it. The program gets no file, because a plain `exec` could read that.
@@ -23,14 +23,6 @@ const keptFile = ({ roots }: WorkloadDriverOptions, activation: string, name: st
 
 /** The secret that keeps the password of a rehearsal or a migration out of its log. */
 export const loginSecret = (url: string): SecretValue => secretOf(LOGIN, url);
-
-/** For each variable of a login, the name of the secret from which the attendant fills it for a probe command. */
-export const loginSecretNames = (state: StateContract | null): Record<string, string> =>
-  Object.fromEntries(
-    Object.keys(state?.postgres?.variables ?? {})
-      .toSorted()
-      .map((variable, at) => [variable, `${LOGIN_VARIABLE}${at}`]),
-  );
 
 /** Adds the variables of a login to a command. */
 export function withLogin<Request extends StartRequest>(request: Request, login: StartRequest['login']): Request {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import { pin } from '@idunn/kernel/ownership';
-import type { LaunchContract, SecretGrant } from '@idunn/release';
+import type { LaunchContract, SecretGrant, StateContract } from '@idunn/release';
 import { DRAFT, makeDirectory, namesIn, placePrivate } from '../../system/files.ts';
 import { gatherSecrets, hurried, readSecret, type SecretSources, variablesOf } from '../../system/secrets/gather.ts';
 import type { SecretValue } from '../../system/secrets/records.ts';
@@ -11,6 +11,14 @@ import { type ActivationFiles, isSegment } from './activation-directory.ts';
 
 /** Begins the names of a login's variables. Most hold a host or a name, so logs hide only its URL and password. */
 export const LOGIN_VARIABLE = 'idunn.login-variable.';
+
+/** For each variable of a login, the name of the secret from which the attendant fills it for a probe command. */
+export const loginSecretNames = (state: StateContract | null): Record<string, string> =>
+  Object.fromEntries(
+    Object.keys(state?.postgres?.variables ?? {})
+      .toSorted()
+      .map((variable, at) => [variable, `${LOGIN_VARIABLE}${at}`]),
+  );
 
 /** Reads Idunn's private copy of an activation's secrets. Returns none if the directory is gone. */
 export async function keptValues(kept: string): Promise<readonly SecretValue[]> {
