@@ -188,3 +188,12 @@ test('a state is migrated amid whatever else befalls it, and no invariant is bro
   }
   assert.deepEqual(broken, []);
 });
+
+test('I12: records from the middle of a migration neither take the lease nor restore its backup', async () => {
+  for (const scenario of [migrating({}), migrating({ fails: 'run' }), migrating({}, 'good', GATED)]) {
+    for (const takenAtMs of [248, 290, 330]) {
+      const { violations } = await run({ ...scenario, restored: { takenAtMs, atMs: 3_000 } });
+      assert.deepEqual([takenAtMs, violations.slice(0, 1)], [takenAtMs, []]);
+    }
+  }
+});

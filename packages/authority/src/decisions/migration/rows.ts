@@ -12,11 +12,11 @@ export const isVacant = ({ e, handover: { move } }: HandoverContext): boolean =>
 };
 
 /**
- * True if the lease in PostgreSQL has moved on without these records, as after their restore or another fleet's
- * takeover. The migration then neither takes the lease nor restores its backup, which lacks the later writes (P6).
+ * True if the lease has moved on without these records, as after their restore or another fleet's takeover. The
+ * migration then neither takes the lease nor restores its backup, which lacks the later writes (I12, P6).
  */
-export const isOvertaken = ({ e, plan }: HandoverContext): boolean =>
-  plan.state?.postgres !== undefined && (agreedPosition(e.rows)?.epoch ?? 0) > e.target.highestEpoch;
+export const isOvertaken = ({ e }: HandoverContext): boolean =>
+  (agreedPosition(e.rows)?.epoch ?? 0) > e.target.highestEpoch;
 
 export const awaitRows = ({ e, untilMs }: HandoverContext, why: string): Decision =>
   wait(`the lease row: ${why}`, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident: 'lease-row-unreadable' });
