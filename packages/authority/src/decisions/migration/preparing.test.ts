@@ -89,3 +89,16 @@ test('a service may gain a PostgreSQL store, or files beside it, unless its sche
   assert.equal(planned(read, plan.state, { ...plan, state }), 'events-v1');
   assert.equal(planned(read, OLD.plan.state, { ...named, state: withDatabase(named).state }), 'migration-unsupported');
 });
+
+test('the build that runs repeats its release command only on a new state', () => {
+  const plan = { ...withDatabase(OLD.plan), state: OLD.plan.state };
+  const answers = answered([
+    { kind: 'read-state', plan: OLD.subject.plan },
+    { state: plan.state, rows: absent },
+  ]);
+  const migrates = (flags: { newState?: true }): boolean => {
+    const tx = transaction({ phase: 'planned' }, { request: { kind: 'up', ref: null, ...flags } });
+    return 'migration' in decideBy(planMigration(tx, evidence({ answers }), plan, OLD.subject.plan));
+  };
+  assert.deepEqual([migrates({}), migrates({ newState: true })], [false, true]);
+});

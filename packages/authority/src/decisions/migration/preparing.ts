@@ -24,9 +24,9 @@ export function* planMigration(
   digest: Digest,
 ): Fallible<{ readonly migration?: Migration }> {
   const found = plan.transition === undefined ? null : yield* currentState(tx, e, plan);
-  // A new database has no tables, even for the build that runs now.
-  const isNewDatabase = plan.state?.postgres !== undefined && tx.request.kind === 'up' && tx.request.newState === true;
-  const chosen = migrationFor(e.target, plan, found, onDuty(e.target)?.plan === digest && !isNewDatabase);
+  // A new state may have no tables, even for the build that runs now.
+  const isNewState = tx.request.kind === 'up' && tx.request.newState === true;
+  const chosen = migrationFor(e.target, plan, found, onDuty(e.target)?.plan === digest && !isNewState);
   if (!chosen.ok) return yield fail(chosen.refusal);
   if (chosen.value !== null) return { migration: chosen.value };
   yield* failOn(whyForeign(tx, e, plan));
