@@ -155,11 +155,22 @@ test('restores of a PostgreSQL state', { skip: noPostgres() }, async (t) => {
     const request = await site.intend(file, driver);
     await inSession(server.superuserUrl.replace(/postgres$/, site.state.stateId), async () => {
       assert.match(whyRefused(await driver.replace(request, t.signal)), /^postgres-unavailable.*other users/);
-      assert.match(whyRefused(await driver.verify(request, t.signal)), /^store-immovable.* postgres\./);
+      assert.match(whyRefused(await driver.verify(request, t.signal)), /^postgres-unavailable.* postgres\./);
     });
     await site.write(await site.serve(), 'c');
     assert.deepEqual(await site.content(), holding('a', 'b', 'c'));
     assert.deepEqual(await site.strays(), []);
+  });
+
+  await t.test('a restore that a session has blocked succeeds once that has ended', async (t) => {
+    const { site, file } = await backedUp(t, server);
+    const request = await site.intend(file);
+    const driver = site.open();
+    await inSession(server.superuserUrl.replace(/postgres$/, site.state.stateId), async () => {
+      assert.match(whyRefused(await driver.replace(request, t.signal)), /^postgres-unavailable/);
+    });
+    must(await driver.replace(request, t.signal));
+    assert.deepEqual(await site.content(), holding('a'));
   });
 
   await t.test('a database that cannot be dumped is kept until the state is deleted', async (t) => {

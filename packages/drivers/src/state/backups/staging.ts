@@ -95,8 +95,7 @@ export class RestoreStaging {
   /** Leaves the verified content ready, with its new lease rows. */
   async stage(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<unknown>> {
     const { id, file, digest } = request;
-    const keepsDatabase = restoresOnly('files', request);
-    const verified = this.#waiting.has(id) ? null : await this.verify({ ...request, keepsDatabase }, signal);
+    const verified = this.#waiting.has(id) ? null : await this.#verifyLate(request, signal);
     if (verified?.ok === false) return verified;
     if (this.#waiting.get(id)?.digest !== digest) {
       return refused(refusal('restore-failed', `${file} has changed since it was verified.`));
@@ -114,6 +113,13 @@ export class RestoreStaging {
   async sweep(state: StateContract): Promise<void> {
     const isAwaited = [...this.#waiting.values()].some(({ plan }) => plan.state?.stateId === state.stateId);
     if (state.postgres !== undefined && !isAwaited) await dropIncoming(serversOf(this.#deps), state);
+  }
+
+  /** Sessions are checked first, so that a restore that waits for one does not unpack the backup at each attempt. */
+  async #verifyLate(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<unknown>> {
+    const keepsDatabase = restoresOnly('files', request);
+    const sessions = keepsDatabase ? undefined : await databaseRestoreOf(this.#deps, request)?.checkSessions();
+    return sessions?.ok === false ? sessions : this.verify({ ...request, keepsDatabase }, signal);
   }
 
   async #clear(id: string, plan: Plan): Promise<void> {

@@ -37,14 +37,17 @@ export class DatabaseRestore {
     this.#replaced = sideDatabaseOf(state, 'replaced', id);
   }
 
-  /** Refuses while a session would block the rename. */
+  /** Refuses while a session would block the rename. The undo of a migration waits on this code, and tries again. */
   checkSessions(): Promise<Outcome<unknown>> {
     const own = databaseOf(this.#state);
     return onServer(this.#servers, this.#state, async (session) => {
       const roles = await foreignRolesIn(session, own);
       if (roles.length === 0) return ok(null);
       const reason = `The database ${own} has sessions that Idunn may not end, of: ${roles.join(', ')}.`;
-      return refused(refusal('store-immovable', reason, { remedy: 'Close those connections, and restore again.' }));
+      const remedy =
+        'Close those connections, or run as a superuser: ' +
+        `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = ${literal(own)};`;
+      return refused(refusal('postgres-unavailable', reason, { remedy }));
     });
   }
 
