@@ -79,7 +79,8 @@ function* lockOutStopped(tx: TransactionRecord, e: DeployEvidence, plan: Plan, a
   const stopped = answerTo(e, { kind: 'end-process', activation, handle: null, graceMs: 0 })?.outcome;
   if (stopped?.ok !== true || stopped.value.kind === 'unknown') return yield* lockOut(e, plan, activation);
   const warning = `${activation} has stopped, but PostgreSQL did not confirm that its login is closed.`;
-  yield* recordWarning(tx, { warning: `${warning} The next idunn up closes it.` });
+  const later = tx.request.kind === 'remove' ? '' : ' The next idunn up closes it.';
+  yield* recordWarning(tx, { warning: `${warning}${later}` });
 }
 
 /** After the records were restored, the route may point to a later build that is not in them. */
