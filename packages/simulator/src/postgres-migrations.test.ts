@@ -203,6 +203,16 @@ for (const way of ['the pair', 'the backup']) {
   });
 }
 
+test('P6: a restore that keeps the database leaves its later changes', async () => {
+  const command = operate(onPostgres(BREAKING));
+  await command({ kind: 'up', ref: 'good/1' });
+  const { migration } = await command({ kind: 'up', ref: 'good/2' });
+  await command({ kind: 'down' });
+  const { outcome } = await command({ kind: 'restore', file: migration?.backup ?? '', keepsDatabase: true });
+  const { refusal } = await command({ kind: 'up', ref: 'good/1' });
+  assert.deepEqual([outcome, refusal?.code], ['done', 'contract-breaking']);
+});
+
 test('the first deployment migrates a database that was restored before it', async () => {
   const command = operate(onPostgres(COMPATIBLE));
   assert.equal((await command({ kind: 'restore', file: '/backups/good' })).outcome, 'done');

@@ -6,8 +6,9 @@ export function exchangedAlone({ world, ended }: Judged): readonly Violation[] {
   const torn = new Set<string>();
   const found: Violation[] = [];
   for (const entry of world.ledger.entries) {
-    if (entry.kind === 'started' && !world.processes.get(entry.activation)?.isFencedByServer)
-      living.add(entry.activation);
+    if (entry.kind === 'started') living.add(entry.activation);
+    const isLockedOut = entry.kind === 'role' && entry.step === 'locked-out' && entry.role.kind === 'service';
+    if (isLockedOut && world.processes.get(entry.role.of)?.isFencedByServer) living.delete(entry.role.of);
     if (entry.kind === 'ended') living.delete(entry.activation);
     if (entry.kind === 'exchange') torn[entry.isWhole ? 'delete' : 'add'](entry.target);
     if (entry.kind !== 'started' && entry.kind !== 'exchange') continue;

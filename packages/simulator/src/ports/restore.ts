@@ -10,14 +10,22 @@ export const BACKUPS = { good: '/backups/good', damaged: '/backups/damaged', van
 /** The epoch that every simulated backup was taken under, perhaps in another fleet. */
 export const BACKUP_EPOCH = 40;
 
+/** As in the driver, the digest carries the choice to keep the database into the restore's intent. */
+const onlyFiles = (digest: string): string => `files ${digest}`;
+
 /** Replaces the rows of simulated stores one by one, so that a crash may come between any two. */
 export function fakeRestore(world: World, life: Life): RestorePort {
   return {
-    verify: ({ file, plan }) =>
+    verify: ({ file, plan, keepsDatabase }) =>
       life.effect('verify-backup', () =>
         file === BACKUPS.damaged
           ? refused(refusal('backup-damaged', `${file} has another digest.`))
-          : ok({ digest: file, takenAt: 'yesterday', stateSchema: plan.state?.schema ?? '', epoch: BACKUP_EPOCH }),
+          : ok({
+              digest: keepsDatabase ? onlyFiles(file) : file,
+              takenAt: 'yesterday',
+              stateSchema: plan.state?.schema ?? '',
+              epoch: BACKUP_EPOCH,
+            }),
       ),
     async replace({ id, file, plan: { fleet, target, state }, digest, epoch, stateSchema, over, actor }) {
       if (state === null) throw new TypeError(`${target} keeps no state`);
@@ -28,7 +36,8 @@ export function fakeRestore(world: World, life: Life): RestorePort {
       const claim = { schema: 'idunn.owner-claim/v1', fleet, target, stateId, highestEpoch: epoch } as const;
       if (root.restore?.id !== id) {
         if (database?.isAway === true) return life.read(serverAway);
-        if (digest !== file) return refused(refusal('restore-failed', `${file} has changed since it was verified.`));
+        if (digest !== file && digest !== onlyFiles(file))
+          return refused(refusal('restore-failed', `${file} has changed since it was verified.`));
         const foreign = foreignClaim(root.claim, claim, over);
         if (foreign !== null) return refused(foreign);
       }
@@ -38,7 +47,7 @@ export function fakeRestore(world: World, life: Life): RestorePort {
         });
       await step('begin-exchange', () => {
         database?.lockOut(database.writers);
-        if (database !== null) database.revision = database.backups.get(file) ?? 0;
+        if (database !== null && digest === file) database.revision = database.backups.get(file) ?? 0;
         root.claim = claim;
         root.restore = { id, isWhole: false };
         root[state.lease].clear();
