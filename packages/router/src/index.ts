@@ -26,3 +26,4 @@ export type { StampHeard, TrafficProblem } from './region/schema.ts';
 export type { RouterMetrics } from './router.ts';
 export { acmeDirectory, acmeFiles, type PendingChallenge } from './tls/acme.ts';
 export { readPair } from './tls/pair.ts';
+export { placeholderCredentials } from './tls/placeholder.ts';

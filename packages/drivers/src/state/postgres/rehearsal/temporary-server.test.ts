@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, readdirSync, rmSync, statSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { forwardingTo } from '../../../runtime/process/database-relay/pipe.ts';
 import { connect, inSession } from '../connection.ts';
 import { installedPrograms } from '../programs.ts';
 import { noPostgres, serverDirectory } from '../testing/server.ts';
@@ -19,7 +22,7 @@ const DAEMON = `import '${import.meta.resolve('pg')}';
 
 const own = process.getuid?.() ?? 0;
 for (const uid of own === 0 ? [0, 65_534] : [own]) {
-  test(`the server of user ${uid} is not root, dies with its daemon, and is swept`, {
+  test(`the server of user ${uid} is not root, offers TLS, dies with its daemon, and is swept`, {
     skip: noPostgres(),
   }, async (t) => {
     const root = serverDirectory({});
@@ -31,7 +34,14 @@ for (const uid of own === 0 ? [0, 65_534] : [own]) {
     using daemon = spawn(process.execPath, argv, { cwd: '/', stdio: ['ignore', 'pipe', 'inherit'] });
     const [line] = await once(daemon.stdout, 'data');
     const { url, socket } = JSON.parse(String(line)) as { url: string; socket: string };
-    assert.notEqual(statSync(socket).uid, 0);
+    assert.notEqual(statSync(`${new URL(url).searchParams.get('host')}/.s.PGSQL.5432`).uid, 0);
+    await using relay = forwardingTo({ path: socket }).listen(0, '127.0.0.1');
+    await once(relay, 'listening');
+    for (const mode of ['disable', 'require']) {
+      const address = `@127.0.0.1:${(relay.address() as AddressInfo).port}/postgres?sslmode=${mode}`;
+      const words = ['-XAtc', 'SELECT 1', url.replace(/@.*/, address)];
+      assert.equal((await promisify(execFile)(`${programs?.directory}/psql`, words)).stdout, '1\n');
+    }
     await assert.rejects(connect(url.replace(/:\w+@/, `:${encodeURIComponent(SUPERUSER)}@`)), /authentication failed/);
     await inSession(url, async (session) => {
       daemon.kill('SIGKILL');

@@ -11,13 +11,15 @@ import { SETPRIV, userWords } from '../../../system/user/words.ts';
 import { inSession, literal } from '../connection.ts';
 import type { Programs } from '../programs.ts';
 import { SUPERUSER, serverUser, templateOf } from './template.ts';
+import { openTlsProxy } from './tls-proxy.ts';
 
 /** A PostgreSQL server for one rehearsal. Disposal stops it and deletes its files. */
 export interface TemporaryServer extends AsyncDisposable {
+  /** For the programs. Unlike the server's own socket, it offers TLS. */
   readonly socket: string;
   /** A private directory that is deleted with the server. */
   readonly scratch: string;
-  /** A URL that names the socket. Without a login it is the superuser's. */
+  /** A URL that names the server's own socket. Without a login it is the superuser's. */
   urlOf(database: string, login?: { readonly user: string; readonly password: string }): string;
 }
 
@@ -45,6 +47,7 @@ const SETTINGS = {
   // Red Hat's packages would send the line that says "ready" to a file.
   logging_collector: 'off',
 };
+const SOCKET = '.s.PGSQL.5432';
 const READY = 'database system is ready to accept connections';
 const OUTPUT_CHARACTERS = 2_000;
 
@@ -79,9 +82,11 @@ export class TemporaryServers {
     await this.#makeRoots();
     const [roots, id, user] = [this.#directories, randomBytes(4).toString('hex'), serverUser()];
     const [data, scratch, sockets] = [join(roots.data, id), join(roots.data, `${id}-files`), join(roots.sockets, id)];
+    // Not beside the server's socket, where the server's user could replace it with a link.
+    const proxy = join(roots.sockets, randomBytes(4).toString('hex'));
     await using undo = new AsyncDisposableStack();
-    for (const directory of [data, scratch, sockets]) undo.defer(() => removeTree(directory));
-    for (const directory of [scratch, sockets]) await makeDirectory(directory);
+    for (const directory of [data, scratch, sockets, proxy]) undo.defer(() => removeTree(directory));
+    for (const directory of [scratch, sockets, proxy]) await makeDirectory(directory);
     if (user !== null) await giveTo(sockets, user);
     await this.#turns.take('template', async () =>
       runProgram('cp', ['-a', await templateOf(programs, roots.data), data]),
@@ -96,9 +101,10 @@ export class TemporaryServers {
     await inSession(urlOf('postgres', { user: SUPERUSER, password: SUPERUSER }), (session) =>
       session.query(`ALTER ROLE CURRENT_USER PASSWORD ${literal(superuser.password)}`),
     );
-    await letPass(sockets);
+    undo.use(await openTlsProxy(join(proxy, SOCKET), join(sockets, SOCKET)));
+    await letPass(proxy);
     const kept = undo.move();
-    return { socket: join(sockets, '.s.PGSQL.5432'), scratch, urlOf, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+    return { socket: join(proxy, SOCKET), scratch, urlOf, [Symbol.asyncDispose]: () => kept.disposeAsync() };
   }
 
   async #makeRoots(): Promise<void> {
