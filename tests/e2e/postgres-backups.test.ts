@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { noPostgres, sqlAt, startPostgres, type TestPostgres } from '@idunn/drivers/testing';
@@ -8,7 +8,7 @@ import { endFleet } from '../../scripts/lib/end-fleet.mjs';
 import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
 import { NO_MINIO, startMinio } from './lib/minio.ts';
-import { addOrders, COMPATIBLE, type OrdersOptions } from './lib/orders.ts';
+import { addOrders, COMPATIBLE, type OrdersOptions, ordersTables, rebindOrders } from './lib/orders.ts';
 import { makeFleetWithAgent } from './lib/routed-agent.ts';
 import { until } from './lib/until.ts';
 
@@ -154,6 +154,34 @@ test('the bucket brings a database back, but never over one that survived', { sk
   await sqlAt(server.url, `DROP SCHEMA idunn CASCADE; DROP ROLE ${roles.join()}`);
   await recover();
   assert.equal(await count(), 1);
+});
+
+test('an app with its own database moves into a store with its data', { skip }, async (t) => {
+  await using server = await startPostgres();
+  const { fleet, idunn, order, count } = await newOrders(t, server);
+  const own = urlOf(server, 'own');
+  await sqlAt(server.superuserUrl, 'CREATE DATABASE own');
+  execFileSync(process.execPath, [join(fleet.repository, 'orders/app.mjs'), 'release'], { env: { DATABASE_URL: own } });
+  const recipe = await readFile(join(fleet.repository, 'deployment/orders.toml'), 'utf8');
+  const binding = await readFile(join(fleet.directory, 'bindings/orders.toml'), 'utf8');
+  await fleet.commit({ 'deployment/orders.toml': recipe.replace(ordersTables(), '') });
+  await rebindOrders(fleet, (text) => text.replace(/\[state\][^[]*/, '').replace('{state-url:db}', own));
+  await idunn('up', 'orders');
+  await order();
+  const dump = join(fleet.work, 'own.dump');
+  execFileSync(join(server.bin, 'pg_dump'), ['-Fc', '-f', dump, own]);
+  const restore = ['restore', 'orders', '--from', dump];
+  assert.match((await fleet.idunn(...restore, '--json')).out, /keeps no state/);
+
+  await fleet.commit({ 'deployment/orders.toml': recipe });
+  await rebindOrders(fleet, () => binding);
+  assert.match((await fleet.idunn(...restore, '--json')).out, /Run idunn down orders/);
+  await idunn('down', 'orders');
+  await idunn(...restore);
+  await idunn('up', 'orders');
+  await order();
+  assert.equal(await count(), 2);
+  assert.equal((await sqlAt(own, 'SELECT id FROM orders')).length, 1);
 });
 
 test('an agent backs up a database, and restores it after it was dropped', { skip }, async (t) => {

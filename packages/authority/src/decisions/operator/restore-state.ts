@@ -23,7 +23,7 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const digest = tx.state.phase === 'planned' ? tx.state.plan : undefined;
   if (digest === undefined) return yield* choosePlan(tx, e);
   const plan = planOf(e, digest);
-  if (plan.state === null) yield fail(refusal('backup-not-accepted', `${tx.target} keeps no state.`));
+  if (plan.state === null) return yield* planFirstDatabase(tx, e);
   if (isMoving(e) && plan.machine !== e.boundTo) {
     const reason = `The restore was planned for ${plan.machine}, and the binding now names ${e.boundTo}.`;
     yield fail(refusal('machine-changed', reason, { remedy: 'Run the command again.' }));
@@ -99,10 +99,32 @@ function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist
   // build.
   const last = e.target.cut?.plan ?? lastServed(e.target)?.plan;
   if (last !== undefined && !isMoving(e)) return persist({ phase: 'planned', plan: last });
+  return withPlan(tx, yield* nextPlan(tx, e));
+}
+
+/** A service that moves into a PostgreSQL store gets its data first, so that it never serves an empty database. */
+function* planFirstDatabase(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist> {
+  const { target } = tx;
+  const plan = yield* nextPlan(tx, e);
+  if (plan.state?.postgres === undefined) yield fail(refusal('backup-not-accepted', `${target} keeps no state.`));
+  if (onDuty(e.target) !== null) {
+    const reason = `${target} still runs on its old database, so what it writes after the dump would be lost.`;
+    const remedy = `Run idunn down ${target}, dump the database again, restore that file, and run idunn up ${target}.`;
+    yield fail(refusal('backup-not-accepted', reason, { remedy }));
+  }
+  return withPlan(tx, plan);
+}
+
+/** What `idunn up` would deploy. */
+function* nextPlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Plan> {
   const untilMs = deadlineMs(tx, 'planned', null);
   if (isPast(e, untilMs)) yield fail(unplanned(tx.target));
   const what = 'the source and its plan';
   const { plan } = yield* attempt(e, { kind: 'plan', ref: null }, { what, untilMs, failFast: true });
+  return plan;
+}
+
+function withPlan(tx: TransactionRecord, plan: Plan): Persist {
   const { digest, extra } = planRecord(tx, plan);
   return persist({ phase: 'planned', plan: digest }, { extra });
 }

@@ -12,7 +12,7 @@ import { launchIn, readingsOf } from './read-evidence.ts';
  * `warming`, on which its intent is based.
  */
 export function wantsMore(before: TransactionRecord, next: TransactionRecord): boolean {
-  if (before.migration !== next.migration) return true;
+  if (before.migration !== next.migration || isReplanned(before, next)) return true;
   if (before.state.phase === next.state.phase) return mayRunNow(before, next);
   if (next.state.phase === 'aborting' || next.state.phase === 'returning') return true;
   // If the incumbent is stopped first, the intent is based on the readings taken here.
@@ -20,6 +20,10 @@ export function wantsMore(before: TransactionRecord, next: TransactionRecord): b
   const { reads } = readingsOf(before, null);
   return readingsOf(next, null).reads.some((reading) => !reads.includes(reading));
 }
+
+/** A restore may exchange its plan for one with another state. */
+const isReplanned = ({ state: before }: TransactionRecord, { state: next }: TransactionRecord): boolean =>
+  before.phase === 'planned' && next.phase === 'planned' && before.plan !== undefined && before.plan !== next.plan;
 
 /** While the activation id was only issued, no process could exist and none was looked for. */
 const mayRunNow = (before: TransactionRecord, next: TransactionRecord): boolean =>
