@@ -61,6 +61,8 @@ export interface StateSight {
   readonly hasStores: boolean;
   /** A description of each store that had content and is now missing. */
   readonly lacks: readonly string[];
+  /** One of them is in PostgreSQL. */
+  readonly lacksDatabase?: true;
   /**
    * The directory identity of the root and of each file store, by path. Comparable only during one run of a program.
    */

@@ -26,6 +26,7 @@ const sight = object({
   epoch: count.nullable(),
   hasStores: z.boolean(),
   lacks: list(text),
+  lacksDatabase: z.literal(true).exactOptional(),
   places: byName(text),
   isOutdated: z.boolean(),
   isInUse: z.boolean(),

@@ -37,6 +37,12 @@ test('I15: the reason names the path, what is there and what was expected', () =
   assert.match(why({ lacks: ['/srv/app.db is missing'] }), /app.db is missing/);
 });
 
+test('the remedy for a database on a server names no disk', () => {
+  const sight: StateSight = { ...OWN, lacks: ['the database was dropped'], lacksDatabase: true };
+  const gone = whyStateGone({ target: KNOWN, home: undefined, root: '/srv', sight, readsMarker: true });
+  assert.match(gone?.remedy ?? '', /^Choose a backup .*, and run idunn restore/);
+});
+
 test('another directory counts only beneath a running program', () => {
   assert.match(why({ places: { '.': '9:2' } }, { heldAt: OWN.places }), /\/srv is another directory/);
   assert.equal(why({ places: { '.': '9:2' } }), 'in place');

@@ -38,7 +38,7 @@ export function whyStateGone(facts: StateFacts): Refusal | null {
   if (!hadState(target) || (sight?.hasStores === true && isDelivered(facts))) return null;
   const other = whyOtherState(facts);
   if (other !== null || sight === null) return other;
-  if (sight.lacks.length > 0) return gone(target, sight.lacks.join(', and '));
+  if (sight.lacks.length > 0) return gone(target, sight.lacks.join(', and '), sight.lacksDatabase);
   const moved = Object.keys(heldAt).find((path) => (sight.places[path] ?? heldAt[path]) !== heldAt[path]);
   return moved === undefined ? null : replaced(target.target, moved === '.' ? root : `${root}/${moved}`);
 }
@@ -85,10 +85,13 @@ function whatElse({ target: { state }, readsMarker, owner }: RootFacts, sight: S
 const unmarked = ({ hasStores }: StateSight): string =>
   hasStores ? 'holds stores without Idunn’s hidden files (.idunn-*)' : 'holds no state';
 
-const gone = ({ target }: TargetRecord, because: string): Refusal =>
+const gone = ({ target }: TargetRecord, because: string, isDatabase = false): Refusal =>
   refusal('state-gone', `The state of ${target} is gone: ${because}.`, {
     remedy:
-      `Attach its disk, or put its files back. Or run idunn restore ${target} --from BACKUP. ` +
+      (isDatabase
+        ? `Choose a backup from idunn backup ${target} --list, and`
+        : 'Attach its disk, or put its files back. Or') +
+      ` run idunn restore ${target} --from BACKUP. ` +
       `Or give that data up with idunn up ${target} --new-state.`,
   });
 

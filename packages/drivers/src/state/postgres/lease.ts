@@ -111,7 +111,7 @@ async function look(files: SqliteLease, access: ServerAccess, state: StateContra
   if (marker === null) return sight;
   return observe(access, state, async (db) => {
     const lack = lackOf(db, marker, await readRow(db));
-    return lack === null ? sight : seen({ ...sight.value, lacks: [...sight.value.lacks, lack] });
+    return lack === null ? sight : seen({ ...sight.value, lacks: [...sight.value.lacks, lack], lacksDatabase: true });
   });
 }
 
