@@ -123,14 +123,14 @@ export const authorityErrors = entries({
   'lease-row-unreadable': systemRetryable({
     reason: 'The lease row could not be read.',
     remedy:
-      'Restore the missing or damaged files in the state root; waiting work then resumes. Idunn grants no lease ' +
-      'until then.',
+      'Restore the missing or damaged files in the state root, or, for PostgreSQL, start the server and run idunn ' +
+      'doctor. Waiting work then resumes. Idunn grants no lease until then.',
   }),
   'state-gone': systemRetryable({
     reason: 'The state root does not hold the state that the target had, or one of its stores is gone.',
     remedy:
-      'Attach its disk, or put its files back; the service then comes back by itself. Or run idunn restore. Or give ' +
-      'that data up with idunn up TARGET --new-state.',
+      'If a disk or files are missing, put them back; the service then comes back by itself. Otherwise run idunn ' +
+      'restore. Or give that data up with idunn up TARGET --new-state.',
   }),
   'claim-unreadable': systemRetryable({
     reason: 'The owner claim beside the state could not be read.',

@@ -122,8 +122,8 @@ export class StateCheck implements StateQuestions {
   }
 }
 
-export const whyUnread = ({ root }: StateContract, because: string): Refusal =>
-  refusal('lease-row-unreadable', `The state root ${root} cannot be read: ${because}.`);
+export const whyUnread = ({ root, postgres }: StateContract, because: string): Refusal =>
+  refusal('lease-row-unreadable', `The ${postgres ? 'state' : `state root ${root}`} cannot be read: ${because}.`);
 
 const refusalOf = (state: StateContract, { gone, unread }: StateFinding): Refusal | null =>
   unread === null ? gone : whyUnread(state, unread);
