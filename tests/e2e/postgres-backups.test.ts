@@ -182,6 +182,7 @@ test('an app with its own database moves into a store with its data', { skip }, 
   await order();
   assert.equal(await count(), 2);
   assert.equal((await sqlAt(own, 'SELECT id FROM orders')).length, 1);
+  assert.doesNotMatch(await idunn('fleet', 'remove', '--confirm', fleet.id), /not made by this fleet/);
 });
 
 test('an agent backs up a database, and restores it after it was dropped', { skip }, async (t) => {
