@@ -41,4 +41,26 @@ export const postgres: Chapter = [
     },
     after: 'has_note 8080 moved',
   },
+  {
+    page: 'docs/backups.md',
+    begins: 'tar -xzOf',
+    directory: '/mnt',
+    before: 'idunn backup shop --to /mnt/shop.tar.gz',
+    after: 'pg_restore -f - /mnt/shop.dump | grep moved',
+  },
+  {
+    page: 'docs/backups.md',
+    begins: 'pg_dump -Fc',
+    before: `cd /; sudo -u postgres psql old -c "UPDATE orders SET item = 'again'" \
+      -c "CREATE USER reader PASSWORD 'reader' IN ROLE pg_read_all_data"`,
+    fill: { 'USER@OLD-HOST/DATABASE': 'reader:reader@127.0.0.1/old' },
+    after: 'has_note 8080 again',
+  },
+  {
+    page: 'docs/backups.md',
+    begins: 'sudo -u postgres psql template1',
+    // It needs a superuser too, and comes with the server.
+    fill: { vector: 'pg_buffercache' },
+    shows: /^CREATE EXTENSION/m,
+  },
 ];

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { EngineApi } from '@idunn/authority';
 import type { Removal } from '@idunn/client';
-import { databaseOf, stateEntries } from '@idunn/drivers';
+import { stateEntries } from '@idunn/drivers';
 import { backupDirectory } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { backupSettings } from '../backups/settings.ts';
@@ -69,7 +69,7 @@ export async function previewRemoval(
     target,
     deleteState,
     stores: (isUnknown ? stores : await existing(stores)).map(shown),
-    ...(state?.postgres && { database: databaseOf(state) }),
+    ...(state?.postgres && { database: state.stateId }),
     leaves: [
       ...roots.map(
         (root) => ({ what: deleteState && root === state?.root ? 'state-root' : 'state', path: shown(root) }) as const,

@@ -101,5 +101,5 @@ test('a login fills a URL with further parameters, and separate variables', () =
     URL: 'postgres://me:a%40b@[::1]/shop?sslmode=require&schema=app',
     PARTS: 'me a@b ::1 5432 shop',
   });
-  assert.equal(loginVariables({ variables }, 'postgres://me@db/shop').URL, 'postgres://me@db/shop?schema=app');
+  assert.equal(loginVariables({ variables }, 'postgres://me@db/shop')['URL'], 'postgres://me@db/shop?schema=app');
 });

@@ -1,6 +1,3 @@
-import type { Process } from './process.ts';
-import type { World } from './world.ts';
-
 /** How long the server works on the last statement of a process that has ended. */
 const LAST_STATEMENT_MS = 60;
 
@@ -24,6 +21,13 @@ export type DatabaseDeed = { readonly target: string } & (
   /** One of Idunn's transactions on the lease row has ended. Its changes are the entries before this one. */
   | { readonly kind: 'lease-commit' }
 );
+
+/** What a database needs of the simulated world. */
+interface World {
+  readonly unreadable: { has(what: string): boolean };
+  readonly ledger: { note(deed: DatabaseDeed): unknown };
+  readonly time: { after(delayMs: number, act: () => void): unknown };
+}
 
 /** One database in a PostgreSQL server. As there, a session outlives both its process and the lock of its role. */
 export class SimulatedDatabase {
@@ -102,7 +106,7 @@ export class SimulatedDatabase {
   }
 
   /** The server finishes the last statement of a process that is gone. */
-  outlive({ id }: Process): void {
+  outlive(id: string): void {
     const role = { kind: 'service', of: id } as const;
     this.#world.time.after(LAST_STATEMENT_MS, () => {
       if (this.#roles.get(roleName(role))?.hasSession === true) this.commit(role);

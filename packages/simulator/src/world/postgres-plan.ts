@@ -1,5 +1,4 @@
 import type { Plan } from '@idunn/release';
-import type { TargetShape } from './sources.ts';
 
 /** The id of a simulated PostgreSQL store. Its row is kept, and checked, like that of a lease file. */
 export const DATABASE = 'lease';
@@ -16,7 +15,7 @@ export interface SimulatedPostgres {
 /** A defect inside the PostgreSQL driver, for the broken variants. */
 export type DriverFlaw = 'keeps-sessions' | 'locks-nobody' | 'locks-later' | 'owner-logs-in';
 
-export function withPostgres(plan: Plan, { postgres: how, migration }: TargetShape): Plan {
+export function withPostgres(plan: Plan, how: SimulatedPostgres | undefined, reversible: boolean): Plan {
   const { state, launch, transition } = plan;
   if (how === undefined || state === null) return plan;
   const stores = state.stores.slice(1);
@@ -28,7 +27,7 @@ export function withPostgres(plan: Plan, { postgres: how, migration }: TargetSha
     ...(how.backupOnDeploy && { backupOnDeploy: how.backupOnDeploy }),
   };
   const run = how.releaseCommand ? { program: launch.program, args: [] } : null;
-  const step = { from: [state.schema], to: state.schema, run, reversible: !migration?.irreversible, timeoutMs: 500 };
+  const step = { from: [state.schema], to: state.schema, run, reversible, timeoutMs: 500 };
   const chain = transition?.migrations.filter(({ from, to }) => !from.includes(to)) ?? [];
   return {
     ...plan,

@@ -107,7 +107,8 @@ export function planFor(target: string, ref: string, shape: TargetShape, schema:
   const asked = `${target} ${ref} ${JSON.stringify(shape)} ${schema}`;
   const known = plans.get(asked);
   if (known !== undefined) return known;
-  const plan = withPostgres(withMigration(compiled(target, ref, shape, schema), shape.migration), shape);
+  const migrating = withMigration(compiled(target, ref, shape, schema), shape.migration);
+  const plan = withPostgres(migrating, shape.postgres, !shape.migration?.irreversible);
   if (plans.size === PLANS_LIMIT) plans.clear();
   plans.set(asked, plan);
   return plan;

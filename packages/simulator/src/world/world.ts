@@ -208,7 +208,7 @@ export class World {
       this.ledger.note({ kind: 'cut', activation: process.id, requests: process.unanswered });
     }
     this.ledger.note({ kind: 'ended', activation: process.id, asked });
-    process.database?.outlive(process);
+    process.database?.outlive(process.id);
     this.traffic.ended(process);
     this.time.after(this.toldOfAfterMs(process), () => {
       if (this.endingMs === 0) this.listeners.died(process.activation.target, process.id);

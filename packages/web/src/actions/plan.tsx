@@ -23,6 +23,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
   const changes = service === null ? [] : stateChanges(service);
   const refusal = service?.stateChange?.refusal ?? null;
   const isServing = difference !== undefined && !difference.down;
+  const stopsFirst = changes.length > 0 && isServing && !service?.state?.postgres?.overlap;
   const rollout = service?.policy?.rollout;
   const providers = batch?.targets.filter((one) => one.target !== target) ?? [];
   return (
@@ -44,7 +45,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
         {rollout && <dd>{stagesOf(rollout)}</dd>}
         <dt>Handover</dt>
         <dd>
-          {changes.length === 0 || !isServing || service?.state?.postgres?.overlap ? handoverOf(plan) : STATE_CHANGES}{' '}
+          {stopsFirst ? STATE_CHANGES : handoverOf(plan)}{' '}
           {service?.state && changes.length === 0 && isServing && <LastGap target={target} />}
         </dd>
         {service?.state && <dt>State</dt>}

@@ -157,3 +157,9 @@ export const limitMs = (plan: Plan, migration: Migration, part: 'run' | 'start')
     (sum, one) => sum + ((one.run === null) === (part === 'start') ? one.timeoutMs : 0),
     0,
   );
+
+export function named({ kind, from, to, releaseCommand }: Migration): string {
+  if (releaseCommand === true) return 'the release command';
+  if (kind === 'fresh-root') return `the fresh root of ${to} in place of ${from}`;
+  return from === to ? `the migration of ${to}` : `the migration from ${from} to ${to}`;
+}

@@ -9,8 +9,7 @@ import { wait } from '../steps/decision.ts';
 import type { MigrationAsks } from '../steps/effects.ts';
 import { type DeployEvidence, isRunning } from '../steps/evidence.ts';
 import { ask, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
-import { keepsSchema } from './choose.ts';
-import { named } from './preparing.ts';
+import { keepsSchema, named } from './choose.ts';
 
 /** The single-use grant. The record binds it to source, release, schema, epoch and incarnation. */
 export function grantFor(tx: TransactionRecord, subject: Deployable, plan: Plan, migration: Migration): MigrationAsks {

@@ -16,6 +16,7 @@ import {
   isPartial,
   limitMs,
   migratesAtStart,
+  named,
   runsNothing,
   runsOnce,
   schemaAfterRun,
@@ -23,7 +24,6 @@ import {
   unmarked,
 } from './choose.ts';
 import { failedRun } from './grant.ts';
-import { named } from './preparing.ts';
 import { awaitRows, finishMove, isOvertaken, isVacant, vacate } from './rows.ts';
 import { grantOf, undo } from './undo.ts';
 

@@ -13,9 +13,8 @@ import { act, type Persist, persist, wait } from '../steps/decision.ts';
 import type { Effect, EffectOf, EffectResult } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
-import { limitMs, runsNothing } from './choose.ts';
+import { limitMs, named, runsNothing } from './choose.ts';
 import { failedRun, grantFor, revokeGrant } from './grant.ts';
-import { named } from './preparing.ts';
 
 /**
  * `activation-issued`: backs up and migrates while the incumbent serves. Returns once the candidate may start. The

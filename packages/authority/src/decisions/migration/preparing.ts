@@ -11,7 +11,7 @@ import { deadlineMs, isPast, nextLookMs, outOfTime } from '../steps/deadline.ts'
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, outcomeOf, repeat } from '../steps/steps.ts';
-import { chooseMigration, keepsSchema, limitMs, unmarked } from './choose.ts';
+import { chooseMigration, keepsSchema, limitMs, named, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
 import { incumbentOn, withFindings } from './findings.ts';
 import { suggestRollback } from './ways-back.ts';
@@ -151,12 +151,6 @@ export function* rehearseMigration(
 
 export const forecast = (migration: Migration): string =>
   `${named(migration)}: expected gap ${Math.ceil(migration.expectedGapMs ?? 0)} ms`;
-
-export function named({ kind, from, to, releaseCommand }: Migration): string {
-  if (releaseCommand === true) return 'the release command';
-  if (kind === 'fresh-root') return `the fresh root of ${to} in place of ${from}`;
-  return from === to ? `the migration of ${to}` : `the migration from ${from} to ${to}`;
-}
 
 /**
  * `activation-issued`: records the intent. The lease moves to no holder, under the epoch of the single-use grant. The

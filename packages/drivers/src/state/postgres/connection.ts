@@ -47,7 +47,7 @@ export async function orRefusal<T>(work: () => Promise<Outcome<T>>): Promise<Out
   }
 }
 
-export interface SqlConnection extends Session {
+export interface ClosableSession extends Session {
   isOpen(): boolean;
   close(): Promise<void>;
 }
@@ -74,7 +74,7 @@ export async function inSession<T>(
   }
 }
 
-export async function connect(url: string, options: SessionOptions = {}): Promise<SqlConnection> {
+export async function connect(url: string, options: SessionOptions = {}): Promise<ClosableSession> {
   const settings = parseUrl(url);
   if (settings === null) throw new Error('not a PostgreSQL URL with a user');
   const client = await logIn(settings, options).catch((error: unknown) => {

@@ -1,5 +1,5 @@
 import { type Timers, Turns } from '@idunn/kernel';
-import { connect, type SqlConnection } from './connection.ts';
+import { type ClosableSession, connect } from './connection.ts';
 import type { Session } from './port.ts';
 
 export const ANSWER_LIMIT_MS = 10_000;
@@ -16,8 +16,8 @@ export const SESSION_SETTINGS = `
   SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') = 'off'`;
 
 interface Shared {
-  readonly opening: Promise<SqlConnection>;
-  connection?: SqlConnection;
+  readonly opening: Promise<ClosableSession>;
+  connection?: ClosableSession;
   cancelClose?: () => void;
 }
 
@@ -64,7 +64,7 @@ export class SharedSessions {
   }
 }
 
-async function open(url: string): Promise<SqlConnection> {
+async function open(url: string): Promise<ClosableSession> {
   const connection = await connect(url, { answerLimitMs: ANSWER_LIMIT_MS });
   try {
     await connection.query(SESSION_SETTINGS);

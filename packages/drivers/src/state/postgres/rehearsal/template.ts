@@ -10,7 +10,7 @@ import { type RunsAs, userWords } from '../../../system/user/words.ts';
 import type { Programs } from '../programs.ts';
 
 /** The superuser of a template, and its first password. A server replaces that before it opens its socket to others. */
-export const SUPERUSER = 'idunn superuser';
+export const SUPERUSER = 'rehearsal superuser';
 
 const rootBecomes = (id: number): RunsAs | null =>
   process.geteuid?.() === 0 ? { uid: id, gid: id, stateGid: null } : null;
