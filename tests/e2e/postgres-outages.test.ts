@@ -37,6 +37,7 @@ test('a server that is not set, down, exchanged or emptied is named as such', { 
   use(`psql '${server.url}'`);
   await server.restart(() => up(/ECONNREFUSED/));
   await up(/✔ admitted/);
+  assert.match((await fleet.idunn('secret', 'remove', 'orders', 'postgres')).err, /secret-in-use/);
   await orders.migrate(COMPATIBLE);
   await server.restart(() => up(/ECONNREFUSED/));
   await writes();

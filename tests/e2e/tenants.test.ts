@@ -114,3 +114,21 @@ test('a tenant’s socket reaches its own targets and nothing else', async (t) =
   await writeFile(file, without);
   assert.equal(await codeOf('GET', '/v1/status'), 'operator-only');
 });
+
+test('only the operator chooses the PostgreSQL server that the daemon logs in to', async (t) => {
+  const fleet = await makeFleet(t);
+  const socket = join(fleet.work, 'sockets/acme.sock');
+  const table = `\n[[socket]]\npath = "${socket}"\ngroup = "${GROUP}"\nactor = "ci"\ntenant = "acme"\n`;
+  await appendFile(join(fleet.directory, 'fleet.toml'), table);
+  await fleet.bind((binding) =>
+    binding
+      .replace('target = "ghostlight"', '$&\ntenant = "acme"')
+      .replace(/^\[state\].*/m, '$&\npostgres = { secret = "postgres" }'),
+  );
+  await fleet.daemon();
+  const set = (through: string, name: string) =>
+    createClient(through).setSecrets('ghostlight', { secrets: [{ name, value: btoa('a value') }] });
+  assert.partialDeepStrictEqual(await set(socket, 'postgres'), { refusal: { code: 'operator-only' } });
+  assert.ok((await set(socket, 'other')).ok);
+  assert.ok((await set(fleet.client.socket, 'postgres')).ok);
+});

@@ -1,5 +1,5 @@
 import { replicaName, type TargetRecord } from '@idunn/authority';
-import type { SecretGrant } from '@idunn/release';
+import { plannedSecrets, type SecretGrant } from '@idunn/release';
 import { type RecordReader, readRecord, readServicePlan } from './records.ts';
 
 /** The records of the further replicas that a target has. */
@@ -14,5 +14,5 @@ export async function admittedSecrets(store: RecordReader, target: string): Prom
   const records = [await readRecord(store, 'target', target), ...(await furtherRecords(store, target))];
   const digests = new Set(records.flatMap((one) => one?.admitted?.plan ?? []));
   const plans = await Promise.all([...digests].map((digest) => readServicePlan(store, digest)));
-  return plans.flatMap((plan) => plan?.launch.secrets ?? []);
+  return plans.flatMap((plan) => (plan ? plannedSecrets({ ...plan, runners: {} }) : []));
 }

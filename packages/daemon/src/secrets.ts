@@ -65,6 +65,11 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
         const reason = `The binding of ${target} takes ${elsewhere.name} from a ${sourceOf(elsewhere)}.`;
         return refused(refusal('secret-not-stored', reason));
       }
+      // The daemon connects to this URL as its own user, and reads the files that it names.
+      const server = fleet.last.fleet.bindings.get(target)?.binding.state?.postgres?.secret;
+      if (by.tenant !== 'local' && values.some(({ name }) => name === server)) {
+        return refused(refusal('operator-only', `The secret ${server} is Idunn's own login to PostgreSQL.`));
+      }
       const stored = request.existing === true ? await secrets.list(target) : values;
       const unset = values.find(({ name }) => !stored.some((one) => one.name === name));
       if (unset !== undefined) {
