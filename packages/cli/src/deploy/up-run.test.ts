@@ -243,7 +243,7 @@ test('a phase that turned back is not shown as reached', async (t) => {
   assert.equal(await run(environment(['up', 'ghostlight'])), 5);
   const text = out.join('');
   assert.match(text, /✔ planned.*\n.*✖ sealed +148 ms\n.*✖ aborting/);
-  assert.match(text, /nothing of it is admitted/, 'there was no incumbent that could be left alone');
+  assert.match(text, /nothing of \S+ is admitted/, 'there was no incumbent that could be left alone');
 });
 
 test('F18: a first deployment that went back is not said to serve anything', async (t) => {
