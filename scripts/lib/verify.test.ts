@@ -33,7 +33,9 @@ test('every job has a name of its own, and every proof is a job', () => {
 test('the default runs every unit test, and CI a rollout, the page and a failover', () => {
   const filesIn = (some: readonly Job[]) =>
     new Set(some.flatMap(({ files }) => files).filter((file) => /^packages\/(?!simulator\/)/.test(file)));
-  assert.deepEqual(filesIn(jobs.filter(({ tier }) => tier === 'verify')), filesIn(jobs));
+  // The suite `postgres` starts a server for each case, in versions that Debian does not have.
+  const units = jobs.filter(({ suite }) => suite !== 'postgres');
+  assert.deepEqual(filesIn(jobs.filter(({ tier }) => tier === 'verify')), filesIn(units));
   const always = namesOf(jobs.filter(({ tier }) => tier !== 'all'));
   for (const name of ['canary-good', 'page', 'region-kill']) assert.ok(always.includes(`proofs: ${name}`), name);
 });
