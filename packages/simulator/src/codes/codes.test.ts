@@ -92,7 +92,6 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'rollout-cannot-overlap': 'these courses have no stages; overlap/replicas.test.ts reaches it',
   'rollout-cannot-steer': 'these courses have no stages; rollouts.test.ts reaches it',
   'rollout-stalled': 'these courses have no stages; rollouts.test.ts reaches it',
-  'rollout-unsupported': 'these courses have no stages; rollouts.test.ts reaches it',
   'route-cannot-share': 'these courses have no stages; rollouts.test.ts reaches it',
   'nothing-to-take-over': 'the answer to a takeover',
   'takeover-not-confirmed': 'the answer to a takeover',
