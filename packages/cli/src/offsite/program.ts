@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
+import { collect } from '../program/arguments.ts';
 import { type Finish, reason } from '../program/options.ts';
 
 const URL = 'an S3 bucket, such as https://s3.example.org/BUCKET';
@@ -14,8 +15,6 @@ const withAccess = (command: Command): Command =>
     .addOption(new Option('--instance-role', 'use the role of this EC2 instance').conflicts('credentialsFile'))
     .option('--ca-file <file>', 'the PEM file of the store’s private certificate authority')
     .addHelpText('after', ACCESS_HELP);
-
-const collect = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
 
 /** The commands that upload backups to a bucket and restore them. */
 export function offsiteCommands(idunn: Command, environment: Environment, finish: Finish): void {

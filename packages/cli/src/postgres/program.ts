@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
-import { portNumber, targetName } from '../program/arguments.ts';
+import { collect, portNumber, targetName } from '../program/arguments.ts';
 import { OR_HERE, targetHere } from '../program/here.ts';
 import { type Finish, reason } from '../program/options.ts';
 
@@ -18,8 +18,6 @@ Examples:
   idunn postgres shell shop
   idunn postgres shell shop -c 'TABLE orders' -- --csv > orders.csv
   idunn postgres shell shop --with-lease < mend.sql`;
-
-const collect = (one: string, earlier: readonly string[] = []): readonly string[] => [...earlier, one];
 
 export function postgresCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const postgres = idunn.command('postgres').description('prepare a PostgreSQL server, or open a service’s database');

@@ -127,3 +127,6 @@ export const regularExpression = (text: string): RegExp => {
     throw new InvalidArgumentError(`${error instanceof Error ? error.message : 'Expected a regular expression'}.`);
   }
 };
+
+/** For an option that may be repeated. */
+export const collect = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];

@@ -6,7 +6,7 @@ import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/k
 import type { CopyContext } from '@idunn/kernel/helper';
 import { CopyFindings, OMISSIONS, OWN_FILES } from '@idunn/kernel/state-files';
 import type { LaunchContract, StateContract } from '@idunn/release';
-import { makeDirectory, namesIn } from '../../system/files.ts';
+import { namesIn } from '../../system/files.ts';
 import { makeCopy } from '../copy/make-copy.ts';
 import { outermost } from '../copy/stores.ts';
 import type { PostgresServers } from '../postgres/port.ts';
@@ -126,7 +126,6 @@ async function copyWithFacts(
     return refused(refusal('backup-no-space', reason));
   }
   if (copied.kind !== 'copied') return failed(request, copied.because);
-  if (state.stores.length === 0) await makeDirectory(copy);
   if (dumped !== undefined) await addDump(dumped.value, copy);
   const position = await positionOf(lease, state);
   if (position.stateSchema !== before.stateSchema) return failed(request, 'a deployment changed its schema meanwhile');

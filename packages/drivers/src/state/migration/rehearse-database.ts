@@ -5,7 +5,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { Plan, RehearsalContract } from '@idunn/release';
 import { stateOf } from '../backups/restore.ts';
 import { inSession } from '../postgres/connection.ts';
-import { endSessions, watchActivity } from '../postgres/rehearsal/activity.ts';
+import { endCopySessions, watchActivity } from '../postgres/rehearsal/activity.ts';
 import { type Catalog, readCatalog } from '../postgres/rehearsal/catalog.ts';
 import { compareCatalogs } from '../postgres/rehearsal/compare.ts';
 import type { DatabaseCopy } from '../postgres/rehearsal/copy.ts';
@@ -73,7 +73,7 @@ async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<Migr
   const started = await start(trial, change);
   if (!started.ok) return started;
   const startMs = deps.clock.monotonicMs() - beganMs;
-  await endSessions(database, databasesOf(deps).timers);
+  await endCopySessions(database, databasesOf(deps).timers);
   const after = await inSession(database.url, readCatalog);
   const { changes, breaks } = compareCatalogs(before, after);
   if (changes.length > 0 && hasLarger) return ok(null);

@@ -32,6 +32,8 @@ export class SqlError extends Error {
   }
 }
 
+export const NO_PRIVILEGE = '42501';
+
 export const hasSqlState = (error: unknown, ...codes: readonly string[]): boolean =>
   error instanceof SqlError && codes.includes(error.code ?? '');
 

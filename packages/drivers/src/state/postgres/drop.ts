@@ -5,7 +5,7 @@ import { lockOutAll } from './fence.ts';
 import { removeMarker } from './marker.ts';
 import { inOwnSession, runInDatabase } from './provision.ts';
 import { readRow, underRow } from './row.ts';
-import { dropSide, endSessions, sideDatabases } from './side-databases.ts';
+import { dropSide, sideDatabases, signalSessions } from './side-databases.ts';
 
 /** The most roles that one call of `dropOldRoles` drops. */
 const DROP_LIMIT = 32;
@@ -49,7 +49,7 @@ export async function dropState(db: StateDatabase): Promise<Outcome<'dropped'>> 
     if (!locked.ok) return locked;
     await inOwnSession(db, async (session) => {
       for (const name of await sideDatabases(session, db.state)) await dropSide(session, name);
-      await endSessions(session, db.name);
+      await signalSessions(session, db.name);
       await session.query(`DROP DATABASE IF EXISTS ${identifier(db.name)}`);
     });
     await underRow(

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type DumpRun, dump, type LoadRun, load } from '@idunn/ladder/postgres';
 import type { Programs } from './programs.ts';
-import { parseUrl } from './url.ts';
+import { parseUrl, sslModeOf } from './url.ts';
 
 /** The parameters of a URL that libpq also reads from a variable. It would refuse those of other client libraries. */
 const PARAMETERS = /^(?:host|port|user|password|options|channel_binding|ssl(?:mode|rootcert|cert|key|negotiation))$/;
@@ -12,8 +12,8 @@ const AUTHORITIES = ['/etc/ssl/certs/ca-certificates.crt', '/etc/pki/tls/certs/c
 /** The variables that lead PostgreSQL's programs to a URL. They hold its password. */
 export function libpqVariables(url: string): Record<string, string> {
   const { dbname = '', ...settings } = parseUrl(url) ?? {};
-  const { sslrootcert, sslmode = sslrootcert === 'system' ? 'verify-full' : 'prefer' } = settings;
-  const usesSystem = (sslrootcert ?? 'system') === 'system' && sslmode.startsWith('verify-');
+  const { sslrootcert = 'system' } = settings;
+  const usesSystem = sslrootcert === 'system' && sslModeOf(settings).startsWith('verify-');
   const authorities = usesSystem && AUTHORITIES.find((file) => existsSync(file));
   const known = Object.entries(settings).filter(([name]) => PARAMETERS.test(name));
   return {

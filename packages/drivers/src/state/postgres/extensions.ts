@@ -1,13 +1,12 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { hasSqlState, identifier, inSession } from './connection.ts';
+import { hasSqlState, identifier, inSession, NO_PRIVILEGE } from './connection.ts';
 import { databaseOf } from './names.ts';
 import type { PostgresServers } from './port.ts';
 import { SESSION_SETTINGS } from './shared-sessions.ts';
 
 const UNTRUSTED = `${SESSION_SETTINGS}; SELECT name FROM pg_available_extension_versions
   WHERE installed AND superuser AND NOT trusted AND name <> 'pg_stat_statements'`;
-const NO_PRIVILEGE = '42501';
 
 export function withoutExtension(name: string, because: string): Refusal {
   const remedy =

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { open, rename, rm, writeFile } from 'node:fs/promises';
+import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { messageOf, type Outcome, ok, readPlainFile, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, readPlainFile, refusal, refused, syncToDisk } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
 import { z } from 'zod';
@@ -36,7 +36,7 @@ export async function readMarker(state: StateContract): Promise<Outcome<Database
   }
 }
 
-/** Replaces the marker atomically and durably. */
+/** Replaces the marker atomically and durably. `replaceFile` would follow a link that the program has planted. */
 export async function writeMarker(
   state: StateContract,
   { identity, claim }: Pick<ServerRow, 'identity' | 'claim'>,
@@ -52,8 +52,7 @@ export async function writeMarker(
   try {
     await writeFile(draft, `${JSON.stringify(marker)}\n`, { flag: 'wx', flush: true });
     await rename(draft, fileOf(state));
-    await using root = await open(state.root);
-    await root.sync();
+    await syncToDisk(state.root);
     return ok('written');
   } catch (error) {
     await rm(draft, { force: true }).catch(() => {});

@@ -8,10 +8,10 @@ import type { PostgresServers, Session } from './port.ts';
 import {
   copySettings,
   dropSide,
-  endSessions,
   foreignRolesIn,
   sideDatabaseOf,
   sideDatabases,
+  signalSessions,
 } from './side-databases.ts';
 
 /** Dropping a database may wait for a checkpoint. */
@@ -89,7 +89,7 @@ export class DatabaseRestore {
       if ((await session.query('SELECT FROM pg_database WHERE datname = $1', [own])).length === 0)
         return this.#commit(session, row, placing);
       await copySettings(session, state, this.#incoming);
-      await endSessions(session, own);
+      await signalSessions(session, own);
       return this.#commit(session, row, rename(own, this.#replaced) + placing);
     });
   }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { liken, originOf, type TextSession } from '@idunn/ladder/postgres';
 import type { StateContract } from '@idunn/release';
-import { hasSqlState, identifier } from './connection.ts';
+import { hasSqlState, identifier, NO_PRIVILEGE } from './connection.ts';
 import { databaseOf } from './names.ts';
 import type { Session } from './port.ts';
 import { encodingOption } from './provision.ts';
@@ -11,7 +11,6 @@ type Side = 'incoming' | 'replaced';
 
 /** The SQLSTATE for a template with another encoding or locale. */
 const TEMPLATE_DIFFERS = '22023';
-const NO_PRIVILEGE = '42501';
 /** Whether Idunn may end a session of `pg_stat_activity`. */
 const MAY_END = `(pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')
   AND usesysid NOT IN (SELECT oid FROM pg_roles WHERE rolsuper))`;
@@ -61,7 +60,7 @@ export async function copySettings(session: Session, state: StateContract, name:
 }
 
 /** Ends the sessions that Idunn may end. A rename or a drop then waits for them by itself. */
-export async function endSessions(session: Session, database: string): Promise<void> {
+export async function signalSessions(session: Session, database: string): Promise<void> {
   const query = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = $1 AND ${MAY_END}`;
   await session.query(query, [database]);
 }
@@ -75,7 +74,7 @@ export async function foreignRolesIn(session: Session, database: string): Promis
 
 /** Drops a side database and the role that loaded it. The role goes first, since only the database is listed. */
 export async function dropSide(session: Session, name: string): Promise<void> {
-  await endSessions(session, name);
+  await signalSessions(session, name);
   await session.query(`DROP ROLE IF EXISTS ${identifier(name)}`);
   await session.query(`DROP DATABASE IF EXISTS ${identifier(name)}`);
 }

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { ConnectionOptions } from 'node:tls';
 import type { Client } from 'pg';
-import type { ConnectionSettings } from './url.ts';
+import { type ConnectionSettings, sslModeOf } from './url.ts';
 
 /**
  * The ways to connect, in the order in which libpq tries them for `sslmode`; `false` is without TLS. The client library
@@ -9,7 +9,7 @@ import type { ConnectionSettings } from './url.ts';
  */
 export async function tlsAttempts(settings: ConnectionSettings): Promise<readonly (ConnectionOptions | false)[]> {
   const { host, sslrootcert, sslcert, sslkey } = settings;
-  const { sslmode = sslrootcert === 'system' ? 'verify-full' : 'prefer' } = settings;
+  const sslmode = sslModeOf(settings);
   if (sslmode === 'disable' || host?.startsWith('/')) return [false];
   const ca = sslrootcert === undefined || sslrootcert === 'system' ? null : await readFile(sslrootcert);
   const tls: ConnectionOptions = {

@@ -68,3 +68,7 @@ export function loginUrl(
 
 /** The server's address, for messages. */
 export const addressOf = ({ host, port }: ConnectionSettings): string => `${host}:${port}`;
+
+/** The URL's `sslmode`, or libpq's default. */
+export const sslModeOf = ({ sslmode, sslrootcert }: ConnectionSettings): string =>
+  sslmode ?? (sslrootcert === 'system' ? 'verify-full' : 'prefer');

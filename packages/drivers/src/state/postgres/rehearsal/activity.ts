@@ -1,4 +1,4 @@
-import type { Timers } from '@idunn/kernel';
+import { pause, type Timers } from '@idunn/kernel';
 import { inSession } from '../connection.ts';
 import type { Session } from '../port.ts';
 import type { DatabaseCopy } from './copy.ts';
@@ -23,11 +23,11 @@ const USED = `SELECT relid::regclass::text AS name, n_tup_ins + n_tup_upd + n_tu
   WHERE NOT relisshared AND seq_scan + coalesce(idx_scan, 0) + n_tup_ins + n_tup_upd + n_tup_del > 0`;
 
 /** Ends the other sessions, because a session holds its locks, and reports its statistics only when it ends. */
-export function endSessions({ superuserUrl }: DatabaseCopy, timers: Timers, then = ''): Promise<void> {
+export function endCopySessions({ superuserUrl }: DatabaseCopy, timers: Timers, then = ''): Promise<void> {
   return inSession(superuserUrl, async (session) => {
     await session.query('SET search_path = pg_catalog');
     while ((await session.query(END_SESSIONS)).length > 0) {
-      await new Promise<void>((resolve) => timers.after(POLL_MS, resolve));
+      await pause(timers, POLL_MS);
     }
     await session.query(then);
   });
@@ -53,10 +53,10 @@ async function marksOf(session: Session): Promise<Marks> {
  */
 export async function watchActivity(copy: DatabaseCopy, timers: Timers): Promise<() => Promise<boolean>> {
   const before = await inSession(copy.url, marksOf);
-  await endSessions(copy, timers, 'SELECT pg_stat_reset()');
+  await endCopySessions(copy, timers, 'SELECT pg_stat_reset()');
   const incomplete = incompleteIn(copy);
   return async () => {
-    await endSessions(copy, timers);
+    await endCopySessions(copy, timers);
     return inSession(copy.url, async (session) => {
       const after = await marksOf(session);
       const isUnwritten = after.transaction === before.transaction;

@@ -1,5 +1,6 @@
 import type { Session } from '../port.ts';
 import { majorOf } from '../programs.ts';
+import { encodingOption } from '../provision.ts';
 
 /** What a copy takes over from the live server. */
 export interface ServerSurvey {
@@ -92,7 +93,7 @@ export async function surveyServer(session: Session, database: string): Promise<
   const [row] = await session.query<Omit<ServerSurvey, 'major'>>(SERVER, [database]);
   if (row === undefined) throw new Error('the server has no database template1');
   // As `provision` will create it.
-  const isUnencoded = !row.exists && row.encoding === 'SQL_ASCII' && /^(?:C|POSIX)$/.test(row.locale['datctype'] ?? '');
+  const isUnencoded = !row.exists && (await encodingOption(session)) !== '';
   return { ...row, ...(isUnencoded && { encoding: 'UTF8' }), major: await majorOf(session) };
 }
 

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { freePort, serverDirectory, startServer, type TestPostgres } from './server.ts';
+import { freePort } from '@idunn/router/testing';
+import { serverDirectory, startServer, type TestPostgres } from './server.ts';
 
 const PGBOUNCER = '/usr/sbin/pgbouncer';
 export const NO_PGBOUNCER: string | false = !existsSync(PGBOUNCER) && 'PgBouncer is not installed';

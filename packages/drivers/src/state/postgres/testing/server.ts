@@ -2,9 +2,9 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, existsSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { freePort } from '@idunn/router/testing';
 import { inSession } from '../connection.ts';
 
 const DEBIAN = '/usr/lib/postgresql';
@@ -124,10 +124,4 @@ export async function startServer(argv: readonly string[], cwd: string, ready: R
     child.kill('SIGQUIT');
     await closed;
   };
-}
-
-export async function freePort(): Promise<number> {
-  await using server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  return (server.address() as AddressInfo).port;
 }
