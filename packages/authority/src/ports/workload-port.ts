@@ -3,6 +3,7 @@ import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '@idu
 import type { HealthContract, LaunchContract, RehearsalContract, StartKind, StateContract } from '@idunn/release';
 import type { CompanionPort } from './companion-port.ts';
 import type { DriverHandle, RunningLaunch, WorkloadHandle } from './handle.ts';
+import type { PodPort } from './pod-port.ts';
 
 export type { RunningLaunch, WorkloadHandle };
 
@@ -41,6 +42,8 @@ export interface LaunchRequest {
   readonly state: StateContract | null;
   /** `gated`: starts the launcher, which becomes the program when it receives the grant. */
   readonly start: StartKind;
+  /** How many pods the set starts with. Only a driver with `scale` gets it. */
+  readonly replicas?: number;
 }
 
 /** A private run of a sealed release on a copy of the state, without route, lease and network. */
@@ -82,7 +85,7 @@ export type Exit = {
 };
 
 export type WorkloadEvent = {
-  readonly kind: 'died' | 'companion-ended';
+  readonly kind: 'died' | 'companion-ended' | 'pods-changed';
   readonly target: string;
   readonly activation: string;
 };
@@ -91,7 +94,9 @@ export type WorkloadEvent = {
  * Starts, finds, observes and stops processes. Every call is safe to repeat, and verifies identities instead of
  * trusting the caller.
  */
-export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> extends Partial<CompanionPort> {
+export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
+  extends Partial<CompanionPort>,
+    Partial<PodPort<Handle>> {
   /** If omitted, the driver proves exits and supports gates, and no program survives a reboot. */
   readonly capabilities?: WorkloadCapabilities;
   /**
