@@ -29,7 +29,8 @@ async function tokenService(scope: Scope): Promise<number> {
   const server = createHttpServer(({ url = '', headers }, response) => {
     if (headers.authorization !== `Basic ${BASIC}`) return void response.writeHead(401).end();
     const { searchParams: asked } = new URL(url, 'http://localhost');
-    const [type, name, actions = ''] = (asked.get('scope') ?? '').split(':');
+    const scopes = asked.getAll('scope').map((one) => one.split(':'));
+    const access = scopes.map(([type, name, actions = '']) => ({ type, name, actions: actions.split(',') }));
     const now = Math.floor(Date.now() / 1_000);
     const claims = {
       iss: 'proof',
@@ -41,7 +42,7 @@ async function tokenService(scope: Scope): Promise<number> {
     };
     const signed = [
       { typ: 'JWT', alg: 'ES256', x5c },
-      { ...claims, access: [{ type, name, actions: actions.split(',') }] },
+      { ...claims, access },
     ].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'));
     const signature = sign('sha256', Buffer.from(signed.join('.')), { key, dsaEncoding: 'ieee-p1363' });
     response.end(JSON.stringify({ token: [...signed, signature.toString('base64url')].join('.') }));
@@ -89,7 +90,8 @@ export async function startRegistry(scope: Scope, login: 'token' | 'password') {
   await until(isOpen, (open) => open);
   const fileOf = (digest: string): string =>
     join(directory, 'docker/registry/v2/blobs/sha256', digest.slice(7, 9), digest.slice(7), 'data');
-  return { port, stop, fileOf };
+  const loseAll = (): Promise<void> => rm(join(directory, 'docker'), { recursive: true });
+  return { port, stop, fileOf, loseAll };
 }
 
 type Watch = ((way: 'up' | 'down', piece: Buffer) => unknown) | null;

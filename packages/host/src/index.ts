@@ -1,6 +1,7 @@
 export { copyStores, newArchiveFile, packArchive, unpackArchive } from './backups/archives.ts';
 export { backupDirectory, openBackups } from './backups/backups.ts';
 export type * from './backups/port.ts';
+export { ClusterImages } from './cluster/images.ts';
 export type * from './exec/port.ts';
 export type * from './host.ts';
 export type { HostKeys } from './keys/keys.ts';

@@ -80,7 +80,14 @@ export type * from './model/site.ts';
 export { isStaticPlan, sitePaths } from './model/site.ts';
 export type * from './model/source-facts.ts';
 export { heldPackage, type PackageDocuments } from './package/held.ts';
-export { jsonOf, OCI_MANIFEST, type OciDescriptor, ociManifest, PACKAGE_LIMITS } from './package/manifest.ts';
+export {
+  descriptorOf,
+  jsonOf,
+  OCI_MANIFEST,
+  type OciDescriptor,
+  ociManifest,
+  PACKAGE_LIMITS,
+} from './package/manifest.ts';
 export { packRelease } from './package/pack.ts';
 export { parsePackageName, REPOSITORY_FORM } from './package/reference.ts';
 export type { OpenedPackage, PackageSource } from './package/source.ts';

@@ -6,7 +6,7 @@ export const withImages = <Port extends ReleasePort>(containers: Containers, por
   ...port,
   async seal(plan, signal, progress) {
     const sealed = await port.seal(plan, signal, progress);
-    if (plan.launch === undefined) return sealed;
+    if (plan.launch?.manager?.driver !== 'container') return sealed;
     const { program } = plan.launch;
     if (!sealed.ok || program.kind !== 'image') return sealed;
     progress({ step: 'image', text: typeof program.image === 'string' ? program.image : program.image.artifact });

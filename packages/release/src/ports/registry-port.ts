@@ -22,6 +22,10 @@ export interface RegistryPort {
   upload(transfer: BlobTransfer): Promise<Outcome<void>>;
   /** A manifest with a `subject` is then listed among that subject's referrers. */
   putManifest(reference: string, bytes: Uint8Array): Promise<Outcome<void>>;
+  /** Whether the repository has a blob. If not, the registry is first asked to mount it from the repository `from`. */
+  holds?(blob: Digest, from?: string): Promise<Outcome<boolean>>;
+  /** Begins an upload and cancels it, which shows that the login may push. */
+  tryPush?(): Promise<Outcome<void>>;
 }
 
 export type OpenRegistry = (repository: string, access: 'pull' | 'push', signal: AbortSignal) => Promise<RegistryPort>;

@@ -2,9 +2,10 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
-import { digestBytes } from '@idunn/kernel';
+import { type Digest, digestBytes } from '@idunn/kernel';
 import type { BlobTransfer } from '@idunn/release';
 import { isPassing, type RegistryConnection, type RegistryRequest } from './connection.ts';
+import { apiHost } from './credentials.ts';
 import { RegistryFault } from './fault.ts';
 
 /** GHCR takes no chunk above 4 MiB. */
@@ -68,17 +69,36 @@ function positionOf(answer: IncomingMessage, before?: string): { readonly url: s
   return { url: new URL(location, answer.url).href, bytes: last === 0 ? 0 : last + 1 };
 }
 
+const BEGIN: RegistryRequest = { method: 'POST', headers: { 'content-length': 0 } };
+
+/** The answer does not matter: a registry also drops an unused upload by itself. */
+async function cancel({ ask }: RegistryConnection, begun: IncomingMessage): Promise<void> {
+  (await ask(positionOf(begun).url, { method: 'DELETE' })).resume();
+}
+
+export async function tryPush(connection: RegistryConnection): Promise<void> {
+  await cancel(connection, await connection.expect(await connection.ask('blobs/uploads/', BEGIN), 'an upload', 202));
+}
+
+export async function holds(connection: RegistryConnection, blob: Digest, from?: string): Promise<boolean> {
+  const { ask, expect, repository } = connection;
+  const there = await expect(await ask(`blobs/${blob}`, { method: 'HEAD' }), blob, 200, 404);
+  if (there.resume().statusCode === 200) return true;
+  if (from === undefined || apiHost(from) !== apiHost(repository)) return false;
+  const mounted = await ask(`blobs/uploads/?mount=${blob}&from=${from.slice(from.indexOf('/') + 1)}`, BEGIN);
+  // A registry that cannot mount begins an upload instead.
+  if (mounted.resume().statusCode === 202) await cancel(connection, mounted);
+  return mounted.statusCode === 201;
+}
+
 /** Uploads in chunks. A file beside the blob stores the upload's URL, so that even another daemon can resume. */
-export async function upload(
-  { ask, expect, repository, signal }: RegistryConnection,
-  { blob, file, at }: BlobTransfer,
-) {
-  const there = await expect(await ask(`blobs/${blob.digest}`, { method: 'HEAD' }), blob.digest, 200, 404);
-  if (there.resume().statusCode === 200) return;
+export async function upload(connection: RegistryConnection, { blob, file, at }: BlobTransfer) {
+  const { ask, expect, repository, signal } = connection;
+  if (await holds(connection, blob.digest)) return;
   const note = `${file}.upload-${digestBytes(repository).slice(-16)}`;
   let chunkBytes = CHUNK_BYTES;
   const begin = async () => {
-    const asked = await ask('blobs/uploads/', { method: 'POST', headers: { 'content-length': 0 } });
+    const asked = await ask('blobs/uploads/', BEGIN);
     chunkBytes = Math.max(chunkBytes, Number(asked.headers['oci-chunk-min-length']) || 0);
     return positionOf(await expect(asked, 'an upload', 202));
   };

@@ -20,7 +20,7 @@ const words = z.string().optional().catch(undefined);
 const errorAnswer = z.object({ errors: z.array(z.object({ code: z.string(), message: words, detail: words })) });
 
 export interface RegistryRequest {
-  readonly method: 'GET' | 'HEAD' | 'POST' | 'PATCH' | 'PUT';
+  readonly method: 'GET' | 'HEAD' | 'POST' | 'PATCH' | 'PUT' | 'DELETE';
   readonly headers?: Readonly<Record<string, string | number>>;
   /** Creates a new stream for each attempt. */
   readonly body?: () => Readable;
@@ -73,7 +73,7 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
   }
 
   /** Answers an authentication challenge, with the login itself or with a token that the realm issues for it. */
-  async function logIn(challenge: string): Promise<string | null> {
+  async function logIn(challenge: string, mountFrom: string | null): Promise<string | null> {
     const login = await loginFor(
       `${host}/${name}`,
       settings.auth_file ?? dockerConfig,
@@ -87,6 +87,7 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     if (realm === null) throw new RegistryFault('registry-unusable', `${host} asks for a token, and names no realm.`);
     if (service !== undefined) realm.searchParams.set('service', service);
     realm.searchParams.set('scope', `repository:${name}:${access === 'push' ? 'pull,push' : 'pull'}`);
+    if (mountFrom !== null) realm.searchParams.append('scope', `repository:${mountFrom}:pull`);
     const answer = await expect(await exchange(realm, { method: 'GET' }, login.basic), 'a token', 200);
     const { token, access_token: other } = tokenAnswer.safeParse(jsonOf(await bodyOf(answer))).data ?? {};
     if (/^[!-~]+$/.test(token ?? other ?? '')) return `Bearer ${token ?? other}`;
@@ -110,7 +111,7 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
       const { statusCode: status = 0, headers } = answer;
       if (status === 401 && isOwn && !isLoggedIn) {
         answer.resume();
-        authorization = await logIn(headers['www-authenticate'] ?? '');
+        authorization = await logIn(headers['www-authenticate'] ?? '', url.searchParams.get('from'));
         isLoggedIn = true;
       } else if ([301, 302, 303, 307, 308].includes(status) && headers.location !== undefined) {
         answer.resume();

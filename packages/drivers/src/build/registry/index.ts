@@ -1,8 +1,11 @@
 import { type Outcome, ok, pause, refusal, refused, type Timers } from '@idunn/kernel';
 import type { BlobTransfer, RegistryPort } from '@idunn/release';
-import { download, upload } from './blobs.ts';
+import { download, holds, tryPush, upload } from './blobs.ts';
 import { connect, faultOf, type RegistryAccess } from './connection.ts';
 import { getManifest, listReferrers, putManifest } from './manifests.ts';
+
+export { type ImageOrder, type PushedImage, pushImage } from './image.ts';
+export type { LayerFile } from './layer.ts';
 
 /** Delays before retries. A transfer that makes new progress restarts the list. */
 const WAITS_MS = [250, 500, 1_000, 2_000];
@@ -44,6 +47,8 @@ export function openRegistry(access: RegistryAccess, timers: Timers): RegistryPo
     manifest: (reference) => attempts(() => getManifest(connection, reference)),
     referrers: (subject) => attempts(() => listReferrers(connection, subject)),
     putManifest: (reference, bytes) => attempts(() => putManifest(connection, reference, bytes)),
+    holds: (blob, from) => attempts(() => holds(connection, blob, from)),
+    tryPush: () => attempts(() => tryPush(connection)),
     download: transfer(download),
     upload: transfer(upload),
   };

@@ -29,6 +29,8 @@ export interface ImageArchive extends z.infer<typeof configSchema> {
   readonly file: string;
   readonly digest: Digest;
   readonly manifest: z.infer<typeof manifestSchema>[0];
+  /** The image's whole configuration. */
+  readonly document: unknown;
 }
 
 /** Throws an error that describes the defect if the archive is invalid. */
@@ -47,7 +49,8 @@ export async function readImageArchive(file: string): Promise<ImageArchive> {
     return parsed.data;
   };
   const [manifest] = read(MANIFEST, manifestSchema);
-  return { file, digest: `sha256:${hash.digest('hex')}`, manifest, ...read(manifest.Config, configSchema) };
+  const document = read(manifest.Config, z.unknown());
+  return { file, digest: `sha256:${hash.digest('hex')}`, manifest, document, ...read(manifest.Config, configSchema) };
 }
 
 /** Streams the archive with `name` as its only tag. Its own tags could overwrite other images in the engine (I11). */
@@ -64,6 +67,16 @@ export function renamed({ file, manifest }: ImageArchive, name: string): Readabl
   };
   copy().catch((error: Error) => tar.destroy(error));
   return Readable.from(tar, { objectMode: false });
+}
+
+/** The layers in the archive's own order, each with its diff id. A link only repeats another layer. */
+export async function* layersOf({ file, manifest, rootfs }: ImageArchive): AsyncGenerator<readonly [string, TarEntry]> {
+  const names = manifest.Layers.map(nameOf);
+  for await (const entry of entriesOf(file)) {
+    const id = rootfs.diff_ids[names.indexOf(nameOf(entry.header.name))];
+    if (id !== undefined && entry.header.type === 'file') yield [id, entry];
+    entry.resume();
+  }
 }
 
 type TarEntry = Extract extends AsyncIterable<infer Entry> ? Entry : never;

@@ -1,0 +1,73 @@
+import { createHash } from 'node:crypto';
+import { createReadStream, createWriteStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { posix } from 'node:path';
+import { PassThrough, Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import type { Digest } from '@idunn/kernel';
+import type { OciDescriptor } from '@idunn/release';
+import { tarOf } from '../dockerfile/context.ts';
+
+export const OCI_LAYER = 'application/vnd.oci.image.layer.v1.tar';
+/** The first bytes of a layer that is compressed already, as Docker's containerd store saves it. */
+const COMPRESSIONS: Readonly<Record<string, string>> = { '1f8b08': 'gzip', '28b52f': 'zstd' };
+const MAGIC_BYTES = 3;
+/** A deployment waits for this, and higher levels take several times as long. */
+const GZIP = { level: 1, chunkSize: 262_144 } as const;
+
+/** An entry at the absolute `path` of an image: the local file `from`, a symbolic link, or else a directory. */
+export interface LayerFile {
+  readonly path: string;
+  readonly from?: string;
+  readonly executable?: boolean;
+  readonly link?: string;
+}
+
+/** The same files give the same bytes. Root owns them, and every user may read them. */
+export const layerOf = (files: readonly LayerFile[]): Readable =>
+  tarOf(async (tar) => {
+    const made = new Set(['/']);
+    const mtime = new Date(0);
+    const addDirectory = (path: string): void => {
+      if (made.has(path)) return;
+      made.add(path);
+      addDirectory(posix.dirname(path));
+      tar.entry({ name: path.slice(1), type: 'directory', mode: 0o755, mtime });
+    };
+    for (const { path, from, executable, link } of files) {
+      const header = { name: path.slice(1), mode: executable ? 0o755 : 0o644, mtime };
+      addDirectory(posix.dirname(path));
+      if (link !== undefined) tar.entry({ ...header, type: 'symlink', linkname: link });
+      else if (from === undefined) addDirectory(path);
+      else {
+        const { size } = await stat(from);
+        await pipeline(createReadStream(from), tar.entry({ ...header, size }));
+      }
+    }
+  });
+
+/** Writes a layer to `file`, compressed. `read` is the digest of the source, which for a plain tar is its diff id. */
+export async function writeLayer(
+  source: AsyncIterable<unknown>,
+  file: string,
+  signal: AbortSignal,
+): Promise<{ readonly blob: OciDescriptor; readonly read: Digest }> {
+  const stream = Readable.from(source, { objectMode: false });
+  let head = Buffer.alloc(0);
+  for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
+    head = Buffer.concat([head, chunk]);
+    if (head.length >= MAGIC_BYTES) break;
+  }
+  const compression = COMPRESSIONS[head.toString('hex', 0, MAGIC_BYTES)];
+  const [read, written] = [createHash('sha256').update(head), createHash('sha256')];
+  const packer = compression === undefined ? createGzip(GZIP) : new PassThrough();
+  packer.write(head);
+  const writing = pipeline(stream, packer, createWriteStream(file, { mode: 0o600 }), { signal });
+  stream.on('data', (chunk: Buffer) => read.update(chunk));
+  packer.on('data', (chunk: Buffer) => written.update(chunk));
+  await writing;
+  const mediaType = `${OCI_LAYER}+${compression ?? 'gzip'}`;
+  const blob: OciDescriptor = { mediaType, digest: `sha256:${written.digest('hex')}`, size: (await stat(file)).size };
+  return { blob, read: `sha256:${read.digest('hex')}` };
+}
