@@ -1,12 +1,12 @@
 import type { DoctorCheck } from '@idunn/client';
 import type { DriverTrial } from '@idunn/drivers';
 import type { Host } from '@idunn/host';
-import { buildsInContainers, compileRoute, type ManagerContract, type RouteContract } from '@idunn/release';
+import { buildsInContainers, compileRoute, type MachineManager, type RouteContract } from '@idunn/release';
 import type { DaemonContext } from './context.ts';
 import type { Hosts } from './machines/hosts.ts';
 import { unlessSilent } from './routes/checks.ts';
 
-const MANAGERS: readonly ManagerContract['driver'][] = ['systemd', 'container', 'nomad'];
+const MANAGERS: readonly MachineManager[] = ['systemd', 'container', 'nomad'];
 
 /** A driver other than the built-in ones. */
 export interface DriverUse {
@@ -19,10 +19,11 @@ export interface DriverUse {
 /** The drivers that a target needs on its machine. No other driver is tried or loaded. */
 export function usesOf(
   { upkeep, traffic }: Host,
-  workload: ManagerContract['driver'] | undefined,
+  driver: string | undefined,
   route: RouteContract | null,
   runners: Readonly<Record<string, { readonly kind: string }>>,
 ): readonly DriverUse[] {
+  const workload = MANAGERS.find((one) => one === driver);
   const uses: DriverUse[] = [];
   if (workload !== undefined) uses.push({ driver: workload, verb: 'runs', trial: () => upkeep.tryDriver?.(workload) });
   if (buildsInContainers(runners)) {
@@ -43,8 +44,7 @@ export async function driverChecks(context: DaemonContext, hosts: Hosts): Promis
     const isReachable = bound.binding.node === context.machine.name || host.link?.standing().kind === 'attached';
     if (!isReachable) return [];
     const { driver } = bound.binding.workload;
-    const workload = MANAGERS.find((one) => one === driver);
-    return usesOf(host, workload, compileRoute(bound, undefined), bound.binding.runner).map((use) => ({
+    return usesOf(host, driver, compileRoute(bound, undefined), bound.binding.runner).map((use) => ({
       ...use,
       target,
     }));

@@ -26,6 +26,7 @@ export {
 export { type WrittenVariable, withVariable } from './binding/edit-environment.ts';
 export { type BoundVariable, isAlwaysGiven, slotsOfVariable } from './binding/environment.ts';
 export { addressOf } from './binding/graph.ts';
+export { isClusterBinding, machineOfFiles } from './binding/in-cluster.ts';
 export { type BindingDocument, parseBinding } from './binding/parse.ts';
 export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
 export type { Binding } from './binding/schema.ts';
@@ -49,6 +50,7 @@ export { type ContractChange, contractChanges, pairOf } from './contracts/docume
 export { createWorkbench } from './contracts/workbench.ts';
 export { type AgentFile, type AgentPower, parseAgentFile } from './fleet/agent-file.ts';
 export type { BucketAccess } from './fleet/bucket.ts';
+export type { ClusterSettings } from './fleet/clusters.ts';
 export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';
 export { type AcmeAuthority, type Fleet, fleetOn, routeName } from './fleet/fleet.ts';
 export { type MachinesSettings, machineName } from './fleet/machines.ts';
@@ -105,6 +107,7 @@ export {
   hostQuestions,
   type Lineage,
 } from './plan/host-facts.ts';
+export { podContractOf } from './plan/managers/kubernetes.ts';
 export { boundPostgres } from './plan/postgres.ts';
 export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, withCommandSecrets } from './plan/secrets.ts';

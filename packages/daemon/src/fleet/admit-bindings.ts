@@ -1,4 +1,5 @@
 import { type Outcome, ok } from '@idunn/kernel';
+import { machineOfFiles } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { isRemoved } from '../removal/records.ts';
 import type { FleetReading } from './fleet-source.ts';
@@ -17,7 +18,7 @@ export async function admitBindings(
   if (!reading.ok) return reading;
   for (const [bound, { binding }] of reading.value.fleet.bindings) {
     // On another machine, the agent makes the signer.
-    if (binding.node !== machine.name) continue;
+    if (machineOfFiles(binding) !== machine.name) continue;
     if (keyring.anchors(bound).length > 0) continue;
     if ((await keyring.signer(bound)).ok) continue;
     // The binding of a removed target may stay. It gets a new signer only when it is planned again.

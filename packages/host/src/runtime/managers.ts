@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import type { DriverTrial, Managers, ProcessManager } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
-import { type ManagerContract, nomadSettingsOf } from '@idunn/release';
+import { type MachineManager, nomadSettingsOf } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { Containers } from './containers.ts';
 
-type Driver = ManagerContract['driver'];
+type Driver = MachineManager;
 
 /** Both methods load the driver with `await import`, so a machine that does not use it never has it in memory. */
 interface ManagerEntry {
@@ -34,13 +34,14 @@ export function createManagers(
       trial: async () => (await import('@idunn/drivers/nomad')).tryNomad(nomad()),
     },
   };
+  const isKnown = (driver: string): driver is Driver => Object.hasOwn(entries, driver);
   /** Services and their tasks share one connection to each manager. */
   const opened: Partial<Record<Driver, Promise<ProcessManager>>> = {};
   return {
     // A manager may remember a name over a reboot, but the runtime directory does not survive one.
     directory: join(state, 'managed'),
     async open(driver) {
-      if (!Object.hasOwn(entries, driver)) {
+      if (!isKnown(driver)) {
         return refused(refusal('feature-not-yet-supported', `This version has no workload driver "${driver}".`));
       }
       opened[driver] ??= entries[driver].open();

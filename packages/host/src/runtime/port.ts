@@ -9,7 +9,7 @@ import type {
   WorkloadDriverOptions,
 } from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
-import type { DigestMemo, Directories, LocalReleaseOptions, ManagerContract, Plan, RunnerPort } from '@idunn/release';
+import type { DigestMemo, Directories, LocalReleaseOptions, MachineManager, Plan, RunnerPort } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { Containers } from './containers.ts';
 
@@ -49,7 +49,7 @@ export interface LinuxDrivers {
   /** Starts a real sandbox, as the runner of a step would. */
   trySandbox(): Promise<Outcome<SandboxAbilities>>;
   /** Checks that the program behind a driver is there and usable. */
-  readonly tryDriver: (driver: ManagerContract['driver']) => Promise<DriverTrial>;
+  readonly tryDriver: (driver: MachineManager) => Promise<DriverTrial>;
   /** Removes, in the background, the build containers that a crash left. */
   endLeftoverBuilds(): void;
 }

@@ -1,7 +1,7 @@
 import type { DriverTrial } from '@idunn/drivers';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { AnyPlan, AuditCheck, LaunchContract, ManagerContract, StateContract } from '@idunn/release';
+import type { AnyPlan, AuditCheck, LaunchContract, MachineManager, StateContract } from '@idunn/release';
 import type { HostCheck } from '../doctor/checks.ts';
 
 export interface HostAuditRequest {
@@ -63,7 +63,7 @@ export interface HostUpkeep {
   /** Reads every byte of the release, and checks its provenance by the machine's key. */
   audit(target: string, asked: HostAuditRequest, signal: AbortSignal): Promise<ReleaseFindings>;
   /** Checks that a process manager is there and usable. Absent on Windows, and on an agent that loads no managers. */
-  readonly tryDriver?: (driver: ManagerContract['driver']) => Promise<DriverTrial>;
+  readonly tryDriver?: (driver: MachineManager) => Promise<DriverTrial>;
   /** The lines of `idunn doctor` about a state's PostgreSQL server. Absent on Windows, and on an older agent. */
   readonly checkPostgres?: (target: string, state: StateContract) => Promise<readonly HostCheck[]>;
   releaseDirectory(target: string, release: Digest): Promise<string>;

@@ -5,6 +5,7 @@ import { authorityErrors } from './authority.ts';
 import { backupErrors } from './backup.ts';
 import { batchesErrors } from './batches.ts';
 import { certificatesErrors } from './certificates.ts';
+import { clusterErrors } from './cluster.ts';
 import { compiledErrors } from './compiled.ts';
 import { connectionErrors } from './connection.ts';
 import { contractsErrors } from './contracts.ts';
@@ -78,6 +79,7 @@ export const catalogueByRoom = {
   setup: setupErrors,
   remote: remoteErrors,
   machines: { ...machinesErrors, ...connectionErrors, ...agentErrors, ...windowsErrors },
+  clusters: clusterErrors,
   region: regionErrors,
   ladder: ladderErrors,
 } as const;
@@ -127,6 +129,7 @@ const parts = {
   ...newServiceErrors,
   ...setupErrors,
   ...remoteErrors,
+  ...clusterErrors,
   ...regionErrors,
   ...ladderErrors,
 };

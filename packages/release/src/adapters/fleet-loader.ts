@@ -101,7 +101,7 @@ export class FleetReader {
     const own = read.fleet?.bindings.get(target);
     if (own === undefined) return false;
     for (const binding of [own, ...linked]) {
-      if ((await this.#readBinding(trust, binding.document.file)).value !== binding) return false;
+      if ((await this.#readBinding(trust, binding.document.file)).value?.document !== binding.document) return false;
     }
     return true;
   }

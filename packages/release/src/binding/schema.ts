@@ -345,7 +345,10 @@ export const bindingShape = {
 } as const;
 
 export type BindingShape = typeof bindingShape;
-export type Binding = { readonly [K in keyof BindingShape]: z.infer<BindingShape[K]> };
+type Written = { readonly [K in keyof BindingShape]: z.infer<BindingShape[K]> };
+/** No file names the driver `kubernetes`. A binding gets it when its `node` is a cluster of the fleet. */
+type Workload = Omit<Written['workload'], 'driver'> & { driver: Written['workload']['driver'] | 'kubernetes' };
+export type Binding = Omit<Written, 'workload'> & { readonly workload: Workload };
 
 function isPublicKey(text: string): boolean {
   const bytes = Buffer.from(text, 'base64');

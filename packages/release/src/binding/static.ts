@@ -5,7 +5,7 @@ import { fieldName, type Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
 import type { Binding, BindingShape } from './schema.ts';
 
-export const isStaticBinding = ({ workload }: Pick<Sections<BindingShape>, 'workload'>): boolean =>
+export const isStaticBinding = ({ workload }: { readonly workload?: Binding['workload'] | undefined }): boolean =>
   workload?.driver === 'static-release';
 
 const NO_PROCESS = 'a static release has no process that it could apply to; take it out';

@@ -4,7 +4,7 @@ import type { TargetPlace } from './places.ts';
 const RUNTIMES: readonly Feature[] = ['systemd', 'container', 'nomad', 'static'];
 const PROXIES: readonly Feature[] = ['haproxy', 'nginx'];
 const OF_IMAGE: readonly Feature[] = ['container-port', 'dockerfile'];
-const OF_STATE: readonly Feature[] = ['migration', 'release-command', 'backup', 'offsite', 'gated'];
+const OF_STATE: readonly Feature[] = ['file-store', 'migration', 'release-command', 'backup', 'offsite', 'gated'];
 
 /**
  * Pairs without a cell. They contradict each other, such as two runtimes, or several replicas with one writer. Or both
@@ -12,11 +12,13 @@ const OF_STATE: readonly Feature[] = ['migration', 'release-command', 'backup', 
  */
 const CONTRADICTIONS: Readonly<Partial<Record<TargetPlace, readonly Feature[]>>> = {
   systemd: [...RUNTIMES, ...OF_IMAGE],
-  nomad: [...RUNTIMES, ...OF_IMAGE],
-  container: [...RUNTIMES, 'compiled', 'start-script'],
+  nomad: [...RUNTIMES, ...OF_IMAGE, 'mounts'],
+  container: [...RUNTIMES, 'no-image', 'compiled', 'start-script'],
+  cluster: ['systemd', 'container', 'nomad', 'own-user', 'compiled', 'start-script'],
   region: ['region', ...PROXIES],
-  haproxy: PROXIES,
-  nginx: PROXIES,
+  // A proxy has some of the route's options. Its own rules refuse the others one by one.
+  haproxy: [...PROXIES, 'route-options'],
+  nginx: [...PROXIES, 'route-options'],
   replicas: [...OF_STATE, ...OF_IMAGE, 'replicas', 'static', 'systemd', 'container', 'nomad', 'region', ...PROXIES],
 };
 

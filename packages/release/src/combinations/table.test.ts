@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { digestBytes, type Outcome, ok, seen } from '@idunn/kernel';
 import { stringify } from 'smol-toml';
+import { placedIn } from '../binding/in-cluster.ts';
 import { type BindingDocument, parseBinding } from '../binding/parse.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -28,6 +29,9 @@ import { FEATURES, type Feature } from './features.ts';
 import { PLACES, placesOfAgent, type TargetPlace } from './places.ts';
 
 const features = Object.keys(FEATURES) as readonly Feature[];
+const clusters: Fleet['clusters'] = new Map([
+  ['prod', { kubeconfig: '/k', namespace: 'shop', images: 'example.org/a' }],
+]);
 const isTable = (value: unknown): value is object => typeof value === 'object' && !Array.isArray(value);
 
 function merge(base: object, patch: object = {}): object {
@@ -49,6 +53,7 @@ function factsOf(fleet: Fleet, bound: BindingDocument, place: TargetPlace | null
     uid: 0,
     interpreters: each(asked.interpreters, digestBytes),
     directories: each(asked.directories, lineage),
+    devices: each(asked.devices, () => 'character-device' as const),
     accounts: each(['web'], () => ({ uid: 1_500, gid: 1_500 })),
     untrusted: each(asked.givenRoots, () => null),
     ...(place === 'windows' && { platform: place }),
@@ -61,14 +66,20 @@ function plan(place: TargetPlace | null, ...examples: readonly Example[]): Outco
     stringify(examples.reduce<object>((sum, example) => merge(sum, example[file]), PLAIN[file]));
   const bound = parseBinding(text('binding'), 'binding.toml');
   if (!bound.ok) return bound;
-  const binding = bound.value;
+  const binding = placedIn(clusters, bound.value);
   const isRemote = place === 'agent' || place === 'windows';
   const early = isRemote ? checkBindingForAgent(binding) : [];
   if (early.length > 0) return refusedFaults(early);
   const asked = parseRecipe(text('recipe'), 'recipe.toml');
   if (!asked.ok) return asked;
   const recipe = asked.value;
-  const fleet = { ...fleetOf(binding), region: {}, acme: {}, ...(isRemote && { isElsewhere: true }) } as Fleet;
+  const fleet = {
+    ...fleetOf(binding),
+    region: {},
+    acme: {},
+    clusters,
+    ...(isRemote && { isElsewhere: true }),
+  } as Fleet;
   const inputs = { fleet, machine: binding.binding.node, binding, recipe, facts: factsFor(recipe) };
   const compiled = compileAnyPlan({ ...inputs, hostFacts: factsOf(fleet, binding, place) });
   if (!compiled.ok) return compiled;
@@ -100,7 +111,8 @@ for (const place of Object.keys(PLACES) as readonly TargetPlace[]) {
   test(`${PLACES[place]}: each feature is accepted, or refused with the table’s way out`, () => {
     const places = place === 'windows' ? placesOfAgent(place) : [place];
     const wrong = features.flatMap((feature) => {
-      const example = PAIR_EXAMPLES[`${feature} ${place}`] ?? FEATURE_EXAMPLES[feature];
+      const inImage = place === 'cluster' ? PAIR_EXAMPLES[`${feature} container`] : undefined;
+      const example = PAIR_EXAMPLES[`${feature} ${place}`] ?? inImage ?? FEATURE_EXAMPLES[feature];
       if (example === null || contradicts(feature, place)) return [];
       const outcome = plan(place, PLACE_EXAMPLES[place], example, place === 'windows' ? onDrive(example) : {});
       const cells = [feature, ...(example.needs ?? [])].map((used) => refusedCell(used, places));

@@ -8,9 +8,23 @@ const NO_REGION = 'Take [region] out of the binding, so that the target stays on
 const LINUX = 'Run the target on a machine with Linux.';
 const MIGRATE_AT_START = 'Let the program migrate its state when it starts.';
 const START_SCRIPT = 'Run the command in the start script, before the server.';
+const INGRESS_TLS = 'Take [route.tls] and route.redirect out of the binding: the cluster’s ingress ends TLS.';
+const INGRESS = 'Take it out of [route], and configure it in the cluster’s ingress.';
+const NO_DRIVER = 'Take route.driver out of the binding: a Service carries the route.';
 
 /** All that a Windows agent can do. It refuses every other feature, so also each new one. */
-const ON_WINDOWS: readonly Feature[] = ['h2c', 'command-probe', 'processes', 'dependencies', 'package', 'signer'];
+const ON_WINDOWS: readonly Feature[] = [
+  'h2c',
+  'command-probe',
+  'processes',
+  'dependencies',
+  'package',
+  'signer',
+  'file-store',
+  'failed-after',
+  'embedded',
+  'no-image',
+];
 
 /**
  * What combines: for each place, the features that it refuses, each with its way out. Planning, the daemon's commands,
@@ -31,6 +45,40 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
   windows: Object.fromEntries(
     Object.keys(FEATURES).flatMap((feature) => (ON_WINDOWS.includes(feature as Feature) ? [] : [[feature, LINUX]])),
   ),
+  cluster: {
+    'no-image':
+      'Commit a Dockerfile, run idunn init --overwrite, and commit the new recipe. Then set node in the binding again.',
+    'file-store': 'Keep the data in PostgreSQL. With SQLite or files, use several servers as a region.',
+    'failed-after': 'Take continuity.failed_after_ms out of the binding. A pod that fails its probe gets no requests.',
+    embedded: 'Use kind = "http" in [health] of the recipe.',
+    socket: 'Let the program listen on a port.',
+    static: 'Serve the files from an image, or keep the site on a machine.',
+    jobs: OWN_MACHINE,
+    companions: OWN_MACHINE,
+    exec: OWN_MACHINE,
+    // No router of Idunn's is in the path of a request
+    acme: INGRESS_TLS,
+    'certificate-files': INGRESS_TLS,
+    rollout: 'Use a policy without stages.',
+    haproxy: NO_DRIVER,
+    nginx: NO_DRIVER,
+    firewall: 'Take route.firewall out of the binding.',
+    'access-log': 'Use the access log of the cluster’s ingress.',
+    maintenance: 'Serve a maintenance page from the cluster’s ingress.',
+    'error-pages': 'Take service.error_pages out of the recipe.',
+    'proxy-protocol': INGRESS,
+    'body-limit': INGRESS,
+    'route-options': INGRESS,
+    // What belongs to one machine
+    postgres: OWN_MACHINE,
+    mounts: 'Take mount, devices and network out of [workload] of the binding.',
+    processes: 'Take limits.processes out of the binding.',
+    'open-files': 'Take limits.open_files out of the binding.',
+    'loopback-provider': 'Bind the provider to an address that the pods can reach.',
+    adopt: OWN_MACHINE,
+    tenant: OWN_MACHINE,
+    region: 'Take [region] out of the binding: the cluster replaces lost pods.',
+  },
   region: {
     firewall: 'Open the port on every machine of the region yourself.',
     rollout: NO_REGION,

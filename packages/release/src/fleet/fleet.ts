@@ -1,8 +1,11 @@
 import { resolve } from 'node:path';
+import { isClusterBinding, machineOfFiles, placedIn } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault, ConfigLocation } from '../configuration/fault.ts';
+import { OWN_NODE } from '../model/graph.ts';
 import type { Checkers } from './checkers.ts';
+import { type ClusterSettings, clustersOf } from './clusters.ts';
 import type { Directories } from './directories.ts';
 import type { HaproxySettings } from './haproxy.ts';
 import type { MachinesSettings } from './machines.ts';
@@ -64,6 +67,8 @@ export interface Fleet {
   readonly sockets?: readonly TenantSocket[];
   /** If omitted, no agent can attach. */
   readonly machines?: MachinesSettings;
+  /** The Kubernetes clusters, by the name that a binding's `node` gives. */
+  readonly clusters?: ReadonlyMap<string, ClusterSettings>;
   /** Set when planning for a remote machine. `root` and `directories` do not exist on that machine. */
   readonly isElsewhere?: true;
   /** By target. */
@@ -82,7 +87,8 @@ export function assembleFleet(
   bindings: readonly BindingDocument[],
   unread: readonly string[],
 ): { readonly fleet: Fleet; readonly faults: readonly ConfigFault[] } {
-  const { byTarget, faults } = bindTogether(bindings);
+  const clusters = fleet.cluster && clustersOf(root, fleet.cluster);
+  const { byTarget, faults } = bindTogether(bindings.map((bound) => placedIn(clusters, bound)));
   const profiles = Object.fromEntries(
     Object.entries(fleet.profiles).map(([name, profile]) => [name, Array.isArray(profile) ? profile : profile.targets]),
   );
@@ -125,6 +131,7 @@ export function assembleFleet(
       ...(fleet.page === undefined ? {} : { page: fleet.page }),
       ...(fleet.socket === undefined ? {} : { sockets: fleet.socket }),
       ...(fleet.machines === undefined ? {} : { machines: fleet.machines }),
+      ...(clusters && { clusters }),
       profiles,
       bindings: byTarget,
       ...(fleet.nomad === undefined ? {} : { nomad: fleet.nomad }),
@@ -133,9 +140,13 @@ export function assembleFleet(
   };
 }
 
-/** The fleet with only one machine's bindings. Paths, ports and users can conflict only within a machine. */
+/**
+ * The fleet with only one machine's bindings. Paths, ports and users can conflict only within a machine. The paths in
+ * a cluster's bindings are those of the daemon's machine.
+ */
 export function fleetOn(fleet: Fleet, node: string): Fleet {
-  const isThere = ({ binding }: BindingDocument): boolean => binding.node === node;
+  const machine = fleet.clusters?.has(node) === true ? OWN_NODE : node;
+  const isThere = ({ binding }: BindingDocument): boolean => machineOfFiles(binding) === machine;
   if ([...fleet.bindings.values()].every(isThere)) return fleet;
   return { ...fleet, bindings: new Map([...fleet.bindings].filter(([, bound]) => isThere(bound))) };
 }
@@ -164,13 +175,13 @@ export function bindTogether(bindings: readonly BindingDocument[]): {
     return false;
   };
   for (const binding of bindings) {
-    const { target, node, route } = binding.binding;
+    const { target, node } = binding.binding;
     if (!claim(binding, ['target'], `target ${target}`, `target "${target}" is bound twice`)) continue;
     const name = routeName(binding);
     const named =
       name === null ||
       claim(binding, ['route', 'name'], `route ${name}`, `route "${name}" is bound twice in the fleet`);
-    const free = placesOf(route).every(({ path, key, kind, message }) => {
+    const free = placesOf(binding.binding).every(({ path, key, kind, message }) => {
       const address = `${node} ${key.address}`;
       const sharing = kinds.get(address);
       if (sharing !== undefined && sharing.kind !== kind) {
@@ -217,10 +228,12 @@ interface Claimed {
 }
 
 /** What a route claims: its names on its address, and the address that redirects to it. */
-function placesOf(route: BindingDocument['binding']['route']): readonly Claimed[] {
+function placesOf(binding: BindingDocument['binding']): readonly Claimed[] {
+  const { route, node } = binding;
   if (route === undefined) return [];
   const { listen, redirect, protocol, tls } = route;
-  const address = `${listen.host}:${listen.port}`;
+  const hasIngress = isClusterBinding(binding) && (route.names.length > 0 || route.prefixes !== undefined);
+  const address = hasIngress ? `the ingress of ${node}` : `${listen.host}:${listen.port}`;
   const through = route.driver === 'router' ? '' : ` through ${route.driver}`;
   const kind = (tls === undefined ? protocol : `${protocol} over TLS`) + through;
   const names = route.names.length === 0 ? [''] : route.names;

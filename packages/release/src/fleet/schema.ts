@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { id, port, positive, target, word } from '../configuration/fields.ts';
 import { checkersTable } from './checkers.ts';
+import { clusterTables } from './clusters.ts';
 import { containersTable } from './containers.ts';
 import { haproxyTable } from './haproxy.ts';
 import { machinesTable } from './machines.ts';
@@ -92,6 +93,7 @@ export const fleetShape = {
   /** The ladder that the page shows. */
   ladder: z.strictObject({ file: directory, places: directory.optional() }).optional(),
   checker: checkersTable.optional(),
+  cluster: clusterTables.optional(),
   haproxy: haproxyTable.optional(),
   machines: machinesTable.optional(),
   region: regionTable.optional(),

@@ -57,7 +57,8 @@ export function checkNode({ binding, document }: BindingDocument, machine: strin
   if (binding.node === machine) return [];
   const add = `idunn machine add ${binding.node}`;
   const message = `node: this machine is "${machine}", and no other is called "${binding.node}"; run ${add}`;
-  return [faultAt(document, ['node'], 'node-mismatch', message)];
+  const remedy = `Correct node, or add the machine. For Kubernetes, write [cluster.${binding.node}] in fleet.toml.`;
+  return [{ ...faultAt(document, ['node'], 'node-mismatch', message), remedy }];
 }
 
 function checkPrograms({ binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {

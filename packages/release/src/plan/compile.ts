@@ -1,5 +1,6 @@
 import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { givenVariables } from '../binding/environment.ts';
+import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
@@ -24,6 +25,7 @@ import { checkCapacity } from './check-capacity.ts';
 import { checkEnd } from './check-holding.ts';
 import { checkHost } from './check-host.ts';
 import { checkRehearsal } from './check-rehearsal.ts';
+import { checkBindingForCluster, checkRecipeForCluster } from './cluster.ts';
 import { checkCompanions } from './companions.ts';
 import { checkRelations } from './declaration.ts';
 import { checkDockerfile, withDockerfile } from './dockerfile.ts';
@@ -32,6 +34,7 @@ import { type GraphInputs, withGraph } from './graph.ts';
 import { compileHealth } from './health.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
+import { withPodEndpoint } from './managers/kubernetes.ts';
 import { checkManager, compileManager, isManaged } from './managers/managers.ts';
 import { checkPostgres, checkServerSecret } from './postgres.ts';
 import { compileRegion } from './region.ts';
@@ -74,14 +77,17 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
   const isBuiltHere = bound.binding.prebuilt === undefined && inputs.package === undefined;
   const asked = isBuiltHere ? inputs.recipe : withoutBuild(inputs.recipe, bound.binding);
   if (facts.recipeDigest !== asked.digest) throw new TypeError('the recipe is not the one that the source facts name');
-  const unlike = checkKind(asked, bound);
+  const inCluster = isClusterBinding(bound.binding);
+  const unlike = inCluster
+    ? [...checkBindingForCluster(bound), ...checkRecipeForCluster(asked, machine)]
+    : checkKind(asked, bound);
   if (unlike.length > 0) return refusedFaults(unlike);
   const faults: readonly ConfigFault[] = [
     ...checkHost(fleet, bound, machine, hostFacts),
     ...checkAdmission(asked, bound),
     ...(isBuiltHere ? checkDockerfile(asked, bound) : []),
     ...checkCarry(asked, bound),
-    ...checkCapacity(asked, bound, hostFacts),
+    ...(inCluster ? [] : checkCapacity(asked, bound, hostFacts)),
     ...checkCompanions(asked, bound, hostFacts),
     ...checkRelations(asked, bound),
     ...checkErrorPages(asked, bound),
@@ -103,7 +109,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
   // Parsing refuses a recipe without health (F23).
   if (recipe.health === undefined) throw new TypeError('an unchecked recipe');
   const managed = compileManager({ fleet, bound, asked, host: hostFacts });
-  const launch = { ...compileLaunch(fleet, recipe, binding, hostFacts), ...managed };
+  const launch = withPodEndpoint({ ...compileLaunch(fleet, recipe, binding, hostFacts), ...managed });
   const health = compileHealth(recipe.health, launch, binding);
   const state = compileState(recipe, binding);
   const rollout = compileRollout(binding);

@@ -1,5 +1,6 @@
 import { digestJson, type Outcome, refusal, refused } from '@idunn/kernel';
 import { addressOf } from '../binding/graph.ts';
+import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -56,6 +57,7 @@ function whyOutOfReach(own: Binding, provider: Binding | undefined, what: 'addre
   const { target, node } = provider;
   const isApart = node !== own.node;
   if (what === 'secret') return isApart ? `${target} on the same machine, because no secret travels` : null;
+  if (isClusterBinding(provider)) return isApart ? `${own.target} in the cluster ${node} too, beside ${target}` : null;
   const host = isApart ? `, on an address that ${own.node} can reach` : '';
   if (node !== OWN_NODE) return `a [route], or an [endpoint] with a single port, in the binding of ${target}${host}`;
   return isApart ? `a [route] in the binding of ${target}${host}` : null;
@@ -69,7 +71,8 @@ export function bindDependency(fleet: Fleet, binding: Binding, dependency: Plann
   if (endpoint === undefined || health === undefined) {
     const theirs = provider === null ? undefined : fleet.bindings.get(provider)?.binding;
     const address = theirs === undefined ? null : addressOfBinding(theirs);
-    const isReached = address !== null && (theirs?.node === binding.node || !isLoopback(address.host));
+    const isInner = theirs !== undefined && isClusterBinding(theirs);
+    const isReached = address !== null && (theirs?.node === binding.node || !(isInner || isLoopback(address.host)));
     return isReached ? { ...need, address } : need;
   }
   const address = addressOf(endpoint);

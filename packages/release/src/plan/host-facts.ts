@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import type { Digest, Evidence, Refusal } from '@idunn/kernel';
 import type { Untrusted } from '@idunn/kernel/ownership';
+import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { runtimeHas } from '../combinations/runtimes.ts';
@@ -122,7 +123,7 @@ export function hostQuestions(whole: Fleet, { binding }: BindingDocument): HostQ
     devices: confined.flatMap(({ devices }) => devices),
     ...(disk === undefined ? {} : { disk }),
     users: binding.steward === undefined ? [] : [binding.steward.user],
-    listen: listenAddresses(binding),
+    listen: isClusterBinding(binding) ? [] : listenAddresses(binding),
     ...(route && { route: { name: route.name ?? binding.target, ...(proxy && { proxy }) } }),
     sandbox: true,
     ...(binding.workload.user === undefined && !runtimeHas(binding.workload, 'allocates-users')

@@ -19,10 +19,10 @@ import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 /** Where a file asks for a feature. `feature` is its name in the released message. */
 type Use = readonly [row: Feature, use: Unsupported];
 
-const is = (wanted: string) => (value: unknown) => value === wanted;
+export const is = (wanted: string | boolean) => (value: unknown) => value === wanted;
 const isOnLoopback = (endpoint: unknown): boolean => isLoopback(String(endpoint).replace(/^\[|\]?:\d+$/g, ''));
 
-const IN_BINDING: readonly Use[] = [
+export const IN_BINDING: readonly Use[] = [
   ['static', { at: ['workload', 'driver'], when: is('static-release'), feature: 'static releases' }],
   ...(['systemd', 'container', 'nomad'] as const).map(
     (row): Use => [row, { at: ['workload', 'driver'], when: is(row), feature: 'process managers and containers' }],
@@ -53,7 +53,7 @@ const IN_BINDING: readonly Use[] = [
 ];
 
 /** These are checked only on a machine that can have a route at all. */
-const IN_ROUTE: readonly Use[] = [
+export const IN_ROUTE: readonly Use[] = [
   ['haproxy', { at: ['route', 'driver'], when: is('haproxy'), feature: 'routes through HAProxy' }],
   ['nginx', { at: ['route', 'driver'], when: isNot('router', 'haproxy'), feature: 'routes through nginx' }],
   ['acme', { at: ['route', 'tls', 'acme'], when: isNot(false), feature: 'certificates by ACME' }],
@@ -61,7 +61,7 @@ const IN_ROUTE: readonly Use[] = [
   ['access-log', { at: ['route', 'access_log'], when: isNot(false), feature: 'access logs' }],
 ];
 
-const IN_RECIPE: readonly Use[] = [
+export const IN_RECIPE: readonly Use[] = [
   ['contracts', { at: ['contract', 0], feature: 'contracts' }],
   ['release-command', { at: ['release_command'], feature: 'release commands' }],
 ];

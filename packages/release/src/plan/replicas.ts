@@ -6,6 +6,7 @@ import { faultAt } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import { hasOwnUser } from '../model/own-user.ts';
 import type { Plan } from '../model/plan.ts';
+import { podContractOf } from './managers/kubernetes.ts';
 
 /** The maximum number of replicas of one target. */
 export const REPLICA_LIMIT = 32;
@@ -43,7 +44,7 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
     const user = launch.identity === undefined ? 'dynamic users' : 'workload.user';
     return `a program that embeds Idunn has at most ${REPLICAS_OF_ONE_USER} replicas under ${user}`;
   }
-  if (launch.endpoint === null) return null;
+  if (launch.endpoint === null || podContractOf(launch) !== null) return null;
   const { fromPort, toPort } = launch.endpoint;
   const ports = toPort - fromPort + 1;
   // Each replica reserves a second port for its next start.

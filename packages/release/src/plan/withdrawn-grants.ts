@@ -13,6 +13,7 @@ import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
 import { stillGrantsCredential, stillGrantsDependency } from './graph.ts';
 import type { HostFacts } from './host-facts.ts';
 import { checkIdentity, compileIdentity } from './identity.ts';
+import { podContractOf } from './managers/kubernetes.ts';
 import { stillGrantsManager } from './managers/managers.ts';
 import { compileRoute } from './route.ts';
 import { sourceOf, stillGrantsSecret } from './secrets.ts';
@@ -120,20 +121,19 @@ function postgresGrants({ state }: Plan, binding: Binding): readonly Grant[] {
   ];
 }
 
-function placeGrants(
-  { machine, state, launch: { endpoint } }: Plan,
-  { ports }: Fleet,
-  binding: Binding,
-): readonly Grant[] {
+function placeGrants({ machine, state, launch }: Plan, { ports, clusters }: Fleet, binding: Binding): readonly Grant[] {
   const bound =
     binding.state === undefined ? null : [binding.state.root, binding.state.id ?? binding.target, binding.state.group];
   const used = state === null ? null : [state.root, state.stateId, state.group];
   const { from_port: from = ports.from, to_port: to = ports.to } = binding.endpoint ?? {};
+  const [{ endpoint }, pods] = [launch, podContractOf(launch)];
   const isWithin =
     endpoint === null ||
+    pods !== null ||
     (binding.endpoint?.host === endpoint.host && from <= endpoint.fromPort && endpoint.toPort <= to);
   return [
     [['node'], binding.node === machine, `runs on ${machine}`],
+    [['node'], pods?.namespace === clusters?.get(machine)?.namespace, `runs in the namespace ${pods?.namespace}`],
     [
       ['state'],
       isEqual(used, bound),

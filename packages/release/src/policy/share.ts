@@ -6,6 +6,7 @@ import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
+import { podContractOf } from '../plan/managers/kubernetes.ts';
 import type { PolicyDocument } from './policy.ts';
 
 /**
@@ -67,7 +68,7 @@ export function checkStages(plan: AnyPlan, bound: BindingDocument, named: Policy
 function lacksPort(plan: AnyPlan, replicas: number): boolean {
   if (isStaticPlan(plan) || plan.rollout.strategy === 'stop-then-start') return false;
   const { endpoint } = plan.launch;
-  return endpoint !== null && endpoint.toPort - endpoint.fromPort < 2 * replicas;
+  return endpoint !== null && podContractOf(plan.launch) === null && endpoint.toPort - endpoint.fromPort < 2 * replicas;
 }
 
 const readsBeforeGrant = ({ health, route }: Plan): boolean =>

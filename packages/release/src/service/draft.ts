@@ -1,4 +1,5 @@
 import { seen } from '@idunn/kernel';
+import { isClusterBinding, placedIn } from '../binding/in-cluster.ts';
 import { type BindingDocument, parseBinding } from '../binding/parse.ts';
 import { type ConfigFault, faultsOf } from '../configuration/fault.ts';
 import { bindTogether, type Fleet } from '../fleet/fleet.ts';
@@ -38,18 +39,19 @@ export async function checkDraft(
   if (!recipe.ok || !binding.ok) {
     return { faults: [recipe, binding].flatMap((one) => (one.ok ? [] : faultsOf(one.refusal))), start: null };
   }
-  const { target } = binding.value.binding;
-  const around: Fleet = { ...fleet, bindings: new Map([...fleet.bindings, [target, binding.value]]) };
+  const bound = placedIn(fleet.clusters, binding.value);
+  const { target, node } = bound.binding;
+  const around: Fleet = { ...fleet, bindings: new Map([...fleet.bindings, [target, bound]]) };
   const others = [...fleet.bindings.values()].filter((other) => other.binding.target !== target);
-  const { faults } = bindTogether([...others, binding.value]);
+  const { faults } = bindTogether([...others, bound]);
   if (faults.length > 0) return { faults, start: null };
   const planned = compileAnyPlan({
     fleet: around,
-    machine,
-    binding: binding.value,
+    machine: isClusterBinding(bound.binding) ? node : machine,
+    binding: bound,
     recipe: recipe.value,
-    facts: grantedFacts(recipe.value, binding.value),
-    hostFacts: { ...(await host.look(hostQuestions(around, binding.value))), signer: GRANTED_SIGNER },
+    facts: grantedFacts(recipe.value, bound),
+    hostFacts: { ...(await host.look(hostQuestions(around, bound))), signer: GRANTED_SIGNER },
   });
   return planned.ok
     ? { faults: [], start: isStaticPlan(planned.value) ? null : startKindOf(planned.value) }

@@ -1,10 +1,13 @@
 import { type Digest, type Outcome, ok, refused } from '@idunn/kernel';
+import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
-import { refusedFaults } from '../configuration/fault.ts';
+import { faultAt } from '../configuration/document.ts';
+import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { checkNode } from '../plan/check-host.ts';
+import { checkBindingForCluster } from '../plan/cluster.ts';
 import { checkBindingForAgent, featuresOfBinding } from '../plan/other-machine.ts';
 import type { HostPort, OtherMachine } from '../ports/host-port.ts';
 import type { Planned } from '../ports/release-port.ts';
@@ -16,7 +19,7 @@ interface Place {
   readonly fleet: Fleet;
   readonly host: HostPort;
   installed(release: Digest): Promise<Outcome<SealedRelease>>;
-  /** `null` for the daemon's own machine. */
+  /** `null` for the daemon's own machine, which also builds for a cluster. */
   readonly other: OtherMachine | null;
 }
 
@@ -24,16 +27,24 @@ export function placeOfBinding(ports: ReleaseServicePorts, fleet: Fleet, bound: 
   const { machine, host, releases } = ports;
   const { node } = bound.binding;
   const found = ports.otherMachine?.(node) ?? null;
-  const faults = found === null ? checkNode(bound, machine) : checkBindingForAgent(bound);
+  const faults = checkPlace(bound, machine, found !== null);
   if (faults.length > 0) return refusedFaults(faults);
   if (found === null)
-    return ok({ machine, fleet, host, installed: (release) => releases.verify(release), other: null });
+    return ok({ machine: node, fleet, host, installed: (release) => releases.verify(release), other: null });
   if (!found.ok) return found;
   const other = found.value;
   const tooOld = other.whyTooOld?.(featuresOfBinding(bound));
   if (tooOld) return refused(tooOld);
   const installed = (release: Digest) => other.installed(release);
   return ok({ machine: node, fleet: { ...fleet, isElsewhere: true }, host: other.host, installed, other });
+}
+
+function checkPlace(bound: BindingDocument, machine: string, hasAgent: boolean): readonly ConfigFault[] {
+  const { binding, document } = bound;
+  if (!isClusterBinding(binding)) return hasAgent ? checkBindingForAgent(bound) : checkNode(bound, machine);
+  if (!hasAgent) return checkBindingForCluster(bound);
+  const fault = faultAt(document, ['node'], 'duplicate-name', `"${binding.node}" names both a machine and a cluster`);
+  return [{ ...fault, remedy: `Give [cluster.${binding.node}] in fleet.toml another name.` }];
 }
 
 /** The last step of planning: ask the agent, so it can refuse the plan before anything is built or stopped. */

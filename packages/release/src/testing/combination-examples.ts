@@ -49,7 +49,7 @@ const image = (service: object = {}, binding: object = {}): Example => ({
 const withState = (state: object, recipe: object = {}, needs: readonly Feature[] = []): Example => ({
   recipe: { state: { schema: 'web/2', store: [{ id: 'db', kind: 'sqlite', path: 'web.db' }] }, ...recipe },
   binding: { state: { root: '/srv/web', ...state }, workload: { user: 'web' } },
-  needs: ['own-user', ...needs],
+  needs: ['own-user', 'file-store', ...needs],
 });
 
 const PROGRAM = { artifact: 'app', path: 'task.js', interpreter: 'node' };
@@ -67,6 +67,7 @@ const ONLY_PACKAGE = { origin: undefined, ref: undefined, minimum_revision: unde
 export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   route: routed(),
   acme: routed({ names: ['example.org'], tls: { acme: true } }),
+  'certificate-files': routed({ tls: { certificate: '/etc/web.crt', key: '/etc/web.key' } }),
   firewall: routed({ firewall: true }),
   rollout: routed({}, { policy: '[rollout]\nstages = [{ share = 5, window_ms = 600_000 }]' }),
   replicas: { binding: { replicas: 2 } },
@@ -85,6 +86,8 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
     recipe: { service: { routed: true, protocol: 'tcp' }, health: { kind: 'tcp', path: undefined } },
   },
   'body-limit': routed({ limits: { body_bytes: 1_024 } }),
+  'route-options': routed({ limits: { first_byte_ms: 1_000 } }),
+  'file-store': { ...withState({}), binding: { state: { root: '/srv/web' } }, needs: [] },
   migration: withState({ transition: 'migrate' }, { migration: [{ ...PROGRAM, from: ['web/1'], to: 'web/2' }] }),
   'release-command': withState({ transition: 'migrate' }, { release_command: PROGRAM }, ['migration']),
   backup: withState({ backup_schedule: '0 3 * * *' }),
@@ -112,6 +115,10 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   'command-probe': {
     recipe: { health: { kind: 'command', path: undefined, route_path: '/', argv: [{ slot: 'artifact:app' }] } },
   },
+  'failed-after': { binding: { continuity: { failed_after_ms: 60_000 } } },
+  embedded: { recipe: { health: { kind: 'idunn' } } },
+  'no-image': { recipe: { service: { ...PLAIN.recipe.service, image: undefined } } },
+  mounts: { binding: { workload: { driver: 'systemd', devices: ['/dev/fuse'] } }, needs: ['systemd'] },
   compiled: {
     recipe: { compiled: [{ artifact: 'app', path: 'server.js', argv: ['node', '{input}', '{output}'] }] },
     binding: { interpreter: { node: { compile: true } } },
@@ -158,6 +165,7 @@ export const PLACE_EXAMPLES: Readonly<Record<TargetPlace, Example>> = {
   nomad: { binding: { workload: { driver: 'nomad' } } },
   agent: { binding: { node: 'raven' } },
   windows: { binding: { node: 'raven', interpreter: { node: { path: 'C:\\node.exe' } } } },
+  cluster: image({}, { node: 'prod' }),
   region: IN_REGION,
   haproxy: routed({ driver: 'haproxy' }),
   nginx: routed({ driver: 'nginx' }),
@@ -171,6 +179,8 @@ export const PAIR_EXAMPLES: Readonly<Partial<Record<`${Feature} ${TargetPlace}`,
   'release-command container': withState({ transition: 'migrate' }, { release_command: COMMAND }, ['migration']),
   'companions container': { recipe: { process: [{ id: 'worker', ...COMMAND }] } },
   'jobs container': { recipe: { job: [{ id: 'report', schedule: '0 3 * * *', ...COMMAND }] } },
+  'mounts container': { binding: { workload: { devices: ['/dev/fuse'] } } },
+  'static cluster': site({ user: undefined }),
   'static agent': SITE_ELSEWHERE,
   'static windows': SITE_ELSEWHERE,
   'writable container': { recipe: { service: { scratch: ['/tmp/web'] } } },

@@ -36,8 +36,21 @@ export const container = z.object({
 
 export const nomad = z.object({ driver: z.literal('nomad') });
 
+export const kubernetes = z.object({
+  driver: z.literal('kubernetes'),
+  namespace: z.string(),
+  /** How long the program has between SIGTERM and SIGKILL. */
+  stopMs: z.number(),
+  /** Directories of the image that are writable and empty. */
+  scratch: z.array(z.string()),
+  /** The program's port in each pod. Absent if it has no endpoint. */
+  port: z.exactOptional(z.int()),
+  /** The program may write to the image's directories; that ends with the container. Absent: they are read-only. */
+  writable: z.exactOptional(z.literal(true)),
+});
+
 /** The external manager that starts a program instead of the daemon. */
-export const manager = z.discriminatedUnion('driver', [systemd, container, nomad]);
+export const manager = z.discriminatedUnion('driver', [systemd, container, nomad, kubernetes]);
 
 export const haproxy = z.object({ driver: z.literal('haproxy') });
 

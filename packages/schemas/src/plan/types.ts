@@ -11,7 +11,7 @@ import type {
   stepLimits,
 } from './build.ts';
 import type { capability, contract, deadlines, steward } from './deployment.ts';
-import type { container, haproxy, nginx, nomad, proxy, systemd } from './drivers.ts';
+import type { container, haproxy, kubernetes, nginx, nomad, proxy, systemd } from './drivers.ts';
 import type { health } from './health.ts';
 import type { compiledFile, launchValue, limits, namedGroup, writablePaths } from './launch.ts';
 import type { listenAddress, route, routeLimits, routeTls, site, siteHeaders } from './route.ts';
@@ -119,6 +119,8 @@ export type SystemdSettings = Planned<typeof systemd>;
 export type ContainerContract = Planned<typeof container>;
 /** An allocation for each activation. */
 export type NomadContract = Planned<typeof nomad>;
+/** A set of pods for each activation. */
+export type KubernetesContract = Planned<typeof kubernetes>;
 /** The external proxy that serves a route instead of the router. */
 export type ProxyContract = Planned<typeof proxy>;
 export type HaproxyContract = Planned<typeof haproxy>;

@@ -5,6 +5,7 @@ import type { ConfigFault } from '../../configuration/fault.ts';
 import type { ManagerContract } from '../../model/drivers.ts';
 import type { LaunchContract } from '../../model/plan.ts';
 import { containerPlanning } from './container.ts';
+import { kubernetesPlanning } from './kubernetes.ts';
 import { nomadPlanning } from './nomad.ts';
 import type { ManagerInputs, ManagerPlanning } from './planning.ts';
 import { systemdPlanning } from './systemd.ts';
@@ -13,6 +14,7 @@ const PLANNINGS: Partial<Record<Binding['workload']['driver'], ManagerPlanning>>
   systemd: systemdPlanning,
   container: containerPlanning,
   nomad: nomadPlanning,
+  kubernetes: kubernetesPlanning,
 };
 
 export const isManaged = ({ workload }: Binding): boolean => PLANNINGS[workload.driver] !== undefined;

@@ -1,0 +1,37 @@
+import type { ClusterSettings } from '../fleet/clusters.ts';
+import { OWN_NODE } from '../model/graph.ts';
+import type { BindingDocument } from './parse.ts';
+import type { Binding } from './schema.ts';
+
+/** A Service counts no open requests, so the whole drain is waited, and the old pods take up room until then. */
+const DRAIN_MS = 5_000;
+
+export const isClusterBinding = ({ workload }: Binding): boolean => workload.driver === 'kubernetes';
+
+/** The machine that has a binding's files and its signer. For a cluster that is the daemon's own. */
+export const machineOfFiles = (binding: Binding): string => (isClusterBinding(binding) ? OWN_NODE : binding.node);
+
+/**
+ * The binding as it applies in the cluster that its `node` names; any other binding is returned as it is. What
+ * describes only a machine is replaced, so that a binding moves by that one line.
+ */
+export function placedIn(
+  clusters: ReadonlyMap<string, ClusterSettings> | undefined,
+  bound: BindingDocument,
+): BindingDocument {
+  const { node, target, workload, state, route, endpoint, rollout } = bound.binding;
+  const cluster = clusters?.get(node);
+  if (cluster === undefined) return bound;
+  const host = `${route?.name ?? target}.${cluster.namespace}.svc`;
+  // A program with state is still rehearsed on the daemon's machine, and needs its users there.
+  const users = state === undefined ? {} : workload;
+  const saysDrain = Object.hasOwn(bound.document.value['rollout'] ?? {}, 'drain_ms');
+  const binding: Binding = {
+    ...bound.binding,
+    workload: { ...users, driver: 'kubernetes', single_process: false, mount: [], devices: [] },
+    endpoint: endpoint && { host: '0.0.0.0' },
+    rollout: saysDrain ? rollout : { ...rollout, drain_ms: DRAIN_MS },
+    route: route && { ...route, listen: { host, port: route.listen.port } },
+  };
+  return { ...bound, binding };
+}
