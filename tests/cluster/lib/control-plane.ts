@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as after } from 'node:timers/promises';
 import { systemTimers } from '@idunn/kernel';
 import { connectCluster, type KubeApi } from '@idunn/ladder/kubernetes';
+import { kubeconfigOf } from './kubeconfig.ts';
 import { runKubelet } from './kubelet.ts';
 
 export interface ControlPlane {
@@ -119,18 +120,6 @@ const isReady = async (api: KubeApi): Promise<true | null> =>
     ({ status }) => (status === 200 ? true : null),
     () => null,
   );
-
-function kubeconfigOf(server: string, authority: Buffer, token: string): string {
-  const cluster = { server, 'certificate-authority-data': authority.toString('base64') };
-  return JSON.stringify({
-    apiVersion: 'v1',
-    kind: 'Config',
-    clusters: [{ name: 'test', cluster }],
-    users: [{ name: 'admin', user: { token } }],
-    contexts: [{ name: 'test', context: { cluster: 'test', user: 'admin' } }],
-    'current-context': 'test',
-  });
-}
 
 /** Ports that were free together a moment ago. */
 async function freePorts(count: number): Promise<readonly number[]> {

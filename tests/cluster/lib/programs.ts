@@ -12,24 +12,33 @@ export type Programs = { readonly directory: string } | { readonly missing: stri
 const LOCK = fileURLToPath(new URL('../packages.txt', import.meta.url));
 const CACHE = fileURLToPath(new URL('../../../node_modules/.cache', import.meta.url));
 const INSTALL_MS = 180_000;
+const PREFIX = join(
+  CACHE,
+  `control-plane-${createHash('sha256').update(readFileSync(LOCK)).digest('hex').slice(0, 12)}`,
+);
+
+/** Why the programs are neither here nor to be had; `false` otherwise. */
+export function noPrograms(): string | false {
+  if (existsSync(PREFIX)) return false;
+  if (`${process.platform}-${process.arch}` !== 'linux-x64') return 'the packages are for Linux on x64';
+  const found = (process.env['PATH'] ?? '').split(delimiter).some((place) => existsSync(join(place, 'micromamba')));
+  return !found && 'micromamba, which installs the packages of a control plane, is not on the path';
+}
 
 /**
- * The API server, its controllers, the scheduler and etcd: installed once, by micromamba from conda-forge, below
+ * The programs of Kubernetes, etcd and Traefik: installed once, by micromamba from conda-forge, below
  * `node_modules`. Throws when what was downloaded is not what was pinned.
  */
 export async function programs(): Promise<Programs> {
-  const lock = readFileSync(LOCK, 'utf8');
-  const prefix = join(CACHE, `control-plane-${createHash('sha256').update(lock).digest('hex').slice(0, 12)}`);
-  const directory = join(prefix, 'bin');
+  const directory = join(PREFIX, 'bin');
   if (existsSync(directory)) return { directory };
-  if (`${process.platform}-${process.arch}` !== 'linux-x64') return { missing: 'the packages are for Linux on x64' };
-  const found = (process.env['PATH'] ?? '').split(delimiter).some((place) => existsSync(join(place, 'micromamba')));
-  if (!found) return { missing: 'micromamba, which installs the packages of a control plane, is not on the path' };
-  const [downloads, incoming] = [`${prefix}.downloads`, `${prefix}.incoming`];
+  const missing = noPrograms();
+  if (missing) return { missing };
+  const [downloads, incoming] = [`${PREFIX}.downloads`, `${PREFIX}.incoming`];
   const argv = ['create', '--yes', '--no-rc', '--root-prefix', downloads, '--prefix', incoming, '--file', LOCK];
   try {
     await promisify(execFile)('micromamba', argv, { timeout: INSTALL_MS });
-    renameSync(incoming, prefix);
+    renameSync(incoming, PREFIX);
     return { directory };
   } catch (error) {
     const { stdout = '', stderr = '' } = error as { readonly stdout?: string; readonly stderr?: string };

@@ -23,6 +23,8 @@ export const NO_PODMAN: string | false =
 export interface ImageOptions {
   /** Programs of this machine, with their libraries, at the same paths. `/bin/sh` is always there. */
   readonly programs?: readonly string[];
+  /** Programs of which only the libraries are copied. */
+  readonly librariesOf?: readonly string[];
   /** Texts by their absolute path; they are executable. */
   readonly files?: Readonly<Record<string, string>>;
   /** Files and directories of this machine, by their absolute path in the image. */
@@ -50,7 +52,7 @@ export interface Podman {
  * registry on loopback that stands for docker.io and gcr.io.
  */
 export async function configurePodman(home: string, hub?: string): Promise<Readonly<Record<string, string>>> {
-  const mirror = (hub === undefined ? [] : ['docker.io', 'gcr.io'])
+  const mirror = (hub === undefined ? [] : ['docker.io', 'gcr.io', hub])
     .map((name) => `\n[[registry]]\nprefix = "${name}"\nlocation = "${hub}"\ninsecure = true`)
     .join('');
   const files = {
@@ -195,12 +197,13 @@ export async function serveImages(scope: Pick<Scope, 'after'>, images: Readonly<
 }
 
 /** Writes `layer.tar` and answers the image's configuration. */
-async function makeImage(work: string, options: ImageOptions): Promise<string> {
+export async function makeImage(work: string, options: ImageOptions): Promise<string> {
   const root = join(work, 'root');
   await mkdir(root);
   await chmod(root, 0o755);
   const programs = ['/bin/sh', ...(options.programs ?? [])];
-  const libraries = (await run('ldd', programs)).stdout.match(/(?<=\s)\/\S+(?= \()/g) ?? [];
+  const libraries =
+    (await run('ldd', [...programs, ...(options.librariesOf ?? [])])).stdout.match(/(?<=\s)\/\S+(?= \()/g) ?? [];
   await run('cp', ['--parents', '--dereference', ...new Set([...programs, ...libraries]), root]);
   for (const [path, source] of Object.entries(options.copies ?? {})) {
     await mkdir(dirname(join(root, path)), { recursive: true });

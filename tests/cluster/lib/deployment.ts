@@ -1,0 +1,38 @@
+import { pushImage } from './images.ts';
+import type { TestNamespace } from './namespace.ts';
+import { sampleProgram } from './sample.ts';
+
+const PORT = 8080;
+
+/** An image that runs this build of the sample. */
+export const sampleImage = (build: string): Promise<string> =>
+  pushImage(`sample:${build}`, {
+    programs: ['/usr/bin/perl'],
+    files: { '/serve.pl': sampleProgram(build) },
+    config: { Cmd: ['perl', '/serve.pl', `${PORT}`], User: '1000' },
+  });
+
+/**
+ * The sample without Idunn: a Deployment, a Service, and an Ingress for `NAME.test`. It has a readiness probe and what
+ * the `restricted` level demands. All else is Kubernetes' default.
+ */
+export async function plainDeployment(
+  { api }: TestNamespace,
+  name: string,
+  image: string,
+  replicas: number,
+): Promise<void> {
+  const [metadata, labels] = [{ name }, { app: name }];
+  const securityContext = {
+    runAsNonRoot: true,
+    allowPrivilegeEscalation: false,
+    capabilities: { drop: ['ALL'] },
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
+  const containers = [{ name, image, securityContext, readinessProbe: { httpGet: { path: '/health', port: PORT } } }];
+  const template = { metadata: { labels }, spec: { containers } };
+  await api('POST', 'services', { metadata, spec: { selector: labels, ports: [{ port: 80, targetPort: PORT }] } });
+  await api('POST', 'deployments', { metadata, spec: { replicas, selector: { matchLabels: labels }, template } });
+  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name, port: { number: 80 } } } }];
+  await api('POST', 'ingresses', { metadata, spec: { rules: [{ host: `${name}.test`, http: { paths } }] } });
+}
