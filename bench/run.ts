@@ -15,7 +15,7 @@ for (const file of globSync(join('**', '*.bench.ts'), { cwd: import.meta.dirname
 const USAGE = `usage: npm run bench -- [NAME…] [--quick] [--json] [--write]
   --quick  does less, to show that it works
   --json   prints a line of JSON for each benchmark, in place of its tables
-  --write  keeps the results in bench/results/, and their tables and plots in docs/benchmarks.md
+  --write  keeps the results in bench/results/, and their tables and plots in docs/contributing/benchmarks.md
 
 Without a name it runs those that have no star.
 ${[...all].map(([name, { about, onRequest }]) => `${onRequest ? '*' : ' '} ${name.padEnd(12)} ${about}`).join('\n')}`;
@@ -69,7 +69,7 @@ async function measure(name: string, benchmark: Benchmark): Promise<void> {
   console.log(values.json ? JSON.stringify(result) : `\n## ${name}\n\n${tablesOf(result)}\n`);
   if (!values.write) return;
   const inPage = publish(join(import.meta.dirname, '..'), result);
-  note(`wrote bench/results/${name}.json${inPage ? ' and its part of docs/benchmarks.md' : ''}`);
+  note(`wrote bench/results/${name}.json${inPage ? ' and its part of docs/contributing/benchmarks.md' : ''}`);
 }
 
 for (const [name, benchmark] of chosen) {

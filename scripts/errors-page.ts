@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { errorsPage } from './lib/errors-page.ts';
 import { withIncidentsTable } from './lib/incidents-table.ts';
 
-// Writes docs/errors.md and the table of docs/incidents.md from the catalogue; with --check only says whether they are
-// as they should be.
+// Writes docs/reference/errors.md and the table of docs/reference/incidents.md from the catalogue; with --check only
+// says whether they are as they should be.
 const pages: Readonly<Record<string, (before: string) => string>> = {
-  'docs/errors.md': errorsPage,
-  'docs/incidents.md': withIncidentsTable,
+  'docs/reference/errors.md': errorsPage,
+  'docs/reference/incidents.md': withIncidentsTable,
 };
 for (const [name, write] of Object.entries(pages)) {
   const file = join(import.meta.dirname, '..', name);

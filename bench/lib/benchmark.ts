@@ -17,7 +17,10 @@ export interface Outcome {
   readonly axis?: string;
   /** Of the peers; the runner adds Node and the commit. */
   readonly versions?: Readonly<Record<string, string>>;
-  /** Sentences on what this run did, and on each peer that it left out. The method stands in docs/benchmarks.md. */
+  /**
+   * Sentences on what this run did, and on each peer that it left out. The method stands in
+   * docs/contributing/benchmarks.md.
+   */
   readonly conditions: readonly string[];
 }
 

@@ -31,8 +31,8 @@ test('a figure has its median, its p99 and its ratio to the first contender; one
 test('a result replaces its own part of the page and its own plots, and nothing else', (t) => {
   const root = mkdtempSync(join(tmpdir(), 'idunn-bench-'));
   t.after(() => rmSync(root, { recursive: true }));
-  mkdirSync(join(root, 'docs'));
-  const page = join(root, 'docs/benchmarks.md');
+  mkdirSync(join(root, 'docs/contributing'), { recursive: true });
+  const page = join(root, 'docs/contributing/benchmarks.md');
   const other = '<!-- bench other -->\nkept\n<!-- /bench other -->\n';
   writeFileSync(page, `Method.\n<!-- bench own -->\nold\n<!-- /bench own -->\n${other}`);
   const resultOf = (name: string, figureName: string): Result => ({
@@ -53,7 +53,7 @@ test('a result replaces its own part of the page and its own plots, and nothing 
   assert.ok(text.startsWith('Method.\n') && text.endsWith(other));
   assert.match(text, /second, ms/);
   assert.doesNotMatch(text, /old|first, ms|third/);
-  assert.deepEqual(readdirSync(join(root, 'docs/plots/own')), ['second.svg']);
-  assert.doesNotMatch(readFileSync(join(root, 'docs/plots/own/second.svg'), 'utf8'), /NaN|Infinity/);
+  assert.deepEqual(readdirSync(join(root, 'docs/contributing/plots/own')), ['second.svg']);
+  assert.doesNotMatch(readFileSync(join(root, 'docs/contributing/plots/own/second.svg'), 'utf8'), /NaN|Infinity/);
   assert.deepEqual(readdirSync(join(root, 'bench/results')), ['own.json', 'unmarked.json']);
 });

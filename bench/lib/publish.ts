@@ -5,23 +5,23 @@ import type { Result } from './result.ts';
 import { curvesOf, tablesOf, titleOf } from './tables.ts';
 
 /**
- * Writes the result to bench/results/, and its tables and plots between its marks in docs/benchmarks.md. Answers
- * whether the page has those marks.
+ * Writes the result to bench/results/, and its tables and plots between its marks in docs/contributing/benchmarks.md.
+ * Answers whether the page has those marks.
  */
 export function publish(root: string, result: Result): boolean {
   const { name, axis = '' } = result;
   mkdirSync(join(root, 'bench/results'), { recursive: true });
   writeFileSync(join(root, `bench/results/${name}.json`), `${JSON.stringify(result, null, 2)}\n`);
-  const file = join(root, 'docs/benchmarks.md');
+  const file = join(root, 'docs/contributing/benchmarks.md');
   const page = readFileSync(file, 'utf8');
   const [opening, closing] = [`<!-- bench ${name} -->`, `<!-- /bench ${name} -->`];
   const [from, to] = [page.indexOf(opening), page.indexOf(closing)];
   if (from < 0 || to < from) return false;
-  for (const old of globSync(`docs/plots/${name}/*.svg`, { cwd: root })) rmSync(join(root, old));
+  for (const old of globSync(`docs/contributing/plots/${name}/*.svg`, { cwd: root })) rmSync(join(root, old));
   const images = curvesOf(result).map((curve) => {
     const path = `plots/${name}/${curve[0]?.name.toLowerCase().match(/\w+/g)?.join('-')}.svg`;
-    mkdirSync(join(root, 'docs/plots', name), { recursive: true });
-    writeFileSync(join(root, 'docs', path), plotOf(curve, axis));
+    mkdirSync(join(root, 'docs/contributing/plots', name), { recursive: true });
+    writeFileSync(join(root, 'docs/contributing', path), plotOf(curve, axis));
     return `![${titleOf(curve)}, by ${axis}](./${path})`;
   });
   const part = [opening, tablesOf(result), images.join('\n')].filter((text) => text !== '').join('\n\n');

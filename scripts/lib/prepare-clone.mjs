@@ -9,7 +9,7 @@ import { installPackages, requireTools } from './preparation.mjs';
  */
 export async function prepareClone() {
   if (process.platform !== 'linux') {
-    throw new Error('This runs services, so it needs Linux. To use a server from here, see docs/remote.md.');
+    throw new Error('This runs services, so it needs Linux. To use a server from here, see docs/guides/remote.md.');
   }
   // An earlier npm install has put that Node on the PATH, and npm itself would run on it.
   await ensureOwnNodeStarts();

@@ -18,7 +18,7 @@ interface Document {
 
 const nameOf = ({ $ref = '' }: Schema): string => $ref.replace(/.*\//, '');
 
-/** Each route with what it takes. What it answers is only named: docs/json.md explains the fields. */
+/** Each route with what it takes. What it answers is only named: docs/reference/json.md explains the fields. */
 export async function apiSections(): Promise<readonly string[]> {
   const { paths, components } = (
     await imported<() => Document>('daemon/src/api/openapi/document.ts', 'openApiDocument')

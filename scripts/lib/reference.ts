@@ -65,22 +65,22 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
     'docs/reference/recipe.md': file('Recipe keys', '[The recipe](../recipe.md)', recipe),
     'docs/reference/binding.md': file('Binding keys', '[The binding](../binding.md)', binding),
     'docs/reference/fleet.md': file('Fleet keys', '[The fleet directory](../fleet.md)', fleet),
-    'docs/reference/policy.md': file('Policy keys', '[Rollouts](../rollouts.md#the-policy-file)', policy),
+    'docs/reference/policy.md': file('Policy keys', '[Rollouts](../guides/rollouts.md#the-policy-file)', policy),
     'docs/reference/combinations.md': page('What combines', ...combinationSections()),
     'docs/reference/ladder.md': page(
       'Ladder keys',
-      `[The ladder](../ladder.md) says what each key means.${NOTATION}`,
+      `[The ladder](../guides/ladder.md) says what each key means.${NOTATION}`,
       ...ladderFiles,
     ),
     'docs/reference/api.md': page(
       'The HTTP API',
-      '[JSON output and the API](../json.md#the-api) says how to reach it, and what the fields of the answers mean. ' +
+      '[JSON output and the API](json.md#the-api) says how to reach it, and what the fields of the answers mean. ' +
         'Answers go by their names in the OpenAPI document: `GET /v1/openapi.json`, `npm run -s openapi`, or `/openapi.json` of this site.',
       ...(await apiSections()),
     ),
     'docs/reference/commands.md': page(
       'Commands and options',
-      '[The command line](../cli.md) says which command does what, and has the exit codes. The options of `idunn` itself go with any command.',
+      '[The command line](cli.md) says which command does what, and has the exit codes. The options of `idunn` itself go with any command.',
       ...commandSections(idunn, []),
     ),
   };

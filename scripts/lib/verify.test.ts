@@ -41,7 +41,11 @@ test('the default runs every unit test, and CI a rollout, the page and a failove
 });
 
 test('the slice begins with a changed test, then with those named like a changed folder', () => {
-  const changed = ['packages/drivers/src/runtime/nomad/manager.ts', 'tests/e2e/tenants.test.ts', 'docs/region.md'];
+  const changed = [
+    'packages/drivers/src/runtime/nomad/manager.ts',
+    'tests/e2e/tenants.test.ts',
+    'docs/guides/region.md',
+  ];
   const order = namesOf(sliceOrder(slow, changed, 'a'));
   assert.equal(order[0], 'end-to-end: tests/e2e/tenants.test.ts');
   for (const name of ['proofs: nomad', 'end-to-end: tests/e2e/nomad.test.ts']) assert.ok(order.indexOf(name) < 4, name);

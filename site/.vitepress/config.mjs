@@ -87,7 +87,7 @@ export default {
       { text: 'Contents', link: '/docs/' },
       { text: 'Terms', link: '/docs/#terms' },
       { text: 'Commands', link: '/docs/reference/commands' },
-      { text: 'Errors', link: '/docs/errors' },
+      { text: 'Errors', link: '/docs/reference/errors' },
     ],
     outline: [2, 3],
     sidebar,

@@ -31,7 +31,7 @@ async function whileWriting<T>(host: Host, name: string, act: () => Promise<T>):
 }
 
 test('the page has the steps that are tried here', async () => {
-  assert.ok((await readFile(new URL('../../docs/haproxy.md', import.meta.url), 'utf8')).includes(HAPROXY_STEPS));
+  assert.ok((await readFile(new URL('../../docs/guides/proxies.md', import.meta.url), 'utf8')).includes(HAPROXY_STEPS));
 });
 
 test('Debian’s haproxy.service on two machines', { skip: NO_REGION || NO_HAPROXY }, async (t) => {

@@ -106,7 +106,7 @@ test('metrics and traces of a real fleet', async (t) => {
     const text = await scrape();
     promtool(['check', 'metrics'], text);
     const served = namesIn(text);
-    assert.deepEqual(namesIn(await read('docs/metrics.md')), served);
+    assert.deepEqual(namesIn(await read('docs/reference/metrics.md')), served);
     const dashboard = await read('monitoring/dashboard.json');
     for (const name of namesIn(dashboard + (await read('monitoring/alerts.yml')))) assert.ok(served.has(name), name);
     const { panels } = JSON.parse(dashboard) as { panels: { targets: { expr: string }[] }[] };

@@ -6,13 +6,13 @@ import { ROOT, readRepository } from './lib/repository.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const sources = [...readRepository().files.values()];
-const pages = globSync(['*.md', 'docs/*.md', '{packages,examples}/*/README.md'], { cwd: ROOT }).map((path) => ({
+const pages = globSync(['*.md', 'docs/**/*.md', '{packages,examples}/*/README.md'], { cwd: ROOT }).map((path) => ({
   path,
   text: read(path),
 }));
 
-test('docs/faults.md lists every fault code that the repository uses', () => {
-  const listed = new Set(read('docs/faults.md').match(/(?<=^\| )F\d+/gm));
+test('docs/contributing/faults.md lists every fault code that the repository uses', () => {
+  const listed = new Set(read('docs/contributing/faults.md').match(/(?<=^\| )F\d+/gm));
   const used = [...sources, ...pages].flatMap(({ path, text }) =>
     (text.match(/(?<![%+/])\bF[1-9]\d?\b/g) ?? []).map((code) => ({ path, code })),
   );
@@ -25,7 +25,7 @@ test('docs/faults.md lists every fault code that the repository uses', () => {
 
 test('user docs and printed texts state a fact, not the code of a fault or invariant', () => {
   const forUsers = [
-    ...pages.filter(({ path }) => /^(?:README|docs\/(?!faults|proofs))/.test(path)),
+    ...pages.filter(({ path }) => /^(?:README|docs\/(?!contributing\/(?:faults|proofs)))/.test(path)),
     ...sources
       .filter(({ role, room }) => role === 'product' && room !== 'simulator')
       .flatMap(({ path, literals }) => literals.map(({ text }) => ({ path, text }))),

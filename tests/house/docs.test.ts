@@ -10,7 +10,7 @@ const page = (name: string): string => readFileSync(join(ROOT, 'docs', name), 'u
 
 test('every field of binding, fleet and places files stands in the docs, beside its section', async () => {
   const files = await fileEntries();
-  const pages = { binding: 'binding.md', fleet: 'fleet.md', places: 'ladder.md' };
+  const pages = { binding: 'binding.md', fleet: 'fleet.md', places: 'guides/ladder.md' };
   for (const [file, name] of Object.entries(pages)) {
     const paths = fieldPaths(files[file] ?? '');
     assert.ok(paths.length > 5, file);

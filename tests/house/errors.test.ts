@@ -11,7 +11,7 @@ const CATALOGUE = 'packages/kernel/src/catalogue/';
 const entries: readonly (readonly [string, CatalogueEntry])[] = Object.entries(catalogue);
 
 test('the page says what the catalogue says; npm run errors writes it anew', () => {
-  const page = readFileSync(join(ROOT, 'docs/errors.md'), 'utf8').split('\n');
+  const page = readFileSync(join(ROOT, 'docs/reference/errors.md'), 'utf8').split('\n');
   const right = errorsPage().split('\n');
   assert.deepEqual(
     page.filter((line) => !right.includes(line)),
@@ -27,7 +27,7 @@ test('the page says what the catalogue says; npm run errors writes it anew', () 
 });
 
 test('every kind of incident is in its page with its remedy; npm run errors writes them anew', () => {
-  const page = readFileSync(join(ROOT, 'docs/incidents.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/reference/incidents.md'), 'utf8');
   assert.equal(page, withIncidentsTable(page));
 });
 

@@ -48,7 +48,7 @@ test('every command block is run by a test, or is listed with its reason', () =>
   assert.deepEqual(
     blocks.filter((place) => !covered.has(place)),
     [],
-    'give each a step in proofs/lib/manual: see docs/writing.md',
+    'give each a step in proofs/lib/manual: see docs/contributing/writing.md',
   );
 });
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from './lib/repository.ts';
 
-const page = readFileSync(join(ROOT, 'docs/proofs.md'), 'utf8').split('## What proves what')[1] ?? '';
+const page = readFileSync(join(ROOT, 'docs/contributing/proofs.md'), 'utf8').split('## What proves what')[1] ?? '';
 const TEST = /^ {2}- `([^`]+)`: “(.+)”$/;
 const PROOF = /^ {2}- `npm run proof -- ([a-z-]+)`$/;
 

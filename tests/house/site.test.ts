@@ -17,8 +17,8 @@ test('docs/README.md, and so the sidebar, lists every page', () => {
 });
 
 test('every relative link of a page leads to a file and heading that exist', () => {
-  assert.match(linkFault('docs/cli.md', 'nothing.md') ?? '', /there is no docs\/nothing\.md/);
-  assert.match(linkFault('docs/cli.md', '#nothing') ?? '', /no such heading/);
+  assert.match(linkFault('docs/reference/cli.md', 'nothing.md') ?? '', /there is no docs\/reference\/nothing\.md/);
+  assert.match(linkFault('docs/reference/cli.md', '#nothing') ?? '', /no such heading/);
   const pages = globSync(['*.md', 'docs/**/*.md', '{packages,examples}/*/README.md'], { cwd: ROOT });
   const links = pages.flatMap((page) =>
     (read(page).match(/(?<=\]\()[\w./#-]+(?=\))/g) ?? []).map((href) => linkFault(page, href)),

@@ -102,14 +102,14 @@ test('the surface has every error, incident and exit code of the docs', () => {
   const codes = Object.keys(now.codes);
   const rows = (text: string, kind: string): readonly string[] =>
     matches(text, /^\| `([a-z0-9]+-[a-z0-9-]+)` \|/gm).map((code) => `${kind} ${code}`);
-  assertSeen(rows(page('errors.md'), 'error'), codes);
-  assertSeen(rows(page('incidents.md').split('## Notifications')[0] ?? '', 'incident'), codes);
+  assertSeen(rows(page('reference/errors.md'), 'error'), codes);
+  assertSeen(rows(page('reference/incidents.md').split('## Notifications')[0] ?? '', 'incident'), codes);
   const exits = Object.values(now.codes).filter((one) => typeof one === 'string');
-  assertSeen(matches(page('cli.md'), /^\| (\d+) \|/gm), exits);
+  assertSeen(matches(page('reference/cli.md'), /^\| (\d+) \|/gm), exits);
 });
 
 test('the surface has every metric and label of the docs, and the docs have each of the surface', () => {
-  const listed = matches(page('metrics.md'), /^\| (`idunn_[^|]+\|[^|]*)\|/gm).flatMap((row) => {
+  const listed = matches(page('reference/metrics.md'), /^\| (`idunn_[^|]+\|[^|]*)\|/gm).flatMap((row) => {
     const [names = [], labels = []] = row.split('|').map((cell) => matches(cell, /`(\w+)`/g));
     return names.flatMap((name) => ['type', ...labels.map((one) => `label ${one}`)].map((step) => `${name} ${step}`));
   });

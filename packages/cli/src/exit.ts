@@ -1,6 +1,6 @@
 import type { OutcomeNameAnswer, RefusalAnswer } from '@idunn/client';
 
-/** Exit codes of the command; docs/cli.md lists them. */
+/** Exit codes of the command; docs/reference/cli.md lists them. */
 export const EXIT = {
   /** Admitted, done or unchanged. */
   done: 0,

@@ -331,13 +331,13 @@ function separationCheck({ name, user }: DaemonHost, { bindings }: Fleet): Docto
   if (user.uid !== 0) {
     return note(
       `everything on this machine runs as ${user.name}; ${rest}`,
-      'Run the daemon as root; docs/root-mode.md says what that adds.',
+      'Run the daemon as root; docs/guides/isolation.md says what that adds.',
     );
   }
   if (without.length === 0) {
     return good(check, `each of ${bindings.size} targets runs as a user of its own; root runs none of them`);
   }
-  return note(runBy('root', true) + rest, 'Name workload.user in the binding: docs/root-mode.md.');
+  return note(runBy('root', true) + rest, 'Name workload.user in the binding: docs/guides/isolation.md.');
 }
 
 const good = (check: string, detail: string): DoctorCheck => ({ check, verdict: 'good', detail, remedy: null });

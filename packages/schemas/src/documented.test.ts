@@ -16,8 +16,8 @@ function names(schema: unknown): string[] {
   ];
 }
 
-test('docs/json.md names every shape and every field of it', async () => {
-  const page = await readFile(new URL('../../../docs/json.md', import.meta.url), 'utf8');
+test('docs/reference/json.md names every shape and every field of it', async () => {
+  const page = await readFile(new URL('../../../docs/reference/json.md', import.meta.url), 'utf8');
   const missing = Object.entries(schemas).flatMap(([shape, schema]) =>
     schema instanceof z.ZodObject || schema instanceof z.ZodDiscriminatedUnion
       ? names(z.toJSONSchema(schema))

@@ -59,7 +59,7 @@ export const ATTEMPTS: readonly Attempt[] = [
   ),
   ...each('root', SERVICES, 'writes its own release', 'adds a file to its own release'),
   ...each('user', SERVICES, 'opens more files than its limit'),
-  // Podman's filter lets this through, as docs/runners.md says.
+  // Podman's filter lets this through, as docs/guides/builds.md says.
   ...each('user', ['unit'], 'makes a user namespace'),
   // A service with a port has the machine's network.
   ...each(

@@ -1,6 +1,6 @@
 import type { Chapter } from './step.ts';
 
-const page = 'docs/machines.md';
+const page = 'docs/guides/machines.md';
 const AGENT = '/home/raven/idunn-agent';
 
 const FILES = `
@@ -8,7 +8,7 @@ git init --quiet --initial-branch=main /srv/src/files; cd /srv/src/files; mkdir 
 page_block attended.md ThreadingHTTPServer > app/serve.py
 page_block attended.md 'target = "files"' | sed 's/^routed = true/routed = false/' > $recipe
 commit
-page_block machines.md 'node = "raven"' |
+page_block guides/machines.md 'node = "raven"' |
   sed -E "s|https://git.example.org/files.git|$PWD|; s|[0-9a-f]{40}|$(git rev-parse HEAD)|" > $bindings/files.toml`;
 
 /** A unit that agent.toml replaces refuses the plan until it is off. */
@@ -26,14 +26,14 @@ export const agents: Chapter = [
     begins: 'idunn machine agent',
     directory: '/home/raven',
     before: `useradd --create-home raven; ip address add 10.8.0.1/32 dev lo; idunn setup --yes
-      page_block machines.md '[machines]' >> /etc/idunn/fleet.toml`,
+      page_block guides/machines.md '[machines]' >> /etc/idunn/fleet.toml`,
     fill: { 'machine add raven': 'machine add raven | tee /tmp/invitation' },
     shows: /join ws:\/\/10\.8\.0\.1:7443 --code/,
   },
   {
     page,
     begins: 'node idunn-agent join',
-    before: `page_block machines.md idunn.agent/v1 > ${AGENT}/agent.toml; chown -R raven: ${AGENT}
+    before: `page_block guides/machines.md idunn.agent/v1 > ${AGENT}/agent.toml; chown -R raven: ${AGENT}
       loginctl enable-linger raven`,
     fill: { 'node idunn-agent': 'as_raven node idunn-agent', CODE: `$(sed -n 's/.* --code //p' /tmp/invitation)` },
     after: 'eventually "idunn machine list | grep attached"',

@@ -1,13 +1,13 @@
 /** Pages that an end-to-end test reads and follows: the test, and which of the page's blocks it takes. */
 export const FOLLOWED: readonly { page: string; by: string; takes: 'console' | { begins: string } }[] = [
-  { page: 'docs/your-service.md', by: 'tests/e2e/your-service.test.ts', takes: 'console' },
+  { page: 'docs/tutorial/first-service.md', by: 'tests/e2e/your-service.test.ts', takes: 'console' },
   { page: 'docs/guides/from-systemd.md', by: 'tests/e2e/adopt.test.ts', takes: 'console' },
   ...['node-sqlite', 'python-sqlite', 'web-worker', 'monorepo', 'nginx', 'web-server'].map((name) => ({
     page: `docs/guides/${name}.md`,
     by: 'tests/e2e/guides.test.ts',
     takes: 'console' as const,
   })),
-  { page: 'docs/remote.md', by: 'proofs/ci.proof.ts', takes: { begins: 'set -eu' } },
+  { page: 'docs/guides/remote.md', by: 'proofs/ci.proof.ts', takes: { begins: 'set -eu' } },
 ];
 
 interface Listed {
@@ -21,18 +21,22 @@ interface Listed {
  */
 export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
   { page: 'README.md', begins: 'npm install --global', by: 'tests/package/everywhere.test.ts' },
-  { page: 'docs/installing.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
-  { page: 'docs/your-service.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
+  { page: 'docs/guides/installing.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
+  { page: 'docs/tutorial/first-service.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
   { page: 'docs/quickstart.md', begins: 'git clone', by: 'tests/package/everywhere.test.ts' },
   { page: 'docs/quickstart.md', begins: 'npm run quickstart -- --stop', by: 'tests/package/everywhere.test.ts' },
-  { page: 'docs/testing.md', begins: 'npm run verify', by: 'scripts/verify.mjs' },
-  { page: 'docs/proofs.md', begins: 'npm run proof', by: 'scripts/verify.mjs' },
-  { page: 'docs/simulator.md', begins: 'MIGRATION_SEEDS', by: 'packages/simulator/src/migrations.test.ts' },
+  { page: 'docs/contributing/testing.md', begins: 'npm run verify', by: 'scripts/verify.mjs' },
+  { page: 'docs/contributing/proofs.md', begins: 'npm run proof', by: 'scripts/verify.mjs' },
+  {
+    page: 'docs/contributing/simulator.md',
+    begins: 'MIGRATION_SEEDS',
+    by: 'packages/simulator/src/migrations.test.ts',
+  },
 ];
 
 /** Blocks that no test runs. Keep them few. */
 export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
-  { page: 'docs/benchmarks.md', begins: 'npm run bench', because: 'a benchmark needs an idle machine' },
+  { page: 'docs/contributing/benchmarks.md', begins: 'npm run bench', because: 'a benchmark needs an idle machine' },
   { page: 'docs/router-performance.md', begins: 'apt-get install', because: 'a benchmark needs an idle machine' },
   { page: 'docs/router-performance.md', begins: 'npm run bench:router', because: 'a benchmark needs an idle machine' },
 ];

@@ -1,7 +1,7 @@
 import { BUCKET_KEY } from './region.ts';
 import type { Chapter } from './step.ts';
 
-const page = 'docs/offsite.md';
+const page = 'docs/guides/offsite.md';
 const fill = { 'https://s3.example.org/BUCKET': '$BUCKET' };
 
 /** A server with the default settings loses its power for good, and a bare one takes over. */

@@ -4,9 +4,9 @@ const PID = '$(pid_of ghostlight)';
 
 /** What an operator does to one service. The tutorial's program plays ghostlight. */
 export const operation: Chapter = [
-  { page: 'docs/root-mode.md', begins: 'useradd', after: 'id ghostlight-2 | grep "gid=.*(ghostlight)"' },
-  { page: 'docs/runners.md', begins: 'useradd', after: 'id idunn-steps' },
-  { page: 'docs/sources.md', begins: 'useradd', after: 'id idunn-reader' },
+  { page: 'docs/guides/isolation.md', begins: 'useradd', after: 'id ghostlight-2 | grep "gid=.*(ghostlight)"' },
+  { page: 'docs/guides/builds.md', begins: 'useradd', after: 'id idunn-steps' },
+  { page: 'docs/guides/sources.md', begins: 'useradd', after: 'id idunn-reader' },
   {
     page: 'README.md',
     begins: 'idunn up',
@@ -35,7 +35,7 @@ export const operation: Chapter = [
     shows: /ghostlight/,
   },
   {
-    page: 'docs/incidents.md',
+    page: 'docs/reference/incidents.md',
     begins: 'idunn incidents',
     before: `idunn hold engage ghostlight --reason drill; kill -9 ${PID}; eventually "status_has continuity-held"`,
     shows: /continuity-held ghostlight since .*\n +what to do: [^]*--all\n[^]*continuity-held/,
@@ -49,13 +49,13 @@ export const operation: Chapter = [
     shows: /ghostlight is live at/,
   },
   {
-    page: 'docs/sources.md',
+    page: 'docs/guides/sources.md',
     begins: 'idunn key authorizer',
     before: 'cd /srv/src/ghostlight; echo 3 > VERSION; commit',
     shows: /authorizers/,
   },
   {
-    page: 'docs/sources.md',
+    page: 'docs/guides/sources.md',
     begins: 'idunn authorize',
     before: `key=$(idunn key show ~/.config/idunn/authorizer | grep -oE '[A-Za-z0-9+/]{43}=' | head -1)
       under ghostlight source "authorizers = [\\"$key\\"]"
@@ -64,19 +64,19 @@ export const operation: Chapter = [
     shows: /ghostlight is live at/,
   },
   {
-    page: 'docs/down.md',
+    page: 'docs/guides/operating.md',
     begins: 'idunn down',
     shows: /ghostlight is down after[^]*moving racks[^]*revoked[^]*→ nobody/,
   },
   {
-    page: 'docs/down.md',
+    page: 'docs/guides/operating.md',
     begins: 'idunn remove',
     answers: { 'to go on: ': 'echo ghostlight', 'state first?': 'echo n' },
     shows: /It leaves:\n +\/srv\/ghostlight +the state/,
     after: 'test -e /srv/ghostlight/notes.db',
   },
   {
-    page: 'docs/embedding.md',
+    page: 'docs/guides/embedding.md',
     begins: 'mkdir -p vendor',
     fill: { IDUNN: '/root/manual/idunn' },
     after: 'test -e vendor/workload/index.js',
@@ -88,18 +88,23 @@ const WORKER = 'import signal\nprint("working")\nsignal.pause()';
 /** A service with a secret, a worker, a job and a migration. */
 export const shop: Chapter = [
   {
-    page: 'docs/secrets.md',
+    page: 'docs/guides/secrets.md',
     begins: 'idunn secret set',
     before: `idunn setup --yes; repository shop
       printf 'web: python3 shop.py\\nworker: python3 worker.py\\n' > Procfile
       echo '${WORKER}' > worker.py; echo 'print("ERROR: nothing to clear")' > manage.py; commit
-      idunn init --port 8100; requires DATABASE_URL; page_block jobs.md clearsessions >> $recipe; commit
+      idunn init --port 8100; requires DATABASE_URL; page_block guides/jobs.md clearsessions >> $recipe; commit
       under shop environment 'DATABASE_URL = { secret = "DATABASE_URL" }'`,
     answers: { DATABASE_URL: 'echo hunter2hunter2' },
     shows: /^(?![^]*hunter2)[^]*shop is live at/,
   },
-  { page: 'docs/jobs.md', begins: 'idunn job list', shows: /nightly[^]*nothing to clear/ },
-  { page: 'docs/logs.md', begins: 'idunn logs', before: 'idunn restart shop', shows: /ERROR: nothing[^]*working/ },
+  { page: 'docs/guides/jobs.md', begins: 'idunn job list', shows: /nightly[^]*nothing to clear/ },
+  {
+    page: 'docs/guides/logs.md',
+    begins: 'idunn logs',
+    before: 'idunn restart shop',
+    shows: /ERROR: nothing[^]*working/,
+  },
   {
     page: 'docs/settings.md',
     begins: 'idunn env set',
@@ -112,7 +117,7 @@ export const shop: Chapter = [
     shows: /is in maintenance[^]*Maintenance of shop is off/,
   },
   {
-    page: 'docs/migrations.md',
+    page: 'docs/guides/migrations.md',
     begins: 'idunn down',
     before: `cd /srv/src/shop; curl -fsS -d before http://127.0.0.1:8100; idunn backup shop --to /root/shop.tar.gz
       sed -i 's,"shop/1","shop/2",' $recipe; printf '[[migration]]\\nfrom = ["shop/1"]\\n' >> $recipe; commit
@@ -121,7 +126,7 @@ export const shop: Chapter = [
     after: `has_note 8100 '["before"]'`,
   },
   {
-    page: 'docs/sources.md',
+    page: 'docs/guides/sources.md',
     begins: 'idunn up shop --from',
     directory: '/srv/src/shop',
     before: `cd /srv/src/shop; git tag v1.4.0; echo 2 > VERSION; commit
@@ -132,30 +137,30 @@ export const shop: Chapter = [
 
 const POSTGRES = `git init --quiet --initial-branch=main /srv/src/db; cd /srv/src/db; mkdir -p db deployment/idunn
   installed() { sed "s,postgresql/15,postgresql/$(ls /usr/lib/postgresql | tail -1),"; }
-  page_block dependencies.md initdb | installed > db/start.sh
-  page_block dependencies.md listen_addresses > db/postgresql.conf
-  { printf 'schema = "idunn.recipe/v1"\\ntarget = "db"\\n'; page_block dependencies.md 'recipe of db'; } > $recipe
+  page_block guides/dependencies.md initdb | installed > db/start.sh
+  page_block guides/dependencies.md listen_addresses > db/postgresql.conf
+  { printf 'schema = "idunn.recipe/v1"\\ntarget = "db"\\n'; page_block guides/dependencies.md 'recipe of db'; } > $recipe
   commit
   { printf 'schema = "idunn.binding/v1"\\ntarget = "db"\\n'
-    page_block dependencies.md 'binding of db' | installed
+    page_block guides/dependencies.md 'binding of db' | installed
     printf '[source]\\norigin = "%s"\\nref = "refs/heads/main"\\nminimum_revision = "%s"\\nrecipe = "%s"\\n' \\
       $PWD $(git rev-parse HEAD) $recipe; } > $bindings/db.toml
   useradd --system db; mkdir /srv/db
   without_state web 8080; requires DATABASE_URL
   printf '[[dependency]]\\nkind = "bootstrap"\\ncapability = "postgres"\\nschema = "postgres/15"\\n' >> $recipe; commit
   top web 'uses = ["postgres"]'
-  under web environment "$(grep -oE 'DATABASE_URL = "postgres[^\`]*' /root/manual/docs/dependencies.md)"`;
+  under web environment "$(grep -oE 'DATABASE_URL = "postgres[^\`]*' /root/manual/docs/guides/dependencies.md)"`;
 
 /** Services that need each other, and one without state. */
 export const several: Chapter = [
   {
-    page: 'docs/dependencies.md',
+    page: 'docs/guides/dependencies.md',
     begins: 'idunn secret set db',
     before: `idunn setup --yes; ${POSTGRES}`,
     after: `idunn exec web -- sh -c 'psql "$DATABASE_URL" -Atc "SELECT 6 * 7"' | grep 42`,
   },
   {
-    page: 'docs/rollback.md',
+    page: 'docs/guides/rollback.md',
     begins: 'idunn release list web',
     before: 'cd /srv/src/web; echo 2 > VERSION; commit; idunn up web',
     fill: { '3f9c2a1': '$(git -C /srv/src/web rev-parse --short=7 HEAD)' },
@@ -170,15 +175,15 @@ export const several: Chapter = [
     after: 'idunn up web',
   },
   {
-    page: 'docs/rollouts.md',
+    page: 'docs/guides/rollouts.md',
     begins: 'idunn plan web',
-    before: `mkdir /etc/idunn/policies; page_block rollouts.md idunn.policy/v1 > /etc/idunn/policies/web.toml
+    before: `mkdir /etc/idunn/policies; page_block guides/rollouts.md idunn.policy/v1 > /etc/idunn/policies/web.toml
       top web 'policy = "web"'; cd /srv/src/web; echo 3 > VERSION; commit`,
     shows: /5 % for 10 min[^]*stage 1 of 3: 5 % of clients/,
     after: `eventually 'idunn rollout status web | grep "promoted after"'; sed -i '/^policy = /d' $bindings/web.toml`,
   },
   {
-    page: 'docs/replicas.md',
+    page: 'docs/guides/replicas.md',
     begins: 'idunn scale',
     before: `under web endpoint 'from_port = 21_000'; under web endpoint 'to_port = 21_009'; idunn up web`,
     after: 'test "$(idunn status web | grep --count "admitted [1-5] .*active")" = 5',
@@ -195,7 +200,7 @@ export const several: Chapter = [
 /** Other servers in front, a certificate, and a site. */
 export const names: Chapter = [
   {
-    page: 'docs/static.md',
+    page: 'docs/guides/static.md',
     begins: 'idunn init',
     directory: '/srv/site/source',
     before:
@@ -203,7 +208,7 @@ export const names: Chapter = [
     after: 'has_note 8080 one',
   },
   {
-    page: 'docs/static.md',
+    page: 'docs/guides/static.md',
     begins: 'idunn up shop',
     directory: '/srv/site/source',
     before: `cd /srv/site/source; printf '\\n[prebuilt]\\nupload = true\\n' >> ../fleet/bindings/shop.toml
@@ -211,14 +216,14 @@ export const names: Chapter = [
     after: 'has_note 8080 two',
   },
   {
-    page: 'docs/certificates.md',
+    page: 'docs/guides/certificates.md',
     begins: 'idunn certificate list',
     before: `idunn setup --yes; cat /root/manual/acme.toml >> /etc/idunn/fleet.toml
       repository shop; idunn init --domain shop.example.org; commit; idunn up shop`,
     shows: /shop\.example\.org/,
     after: 'curl -ksSv https://shop.example.org 2>&1 | grep "issuer:.*Pebble"',
   },
-  { page: 'docs/haproxy.md', begins: 'mkdir -p /etc/haproxy', after: 'test -S /run/haproxy-master.sock' },
+  { page: 'docs/guides/proxies.md', begins: 'mkdir -p /etc/haproxy', after: 'test -S /run/haproxy-master.sock' },
   {
     page: 'docs/nginx.md',
     begins: 'sudo apt-get install nginx',

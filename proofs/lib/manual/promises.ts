@@ -1,6 +1,6 @@
 import type { Chapter } from './step.ts';
 
-const page = 'docs/promises.md';
+const page = 'docs/concepts/guarantees.md';
 const HEALTHY = `eventually "status_has '^notes .*healthy'"`;
 
 /** The checks that a reader can make of each promise, and the way to the page. */

@@ -15,7 +15,7 @@ export const region: Chapter = [
     fill: PLACES,
     answers: { ...BUCKET_KEY, 'code (hidden)': 'ssh web1 idunn region code' },
   },
-  { page: 'docs/cli.md', begins: 'idunn region init', fill: PLACES, answers: BUCKET_KEY },
+  { page: 'docs/reference/cli.md', begins: 'idunn region init', fill: PLACES, answers: BUCKET_KEY },
   {
     page: GUIDE,
     begins: 'idunn up album',
@@ -27,7 +27,7 @@ export const region: Chapter = [
   },
   { page: GUIDE, begins: 'idunn drain', on: 'web1', shows: /album → web2 +moved[^]*album → web1 +moved/ },
   {
-    page: 'docs/backups.md',
+    page: 'docs/guides/backups.md',
     begins: 'idunn restore album --at',
     on: 'web1',
     before: 'date +%FT%T > /root/moment; sleep 2; curl -fsS -d second http://127.0.0.1:8100',
@@ -51,7 +51,7 @@ export const region: Chapter = [
     answers: { 'to go on: ': 'echo album' },
   },
   {
-    page: 'docs/cli.md',
+    page: 'docs/reference/cli.md',
     begins: 'idunn drain',
     on: 'web1',
     before: 'idunn move album web1',

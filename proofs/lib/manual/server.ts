@@ -5,12 +5,12 @@ const NOTES = '/srv/src/notes';
 const SECOND_USER = `
 useradd --create-home --password '*' ada
 install -D --owner ada /root/.ssh/authorized_keys /home/ada/.ssh/authorized_keys
-page_block remote.md NOPASSWD > /etc/sudoers.d/ada`;
+page_block guides/remote.md NOPASSWD > /etc/sudoers.d/ada`;
 
 /** One server from its setup to an upgrade, and two that take over from its backups. */
 export const server: Chapter = [
   {
-    page: 'docs/server.md',
+    page: 'docs/guides/server.md',
     begins: 'sudo idunn setup',
     directory: '/srv/src',
     before: 'repository my-service',
@@ -18,7 +18,7 @@ export const server: Chapter = [
     shows: /my-service is live at/,
   },
   {
-    page: 'docs/your-service.md',
+    page: 'docs/tutorial/first-service.md',
     begins: 'curl -d',
     before: `idunn remove my-service --confirm my-service --no-backup; rm $bindings/my-service.toml
       described notes 8100; mkdir scripts
@@ -35,27 +35,41 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     shows: /-rw.* \/srv\/notes\/notes\.db/,
     after: 'grep "buy apples" notes.sql; has_note 8100 mended',
   },
-  { page: 'docs/backups.md', begins: 'idunn backup notes', after: 'has_note 8100 mended' },
-  { page: 'docs/backups.md', begins: 'tar -tzf', directory: '/mnt', shows: /backup\.json\n(?:.*\n)*state\/notes\.db/ },
+  { page: 'docs/guides/backups.md', begins: 'idunn backup notes', after: 'has_note 8100 mended' },
   {
-    page: 'docs/cli.md',
+    page: 'docs/guides/backups.md',
+    begins: 'tar -tzf',
+    directory: '/mnt',
+    shows: /backup\.json\n(?:.*\n)*state\/notes\.db/,
+  },
+  {
+    page: 'docs/reference/cli.md',
     begins: 'idunn history',
     shows: /when \(UTC\) +target +what +who +outcome +why[^]*ticket 812/,
   },
   {
-    page: 'docs/cli.md',
+    page: 'docs/reference/cli.md',
     begins: 'source <(idunn completion bash)',
     except: { 'source <(idunn completion zsh)': 'zsh', 'idunn completion fish': 'fish' },
   },
-  { page: 'docs/metrics.md', begins: 'curl --unix-socket', fill: { $RUNTIME: '/run/idunn/main' }, shows: /^idunn_/m },
-  { page: 'docs/incidents.md', begins: 'install -m 600', after: 'grep -E "^whsec_.{44}$" /etc/idunn/pager-secret' },
   {
-    page: 'docs/backups.md',
+    page: 'docs/reference/metrics.md',
+    begins: 'curl --unix-socket',
+    fill: { $RUNTIME: '/run/idunn/main' },
+    shows: /^idunn_/m,
+  },
+  {
+    page: 'docs/reference/incidents.md',
+    begins: 'install -m 600',
+    after: 'grep -E "^whsec_.{44}$" /etc/idunn/pager-secret',
+  },
+  {
+    page: 'docs/guides/backups.md',
     begins: 'idunn backup --fleet',
     before: `git clone --quiet --bare ${NOTES} /mnt/notes.git; cp $bindings/notes.toml /mnt`,
   },
   {
-    page: 'docs/backups.md',
+    page: 'docs/guides/backups.md',
     begins: 'idunn restore --fleet',
     on: 'heir',
     directory: '/mnt',
@@ -64,7 +78,7 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     after: 'has_note 8100 mended',
   },
   {
-    page: 'docs/backups.md',
+    page: 'docs/guides/backups.md',
     begins: 'mkdir /srv/notes',
     on: 'other',
     directory: '/mnt',
@@ -74,20 +88,20 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     after: 'has_note 8100 mended',
   },
   {
-    page: 'docs/remote.md',
+    page: 'docs/guides/remote.md',
     begins: 'idunn --host',
     before: 'start_sshd',
     fill: { 'deploy@': 'root@' },
     shows: /notes .*healthy[^]*already; nothing was done[^]*GET \//,
   },
   {
-    page: 'docs/remote.md',
+    page: 'docs/guides/remote.md',
     begins: 'export IDUNN_HOST=ssh+sudo',
     before: SECOND_USER,
     after: 'source /root/manual/shell; idunn restart notes; idunn history notes | grep login:ada',
   },
   {
-    page: 'docs/remote.md',
+    page: 'docs/guides/remote.md',
     begins: 'ssh-keygen',
     fill: { 'deploy@': 'root@' },
     after: 'idunn access list | grep github',
@@ -103,7 +117,7 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     shows: /notes is live at[^]*notes is live at/,
   },
   {
-    page: 'docs/upgrading.md',
+    page: 'docs/guides/upgrading.md',
     begins: 'npm install --global',
     directory: '/mnt',
     before: `cp /usr/local/lib/node_modules/idunn/dist/node_modules/node-linux-*/bin/node /usr/local/bin/node-of-idunn

@@ -87,7 +87,7 @@ export async function startHaproxy(
   return haproxy;
 }
 
-/** The steps of docs/haproxy.md on Debian's haproxy.service. */
+/** The steps of docs/guides/proxies.md on Debian's haproxy.service. */
 export const HAPROXY_STEPS = `mkdir -p /etc/haproxy/idunn
 echo 'EXTRAOPTS="-S /run/haproxy-master.sock -f /etc/haproxy/idunn"' >> /etc/default/haproxy
 systemctl enable haproxy

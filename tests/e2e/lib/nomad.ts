@@ -56,7 +56,7 @@ const AGENTS = {
 plugin "raw_exec" { config { enabled = true } }`,
 };
 
-/** As in docs/nomad.md. */
+/** As in docs/guides/nomad.md. */
 const POLICY = `namespace "idunn" { capabilities = ["list-jobs", "read-job", "submit-job"] }
 node { policy = "read" }
 agent { policy = "read" }

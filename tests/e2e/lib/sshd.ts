@@ -131,11 +131,11 @@ export async function startSshd(t: Scope): Promise<Sshd> {
   };
 }
 
-/** The lines of the two jobs in docs/remote.md. */
+/** The lines of the two jobs in docs/guides/remote.md. */
 export function documentedJobs(): { readonly github: string; readonly generic: string } {
-  const page = readFileSync(join(import.meta.dirname, '../../../docs/remote.md'), 'utf8');
+  const page = readFileSync(join(import.meta.dirname, '../../../docs/guides/remote.md'), 'utf8');
   const github = /run: \|\n([^`]+)```/.exec(page)?.[1]?.replaceAll(/^ {10}/gm, '');
   const generic = /```sh\n(set -eu[^`]+)```/.exec(page)?.[1];
-  if (github === undefined || generic === undefined) throw new Error('docs/remote.md has lost a job');
+  if (github === undefined || generic === undefined) throw new Error('docs/guides/remote.md has lost a job');
   return { github, generic };
 }

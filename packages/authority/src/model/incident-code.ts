@@ -1,6 +1,6 @@
 import type { Code } from '@idunn/kernel';
 
-/** Every kind of incident. `docs/incidents.md` describes each. */
+/** Every kind of incident. `docs/reference/incidents.md` describes each. */
 export const INCIDENT_CODES = [
   'admitted-process-lost',
   'admitted-unjudged',

@@ -10,14 +10,14 @@ const CAUSES: readonly (readonly [codes: RegExp, printed: RegExp, cause: (found:
     /(?:Permission denied|Read-only file system): '([^']+)'|E(?:ACCES|ROFS): [^,]+, \w+ '([^']+)'/,
     (path) =>
       `It could not write or open ${path}, and a release is read-only. In the recipe, add a directory for logs or ` +
-      'caches to scratch under [service], or keep data in a store with a mount: docs/recipe.md#writable-paths.',
+      'caches to scratch under [service], or keep data in a store with a mount: docs/reference/recipe.md#writable-paths.',
   ],
   [
     OF_A_START,
     /(unable to open database file|attempt to write a readonly database)/,
     () =>
       'Its SQLite file is not in a store, and a release is read-only. In the recipe, give a store the path that ' +
-      'the program opens as its mount: docs/recipe.md#writable-paths.',
+      'the program opens as its mount: docs/reference/recipe.md#writable-paths.',
   ],
   [
     OF_A_START,

@@ -13,5 +13,8 @@ test('setup offers the drivers whose programs are installed, and that this user 
   for (const name of ['docker', 'nft']) await writeFile(join(place, name), '');
   const drivers = async (isRoot: boolean) => (await driverOffers(isRoot, place)).map(({ driver }) => driver);
   assert.deepEqual([await drivers(true), await drivers(false)], [['container', 'nftables'], ['container']]);
-  assert.match(renderOffers(await driverOffers(true, place)).join('\n'), /nft +route\.firewall = true +docs\/firewall/);
+  assert.match(
+    renderOffers(await driverOffers(true, place)).join('\n'),
+    /nft +route\.firewall = true +docs\/guides\/server/,
+  );
 });

@@ -39,7 +39,7 @@ export async function allowChecks(keeper: FirewallKeeper | null): Promise<readon
       if (worst === undefined) {
         return { check, verdict: 'good', detail: `route ${route}; no table of nftables drops it`, remedy: null };
       }
-      const remedy = `Put the rule "${ACCEPT_RULE}" into that chain, before what drops: docs/firewall.md.`;
+      const remedy = `Put the rule "${ACCEPT_RULE}" into that chain, before what drops: docs/guides/server.md.`;
       const [verdict, does] = worst.drops === 'all' ? (['bad', 'drops'] as const) : (['note', 'may drop'] as const);
       return { check, verdict, detail: `route ${route}; the chain ${worst.chain} ${does} it`, remedy };
     }),

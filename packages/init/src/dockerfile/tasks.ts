@@ -63,7 +63,8 @@ function releaseCommandOf(
   const pruned = (isForProduction ? null : PRUNES.exec(text)) ?? BUNDLES.exec(text);
   if (pruned !== null) {
     const what = `${usual.argv.join(' ')} does not run: after ${pruned[0]} the image may not have it`;
-    const remedy = `If it has, add [release_command] with args = ${JSON.stringify(usual.argv)}: docs/migrations.md.`;
+    const args = JSON.stringify(usual.argv);
+    const remedy = `If it has, add [release_command] with args = ${args}: docs/guides/migrations.md.`;
     return { found: null, doubts: [{ what, remedy }] };
   }
   const runner = RUNNER.exec(start)?.[0].split(' ') ?? [];

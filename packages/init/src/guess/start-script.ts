@@ -45,5 +45,5 @@ const staysBeside = (path: string): Doubt => ({
 
 const unclear = (path: string, last: string): Doubt => ({
   what: `the last line of ${path} does not show which program it executes: ${last}`,
-  remedy: 'Name the packaged file and its interpreter in [service.becomes] of the recipe: docs/recipe.md.',
+  remedy: 'Name the packaged file and its interpreter in [service.becomes] of the recipe: docs/reference/recipe.md.',
 });

@@ -37,7 +37,7 @@ function given(facts: Facts, argv: readonly string[]): Answer<FoundStart> {
     'init-unrecognised',
     `${argv.join(' ')} leads to no file that Git tracks here, and to no program that its packages bring`,
     'Name a committed program, or an interpreter and a committed file: idunn init -- node server.js {port}. ' +
-      'Where a build makes the program, write the recipe by hand: docs/recipe.md.',
+      'Where a build makes the program, write the recipe by hand: docs/reference/recipe.md.',
   );
 }
 

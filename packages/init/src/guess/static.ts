@@ -54,7 +54,7 @@ const ALL_PUBLIC: Doubt = {
 
 const SUBMODULES: Doubt = {
   what: 'the repository has submodules, such as a theme, and the binding admits none',
-  remedy: 'Add a [[source.submodule]] with path, origin and ref for each: docs/sources.md.',
+  remedy: 'Add a [[source.submodule]] with path, origin and ref for each: docs/guides/sources.md.',
 };
 
 /** The package.json of a site may name a main file, or start a server for development. */

@@ -54,7 +54,7 @@ export function bindingText(
   const text = paragraphs([
     comment(
       `What ${target} is granted on this machine: its source, its programs, its state, its ports.\nWritten by ` +
-        'idunn init; all fields: docs/binding.md. Read again by every idunn plan and idunn up.',
+        'idunn init; all fields: docs/reference/binding.md. Read again by every idunn plan and idunn up.',
     ),
     [
       'schema = "idunn.binding/v1"',
@@ -73,7 +73,7 @@ export function bindingText(
           '# The only programs that steps may start. Steps run on this machine, never as root.',
           ...(registries.length === 0
             ? []
-            : [`# They download from ${registries.join(', ')}. To allow only that, see docs/runners.md.`]),
+            : [`# They download from ${registries.join(', ')}. To allow only that, see docs/guides/builds.md.`]),
           '[runner.build]',
           'kind = "host-native"',
           `allowed_programs = { ${programs.map(([name, file]) => `${keyOf(name)} = ${quoted(file)}`).join(', ')} }`,
@@ -145,7 +145,7 @@ const SLOW_START = [
 ].join('\n');
 
 const SITE_WORKLOAD = [
-  '# Idunn serves the files behind [route]. For a web server of your own, see docs/static.md.',
+  '# Idunn serves the files behind [route]. For a web server of your own, see docs/guides/static.md.',
   '[workload]',
   'driver = "static-release"',
 ].join('\n');
@@ -156,7 +156,7 @@ function postgresText(service: Proposal | null): string | null {
     '',
     `# Idunn's own URL of the server, which no program sees. idunn postgres setup ${service.target} stores it.`,
     'postgres = { secret = "postgres" }',
-    '# A migration runs first on a copy, and then after a backup: docs/postgres.md.',
+    '# A migration runs first on a copy, and then after a backup: docs/guides/postgres.md.',
     'transition = "migrate"',
     ...(service.postgres.overlap
       ? [
@@ -171,7 +171,7 @@ function postgresText(service: Proposal | null): string | null {
 function migrationsText(proposal: AnyProposal): string {
   if (proposal.kind === 'static' || (proposal.migrations ?? proposal.releaseCommand) === undefined) return '';
   const line = proposal.migrations === 'own' ? 'backup_on_deploy = true' : 'transition = "migrate"';
-  return `\n# A new release starts only after a backup, which comes back if it fails: docs/migrations.md.\n${line}`;
+  return `\n# A new release starts after a backup, which comes back if it fails: docs/guides/migrations.md.\n${line}`;
 }
 
 function workloadText(
@@ -180,7 +180,7 @@ function workloadText(
 ): string | null {
   const lines = [
     ...(image === undefined ? [] : ['driver = "container"']),
-    ...(user === undefined ? [] : ['# Whom the program runs as: docs/root-mode.md.', `user = ${quoted(user)}`]),
+    ...(user === undefined ? [] : ['# Whom the program runs as: docs/guides/isolation.md.', `user = ${quoted(user)}`]),
     ...(alternate === undefined ? [] : [`alternate_user = ${quoted(alternate)}`]),
     ...(singleProcess
       ? [

@@ -3,7 +3,9 @@ import { comment, paragraphs, quoted } from './toml.ts';
 /** Renders a personal fleet. Everything is in one directory, unless `runtime` or `releases` is absolute. */
 export function fleetText(id: string, runtime: string, releases = 'releases'): string {
   return paragraphs([
-    comment('A fleet: the targets that one daemon manages. Written by idunn init; all fields: docs/fleet.md.'),
+    comment(
+      'A fleet: the targets that one daemon manages. Written by idunn init; all fields: docs/reference/fleet.md.',
+    ),
     `schema = "idunn.fleet/v1"\n# Part of every signed message; never change it.\nid = ${quoted(id)}`,
     [
       '# Directories for records and keys, sockets, sealed releases, logs and the cache.',

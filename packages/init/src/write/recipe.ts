@@ -33,7 +33,7 @@ export function recipeText(proposal: AnyProposal, prefix: string): string {
   return paragraphs([
     comment(
       `How ${target} is built and what it needs. The operator's binding must grant each need.\nWritten by idunn ` +
-        'init from what it found here: read it, correct it, commit it. All fields: docs/recipe.md.',
+        'init from what it found here: read it, correct it, commit it. All fields: docs/reference/recipe.md.',
     ),
     `schema = "idunn.recipe/v1"\n# The name in every command: idunn up ${target}.\ntarget = ${quoted(target)}`,
     programs.length === 0

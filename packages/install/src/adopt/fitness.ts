@@ -31,7 +31,10 @@ export function whyUnfit(unit: UnitName, properties: Properties, activeDependent
     return unsupported(`${name} is transient: once stopped, it could not be brought back.`, 'Give it a unit file.');
   }
   if (RootDirectory !== '' || RootImage !== '') {
-    return unsupported(`${name} runs in a root directory of its own.`, 'Move it by hand: see docs/your-service.md.');
+    return unsupported(
+      `${name} runs in a root directory of its own.`,
+      'Move it by hand: see docs/tutorial/first-service.md.',
+    );
   }
   if (activeDependents.length === 0) return null;
   return unsupported(
@@ -67,8 +70,8 @@ const NOT_CARRIED: readonly (readonly [property: string, unset: RegExp, remedy: 
   ['ExecStop', /^$/, 'Idunn stops a program with SIGTERM.'],
   ['MemoryMax', /^(?:infinity)?$/, 'Set limits.memory_bytes in the binding.'],
   ['SupplementaryGroups', /^$/, 'The program gets only its own group and state.group of the binding.'],
-  ['LoadCredential', /^(?:\[unprintable\])?$/, 'Give the files as secrets: see docs/secrets.md.'],
-  ['ProtectSystem', /^(?:no)?$/, 'Idunn separates programs by users, not by mounts: see docs/root-mode.md.'],
+  ['LoadCredential', /^(?:\[unprintable\])?$/, 'Give the files as secrets: see docs/guides/secrets.md.'],
+  ['ProtectSystem', /^(?:no)?$/, 'Idunn separates programs by users, not by mounts: see docs/guides/isolation.md.'],
 ];
 
 export const doubtsOfUnit = ({ properties }: Service): readonly Doubt[] =>

@@ -16,9 +16,9 @@ const DRIVERS = [
   { driver: 'systemd', names: ['systemctl'], binding: 'workload.driver = "systemd"', page: 'systemd', root: true },
   { driver: 'container', names: ['podman', 'docker'], binding: 'workload.driver = "container"', page: 'containers' },
   { driver: 'nomad', names: ['nomad'], binding: 'workload.driver = "nomad"', page: 'nomad' },
-  { driver: 'haproxy', names: ['haproxy'], binding: 'route.driver = "haproxy"', page: 'haproxy' },
-  { driver: 'nginx', names: ['nginx'], binding: 'route.driver = "nginx"', page: 'nginx' },
-  { driver: 'nftables', names: ['nft'], binding: 'route.firewall = true', page: 'firewall', root: true },
+  { driver: 'haproxy', names: ['haproxy'], binding: 'route.driver = "haproxy"', page: 'proxies' },
+  { driver: 'nginx', names: ['nginx'], binding: 'route.driver = "nginx"', page: 'proxies' },
+  { driver: 'nftables', names: ['nft'], binding: 'route.firewall = true', page: 'server', root: true },
 ];
 
 export async function driverOffers(isRoot: boolean, path: string = PLACES): Promise<readonly DriverOffer[]> {
@@ -26,7 +26,7 @@ export async function driverOffers(isRoot: boolean, path: string = PLACES): Prom
   for (const { driver, names, binding, page } of DRIVERS.filter(({ root }) => isRoot || root !== true)) {
     const files = names.flatMap((name) => path.split(delimiter).map((place) => join(place, name)));
     const program = files[(await Promise.all(files.map((file) => exists(file)))).indexOf(true)];
-    if (program !== undefined) offers.push({ driver, program, binding, page: `docs/${page}.md` });
+    if (program !== undefined) offers.push({ driver, program, binding, page: `docs/guides/${page}.md` });
   }
   return offers;
 }

@@ -93,7 +93,7 @@ export const daemonErrors = entries({
   }),
   'request-invalid': userFinal({
     reason: 'The request does not have the shape that the API documents.',
-    remedy: 'Correct the named fields; docs/json.md describes each request.',
+    remedy: 'Correct the named fields; docs/reference/json.md describes each request.',
   }),
   'runtime-directory-volatile': userFinal({
     reason: 'The runtime directory is wiped when its user logs out, and running programs would lose their sockets.',

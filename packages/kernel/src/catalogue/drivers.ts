@@ -98,7 +98,7 @@ export const driversErrors = entries({
   }),
   'launch-slot-unknown': userFinal({
     reason: 'The launch contract names a slot that this activation cannot fill.',
-    remedy: 'Correct the slot in the recipe; docs/recipe.md lists what each slot needs.',
+    remedy: 'Correct the slot in the recipe; docs/reference/recipe.md lists what each slot needs.',
   }),
   'workload-path-closed': userRetryable({
     reason: 'The user of the workload cannot reach what its program needs.',
@@ -174,7 +174,7 @@ export const driversErrors = entries({
   'channel-not-listening': userRetryable({
     reason: 'The program does not listen on the socket of its activation.',
     remedy:
-      'Embed @idunn/workload, or listen on channel.sock as docs/workload-protocol.md says; idunn logs TARGET shows more.',
+      'Embed @idunn/workload, or listen on channel.sock as docs/reference/workload-protocol.md says; idunn logs TARGET shows more.',
   }),
   'channel-foreign-listener': userFinal({
     reason: 'The activation socket belongs to another process than the one that was started.',
@@ -190,7 +190,7 @@ export const driversErrors = entries({
   }),
   'channel-proof-failed': userFinal({
     reason: 'The program did not prove that it holds the key of its activation.',
-    remedy: 'Run idunn up again; if this repeats, the program does not follow docs/workload-protocol.md.',
+    remedy: 'Run idunn up again; if this repeats, the program does not follow docs/reference/workload-protocol.md.',
   }),
   'channel-closed': systemRetryable({
     reason: 'The connection to the program is closed.',

@@ -39,7 +39,8 @@ export const kernelErrors = entries({
   }),
   'envelope-too-large': systemFinal({
     reason: 'A signed message is larger than its limit.',
-    remedy: 'Make the message shorter in the program that sent it; the limits are in docs/workload-protocol.md.',
+    remedy:
+      'Make the message shorter in the program that sent it; the limits are in docs/reference/workload-protocol.md.',
   }),
   'envelope-not-signed': userFinal({
     reason: 'A signed message lacks a valid signature of a key that had to sign it.',

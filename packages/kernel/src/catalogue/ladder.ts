@@ -236,7 +236,7 @@ export const ladderErrors = entries({
   }),
   'ladder-not-named': userFinal({
     reason: 'The fleet names no ladder for the daemon to show.',
-    remedy: 'Add a [ladder] table with file = "ladder.yaml" to fleet.toml; docs/ladder.md describes the file.',
+    remedy: 'Add a [ladder] table with file = "ladder.yaml" to fleet.toml; docs/guides/ladder.md describes the file.',
   }),
   'ladder-not-read': systemFinal({
     reason: 'The command that reads the ladder for the daemon gave no answer.',
@@ -244,7 +244,7 @@ export const ladderErrors = entries({
   }),
   'place-missing': userFinal({
     reason: 'The slot’s platform or data location is not configured.',
-    remedy: 'Add it to the places file; docs/ladder.md describes it.',
+    remedy: 'Add it to the places file; docs/guides/ladder.md describes it.',
   }),
   'data-shared': userFinal({
     reason: 'Two slots share a data location, so a copy would overwrite its source.',
@@ -260,7 +260,7 @@ export const ladderErrors = entries({
   }),
   'fleet-refused': userFinal({
     reason: 'The fleet’s daemon refused the request.',
-    remedy: 'The reason names its own code; docs/errors.md has its remedy.',
+    remedy: 'The reason names its own code; docs/reference/errors.md has its remedy.',
   }),
   'source-not-for-fleet': userFinal({
     reason: 'A fleet takes builds by their digest, each for one target.',

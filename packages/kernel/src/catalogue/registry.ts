@@ -11,7 +11,7 @@ export const registryErrors = entries({
   }),
   'package-too-large': userFinal({
     reason: 'A package has more bytes, layers, files or referrers than Idunn accepts.',
-    remedy: 'Leave out what the service does not need. docs/packages.md lists the limits.',
+    remedy: 'Leave out what the service does not need. docs/guides/packages.md lists the limits.',
   }),
   'package-mismatch': userFinal({
     reason: 'The binding asks for other artifacts than the package holds.',

@@ -30,7 +30,8 @@ const REMEDY = 'Correct each listed line of the ladder file; idunn ladder check 
 
 /** The catalogue's remedies for these codes refer to other files. */
 const REMEDIES: Readonly<Partial<Record<Code, string>>> = {
-  'unknown-field': 'Remove the field or correct its spelling; docs/ladder.md lists every field of a ladder file.',
+  'unknown-field':
+    'Remove the field or correct its spelling; docs/reference/ladder.md lists every field of a ladder file.',
   'production-unguarded': 'Say guarded: true, or give the slot the role that it really has.',
   'ladder-version-unknown': 'Say apiVersion: idunn.ladder/v1, or read the file with the version of Idunn it is for.',
 };

@@ -3,8 +3,8 @@ import { expectedSchema } from '@idunn/readiness';
 import { z } from 'zod';
 
 /**
- * The launch document of docs/workload-protocol.md, restricted for an observer: no state, no endpoint, no other
- * observer.
+ * The launch document of docs/reference/workload-protocol.md, restricted for an observer: no state, no endpoint, no
+ * other observer.
  */
 const launchSchema = z.strictObject({
   header: headerSchema,

@@ -8,7 +8,10 @@ const challenge = z.string().regex(/^[0-9a-f]{64}$/);
 const helloSchema = z.strictObject({ header: headerSchema, challenge });
 const welcomeSchema = z.strictObject({ header: headerSchema, counterChallenge: challenge });
 
-/** The channel of docs/workload-protocol.md for a program without state: the proof of both keys, then presences. */
+/**
+ * The channel of docs/reference/workload-protocol.md for a program without state: the proof of both keys, then
+ * presences.
+ */
 export interface Channel {
   accept(socket: Socket): void;
   /** Sends a presence on the channel, while one is open. */

@@ -1,4 +1,4 @@
-/** docs/dependencies.md gives the meaning of each kind. */
+/** docs/guides/dependencies.md gives the meaning of each kind. */
 export type DependencyKind = 'bootstrap' | 'required' | 'optional' | 'shared-infrastructure' | 'private' | 'external';
 
 interface Address {

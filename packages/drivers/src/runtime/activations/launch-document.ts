@@ -34,7 +34,9 @@ export interface Minted {
   readonly authorityKey: SigningKey;
 }
 
-/** The launch document `idunn.launch/v1` of docs/workload-protocol.md. It names secrets and never holds one. */
+/**
+ * The launch document `idunn.launch/v1` of docs/reference/workload-protocol.md. It names secrets and never holds one.
+ */
 export function launchDocument(minted: Minted): JsonObject {
   const { activation, request, observer, probe, socket, audience, authorityKey } = minted;
   const { state, launch } = request;

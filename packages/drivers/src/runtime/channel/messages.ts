@@ -5,7 +5,7 @@ const challenge = z.string().regex(/^[0-9a-f]{64}$/);
 const header = headerSchema;
 const epoch = z.int().nonnegative();
 
-/** The messages that a program sends besides presence; see docs/workload-protocol.md. */
+/** The messages that a program sends besides presence; see docs/reference/workload-protocol.md. */
 export const WORDS = {
   proof: z.strictObject({ header, challenge, counterChallenge: challenge, pid: z.int().positive() }),
   echoed: z.strictObject({ header, nonces: z.record(z.string().max(256), z.string().max(256).nullable()) }),

@@ -17,8 +17,8 @@ export interface RecalledStart {
 }
 
 /**
- * The interface that each workload driver implements; see docs/drivers.md. The picked methods are passed to the engine
- * unchanged.
+ * The interface that each workload driver implements; see docs/contributing/drivers.md. The picked methods are passed
+ * to the engine unchanged.
  */
 export interface Supervisor<Handle extends DriverHandle = DriverHandle>
   extends Pick<WorkloadPort<Handle>, 'find' | 'running' | 'observe' | 'stop' | 'watch' | 'subscribe' | 'lastExit'>,

@@ -1,4 +1,4 @@
-/** The example of docs/drivers.md. It is not safe against a crash within `start`. */
+/** The example of docs/contributing/drivers.md. It is not safe against a crash within `start`. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -167,8 +167,8 @@ function createToy(options: WorkloadDriverOptions): Supervisor<ToyHandle> {
 
 supervisorContract('toy', createToy, (identity) => ({ ...identity, startTime: '0' }));
 
-test('docs/drivers.md quotes this file and describes each of its methods', () => {
-  const page = fs.readFileSync(new URL('../../../../../docs/drivers.md', import.meta.url), 'utf8');
+test('docs/contributing/drivers.md quotes this file and describes each of its methods', () => {
+  const page = fs.readFileSync(new URL('../../../../../docs/contributing/drivers.md', import.meta.url), 'utf8');
   const source = fs.readFileSync(import.meta.filename, 'utf8');
   const quoted = /```ts\n([^]+?)```/.exec(page)?.[1] ?? assert.fail('the page has no example');
   for (const line of quoted.split('\n')) assert.ok(/^ *\/\//.test(line) || source.includes(`\n${line}\n`), line);

@@ -1,4 +1,4 @@
-/** The lease row and its nonce, as docs/workload-protocol.md has them. */
+/** The lease row and its nonce, as docs/reference/workload-protocol.md has them. */
 export const CREATE_TABLES = `
   CREATE TABLE IF NOT EXISTS idunn_lease (
     id INTEGER PRIMARY KEY CHECK (id = 1),

@@ -24,7 +24,7 @@ test('a rule against user namespaces is told by its name, with the way out', () 
     const { reason, remedy } = unable({ ...failure, said, setting: ruled(UBUNTU, '1') });
     assert.match(reason, /Ubuntu’s rule kernel\.apparmor_restrict_unprivileged_userns=1/);
     assert.ok(reason.includes(said));
-    assert.match(remedy, /AppArmor profile, as docs\/runners\.md shows/);
+    assert.match(remedy, /AppArmor profile, as docs\/guides\/builds\.md shows/);
   }
   const said = 'bwrap: No permissions to create new namespace';
   const old = unable({ ...failure, said, setting: ruled('kernel.unprivileged_userns_clone', '0') });

@@ -9,7 +9,7 @@ const RULES = [
     name: 'kernel.apparmor_restrict_unprivileged_userns',
     bars: '1',
     whose: 'Ubuntu’s rule',
-    remedy: 'Give bwrap an AppArmor profile, as docs/runners.md shows, or run Idunn as root.',
+    remedy: 'Give bwrap an AppArmor profile, as docs/guides/builds.md shows, or run Idunn as root.',
   },
   {
     name: 'kernel.unprivileged_userns_clone',

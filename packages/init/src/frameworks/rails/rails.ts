@@ -91,6 +91,6 @@ const NEEDS_HTTPS: Doubt = {
 function credentials(facts: Facts): readonly Doubt[] {
   const used = evidence(sources(facts), /^[^#\n]*(?:application\.credentials\b|require_master_key\s*=\s*true)/m);
   if (used === null) return [];
-  const remedy = 'Give the content of config/master.key as the secret RAILS_MASTER_KEY: docs/secrets.md.';
+  const remedy = 'Give the content of config/master.key as the secret RAILS_MASTER_KEY: docs/guides/secrets.md.';
   return [{ what: `${used.where} needs the key of the encrypted credentials`, remedy }];
 }

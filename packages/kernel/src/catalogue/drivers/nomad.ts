@@ -3,7 +3,8 @@ import { entries, systemFinal, userFinal } from '../entry.ts';
 export const nomadErrors = entries({
   'nomad-request-refused': userFinal({
     reason: 'Nomad answered a request with an error.',
-    remedy: 'Check [nomad] in fleet.toml or agent.toml. After a 403, give the token the policy in docs/nomad.md.',
+    remedy:
+      'Check [nomad] in fleet.toml or agent.toml. After a 403, give the token the policy in docs/guides/nomad.md.',
   }),
   'nomad-node-unusable': userFinal({
     reason: 'The Nomad node of this machine cannot take an allocation.',

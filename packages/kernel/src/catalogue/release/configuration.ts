@@ -12,7 +12,7 @@ export const configurationErrors = entries({
   'unknown-field': userFinal({
     reason: 'A file has a field that its schema does not know.',
     remedy:
-      'Remove the field or correct its spelling; docs/recipe.md, docs/binding.md and docs/fleet.md list every field.',
+      'Remove the field or correct its spelling; docs/reference/recipe.md, docs/reference/binding.md and docs/reference/fleet.md list every field.',
   }),
   'missing-field': userFinal({
     reason: 'A file lacks a field that its schema requires.',

@@ -159,8 +159,8 @@ function NoLadder() {
       </p>
       <pre>{EXAMPLE(fleet?.fleet ?? '')}</pre>
       <p>
-        Name the ladder at the end of <code>fleet.toml</code>, and look again. <code>docs/ladder.md</code> has every
-        field.
+        Name the ladder at the end of <code>fleet.toml</code>, and look again. <code>docs/guides/ladder.md</code> has
+        every field.
       </p>
       <pre>{'[ladder]\nfile = "ladder.yaml"'}</pre>
     </section>

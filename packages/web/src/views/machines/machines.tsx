@@ -33,7 +33,7 @@ export default function Machines() {
       {!fleet.region && (
         <p className="muted">
           This machine is in no region, so no other takes its services over. <code>idunn region init</code> makes one;
-          see <code>docs/region.md</code>.
+          see <code>docs/guides/region.md</code>.
         </p>
       )}
     </>
