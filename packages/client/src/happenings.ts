@@ -191,6 +191,7 @@ const CAUSES: Body = {
   died: 'the process exited',
   failed: 'the process failed',
   'process-ended': 'one of its further processes ended',
+  'node-lost': 'its node stopped answering',
   rebooted: 'the machine rebooted',
   stranded: 'it served without an admission',
 };

@@ -4,7 +4,14 @@ import { decide as decideStep } from '../decisions/decide.ts';
 import { decideContinuity as decideContinuityStep } from '../decisions/restart/continuity.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
 import { isFurther, targetOf } from '../model/replica-name.ts';
-import { type EngineOptions, type EnginePorts, type FleetPorts, fleetPortsOf } from '../ports/engine-ports.ts';
+import { isCluster } from '../ports/capabilities.ts';
+import {
+  type EngineOptions,
+  type EnginePorts,
+  type FleetPorts,
+  fleetPortsOf,
+  machineFor,
+} from '../ports/engine-ports.ts';
 import { MachineSilent } from '../ports/machine-link.ts';
 import { scaleOf } from '../records/scale.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
@@ -130,7 +137,8 @@ export function createEngine(
     },
     fault: (fault, target) =>
       fault instanceof MachineSilent ? machines.named(fault.machine)?.missed() : options.onFault?.(fault, target),
-    takenPorts: (except) => [...actors.values()].filter(({ target }) => target !== except).flatMap(portsOf),
+    takenPorts: (except) =>
+      [...actors.values()].filter(({ target }) => target !== except && !isInCluster(target)).flatMap(portsOf),
     building: (kind, target, work) =>
       kind === 'materialize' || kind === 'seal' ? collections.build(target, work) : work(),
     turned: (target) => {
@@ -197,6 +205,8 @@ export function createEngine(
   /** The actor of a removed target stays idle, ready for the next deployment under its name. */
   const isRecorded = (target: string): boolean => (actors.get(target)?.record ?? null) !== null;
 
+  const isInCluster = (target: string): boolean => isCluster(machineFor(ports, target));
+
   function machineChanged(machine: string, there: readonly { target: string }[], anew: boolean): void {
     for (const { target } of there) wakeActor(core, actorOf(target), anew);
     verdicts.look();
@@ -218,7 +228,8 @@ export function createEngine(
     const one = (name: string): Promise<TargetView> =>
       targetView(replicas.coreOf(name), actors.get(name) ?? null, name);
     const first = { ...(await one(target)), ...(await rollouts.atWork(target)) };
-    const view = await withReplicas(first, scaleOf(actors.get(target)?.record?.value), one);
+    const scale = scaleOf(actors.get(target)?.record?.value);
+    const view = isInCluster(target) ? first : await withReplicas(first, scale, one);
     const scheduled = await jobs.views(actors.get(target));
     return scheduled.length === 0 ? view : { ...view, jobs: scheduled };
   }

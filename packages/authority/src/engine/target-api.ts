@@ -1,4 +1,5 @@
 import type { IncarnationStatus, JobStatus, TargetStatus } from '@idunn/schemas';
+import type { PodSetReport } from '../ports/pod-port.ts';
 import type { WaitNote } from './actor/wait-note.ts';
 import type { RolloutView } from './rollout/rollouts-api.ts';
 import type { EngineView } from './views/view.ts';
@@ -18,11 +19,14 @@ type AddedByDaemon =
   | 'runsAs';
 
 /** One target, as `idunn.status/v1` carries it. */
-export interface TargetView extends EngineView<Omit<TargetStatus, AddedByDaemon | 'asked' | 'transaction' | 'staged'>> {
+export interface TargetView
+  extends EngineView<Omit<TargetStatus, AddedByDaemon | 'asked' | 'transaction' | 'staged' | 'pods'>> {
   // The schema lets an older daemon leave out `asked` and `actor`.
   readonly asked: EngineView<Required<TargetStatus>['asked']>;
   readonly transaction: (EngineView<NonNullable<TargetStatus['transaction']>> & { readonly actor: string }) | null;
   readonly staged?: RolloutView;
+  /** The pods of the admitted activation. Absent on a machine, and while they cannot be seen. */
+  readonly pods?: PodSetReport;
 }
 
 export type IncarnationView = EngineView<IncarnationStatus>;

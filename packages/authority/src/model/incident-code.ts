@@ -33,6 +33,7 @@ export const INCIDENT_CODES = [
   'offsite-overdue',
   'offsite-second-machine',
   'operator-required',
+  'pods-not-gone',
   'policy-unreadable',
   'postgres-writers-differ',
   'presence-lapsed',
@@ -46,6 +47,7 @@ export const INCIDENT_CODES = [
   'release-files-added',
   'release-revoked',
   'removal-incomplete',
+  'replicas-missing',
   'restart-overdue',
   'restarted-too-often',
   'restore-unfinished',
@@ -72,7 +74,7 @@ export type IncidentCode = (typeof INCIDENT_CODES)[number];
 
 /** For each incident that prevents observation, the incidents that Idunn then cannot confirm as ended (I10). */
 const HIDES: { readonly [code in IncidentCode]?: readonly IncidentCode[] } = {
-  'admitted-unjudged': ['admitted-process-lost', 'presence-lapsed', 'process-down'],
+  'admitted-unjudged': ['admitted-process-lost', 'presence-lapsed', 'process-down', 'replicas-missing'],
   'agent-silent': [
     'admitted-process-lost',
     'claim-unreadable',
@@ -82,7 +84,9 @@ const HIDES: { readonly [code in IncidentCode]?: readonly IncidentCode[] } = {
     'lease-row-unreadable',
     'presence-lapsed',
     'process-down',
+    'pods-not-gone',
     'release-altered',
+    'replicas-missing',
     'restarted-too-often',
     'unrecorded-process',
   ],

@@ -18,6 +18,9 @@ export interface PastSilence {
 /** What the engine knows of another machine. Times are on the daemon's monotonic clock. */
 export interface MachineEvidence {
   readonly name: string;
+  readonly isCluster?: true;
+  /** Why the link is down, if it can tell. */
+  readonly because?: string | undefined;
   /** `late`: the agent counts as attached, but a call went unanswered. `invited`: no agent has joined. */
   readonly standing: 'attached' | 'late' | 'silent' | 'invited' | 'removed' | 'destroyed';
   /** When the machine entered its current `standing`. */

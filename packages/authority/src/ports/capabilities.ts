@@ -8,6 +8,8 @@ interface JoinCapabilities {
   readonly runsCompanions: boolean;
   readonly runsJobs: boolean;
   readonly checksReleases?: boolean;
+  /** One activation is a set of pods, which a cluster keeps running. */
+  readonly runsPods?: boolean;
 }
 
 export type DriverCapabilities = WorkloadCapabilities & RouteCapabilities & JoinCapabilities;
@@ -21,6 +23,8 @@ export const DEFAULT_CAPABILITIES: DriverCapabilities = {
   runsCompanions: true,
   runsJobs: true,
 };
+
+export const isCluster = ({ workload }: Pick<MachinePorts, 'workload'>): boolean => workload.scale !== undefined;
 
 export function capabilitiesFor(
   ports: FleetPorts,
@@ -36,9 +40,12 @@ export function capabilitiesFor(
     runsCompanions: workload.startCompanion !== undefined,
     runsJobs: jobs !== undefined,
     checksReleases: release.check !== undefined,
+    ...(isCluster({ workload }) && { runsPods: true }),
   };
 }
 
 /** The columns of the table of combinations that hold for a machine. Only an agent on Windows cannot gate a start. */
-export const placesOf = ({ link, workload }: MachinePorts): readonly TargetPlace[] =>
-  link === undefined ? [] : placesOfAgent(workload.capabilities?.canGate === false ? 'windows' : 'linux');
+export function placesOf({ link, workload }: MachinePorts): readonly TargetPlace[] {
+  if (isCluster({ workload })) return ['cluster'];
+  return link === undefined ? [] : placesOfAgent(workload.capabilities?.canGate === false ? 'windows' : 'linux');
+}

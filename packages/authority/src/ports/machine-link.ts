@@ -1,11 +1,11 @@
 export type MachineStanding =
   | { readonly kind: 'attached'; readonly bootId: string }
   /** `sinceMs` is on the daemon's monotonic clock. It is never earlier than the time when the hub started listening. */
-  | { readonly kind: 'silent'; readonly sinceMs: number; readonly invited?: true }
+  | { readonly kind: 'silent'; readonly sinceMs: number; readonly invited?: true; readonly because?: string }
   /** `destroyed`: an operator declared that nothing runs there any more. */
   | { readonly kind: 'removed'; readonly destroyed: boolean };
 
-/** The connection to the agent of another machine. */
+/** The connection to the agent of another machine, or to the API server of a cluster. */
 export interface MachineLink {
   standing(): MachineStanding;
   /** Calls the listener on each change and on each new session. Events may have been lost before a new session. */

@@ -17,6 +17,8 @@ export interface PodSetReport {
   readonly pods: readonly PodReport[];
   /** Why the set cannot create a pod, such as a quota. */
   readonly reason?: string;
+  /** A node that does not answer, and has a pod of the activation that the cluster does not replace by itself. */
+  readonly lost?: string;
 }
 
 /**

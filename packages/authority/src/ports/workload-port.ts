@@ -44,6 +44,8 @@ export interface LaunchRequest {
   readonly start: StartKind;
   /** How many pods the set starts with. Only a driver with `scale` gets it. */
   readonly replicas?: number;
+  /** How many of them must pass before the first presence. Defaults to all. */
+  readonly leastReady?: number;
 }
 
 /** A private run of a sealed release on a copy of the state, without route, lease and network. */

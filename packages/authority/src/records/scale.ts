@@ -24,6 +24,6 @@ export type ReplicaCount = z.infer<typeof scaleSchema>;
 /** The outcome that a command will have once every replica has followed. */
 export const heldOutcomeSchema = z.enum(['admitted', 'restored', 'unchanged', 'done']);
 
-const SINGLE: ReplicaCount = { count: 1, bound: 1, highest: 1 };
+export const SINGLE: ReplicaCount = { count: 1, bound: 1, highest: 1 };
 
 export const scaleOf = (target: { readonly scale?: ReplicaCount } | undefined): ReplicaCount => target?.scale ?? SINGLE;

@@ -168,7 +168,7 @@ export const transactionSchema = z.strictObject({
      */
     z.strictObject({
       kind: z.literal('continuity'),
-      cause: z.enum(['died', 'failed', 'rebooted', 'stranded', 'process-ended']),
+      cause: z.enum(['died', 'failed', 'rebooted', 'stranded', 'process-ended', 'node-lost']),
     }),
   ]),
   /** An operator's request to end the transaction. It is durable before anything is undone. */

@@ -32,8 +32,8 @@ export const machinesErrors = entries({
     remedy: 'See in docs/guides/machines.md what works through an agent.',
   }),
   'agent-silent': systemRetryable({
-    reason: 'The agent of the target’s machine does not answer.',
-    remedy: 'Look at that machine’s network and its agent.',
+    reason: 'The agent of the target’s machine, or the API server of its cluster, does not answer.',
+    remedy: 'Look at that machine’s network and its agent. For a cluster, run idunn doctor.',
   }),
   'machine-not-joined': userFinal({
     reason: 'The target’s machine was invited, and no agent has joined.',

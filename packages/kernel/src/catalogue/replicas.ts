@@ -1,4 +1,4 @@
-import { entries, userFinal } from './entry.ts';
+import { entries, userFinal, userRetryable } from './entry.ts';
 
 export const replicasErrors = entries({
   'replicas-unsupported': userFinal({
@@ -12,6 +12,14 @@ export const replicasErrors = entries({
   'nothing-to-scale': userFinal({
     reason: 'Nothing of the target is admitted.',
     remedy: 'Run idunn up TARGET first, or set replicas in its binding.',
+  }),
+  'replicas-missing': userRetryable({
+    reason: 'Fewer pods are ready than the target should have.',
+    remedy: 'See idunn status for the reason of each pod, and idunn logs for its output. The cluster keeps trying.',
+  }),
+  'pods-not-gone': userRetryable({
+    reason: 'A pod was deleted, and its node has not confirmed that it has ended.',
+    remedy: 'Bring the node back. If it is off for good, remove it with kubectl delete node.',
   }),
   'replica-failed': userFinal({
     reason: 'A replica did not start, so the command stopped there.',

@@ -83,6 +83,8 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'migration-unsupported': 'these courses migrate nothing; choose.test.ts reaches it',
   'nothing-to-scale': 'the answer to a scale; scaling.test.ts reaches it',
   'replica-failed': 'these courses have one replica; scaling.test.ts reaches it',
+  'replicas-missing': 'these courses have no cluster; cluster/continuity.test.ts reaches it',
+  'pods-not-gone': 'these courses have no cluster; cluster/commands.test.ts reaches it',
   'replicas-in-the-way': 'these courses have one replica; scaling.test.ts reaches it',
   'replicas-unsupported': 'the answer to a scale; scaling.test.ts reaches it',
   'no-rollout': 'these courses have no stages; rollouts.test.ts reaches it',

@@ -12,6 +12,7 @@ import { migrateWithOverlap } from '../migration/overlap.ts';
 import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
+import { setSizeOf } from '../replicas/count.ts';
 import { hasUnrehearsedBuild, pauseReplicas } from '../replicas/pausing.ts';
 import { passStages } from '../rollout/stages.ts';
 import { acceptState } from '../state/steps.ts';
@@ -83,7 +84,8 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   if (migration !== undefined) return yield* intendMigration(at, migration);
   if (state.phase === 'activation-issued' && stopsFirst(tx, e, plan)) return yield* prepareStop(at);
   const alone = tx.request.kind === 'continuity';
-  const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs: null, alone }, state.launch);
+  const size = setSizeOf(tx, e, plan);
+  const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs: null, alone, size }, state.launch);
   if (next.kind === 'spent') return issue(tx, e, subject);
   const { launch } = next;
   if (next.kind === 'warm') return enter({ phase: 'warming', subject, launch }, { foreignMs: ownStartMs(tx, e) });

@@ -8,7 +8,9 @@ import { observerAway } from '../checks/receipt.ts';
 import { otherThanLaunched } from '../checks/sealed.ts';
 import { isGated } from '../checks/strategy.ts';
 import { openRole } from '../database/roles.ts';
+import { describePods } from '../pods/report.ts';
 import { spend } from '../recovery/clearing.ts';
+import type { SetSize } from '../replicas/count.ts';
 import { isPast, LOOK_AGAIN_MS, overdue } from '../steps/deadline.ts';
 import { act, earliest, type Wait, wait } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence, isRunning, planOf, slotOf } from '../steps/evidence.ts';
@@ -32,6 +34,7 @@ interface LaunchContext {
   readonly muteAtMs: number | null;
   /** The launch needs no observer: its presence on the lease connection is enough. */
   readonly alone: boolean;
+  readonly size?: SetSize | undefined;
 }
 
 /** The result of one launch step, which the caller records. */
@@ -94,7 +97,7 @@ function* start(at: LaunchContext, launch: Extract<Launch, { step: 'minted' }>):
   // Look for the process before starting it, so that a launch whose record was lost is never started twice (I6).
   if (found.kind === 'unknown') return yield unseen(at, found.because);
   if (found.kind === 'absent') {
-    const effect = { kind: 'start', subject, document: launch.document } as const;
+    const effect = { kind: 'start', subject, document: launch.document, ...at.size } as const;
     if (yield* openRole(e, subject, launch.id, untilMs)) {
       const started = yield* outcomeOf(e, effect, { what: 'the start of the candidate', untilMs });
       if (started.ok) return yield fail(exited(launch.id));
@@ -151,7 +154,11 @@ function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): Fallible<Laun
   const untilMs = earliest([at.untilMs, isLate ? null : muteAtMs]);
   // Poll, because no event reports that a program has replaced itself.
   const lookMs = e.now.monotonicMs + (alone ? LOOK_AGAIN_MS / 5 : LOOK_AGAIN_MS);
-  return yield wait(...firstPresence(plan), { untilMs, wakeAtMs: earliest([lookMs, untilMs]) });
+  const [what, remedy] = firstPresence(plan);
+  return yield wait(e.pods?.kind === 'seen' ? `the cluster: ${describePods(e.pods.value)}` : what, remedy, {
+    untilMs,
+    wakeAtMs: earliest([lookMs, untilMs]),
+  });
 }
 
 /** Explains why a launch did not warm in time. */

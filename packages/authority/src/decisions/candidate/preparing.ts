@@ -101,7 +101,7 @@ export function* checkedPlan(
   if (plan.launch.jobs !== undefined && !can(e).runsJobs) {
     yield fail(refusal('join-unsupported', `The workload driver cannot run the jobs of ${tx.target}.`));
   }
-  yield* failOn(whyNotBesideReplicas(tx, e, plan));
+  if (e.boundTo === undefined) yield* failOn(whyNotBesideReplicas(tx, e, plan));
   const isAdmitted = admitted !== null && !isRevoked(e, admitted.build) && isSamePlan(plan, planOf(e, admitted.plan));
   // A restart on data with a different schema may be waiting for this deployment to migrate the data.
   if (isAdmitted && otherSecrets !== true && !asksForNewState(tx) && foreignRow(e, plan) === undefined)

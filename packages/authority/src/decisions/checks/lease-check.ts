@@ -8,7 +8,7 @@ import { DRAINING_LIMIT } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { whyForeign } from '../migration/cut.ts';
 import { leastEpoch } from '../region/home.ts';
-import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { can, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { judgeClaim } from './claim.ts';
 import { readRows } from './rows.ts';
 import { endIsProvable, endsFirst, isFencedByServer } from './strategy.ts';
@@ -157,6 +157,8 @@ export function unprovableEnd(
   e: DeployEvidence,
   replicas: readonly Pick<Replica, 'plan' | 'handle'>[],
 ): Refusal | null {
+  // A node confirms the end of each of its pods.
+  if (can(e).runsPods) return null;
   const odd = replicas.find((replica) => !endIsProvable(e, replica) && !isFencedByServer(planOf(e, replica.plan)));
   if (odd === undefined) return null;
   const { activation } = odd.handle;

@@ -8,6 +8,7 @@ import { checkFiles, recordWarning } from '../checks/release-files.ts';
 import { checksLeaseRow, handoverEndsFirst, handoverStandsAlone, standsAlone } from '../checks/strategy.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { endProcess } from '../recovery/clearing.ts';
+import { setSizeOf } from '../replicas/count.ts';
 import { firstPresenceUntilMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, isGone } from '../steps/evidence.ts';
@@ -45,7 +46,8 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
   if (checksFiles(h)) yield* awaitSealedFiles(h);
   // For a restart, the binding sets how long the program may take to send a presence.
   const muteAtMs = h.kind === 'restart' ? null : firstPresenceUntilMs(tx, handover, e, plan);
-  const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs, alone: handover.direction === 'back' }, launch);
+  const alone = handover.direction === 'back';
+  const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs, alone, size: setSizeOf(tx, e, plan) }, launch);
   if (next.kind === 'spent') return relaunch(h);
   if (next.kind === 'advanced') {
     const since = next.launch.step === 'current' ? { launchedAt: e.now } : {};

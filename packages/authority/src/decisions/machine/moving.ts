@@ -1,16 +1,18 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import { type AnyPlan, isStaticPlan, type Plan } from '@idunn/release';
+import { SINGLE, scaleOf } from '../../records/scale.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Persist } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 
-/** True if every process of the target is confirmed gone. The records of further replicas and of sites cannot move. */
+/** True if every process of the target is confirmed gone. The records of sites cannot move. */
 export const mayMove = (target: TargetRecord): boolean =>
   onDuty(target) === null &&
   target.restart === null &&
   target.draining.length === 0 &&
-  target.scale === undefined &&
+  // Only a `down` shows that the further replicas are gone too.
+  (scaleOf(target).highest === 1 || target.down !== undefined) &&
   target.flips === undefined;
 
 /** The commands that move a target to the machine of its binding. */
@@ -21,8 +23,8 @@ export const followsBinding = ({ request }: TransactionRecord): boolean =>
 export function whyNotMoved({ boundTo, target, machine: there }: DeployEvidence): Refusal | null {
   if (boundTo === undefined || mayMove(target)) return null;
   const { target: name, machine } = target;
-  const command = target.scale === undefined && target.flips === undefined ? 'down' : 'remove';
-  const isUnheard = there !== undefined && there.standing !== 'attached';
+  const command = target.flips === undefined ? 'down' : 'remove';
+  const isUnheard = there !== undefined && there.standing !== 'attached' && !there.isCluster;
   const lost = isUnheard ? ` If ${machine} is gone for good, run idunn machine remove ${machine} --destroyed.` : '';
   const remedy = `Run idunn ${command} ${name} first, or put ${machine} back in the binding.${lost}`;
   return refusal('machine-changed', `The binding of ${name} names ${boundTo}, and it is on ${machine}.`, { remedy });
@@ -55,8 +57,13 @@ export function whyNotThere(e: DeployEvidence, plan: AnyPlan): Refusal | null {
 
 /**
  * Moves the record to the plan's machine. The releases stay on the old machine, so none can be rolled back to any more.
+ * The binding's number of replicas applies again.
  */
-export function moved({ boundTo, target: { down } }: DeployEvidence, { machine }: Plan): Pick<Persist, 'target'> {
+export function moved(
+  { boundTo, target: { down, scale } }: DeployEvidence,
+  { machine }: Plan,
+): Pick<Persist, 'target'> {
   if (boundTo === undefined) return {};
-  return { target: { machine, retained: [], admissions: [], ...(down && { down: { ...down, last: null } }) } };
+  const forgotten = { ...(down && { down: { ...down, last: null } }), ...(scale && { scale: SINGLE }) };
+  return { target: { machine, retained: [], admissions: [], ...forgotten } };
 }

@@ -15,7 +15,24 @@ import { whyNotMoved } from './moving.ts';
 export const unheard = ({ machine }: Pick<CommonEvidence, 'machine'>): MachineEvidence | null =>
   machine === undefined || machine.standing === 'attached' ? null : machine;
 
-export function silenceOf({ name, standing }: MachineEvidence): Refusal & { code: 'agent-silent' | 'machine-removed' } {
+type Silence = Refusal & { code: 'agent-silent' | 'machine-removed' };
+
+function silenceOfCluster({ name, standing, because }: MachineEvidence): Silence {
+  if (standing === 'removed') {
+    const reason = `The fleet no longer has the cluster ${name}, and its pods may run on.`;
+    const remedy = `Put [cluster.${name}] back in fleet.toml.`;
+    return { ...refusal('machine-removed', reason, { remedy }), code: 'machine-removed' };
+  }
+  const reason = `Idunn cannot reach the cluster ${name}${inBrackets(because)}. Nothing was stopped or started there.`;
+  const remedy = 'Run idunn doctor, which tries the API server and the kubeconfig.';
+  return { ...refusal('agent-silent', reason, { remedy }), code: 'agent-silent' };
+}
+
+const inBrackets = (text: string | undefined): string => (text === undefined ? '' : ` (${text})`);
+
+export function silenceOf(machine: MachineEvidence): Silence {
+  const { name, standing, isCluster } = machine;
+  if (isCluster && standing !== 'destroyed') return silenceOfCluster(machine);
   if (standing !== 'removed' && standing !== 'destroyed') {
     const reason = `${name} is silent. Nothing was stopped or started there.`;
     const remedy = `Look at ${name}’s network and agent.`;
@@ -33,7 +50,8 @@ export function silenceOf({ name, standing }: MachineEvidence): Refusal & { code
 
 export function awaitMachine(machine: MachineEvidence): Wait {
   const { code, remedy } = silenceOf(machine);
-  return wait(`${machine.name}, which ${code === 'agent-silent' ? 'is silent' : 'was removed'}`, remedy);
+  const how = code === 'agent-silent' ? `is silent${inBrackets(machine.because)}` : 'was removed';
+  return wait(`${machine.name}, which ${how}`, remedy);
 }
 
 /**

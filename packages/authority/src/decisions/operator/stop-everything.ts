@@ -9,11 +9,12 @@ import { recordWarning } from '../checks/release-files.ts';
 import { endIsProvable, isFencedByServer } from '../checks/strategy.ts';
 import { lockOut, lockOutOf } from '../database/roles.ts';
 import { isForcedStop } from '../life/forced-stop.ts';
+import { awaitPodsGone } from '../pods/pods-gone.ts';
 import { awaitRequests, stopProcess } from '../recovery/clearing.ts';
 import { nextLookMs } from '../steps/deadline.ts';
 import { enter, type Persist, persist, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
-import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { answerTo, can, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, retryAfter, retryAtMs, retryForever, type Steps } from '../steps/steps.ts';
 
 /** The grace period for an unrecorded launch, whose plan is unknown. */
@@ -61,12 +62,14 @@ export function* stopEverything(
     if (!isAsked && pace === 'draining') yield* awaitRequests(tx, e, replica);
     const plan = planOf(e, replica.plan);
     const graceMs = plan.deadlines[pace === 'in-the-cut' && plan.state !== null ? 'relinquishMs' : 'stopMs'];
-    yield* stopProcess(e, launchOf(replica), plan, { wholeTree: endIsProvable(e, replica), graceMs });
+    const wholeTree = endIsProvable(e, replica) && !can(e).runsPods;
+    yield* stopProcess(e, launchOf(replica), plan, { wholeTree, graceMs });
     yield* lockOutStopped(tx, e, plan, replica.document.activation);
   }
   // A forced stop spares the candidate of a deployment that waits for the target.
   if (!isForcedStop(tx)) yield* stopUnrecorded(tx, e);
   if (empty !== null) yield* retryForever(e, empty, { what, untilMs: null });
+  if (can(e).runsPods) yield* awaitPodsGone(tx, e);
 }
 
 /**
@@ -78,6 +81,8 @@ function* lockOutStopped(tx: TransactionRecord, e: DeployEvidence, plan: Plan, a
   if (effect === null || (yield* bestEffort(e, effect, `PostgreSQL to lock out ${activation}`)) !== null) return;
   const stopped = answerTo(e, { kind: 'end-process', activation, handle: null, graceMs: 0 })?.outcome;
   if (stopped?.ok !== true || stopped.value.kind === 'unknown') return yield* lockOut(e, plan, activation);
+  // A pod on a lost node may still reach the server (K5).
+  if (can(e).runsPods && stopped.value.kind !== 'gone') return yield* lockOut(e, plan, activation);
   const warning = `${activation} has stopped, but PostgreSQL did not confirm that its login is closed.`;
   const later = tx.request.kind === 'remove' ? '' : ' The next idunn up closes it.';
   yield* recordWarning(tx, { warning: `${warning}${later}` });

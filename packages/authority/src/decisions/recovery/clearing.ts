@@ -1,12 +1,13 @@
 import type { Plan } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
-import { type Deployable, type Launch, launchOf } from '../../records/replica.ts';
+import { fencedMigration } from '../../records/migration.ts';
+import { type Deployable, type Launch, launchOf, type Replica } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isCandidate } from '../checks/retention.ts';
 import { agreedPosition } from '../checks/rows.ts';
-import { isFencedByServer, runsBeforeGrant, standsAlone } from '../checks/strategy.ts';
+import { endsFirst, isFencedByServer, runsBeforeGrant, standsAlone } from '../checks/strategy.ts';
 import { lockOut } from '../database/roles.ts';
 import { endOverlappingRun } from '../migration/overlap.ts';
 import { bindingFile, isPast } from '../steps/deadline.ts';
@@ -53,7 +54,10 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   // Targets with replicas use the built-in router, which counts only the requests of members that have left the route.
   const isCounted = !isShared || state.outcome !== undefined || isFurther(tx.target);
   // With overlap, the handover has not waited for the requests that were writing (I12).
-  if (isCounted || runsBeforeGrant(planOf(e, replica.plan))) yield* awaitRequests(tx, e, replica);
+  const waits = can(e).runsPods
+    ? maySetServe(tx, e, state, replica)
+    : isCounted || runsBeforeGrant(planOf(e, replica.plan));
+  if (waits) yield* awaitRequests(tx, e, replica);
   yield* endProcess(e, launch, planOf(e, replica.plan));
   yield* demote(e, replica, launch);
   // A rollback may bring the same incarnation back while its old process still drains.
@@ -61,6 +65,17 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   if (!isShared && !isBack) yield* withdrawExpected(e, replica);
   yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the activation directory to be removed');
   return persist({ ...state, leaving }, { clock: 'restart' });
+}
+
+/** A cluster counts no requests. So a set gets its whole drain time, unless it was deleted before the admission. */
+function maySetServe(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  { admitted }: StateOf<'draining'>,
+  old: Replica,
+): boolean {
+  if (tx.request.kind === 'continuity' && tx.request.cause === 'died') return false;
+  return !tx.stopsFirst && fencedMigration(tx) === undefined && !endsFirst(e, planOf(e, admitted.plan), [old]);
 }
 
 /** Waits for the open requests of a replica that has left the route, at most for its drain time. */

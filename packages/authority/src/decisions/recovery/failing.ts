@@ -1,6 +1,7 @@
 import { type Json, type Refusal, refusal } from '@idunn/kernel';
 import type { Deployable, Launch } from '../../records/replica.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { withPods } from '../pods/report.ts';
 import { conclude, type Decision, enter, type Persist, resultAbout } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence, slotOf } from '../steps/evidence.ts';
@@ -46,7 +47,8 @@ export function* abort(
  * Adds the candidate's last presence, probe and log lines to a refusal. This runs first, because the log is removed
  * with the activation. An unreadable log does not block the rollback (I7).
  */
-export function* withDiagnostics(e: DeployEvidence, launch: Launch, why: Refusal): Steps<Refusal> {
+export function* withDiagnostics(e: DeployEvidence, launch: Launch, cause: Refusal): Steps<Refusal> {
+  const why = withPods(cause, e.pods);
   const { word } = slotOf(e, launch.id);
   const about = { activation: launch.id, word: word.kind === 'seen' ? word.value : null, ...companionIn(why) };
   const effect = { kind: 'autopsy', ...about } as const;

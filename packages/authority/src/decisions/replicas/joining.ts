@@ -2,26 +2,17 @@ import { type Refusal, refusal } from '@idunn/kernel';
 import { type Plan, whyNotReplicated } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import type { Deployable } from '../../records/replica.ts';
-import { type ReplicaCount, scaleOf } from '../../records/scale.ts';
+import { scaleOf } from '../../records/scale.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { type Decision, enter, type Persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { type Fallible, fail } from '../steps/steps.ts';
+import { scaleUnder } from './count.ts';
 import { mayPauseReplicas, resumeReplicas } from './pausing.ts';
 
 /** Commands that end only once every replica is updated. */
 const ROLLING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
-
-/**
- * The binding's replica count applies when a deployment finds that it has changed. Until then the count from `idunn
- * scale` applies.
- */
-function scaleUnder({ request }: TransactionRecord, e: DeployEvidence, { replicas = 1 }: Plan): ReplicaCount {
-  const scale = scaleOf(e.target);
-  if (request.kind !== 'up' || replicas === scale.bound) return scale;
-  return { count: replicas, bound: replicas, highest: Math.max(scale.highest, replicas) };
-}
 
 /** Keeps a command running when the first replica's decision would end it, so that the other replicas can follow. */
 export function throughReplicas(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {

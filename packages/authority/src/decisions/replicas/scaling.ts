@@ -5,10 +5,12 @@ import { scaleOf } from '../../records/scale.ts';
 import type { Admitted } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { passFreeze } from '../operator/freeze.ts';
+import { scalePods } from '../pods/scale-pods.ts';
 import { nextLookMs } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, persist, resultAbout, type Wait, wait } from '../steps/decision.ts';
-import type { DeployEvidence } from '../steps/evidence.ts';
+import { can, type DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, repeat, retryForever, type Steps } from '../steps/steps.ts';
+import { withCount } from './count.ts';
 
 type Scaling = StateOf<'scaling'>;
 
@@ -23,6 +25,8 @@ export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: 
   const isResuming = tx.result !== null;
   if (tx.withdrawal !== null && !isResuming) return yield* cancel(tx, e, state, tx.withdrawal.actor);
   yield* recordCount(tx, e, state);
+  const late = can(e).runsPods ? yield* scalePods(tx, e, first) : null;
+  if (late !== null) return conclude(state, 'aborted', resultAbout(first, late));
   const { count } = scaleOf(e.target);
   for (const one of furtherOf(e).filter(({ replica }) => replica <= count)) {
     const { order } = one;
@@ -58,7 +62,7 @@ function* recordCount(tx: TransactionRecord, e: DeployEvidence, state: Scaling):
   if (tx.request.kind !== 'scale' || tx.request.replicas === scale.count) return;
   const count = tx.request.replicas;
   const freeze = yield* passFreeze(tx, e, 'planned');
-  const target = { scale: { ...scale, count, highest: Math.max(scale.highest, count) } };
+  const target = { scale: withCount(e, count) };
   yield persist({ ...state, outcome: 'done' }, { freeze, target });
 }
 
@@ -140,6 +144,7 @@ function* cancelOrder(tx: TransactionRecord, e: DeployEvidence, { replica }: Fur
 }
 
 function whatRuns(e: DeployEvidence): string {
+  if (can(e).runsPods) return `The number of pods stays at ${scaleOf(e.target).count}.`;
   const all = [{ replica: 1, record: e.target }, ...furtherOf(e)];
   const groups = Map.groupBy(all, ({ record }) => record?.admitted?.revision.slice(0, 12) ?? 'nothing');
   const phrases = [...groups].map(([runs, list]) => `${runs} on ${list.map(({ replica }) => replica).join(', ')}`);

@@ -10,6 +10,7 @@ import { agreedPosition, readRows } from '../checks/rows.ts';
 import { interpreterChanged } from '../checks/sealed.ts';
 import { awaitMachine, unheard } from '../machine/silence.ts';
 import { fitsCut } from '../migration/cut.ts';
+import { keepPods } from '../pods/keep-pods.ts';
 import { whyNotClaimed } from '../region/home.ts';
 import { earliest } from '../steps/decision.ts';
 import type { Effect } from '../steps/effects.ts';
@@ -153,19 +154,25 @@ const UNHEALTHY: ReadonlySet<Concern['code']> = new Set([
 
 function alive(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   const health = healthOf(e, replica);
-  if (health.kind === 'failed') return restartReplica(e, replica, 'failed', health.detail);
+  // Stopping an unhealthy set would also stop the pods that the cluster is bringing back (K3).
+  if (health.kind === 'failed' && !can(e).runsPods) return restartReplica(e, replica, 'failed', health.detail);
+  const { done: isKept, value: pods } = keepPods(e, replica).next();
+  if (isKept !== true) return pods;
   const { done, value: companions } = keepCompanions(e, replica).next();
   if (done !== true) return companions;
   const often = tooOften(e);
-  const lapsed = health.kind === 'lapsed' ? [{ code: 'presence-lapsed', detail: health.detail } as const] : [];
+  const lapsed = health.kind !== 'well' ? [{ code: 'presence-lapsed', detail: health.detail } as const] : [];
   const concerns = [
     ...often.concerns,
     ...otherInterpreter(e, replica),
     ...altered(e, replica),
     ...lapsed,
+    ...pods.concerns,
     ...companions.concerns,
   ];
-  const resting = rest({ concerns, wakeAtMs: earliest([health.wakeAtMs, often.wakeAtMs, companions.wakeAtMs]) });
+  const healthMs = health.kind === 'failed' ? null : health.wakeAtMs;
+  const wakeAtMs = earliest([healthMs, often.wakeAtMs, pods.wakeAtMs, companions.wakeAtMs]);
+  const resting = { ...pods, concerns, wakeAtMs };
   return e.target.draining.length > 0 || hasPublished(e) ? resting : decideBy(maintain(e, replica, resting));
 }
 
@@ -179,11 +186,12 @@ function* maintain(e: ContinuityEvidence, replica: Replica, resting: Rest): Rest
   if (problem !== null) {
     const { afterMs, ...concern } = problem;
     const wakeAtMs = earliest([resting.wakeAtMs, e.now.monotonicMs + afterMs]);
-    const concerned = rest({ concerns: [...resting.concerns, concern], wakeAtMs });
+    const concerned = { ...resting, concerns: [...resting.concerns, concern], wakeAtMs };
     if (concern.code === 'lease-row-unreadable') yield* whileResting(concerned, informObserver(e, replica));
     return concerned;
   }
   yield* whileResting(resting, informObserver(e, replica));
+  if (can(e).runsPods) return resting;
   if (e.head === null || isInStages(e.head)) yield* whileResting(resting, keepSpare(e, replica));
   return resting;
 }

@@ -23,6 +23,8 @@ export interface ContinuityEvidence extends CommonEvidence {
   readonly process: Evidence<ObservedRuntime>;
   /** The companions of the current replica. Absent if they were not read. */
   readonly companions?: Evidence<readonly CompanionRun[]>;
+  /** Since when too few pods are ready, in monotonic milliseconds. */
+  readonly missingSinceMs?: number | undefined;
   readonly presence: ActivationEvidence['presence'];
   readonly word: ActivationEvidence['word'];
   /**
@@ -58,7 +60,7 @@ interface RestartWrite {
 /** Continuity decides after every event, so the engine reads costly evidence only on request. */
 interface Look {
   readonly kind: 'look';
-  readonly at: 'process' | 'hold' | 'rows' | 'projected' | 'route' | 'companions';
+  readonly at: 'process' | 'hold' | 'rows' | 'projected' | 'route' | 'companions' | 'pods';
 }
 
 export interface Rest extends Pick<Wait, 'wakeAtMs'> {
@@ -68,6 +70,8 @@ export interface Rest extends Pick<Wait, 'wakeAtMs'> {
   readonly wait: Pick<Wait, 'what' | 'remedy'> | null;
   /** When the next attempt is due, in monotonic milliseconds. */
   readonly attemptAtMs: number | null;
+  /** Comes back in the evidence of the next decision. */
+  readonly missingSinceMs?: number;
 }
 
 export type ContinuityDecision = Decision<RestartWrite, Look | Rest>;

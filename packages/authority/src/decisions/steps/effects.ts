@@ -103,7 +103,11 @@ export interface EffectShapes extends SiteEffectShapes {
   announce: { asks: { plan: Digest; release: Digest }; answers: { stamp: number } };
   /** `ahead`: the activation is a spare. */
   mint: { asks: { subject: Deployable; activation: string; ahead?: true }; answers: Activation };
-  start: { asks: { subject: Deployable; document: Activation }; answers: WorkloadHandle };
+  start: {
+    asks: { subject: Deployable; document: Activation; replicas?: number; leastReady?: number };
+    answers: WorkloadHandle;
+  };
+  scale: { asks: { handle: WorkloadHandle; count: number }; answers: 'scaled' };
   /** `back`: the release was admitted before. */
   'start-companion': {
     asks: { subject: Deployable; document: Activation; name: string; run: number; back: boolean };
@@ -302,6 +306,8 @@ export function effectKey(effect: Effect): string {
     case 'observe-process':
     case 'open-channel':
       return `${effect.kind} ${effect.handle.activation}`;
+    case 'scale':
+      return `${effect.kind} ${effect.handle.activation} ${effect.count}`;
     case 'stage-route':
       return `${effect.kind} ${effect.members.map(({ activation }) => activation).join(' ')}`;
     case 'write-nonce':

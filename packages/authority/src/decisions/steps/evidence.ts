@@ -10,6 +10,7 @@ import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { HomeStanding } from '../../ports/home-port.ts';
 import type { LeaseRows, OwnerClaim } from '../../ports/lease-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
+import type { PodSetReport } from '../../ports/pod-port.ts';
 import type { FurtherReplica, ReplicaState } from '../../ports/replica-port.ts';
 import type { RouteState } from '../../ports/route-port.ts';
 import type { RunningLaunch } from '../../ports/workload-port.ts';
@@ -104,6 +105,8 @@ export interface CommonEvidence {
    */
   readonly holder: { readonly issued: boolean; readonly found: Evidence<WorkloadHandle> };
   readonly route: Evidence<RouteState>;
+  /** In a cluster, the pods of the transaction's launch. In `scaling` and for continuity, the current replica's. */
+  readonly pods?: Evidence<PodSetReport> | undefined;
 }
 
 /** All the evidence for a transaction's decision. */

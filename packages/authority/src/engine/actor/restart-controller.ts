@@ -16,6 +16,7 @@ import { type EngineCore, readOn } from '../core.ts';
 import { readCompanions } from '../effects/companions.ts';
 import { type EffectMemory, EffectRunner } from '../effects/effect-runner.ts';
 import { isIssued, NOTHING_READ, observeReplica, readOnRequest } from '../evidence/read-evidence.ts';
+import { readPods } from '../evidence/read-pods.ts';
 import { put, type Versioned } from '../journal.ts';
 import { continuityHistory } from './continuity-history.ts';
 
@@ -60,6 +61,7 @@ export class RestartController {
   #companions: { readonly activation: string; readonly runs: Evidence<readonly CompanionRun[]> } | null = null;
   /** Counts observations and dropped readings, so that a superseded observation is discarded. */
   #asked = 0;
+  #pods: ContinuityEvidence['pods'];
   #hold: ContinuityEvidence['hold'] = NOT_READ;
   #lease: Lease = LEASE_NOT_READ;
   /** The last reading of the lease. It still counts if the next one fails (I10). */
@@ -151,6 +153,7 @@ export class RestartController {
   }
 
   async turn(): Promise<void> {
+    this.#pods = undefined;
     this.#hold = NOT_READ;
     this.#route = NOT_READ;
     this.#projected = null;
@@ -187,6 +190,7 @@ export class RestartController {
         else if (decision.at === 'route') this.#route = (await readOnRequest(reader, evidence, 'route')).route;
         else if (decision.at === 'projected') this.#projected = await this.#readProjected(evidence);
         else if (replica !== null && decision.at === 'companions') await this.#lookAtCompanions(replica, evidence.plan);
+        else if (replica !== null && decision.at === 'pods') this.#pods = await readPods(this.#core, replica);
         else if (replica !== null) await this.look(replica);
         return true;
       }
@@ -220,6 +224,7 @@ export class RestartController {
       companions: this.#companions?.activation === activation ? this.#companions.runs : NOT_READ,
       presence: machineFor(ports, target.target).channel.presence(activation),
       word: ports.observerFor(this.#host.target).read(replica.incarnation),
+      ...(this.#pods && { pods: this.#pods, missingSinceMs: this.#missingSinceMs() }),
       hold: this.#hold,
       ...this.#lease,
       route: this.#route,
@@ -228,6 +233,12 @@ export class RestartController {
       answers: this.effects.answers,
       running: this.effects.running,
     };
+  }
+
+  /** An incident that is open gets no new grace period from a silence, or from a restart of the daemon. */
+  #missingSinceMs(): number | undefined {
+    const isOpen = this.#core.incidents.since(this.#host.target, 'replicas-missing') !== null;
+    return isOpen ? Number.NEGATIVE_INFINITY : this.#rest?.decision.missingSinceMs;
   }
 
   forgetLease(): void {

@@ -78,6 +78,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       return restore(context, effect);
     case 'start-companion':
       return startCompanion(context, effect, await planOf(context, effect.subject));
+    case 'scale':
+      return machine.workload.scale?.(effect.handle, effect.count) ?? unfit(effect);
     case 'stop-companions':
       return (
         (await machine.workload.stopCompanions?.(effect.activation, effect.names, effect.graceMs)) ?? ok('stopped')
@@ -241,7 +243,7 @@ async function performWorkload(
       });
     }
     case 'start': {
-      const { subject, document } = effect;
+      const { kind: _, subject, document, ...size } = effect;
       const plan = await planOf(context, subject);
       const request = {
         requestId: document.activation,
@@ -251,6 +253,7 @@ async function performWorkload(
         launch: plan.launch,
         state: usedState(plan),
         start: startKindOf(plan),
+        ...size,
       };
       const started = await workload.start(request);
       if (started.ok) workload.watch(started.value);

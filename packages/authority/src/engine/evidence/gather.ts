@@ -10,7 +10,8 @@ import type { RunReadings, TransactionRun } from '../actor/transaction-run.ts';
 import { type EngineCore, readOn } from '../core.ts';
 import { readRollout } from '../rollout/rollout-ports.ts';
 import { readSite } from '../site/read-site.ts';
-import { NOTHING_READ, read, readingsOf, STOPS_NOT_READ, stops, wantsStops, words } from './read-evidence.ts';
+import { launchIn, NOTHING_READ, read, readingsOf, STOPS_NOT_READ, stops, wantsStops, words } from './read-evidence.ts';
+import { readPods } from './read-pods.ts';
 import { currentPlan } from './readings.ts';
 
 /** How long a reading before the handover counts as fresh. */
@@ -42,6 +43,8 @@ export async function gather(
   const pauses = mayPauseReplicas(run.tx) && Object.values(plans).some(({ state }) => state?.postgres);
   const rolls = target.scale !== undefined && (phase === 'scaling' || phase === 'stopping' || pauses);
   const replicas = rolls ? await core.ports.replicas?.read(run.tx.id, target, mayPauseReplicas(run.tx)) : undefined;
+  const set = machine?.isCluster && (phase === 'scaling' ? target.admitted : launchIn(run.tx));
+  const pods = set && 'handle' in set && liveness?.isResponsive ? { pods: await readPods(core, set) } : null;
   const site = readSite(core, run, target);
   const ofSite = site === null ? null : await site;
   const staged = readRollout(core, run.tx, target.queue, restartWaits);
@@ -58,6 +61,7 @@ export async function gather(
     ...readings,
     ...stop,
     ...(replicas === undefined ? {} : { replicas }),
+    ...pods,
     ...ofSite,
     ...rollout,
     ...graph,

@@ -9,6 +9,7 @@ import { INTAKE_ATTEMPTS } from '../intake/intake.ts';
 import { conditionsOf, whyChanged } from '../intake/preconditions.ts';
 import type { Versioned } from '../journal.ts';
 import { ForcedStops } from './forced-stops.ts';
+import { withLeftoverPods } from './leftover-pods.ts';
 import { ReleaseRegistry } from './release-registry.ts';
 import { holdingsOf, releaseView } from './release-views.ts';
 import type { ReleaseCommand, ReleasesApi, ReleaseView } from './releases-api.ts';
@@ -87,7 +88,8 @@ export class ReleaseCommands implements ReleasesApi {
   }
 
   async show(named: string, withinMs = 0): Promise<Outcome<ReleaseView>> {
-    const shown = await this.#show(named, withinMs);
+    const found = await this.#show(named, withinMs);
+    const shown = found.ok ? ok(await withLeftoverPods(this.#at.core, found.value)) : found;
     const { trust } = this.#at.core;
     return shown.ok && trust !== undefined ? ok({ ...shown.value, uses: await trust.judged(shown.value.uses) }) : shown;
   }
@@ -113,7 +115,7 @@ export class ReleaseCommands implements ReleasesApi {
     return this.#inTurn(async () => {
       for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
         const answer = await this.#tryChange(command);
-        if (answer !== null) return answer;
+        if (answer !== null) return answer.ok ? ok(await withLeftoverPods(this.#at.core, answer.value)) : answer;
       }
       return refused(refusal('intake-uncertain', `The command met ${INTAKE_ATTEMPTS} conflicts.`));
     });

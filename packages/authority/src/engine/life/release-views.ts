@@ -52,7 +52,8 @@ export function releaseView(
     if (waitsOn === null) return [];
     const machine = unheard({ machine: core.machines?.of(one.target)?.evidence });
     if (machine === null) return [{ target: one.target, waitsOn }];
-    const there = `${awaitMachine(machine).what}; the build may still run there, and ends when the agent is back`;
+    const peer = machine.isCluster ? 'API server' : 'agent';
+    const there = `${awaitMachine(machine).what}; the build may still run there, and ends when the ${peer} is back`;
     return [{ target: one.target, waitsOn: there, silent: true as const }];
   });
   const about = { build, state, generation, source, ...(record.package && { package: record.package }), sealedFor };

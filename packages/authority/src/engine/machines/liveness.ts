@@ -10,6 +10,7 @@ const SILENCES_LIMIT = 4_096;
 const STALL_MS = 250;
 
 interface Owner {
+  readonly isCluster?: boolean;
   /** True while a transaction is running on the machine. */
   isAtWork(): boolean;
   /** `anew`: the machine has reconnected, and events and replies may have been lost. */
@@ -46,7 +47,8 @@ export class MachineLiveness {
     this.#link = link;
     this.#ports = ports;
     this.#owner = owner;
-    this.evidence = { name, standing: 'silent', bootId: null, sinceMs: 0, attachedAtMs: 0, silences: [] };
+    const kind = owner.isCluster === true && ({ isCluster: true } as const);
+    this.evidence = { name, ...kind, standing: 'silent', bootId: null, sinceMs: 0, attachedAtMs: 0, silences: [] };
     this.#takeStanding();
     link.onStanding(() => {
       if (this.#isStopped) return;
@@ -143,7 +145,8 @@ export class MachineLiveness {
     if (standing.kind === 'attached') {
       this.#become({ standing: 'attached', bootId: standing.bootId, attachedAtMs: this.#ports.clock.monotonicMs() });
     } else if (standing.kind === 'silent') {
-      this.#become({ standing: standing.invited ? 'invited' : 'silent', sinceMs: standing.sinceMs });
+      const { invited, sinceMs, because } = standing;
+      this.#become({ standing: invited ? 'invited' : 'silent', sinceMs, because });
     } else this.#become({ standing: standing.destroyed ? 'destroyed' : 'removed' });
   }
 
@@ -153,7 +156,7 @@ export class MachineLiveness {
     const fromMs = this.#unheardSinceMs ?? nowMs;
     const over = change.standing === 'attached' ? [{ fromMs, untilMs: nowMs, isNew: 'bootId' in change }] : [];
     const silences = [...this.evidence.silences, ...over].slice(-SILENCES_LIMIT);
-    this.evidence = { ...this.evidence, sinceMs: nowMs, silences, ...change };
+    this.evidence = { ...this.evidence, sinceMs: nowMs, silences, because: undefined, ...change };
     this.#unheardSinceMs = this.isResponsive ? null : fromMs;
     this.#cancelIncident?.();
     if (this.isResponsive) return;

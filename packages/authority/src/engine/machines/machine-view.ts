@@ -12,16 +12,17 @@ export async function lookAtMachine(core: EngineCore, record: TargetRecord, plan
   const { target, admitted } = record;
   const { lease, workload, route: proxy } = machineFor(core.ports, target);
   try {
-    const [rows, process, companions, managed, route] = await readOn(core, target, () =>
+    const [rows, process, companions, managed, route, pods] = await readOn(core, target, () =>
       Promise.all([
         state === null ? null : lease.read(state),
         admitted === null ? null : workload.observe(admitted.handle, admitted.release),
         companionsView(core.ports, admitted, plan),
         admitted === null ? null : workload.disagreement?.(admitted.handle),
         plan?.route ? proxy.read(plan.route.name) : null,
+        admitted && workload.pods?.(target, admitted.document.activation),
       ]),
     );
-    return { rows, process, companions, managed, route, silence: null };
+    return { rows, process, companions, managed, route, pods, silence: null };
   } catch (fault) {
     const machine = core.machines?.of(target)?.evidence;
     if (machine === undefined) throw fault;
@@ -34,6 +35,6 @@ export async function lookAtMachine(core: EngineCore, record: TargetRecord, plan
     const companions = await companionsView(core.ports, admitted, plan, unknown(reason));
     const isIdle = (onDuty(record) ?? servedSite(record)) === null && record.queue.length === 0;
     const silence = isIdle ? null : { code, detail: reason, sinceMs };
-    return { rows: null, process: null, companions, managed: null, route: null, silence };
+    return { rows: null, process: null, companions, managed: null, route: null, pods: null, silence };
   }
 }

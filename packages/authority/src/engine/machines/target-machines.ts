@@ -3,6 +3,7 @@ import { followsBinding, mayMove } from '../../decisions/machine/moving.ts';
 import { silenceOf } from '../../decisions/machine/silence.ts';
 import { hiddenBy, type IncidentCode } from '../../model/incident-code.ts';
 import { targetOf } from '../../model/replica-name.ts';
+import { isCluster } from '../../ports/capabilities.ts';
 import type { FleetPorts, MachinePorts } from '../../ports/engine-ports.ts';
 import type { MachineLink } from '../../ports/machine-link.ts';
 import { onDuty, servedSite, type TargetRecord } from '../../records/target.ts';
@@ -57,6 +58,7 @@ export class TargetMachines {
     if (known !== undefined) return known;
     const there = (): HostedTarget[] => [...this.#around.actors.values()].filter((one) => this.of(one.target) === made);
     const made: MachineLiveness = new MachineLiveness(name, link, this.#given, {
+      isCluster: isCluster(machine),
       isAtWork: () => there().some(({ runs }) => runs.size > 0),
       changed: (anew) => this.#around.changed(name, there(), anew),
     });
@@ -83,7 +85,8 @@ export class TargetMachines {
     const isDue = this.#given.clock.monotonicMs() - machine.sinceMs >= SILENT_INCIDENT_MS;
     if (isDue || code === 'machine-removed') causes.set(code, reason);
     if (serving !== null && isRevoked({ barred: this.#around.barred() }, serving.build)) {
-      causes.set('release-revoked', `Its revoked build may still run on ${machine.name}, until that agent is back.`);
+      const peer = machine.isCluster ? 'API server' : 'agent';
+      causes.set('release-revoked', `Its revoked build may still run on ${machine.name}, until that ${peer} is back.`);
     }
     return { causes, unsure: new Set([code, ...hiddenBy(['agent-silent'])]) };
   }

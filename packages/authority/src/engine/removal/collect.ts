@@ -1,6 +1,7 @@
 import type { Digest } from '@idunn/kernel';
 import type { SealedRelease } from '@idunn/release';
 import { isRevoked } from '../../decisions/checks/permit.ts';
+import { isCluster } from '../../ports/capabilities.ts';
 import { type MachinePorts, machineFor } from '../../ports/engine-ports.ts';
 import { flipsOf } from '../../records/target.ts';
 import { WHOLE_FLEET } from '../../stops/record.ts';
@@ -106,20 +107,26 @@ export class Collections {
   }
 
   build<T>(target: string, work: () => Promise<T>): Promise<T> {
-    return this.#gateOf(machineFor(this.#core.ports, target)).build(work);
+    return this.#gateOf(this.#builderOf(target)).build(work);
   }
 
   collectOn(machine: MachinePorts, onFault: (fault: unknown) => void): void {
     const core = this.#core;
-    if (core.stopped || (machine.link?.standing().kind ?? 'attached') !== 'attached') return;
-    const buildsThere = (actor: TargetActor): boolean =>
-      builds(actor) && machineFor(core.ports, actor.target) === machine;
+    if (core.stopped || isCluster(machine) || (machine.link?.standing().kind ?? 'attached') !== 'attached') return;
+    const buildsThere = (actor: TargetActor): boolean => builds(actor) && this.#builderOf(actor.target) === machine;
     this.#gateOf(machine).collectWhenIdle(
       this.#actors.size,
       () => ![...this.#actors.values()].some(buildsThere),
       async () => machine.release.collect(await releasesToKeep(core), (...one) => recordCollected(core, ...one)),
       onFault,
     );
+  }
+
+  /** A cluster's releases are built and kept on the daemon's machine, among that machine's own. */
+  #builderOf(target: string): MachinePorts {
+    const { ports, reader } = this.#core;
+    const machine = machineFor(ports, target);
+    return isCluster(machine) ? ports.on(reader.options.machine) : machine;
   }
 
   #gateOf(machine: MachinePorts): BuildGate {

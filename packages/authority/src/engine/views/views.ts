@@ -120,7 +120,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
     run?.tx,
     plan ?? (flip === undefined ? null : await core.library.anyPlan(flip.plan)),
   );
-  const [{ rows, process, companions, managed, route, silence }, stops] = await Promise.all([
+  const [{ rows, process, companions, managed, route, pods, silence }, stops] = await Promise.all([
     lookAtMachine(core, record, plan, state),
     stopsOn(core, target, steward),
     core.lookAtState?.(target),
@@ -158,6 +158,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
             ...companions,
             admittedAt: isoAt(admitted.admittedAt),
           },
+    ...(pods?.kind === 'seen' && { pods: pods.value }),
     ...downOf(record),
     ...awayOf(core, target, admitted === null ? null : plan),
     incarnations: incarnations(core, actor, admitted, process?.kind === 'absent' || silence !== null, now).map((one) =>
