@@ -1,9 +1,11 @@
+import type { RequestOptions } from 'node:https';
 import { resolve } from 'node:path';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { KubeConfig, User } from '@kubernetes/client-node';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import type { KubeAnswer, KubeApi, KubeRequest } from './api.ts';
+import type * as Client from './client.ts';
 
 export interface ClusterOptions {
   /** A kubeconfig as text. */
@@ -24,15 +26,10 @@ const REQUEST_MS = 30_000;
  * programs. Its typed models are bypassed, because they drop unknown fields.
  */
 export async function connectCluster(options: ClusterOptions): Promise<Outcome<KubeApi>> {
-  const loaded = await import('./client.ts').catch((error: unknown) => String(error));
-  if (typeof loaded === 'string') {
-    return refused(refusal('cluster-client-missing', `@kubernetes/client-node could not be loaded: ${loaded}.`));
-  }
-  const { createConfiguration, HttpMethod, KubeConfig: Config, RequestContext, Watch } = loaded;
-  const config = new Config();
-  const unusable = readConfig(config, options);
-  if (unusable !== null) return refused(refusal('kubeconfig-unusable', unusable));
-  const server = config.getCurrentCluster()?.server ?? '';
+  const loaded = await loadConfig(options);
+  if (!loaded.ok) return loaded;
+  const { client, config, server } = loaded.value;
+  const { createConfiguration, HttpMethod, RequestContext, Watch } = client;
   const { httpApi } = createConfiguration();
   const methods = { GET: HttpMethod.GET, PATCH: HttpMethod.PATCH, DELETE: HttpMethod.DELETE };
 
@@ -71,6 +68,44 @@ export async function connectCluster(options: ClusterOptions): Promise<Outcome<K
       return { ended, stop: () => controller.abort() };
     },
   });
+}
+
+/** A cluster's address and credentials, for a caller that keeps its own connections. */
+export interface ClusterAccess {
+  readonly server: string;
+  /** TLS settings and headers for one request. Tokens expire, so ask each time. It has an `agent` only for a proxy. */
+  requestOptions(): Promise<RequestOptions>;
+}
+
+export async function accessCluster(options: ClusterOptions): Promise<Outcome<ClusterAccess>> {
+  const loaded = await loadConfig(options);
+  if (!loaded.ok) return loaded;
+  const { config, server } = loaded.value;
+  return ok({
+    server,
+    async requestOptions() {
+      const filled: RequestOptions = {};
+      await config.applyToHTTPSOptions(filled);
+      return config.getCurrentCluster()?.proxyUrl ? filled : { ...filled, agent: undefined };
+    },
+  });
+}
+
+interface LoadedConfig {
+  readonly client: typeof Client;
+  readonly config: KubeConfig;
+  readonly server: string;
+}
+
+async function loadConfig(options: ClusterOptions): Promise<Outcome<LoadedConfig>> {
+  const client = await import('./client.ts').catch((error: unknown) => String(error));
+  if (typeof client === 'string') {
+    return refused(refusal('cluster-client-missing', `@kubernetes/client-node could not be loaded: ${client}.`));
+  }
+  const config = new client.KubeConfig();
+  const unusable = readConfig(config, options);
+  if (unusable !== null) return refused(refusal('kubeconfig-unusable', unusable));
+  return ok({ client, config, server: config.getCurrentCluster()?.server ?? '' });
 }
 
 /** Why the kubeconfig cannot be used, in a sentence; `null` when it can. */

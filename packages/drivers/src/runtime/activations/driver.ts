@@ -250,7 +250,8 @@ export async function prepareStart(
     return refused(refusal('activation-not-minted', `Activation ${activation} has no launch document.`));
   }
   const artifactFile = (artifact: string, path: string) => options.artifactFile(request.release, artifact, path);
-  const command = launchWords({ ...request, activationDirectory: files.directory, artifactFile, compiled });
+  const activationDirectory = options.remoteDirectory ?? files.directory;
+  const command = launchWords({ ...request, activationDirectory, artifactFile, compiled });
   if (!command.ok) return command;
   if (!isDirectory(dirname(log))) await makeDirectory(dirname(log));
   const { logBytes, logFiles } = request.launch.limits;

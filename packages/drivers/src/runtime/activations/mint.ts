@@ -76,12 +76,13 @@ export class Mint {
 
   async #mint(request: MintRequest): Promise<Outcome<Activation>> {
     const files = activationFiles(this.#options.roots.runtime, request.activation);
+    const { remoteDirectory } = this.#options;
     const fits = checkSocketPath(files.socket);
-    if (!fits.ok) return fits;
+    if (!fits.ok && remoteDirectory === undefined) return fits;
     if ((await readIfThere(files.launch)) !== null) return this.#earlier(request);
     const keys = await this.#gather(request);
     if (!keys.ok) return keys;
-    const port = await this.ports.promise(
+    const port = remoteDirectory !== undefined ? ok(request.launch.endpoint?.fromPort ?? null) : await this.ports.promise(
       request.activation,
       request.launch.endpoint,
       request.takenPorts,
@@ -106,7 +107,7 @@ export class Mint {
       launch,
       state,
       activation,
-      activationDirectory: files.directory,
+      activationDirectory: remoteDirectory ?? files.directory,
       artifactFile: (artifact: string, path: string) =>
         this.#options.artifactFile(request.expected.release, artifact, path),
       runs,

@@ -29,6 +29,11 @@ export interface WorkloadDriverOptions extends SecretSources {
   readonly compiled?: (request: LaunchRequest) => Promise<Readonly<Record<string, string>>>;
   /** Needed for a state in PostgreSQL. */
   readonly logins?: DatabaseLogins;
+  /**
+   * Set if the programs run on other machines, each in a network of its own. They see their activation directory at
+   * this path, and need no port or socket here.
+   */
+  readonly remoteDirectory?: string;
   readonly clock: Clock;
   readonly timers: Timers;
   /** The minimum interval between two checks of a log's size. */
