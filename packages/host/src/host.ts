@@ -1,5 +1,12 @@
 import type { MachinePorts, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
-import type { AttendantDriver, FileServer, LogReader, RouterDriver, Separation } from '@idunn/drivers';
+import type {
+  AttendantDriver,
+  FileServer,
+  LogReader,
+  RouterDriver,
+  Separation,
+  WorkloadDriverOptions,
+} from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
 import type { HostPort, Plan, ReleaseService, RouteContract } from '@idunn/release';
 import type { HostAdoption } from './adopt/adoption.ts';
@@ -35,6 +42,8 @@ export interface LocalHost extends Host {
   /** What planning needs to know about this machine. */
   readonly facts: HostPort;
   readonly keys: HostKeys;
+  /** The logins of PostgreSQL stores, which a cluster's pods need too. */
+  readonly logins?: WorkloadDriverOptions['logins'];
   readonly doctor: HostDoctor;
   /** What the attendant reports about itself and its programs. */
   readonly attendant: Pick<AttendantDriver, 'status' | 'attended' | 'metrics' | 'link'>;

@@ -2,6 +2,8 @@ export { copyStores, newArchiveFile, packArchive, unpackArchive } from './backup
 export { backupDirectory, openBackups } from './backups/backups.ts';
 export type * from './backups/port.ts';
 export { ClusterImages } from './cluster/images.ts';
+export { openClusterHost } from './cluster/open.ts';
+export type * from './cluster/port.ts';
 export type * from './exec/port.ts';
 export type * from './host.ts';
 export type { HostKeys } from './keys/keys.ts';

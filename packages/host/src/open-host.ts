@@ -105,6 +105,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     resumeTraffic: () => traffic.resume(),
     keys: createKeys(keyring),
     facts,
+    logins: postgres,
     doctor: createDoctor(attendant, linux),
     attendant,
     runsAs: async (activation) => (await linux?.workload.runsAs(activation)) ?? null,
@@ -136,7 +137,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   };
 }
 
-function workloadOptions(options: HostOptions): WorkloadDriverOptions {
+export function workloadOptions(options: HostOptions): WorkloadDriverOptions {
   const { fleet, machine, directories, key, keyring, secrets, observerEndpoint, clock } = options;
   return {
     ...secrets,

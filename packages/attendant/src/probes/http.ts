@@ -60,7 +60,12 @@ export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, mach
 const NAME_ANOTHER =
   'if this persists, name a path in [health] that answers by itself, or the host that it is asked under';
 
-function judged(probe: HttpProbe, said: string, { status }: { readonly status: number }, body: string): ProbeResult {
+export function judged(
+  probe: HttpProbe,
+  said: string,
+  { status }: { readonly status: number },
+  body: string,
+): ProbeResult {
   if (!probe.statuses.includes(status)) {
     return bad(status >= 300 && status < 400 ? `${said}; ${NAME_ANOTHER}` : said, { status, body });
   }

@@ -23,7 +23,7 @@ export const messageIn = ({ status, text }: Pick<ApiReply, 'status' | 'text'>): 
 function bodyOf<T>(reply: ApiReply): Outcome<T> {
   if (reply.status < 300) return ok(JSON.parse(reply.text) as T);
   const reason = `The API server answered: ${messageIn(reply).replace(/\.?$/, '.')}`;
-  return refused(refusal('cluster-call-refused', reason));
+  return refused(refusal(reply.status === 409 ? 'cluster-conflict' : 'cluster-request-refused', reason));
 }
 
 /** The objects of one namespace. A call that gets no answer throws, as `send` does. */

@@ -1,10 +1,11 @@
 import { type MachineLink, MachineSilent, type MachineStanding } from '@idunn/authority';
-import { type Clock, messageOf, type Outcome, pause, type Timers } from '@idunn/kernel';
-import type { ClusterAccess } from '@idunn/ladder/kubernetes';
+import { type Clock, messageOf, pause, type Timers } from '@idunn/kernel';
+import type { ClusterSettings } from '@idunn/release';
 import { LABEL } from '../names.ts';
 import type { KubeKinds, KubeObject } from '../objects.ts';
 import { ClusterApi, messageIn } from './api.ts';
 import { ObjectCache } from './cache.ts';
+import { readKubeconfig } from './kubeconfig.ts';
 import { ANSWER_MS, type ApiCall, type ApiReply, ApiTransport } from './transport.ts';
 import { listKind, watchKind } from './watch.ts';
 
@@ -21,9 +22,8 @@ const UNAVAILABLE: ReadonlySet<number> = new Set([401, 429, 502, 503, 504]);
 export interface ClusterConnecting {
   readonly name: string;
   readonly fleet: string;
-  readonly namespace: string;
-  /** Called for each attempt to connect, so that a renewed kubeconfig needs no restart. */
-  readonly access: () => Promise<Outcome<ClusterAccess>>;
+  /** The kubeconfig is read at each attempt to connect, so that a renewed one needs no restart. */
+  readonly settings: Pick<ClusterSettings, 'kubeconfig' | 'context' | 'namespace'>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: (text: string) => void;
@@ -50,7 +50,7 @@ export class Cluster implements MachineLink {
     this.#options = options;
     this.name = options.name;
     this.fleet = options.fleet;
-    this.api = new ClusterApi(options.namespace, (call) => this.#send(call));
+    this.api = new ClusterApi(options.settings.namespace, (call) => this.#send(call));
     this.#standing = { kind: 'silent', sinceMs: options.clock.monotonicMs() };
     for (const kind of WATCHED) this.#caches.set(kind, new ObjectCache((object) => this.#tell(kind, object)));
     void this.#stayConnected();
@@ -160,8 +160,8 @@ export class Cluster implements MachineLink {
 
   /** One session: it lists everything, and then watches until something fails. */
   async #serve(signal: AbortSignal): Promise<void> {
-    const { timers } = this.#options;
-    const access = await this.#options.access();
+    const { settings, timers } = this.#options;
+    const access = await readKubeconfig(settings, timers);
     signal.throwIfAborted();
     if (!access.ok) throw new Error(access.refusal.reason);
     const transport = new ApiTransport(access.value, timers);

@@ -82,12 +82,10 @@ export class Mint {
     if ((await readIfThere(files.launch)) !== null) return this.#earlier(request);
     const keys = await this.#gather(request);
     if (!keys.ok) return keys;
-    const port = remoteDirectory !== undefined ? ok(request.launch.endpoint?.fromPort ?? null) : await this.ports.promise(
-      request.activation,
-      request.launch.endpoint,
-      request.takenPorts,
-      request.ahead,
-    );
+    const port =
+      remoteDirectory !== undefined
+        ? ok(request.launch.endpoint?.fromPort ?? null)
+        : await this.ports.promise(request.activation, request.launch.endpoint, request.takenPorts, request.ahead);
     if (!port.ok) return port;
     const activationSeed = freshSeed();
     const activationKey = signingKeyFromSeed(activationSeed);

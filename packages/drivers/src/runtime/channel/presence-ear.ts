@@ -1,6 +1,7 @@
 import type { WorkloadHandle } from '@idunn/authority';
 import { type Header, type Outcome, ok, refusal, refused, type VerificationKey, verificationKey } from '@idunn/kernel';
 import {
+  instanceOf,
   NO_TRAIL,
   type Presence,
   type PresenceTrail,
@@ -37,7 +38,8 @@ export class PresenceEar {
     const verified = this.#verify(handle, activationKey, envelope);
     if (!verified.ok) return verified;
     const { presence, trail } = verified.value;
-    if (presence.pid !== reportedPid(handle.identity)) {
+    const pid = reportedPid(handle.identity);
+    if (pid === null ? presence.instance !== instanceOf(handle.identity) : presence.pid !== pid) {
       return refused(refusal('envelope-wrong-subject', `It speaks for process ${presence.pid}.`));
     }
     keepNewest(this.#trails, handle.activation, trail, REMEMBERED);

@@ -147,7 +147,7 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
 }
 
 /** Engines report a signal as 128 plus its number, as a shell does. */
-function exitOf(code: number): Exit {
+export function exitOf(code: number): Exit {
   const signal = Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0];
   return signal === undefined ? { code, signal: null } : { code: null, signal };
 }

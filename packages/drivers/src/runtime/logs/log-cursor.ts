@@ -5,8 +5,8 @@ import type { LogName, TimedLine } from './port.ts';
 
 const READ_BYTES = 65_536;
 /** A longer line is omitted, because cutting it could expose part of a secret (F30). */
-const LINE_LIMIT_BYTES = 65_536;
-const TOO_LONG = '[a line of more than 64 KiB is left out]';
+export const LINE_LIMIT_BYTES = 65_536;
+export const TOO_LONG = '[a line of more than 64 KiB is left out]';
 
 /** Where reading starts. If both are set, the later position wins. */
 export interface Start {

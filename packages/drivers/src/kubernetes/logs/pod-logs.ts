@@ -1,0 +1,142 @@
+import { dirname } from 'node:path';
+import { sideBySide, Turns } from '@idunn/kernel';
+import { logPathIn } from '../../runtime/activations/log-names.ts';
+import { notedSpans, writeSpans } from '../../runtime/activations/log-times.ts';
+import { Redactors } from '../../runtime/activations/redactors.ts';
+import { bytesOf, LINE_LIMIT_BYTES, type Start, statsOf, TOO_LONG } from '../../runtime/logs/log-cursor.ts';
+import type { TimedLine } from '../../runtime/logs/port.ts';
+import { makeDirectory, placePrivate } from '../../system/files.ts';
+import { linesOf } from '../connection/transport.ts';
+import { labelOf, MAIN } from '../names.ts';
+import type { KubePod } from '../objects.ts';
+import { containerOf, isDeleted, isOnLostNode, lastEndOf } from '../pods/status.ts';
+import type { ClusterContext } from '../sets/context.ts';
+import type { SetOwner } from '../sets/read.ts';
+
+/** The most lines of one container that are read at once, and of one process that are saved when it stops. */
+const LINES = { read: 20_000, saved: 1_000 } as const;
+/** A node that has gone silent unnoticed delays a reader or a stop by no more than this. */
+const WAIT_MS = { read: 10_000, saved: 2_000 } as const;
+const PODS_AT_ONCE = 16;
+const SHOWN_CHARACTERS = 1_000;
+
+export interface PodLine extends TimedLine {
+  readonly pod: string;
+  /** The runtime's time of the line. It has nanoseconds and a fixed width, so it can be compared as text. */
+  readonly stamp: string;
+}
+
+export const hasLog = (pod: KubePod): boolean =>
+  !isOnLostNode(pod) && (containerOf(pod)?.state?.running ?? lastEndOf(pod)) !== undefined;
+
+/** Reads the logs of pods from their kubelets, and redacts them as they arrive (F30). */
+export class PodLogs {
+  readonly #context: ClusterContext;
+  readonly #redactors: Redactors;
+  readonly #saving = new Turns();
+
+  constructor(context: ClusterContext) {
+    this.#context = context;
+    this.#redactors = new Redactors(context.options.roots.runtime, context.options.secretStore?.given);
+  }
+
+  /** Yields nothing if the kubelet has no such log, or if the activation's secrets are no longer known. */
+  async *stream(pod: KubePod, query: Readonly<Record<string, string>>, signal: AbortSignal): AsyncGenerator<PodLine[]> {
+    const { cluster, notes } = this.#context;
+    const { name, uid } = pod.metadata;
+    const [activation, process] = [labelOf(pod, 'activation'), labelOf(pod, 'process')];
+    const redactor = await this.#redactors.of(activation);
+    if ((await notes.load(activation)) === null) return;
+    const isOneOfMany = cluster.cached('pods').of(labelOf(pod, 'target'), activation, process).length > 1;
+    const prefix = isOneOfMany ? `[${name.slice(name.lastIndexOf('-') + 1)}] ` : '';
+    const redact = (text: string): string =>
+      Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString();
+    const call = {
+      path: cluster.api.path('pods', name, 'log'),
+      query: { container: MAIN, timestamps: 'true', ...query },
+    };
+    const body = await cluster.transport.open(call, signal);
+    if (body.statusCode !== 200) body.destroy();
+    if (body.statusCode === 400 || body.statusCode === 404) return;
+    if (body.statusCode !== 200) throw new Error(`the API server answered ${body.statusCode}`);
+    for await (const lines of linesOf(body, LINE_LIMIT_BYTES)) {
+      yield lines.flatMap((text) => {
+        const stamp = /^\d{4}-\S+/.exec(text)?.[0];
+        if (stamp === undefined) return [];
+        const line = prefix + (text.length > LINE_LIMIT_BYTES ? TOO_LONG : redact(text.slice(stamp.length + 1)));
+        const atMs = Date.parse(stamp);
+        return [{ activation, process, line, fromMs: atMs, toMs: atMs, pod: uid, stamp }];
+      });
+    }
+  }
+
+  /** The unsaved lines of a process's pods, by time: up to `lines` of each container, and of its run before. */
+  async read(owner: SetOwner, process: string, start: Start, withinMs: number = WAIT_MS.read): Promise<PodLine[]> {
+    const { cluster, options } = this.#context;
+    const sinceMs = Math.max(start.sinceMs ?? 0, (notedSpans(this.#file(owner, process)).at(-1)?.toMs ?? 0) + 1);
+    const query = { tailLines: String(start.lines ?? LINES.read), sinceTime: new Date(sinceMs).toISOString() };
+    const pods = cluster.cached('pods').of(owner.target, owner.activation, process).filter(hasLog);
+    const found: PodLine[] = [];
+    await sideBySide(pods, PODS_AT_ONCE, async (pod) => {
+      const { state, lastState } = containerOf(pod) ?? {};
+      // While a container waits for its restart, its last run is the current one.
+      const runs = lastState?.terminated && !state?.waiting ? ['true', 'false'] : ['false'];
+      const signal = AbortSignal.timeout(withinMs);
+      try {
+        for (const previous of runs) {
+          for await (const lines of this.stream(pod, { ...query, previous }, signal)) found.push(...lines);
+        }
+      } catch (fault) {
+        const [atMs, why] = [options.clock.wallMs(), signal.aborted ? 'its node does not answer' : String(fault)];
+        const line = `[the log of ${pod.metadata.name} cannot be read: ${why}]`;
+        found.push({ activation: owner.activation, process, line, fromMs: atMs, toMs: atMs, pod: '', stamp: '' });
+      }
+    });
+    return found.filter(({ toMs }) => toMs >= sinceMs).sort((one, other) => one.toMs - other.toMs);
+  }
+
+  /** Six pods crash alike, and their mixed lines would hide why. So a failed candidate shows one pod that has exited. */
+  async tail(owner: SetOwner, lines: number, process: string = MAIN): Promise<readonly string[]> {
+    const { cluster, notes } = this.#context;
+    const all = await this.read(owner, process, { lines, sinceMs: null });
+    const pods = notes.of(owner.activation)?.hasPassed
+      ? []
+      : cluster.cached('pods').of(owner.target, owner.activation, process);
+    const crashed = pods.find(lastEndOf)?.metadata.uid;
+    const own = all.filter(({ pod }) => pod === crashed);
+    return (own.length > 0 ? own : all).map(({ line }) => line.slice(0, SHOWN_CHARACTERS).toWellFormed());
+  }
+
+  /** Adds the pods' last lines to the log files, because a deleted pod takes its log with it. */
+  async save(owner: SetOwner, only?: string): Promise<void> {
+    const pods = this.#context.cluster.cached('pods').of(owner.target, owner.activation, only);
+    const processes = new Set(pods.filter((pod) => !isDeleted(pod)).map((pod) => labelOf(pod, 'process')));
+    // A full disk must not keep a build from being stopped (I13).
+    await Promise.allSettled(
+      [...processes].map((process) =>
+        this.#saving.take(this.#file(owner, process), () => this.#append(owner, process)),
+      ),
+    );
+  }
+
+  async #append(owner: SetOwner, process: string): Promise<void> {
+    const read = await this.read(owner, process, { lines: LINES.saved, sinceMs: null }, WAIT_MS.saved);
+    const lines = read.slice(-LINES.saved);
+    const file = this.#file(owner, process);
+    const before = Buffer.from((await bytesOf(file, 0, (await statsOf(file))?.size ?? 0)) ?? '', 'latin1');
+    const begunMs = lines[0]?.fromMs ?? this.#context.options.clock.wallMs();
+    const [first = { end: 0, fromMs: begunMs, toMs: begunMs }, ...spans] = notedSpans(file);
+    let end = before.length;
+    for (const { line, fromMs, toMs } of lines) {
+      end += Buffer.byteLength(line) + 1;
+      spans.push({ end, fromMs, toMs });
+    }
+    await makeDirectory(dirname(file));
+    await placePrivate(file, Buffer.concat([before, ...lines.map(({ line }) => Buffer.from(`${line}\n`))]));
+    writeSpans(file, [first, ...spans]);
+  }
+
+  #file({ target, activation }: SetOwner, process: string): string {
+    return logPathIn(this.#context.options.roots.logs, target, activation, process === MAIN ? undefined : process);
+  }
+}

@@ -1,0 +1,40 @@
+import { messageOf } from '@idunn/kernel';
+import { messageIn } from '../connection/api.ts';
+import type { Cluster } from '../connection/cluster.ts';
+import type { ApiCall, ApiReply, ApiTransport } from '../connection/transport.ts';
+
+/** Longer than any secret, so that none is cut before it is redacted. */
+const BODY_BYTES = 262_144;
+
+const direct = new WeakSet<ApiTransport>();
+
+/**
+ * The API server passes the Host header on. A gateway in front of it might route by that header instead, and hand the
+ * token to somebody else. So a request without the token goes first. Only an API server answers with an audit id.
+ */
+async function passesHost(transport: ApiTransport): Promise<boolean> {
+  if (direct.has(transport)) return true;
+  const { headers } = await transport.send({ path: '/version', headers: { host: 'idunn.invalid' }, isAnonymous: true });
+  if ('audit-id' in headers) direct.add(transport);
+  return direct.has(transport);
+}
+
+/** Sends a request through the API server to `NAME:PORT`. Returns the program's answer, or why there is none. */
+export async function askThrough(
+  { api, transport }: Cluster,
+  [kind, address]: readonly ['pods' | 'services', string],
+  call: ApiCall,
+  withinMs: number,
+): Promise<ApiReply | string> {
+  // Resolved by itself first, so that no `..` in a recipe's path reaches another part of the API (I11).
+  const { pathname, search } = new URL(`http://pod/${call.path.replace(/^\//, '')}`);
+  const path = api.path(kind, address, 'proxy') + pathname + search;
+  const { host, ...others } = call.headers ?? {};
+  try {
+    const headers = { accept: '*/*', ...others, ...(host !== undefined && (await passesHost(transport)) && { host }) };
+    const reply = await transport.send({ ...call, path, headers }, withinMs, BODY_BYTES);
+    return reply.status >= 400 && /^\{\s*"kind":\s*"Status"/.test(reply.text) ? messageIn(reply) : reply;
+  } catch (fault) {
+    return messageOf(fault);
+  }
+}

@@ -1,0 +1,67 @@
+import type { PodReport } from '@idunn/authority';
+import { MAIN } from '../names.ts';
+import type {
+  KubeCondition,
+  KubeContainerState,
+  KubeContainerStatus,
+  KubeObject,
+  KubePod,
+  KubeSet,
+} from '../objects.ts';
+
+export const conditionOf = ({ status }: KubePod | KubeSet, type: string): KubeCondition | undefined =>
+  status?.conditions?.find((one) => one.type === type);
+
+export const containerOf = ({ status }: KubePod): KubeContainerStatus | undefined =>
+  status?.containerStatuses?.find(({ name }) => name === MAIN);
+
+export const isDeleted = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined;
+
+/** The kubelet has seen all its containers end for good. */
+export const hasEnded = ({ status }: KubePod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+
+export const isReady = (pod: KubePod): boolean => !isDeleted(pod) && conditionOf(pod, 'Ready')?.status === 'True';
+
+/** When a node goes silent, the control plane clears only `Ready`. A kubelet would clear `ContainersReady` with it. */
+export function isOnLostNode(pod: KubePod): boolean {
+  const ready = conditionOf(pod, 'Ready');
+  const isCleared = ready?.status === 'False' && ready.reason !== 'ReadinessGatesNotReady';
+  return isCleared && conditionOf(pod, 'ContainersReady')?.status === 'True';
+}
+
+export const lastEndOf = (pod: KubePod): KubeContainerState['terminated'] =>
+  containerOf(pod)?.state?.terminated ?? containerOf(pod)?.lastState?.terminated;
+
+const sentence = (said: Pick<KubeCondition, 'reason' | 'message'> | undefined): string =>
+  [said?.reason, said?.message].filter(Boolean).join(': ');
+
+/** Why a pod is not ready, in the words of the scheduler or the kubelet. */
+export function reasonOf(pod: KubePod): string | null {
+  if (isReady(pod)) return null;
+  if (pod.spec.nodeName === undefined) return sentence(conditionOf(pod, 'PodScheduled')) || 'not scheduled yet';
+  if (isOnLostNode(pod)) return `its node ${pod.spec.nodeName} does not answer`;
+  if (pod.status?.reason !== undefined) return sentence(pod.status);
+  const { waiting, running } = containerOf(pod)?.state ?? {};
+  const end = lastEndOf(pod);
+  const now = running === undefined ? sentence(waiting) : 'its probe does not pass';
+  const before = end && `it exited with code ${end.exitCode} (${sentence(end)})`;
+  return [before, now].filter(Boolean).join('; ') || 'its node has not started it yet';
+}
+
+export const reportOf = (pod: KubePod): PodReport => ({
+  name: pod.metadata.name,
+  node: pod.spec.nodeName ?? null,
+  ready: isReady(pod),
+  restarts: containerOf(pod)?.restartCount ?? 0,
+  reason: reasonOf(pod),
+});
+
+/** What keeps a new pod from starting: its program ended, its container cannot be made, or no node has room. */
+export type StartObstacle = 'exit' | 'container' | 'room';
+
+export function obstacleOf(pod: KubePod): StartObstacle | null {
+  if (isReady(pod)) return null;
+  if (lastEndOf(pod) !== undefined) return 'exit';
+  if (/Err|BackOff|Invalid|Unavailable|Failed/.test(containerOf(pod)?.state?.waiting?.reason ?? '')) return 'container';
+  return conditionOf(pod, 'PodScheduled')?.reason === 'Unschedulable' ? 'room' : null;
+}

@@ -1,0 +1,173 @@
+import { type LaunchContract, podContractOf } from '@idunn/release';
+import { SCRATCH } from '../../runtime/containers/images.ts';
+import { type ContainerImage, IMAGE_GROUP } from '../../runtime/containers/model.ts';
+import type { StartRequest } from '../../runtime/supervisor/start-request.ts';
+import type { SecretValue } from '../../system/secrets/records.ts';
+import { labelsOf, MAIN, objectName, type PodOwner } from '../names.ts';
+import type { KubeLabels } from '../objects.ts';
+
+/** The activation directory, as a pod sees it. */
+export const POD_DIRECTORY = '/run/idunn';
+/** The user `nobody`, for an image whose own is root or only a name. */
+const NOBODY = 65_534;
+/** How long a pod stays on a node that does not answer. Kubernetes' default is 300. */
+const LOST_NODE_SECONDS = 10;
+
+export interface PodImage {
+  /** By digest (K1). */
+  readonly reference: string;
+  /** `null` for an image of several architectures. */
+  readonly architecture: string | null;
+  readonly config: Pick<ContainerImage['Config'], 'Env' | 'User'>;
+}
+
+/** One process of an activation. `command` has every slot, secret and login filled in. */
+export type PodProgram = Pick<StartRequest, 'launch' | 'state' | 'command'>;
+
+export interface PodTemplate {
+  readonly metadata: { readonly labels: KubeLabels };
+  readonly spec: Readonly<Record<string, unknown>> & { readonly containers: readonly [object] };
+}
+
+export interface PodAdditions {
+  /** The Secret's name, if it is not the owner's. */
+  readonly secret?: string;
+  readonly container?: object;
+  readonly spec?: object;
+}
+
+/** Kubernetes expands `$(NAME)` in commands and variables, and reads `$$` as one `$`. */
+export const literal = (word: string): string => word.split('$').join('$$');
+
+const secretVariablesOf = ({ launch, state }: PodProgram): ReadonlySet<string> =>
+  new Set([
+    ...launch.secrets.flatMap(({ variables = [] }) => variables),
+    ...Object.keys(state?.postgres?.variables ?? {}),
+  ]);
+
+/** The Secret that `podTemplate` refers to. `kept` has the values of the launch's secrets. */
+export function secretOf(
+  owner: PodOwner,
+  program: PodProgram,
+  kept: readonly SecretValue[],
+  name: string = objectName(owner),
+): object {
+  const hidden = secretVariablesOf(program);
+  const files = kept.filter((one) => program.launch.secrets.some((secret) => secret.name === one.name));
+  const variables = Object.entries(program.command.environment).filter(([variable]) => hidden.has(variable));
+  const data = Object.fromEntries([
+    ['activation', btoa(owner.activation)],
+    ...files.map((file) => [`file.${file.name}`, file.bytes.toString('base64')]),
+    ...variables.map(([variable, value]) => [`env.${variable}`, Buffer.from(value).toString('base64')]),
+  ]) as KubeLabels;
+  return { metadata: { name, labels: labelsOf(owner) }, immutable: true, data };
+}
+
+/** A pod at the `restricted` Pod Security level, without port and probes. It holds no secret. */
+export function podTemplate(
+  owner: PodOwner,
+  program: PodProgram,
+  image: PodImage,
+  more: PodAdditions = {},
+): PodTemplate {
+  const { launch, command } = program;
+  const contract = podContractOf(launch);
+  if (contract === null || launch.program.kind !== 'image') throw new TypeError('a plan for no cluster');
+  const { secret = objectName(owner) } = more;
+  const labels = labelsOf(owner);
+  const scratch = [
+    ...new Set([...(contract.writable ? ['/tmp'] : SCRATCH), ...contract.scratch, POD_DIRECTORY]),
+  ].sort();
+  // Without any item, the volume would show every key. Even an empty pod thus needs its Secret (K6).
+  const files = launch.secrets.map(({ name }) => ({ key: `file.${name}`, path: name }));
+  const items = [{ key: 'activation', path: '.activation' }, ...files];
+  const container = {
+    name: MAIN,
+    image: image.reference,
+    imagePullPolicy: 'IfNotPresent',
+    command: launch.program.entrypoint?.map(literal),
+    args: command.argv.slice(1).map(literal),
+    env: variablesOf(program, image, secret),
+    volumeMounts: [
+      ...scratch.map((mountPath, at) => ({ name: `scratch-${at}`, mountPath })),
+      { name: 'secrets', mountPath: `${POD_DIRECTORY}/secrets`, readOnly: true },
+    ],
+    resources: resourcesOf(launch),
+    securityContext: {
+      allowPrivilegeEscalation: false,
+      readOnlyRootFilesystem: contract.writable !== true,
+      capabilities: { drop: ['ALL'] },
+    },
+    ...more.container,
+  };
+  const spec = {
+    automountServiceAccountToken: false,
+    enableServiceLinks: false,
+    // As process 1, a program without a handler would ignore SIGTERM, and nobody would reap its orphans.
+    shareProcessNamespace: true,
+    terminationGracePeriodSeconds: Math.ceil(contract.stopMs / 1_000),
+    securityContext: securityOf(launch, image),
+    ...placementOf(labels, image),
+    volumes: [
+      ...scratch.map((_path, at) => ({ name: `scratch-${at}`, emptyDir: {} })),
+      { name: 'secrets', secret: { secretName: secret, defaultMode: 0o440, items } },
+    ],
+    ...more.spec,
+  };
+  return { metadata: { labels }, spec: { ...spec, containers: [container] } };
+}
+
+/** `HOME` and `PORT` are as in a container on the daemon's machine. */
+function variablesOf(program: PodProgram, { config }: PodImage, secret: string): readonly object[] {
+  const hidden = secretVariablesOf(program);
+  const port = podContractOf(program.launch)?.port;
+  const environment = {
+    ...(config.Env?.some((line) => line.startsWith('HOME=')) !== true && { HOME: '/tmp' }),
+    ...(port !== undefined && { PORT: String(port) }),
+    ...program.command.environment,
+  };
+  return Object.entries(environment).map(([name, value]) =>
+    hidden.has(name)
+      ? { name, valueFrom: { secretKeyRef: { name: secret, key: `env.${name}` } } }
+      : { name, value: literal(value) },
+  );
+}
+
+function resourcesOf({ limits: { memoryBytes, cpuMillis } }: LaunchContract): object {
+  const limits = {
+    ...(memoryBytes !== null && { memory: String(memoryBytes) }),
+    ...(cpuMillis !== undefined && { cpu: `${cpuMillis}m` }),
+  };
+  return { limits, requests: limits };
+}
+
+function securityOf({ endpoint }: LaunchContract, { config }: PodImage): object {
+  const [user, group] = (config.User ?? '').split(':').map(Number);
+  const hasLowPort = endpoint !== null && endpoint.fromPort < 1_024;
+  return {
+    runAsNonRoot: true,
+    runAsUser: user || NOBODY,
+    runAsGroup: group || IMAGE_GROUP,
+    fsGroup: IMAGE_GROUP,
+    seccompProfile: { type: 'RuntimeDefault' },
+    ...(hasLowPort && { sysctls: [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '0' }] }),
+  };
+}
+
+const placementOf = (matchLabels: KubeLabels, { architecture }: PodImage): object => ({
+  nodeSelector: { 'kubernetes.io/os': 'linux', ...(architecture !== null && { 'kubernetes.io/arch': architecture }) },
+  tolerations: ['not-ready', 'unreachable'].map((taint) => ({
+    key: `node.kubernetes.io/${taint}`,
+    operator: 'Exists',
+    effect: 'NoExecute',
+    tolerationSeconds: LOST_NODE_SECONDS,
+  })),
+  topologySpreadConstraints: [
+    {
+      maxSkew: 1,
+      topologyKey: 'kubernetes.io/hostname',
+      whenUnsatisfiable: 'ScheduleAnyway',
+      labelSelector: { matchLabels },
+    },
+  ],
+});

@@ -1,0 +1,153 @@
+import type { RouteMember, RouteObservation, RoutePort, RouteState } from '@idunn/authority';
+import { absent, type Evidence, type Ids, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { keepNewest } from '../../system/keep-newest.ts';
+import type { Cluster } from '../connection/cluster.ts';
+import { labelOf, MAIN, serviceName } from '../names.ts';
+import type { KubeService } from '../objects.ts';
+import { askThrough } from '../pods/proxy.ts';
+import { probeHeaders } from '../pods/serving.ts';
+import { isDeleted } from '../pods/status.ts';
+import { type IngressSettings, keepIngress, needsIngress, notOurs, removeIngress } from './ingress.ts';
+import { nextGeneration, publishedIn, routeStateOf, type ServiceOrder, serviceOf } from './service.ts';
+
+/** How long one observation waits for the endpoints, and then for its request. The engine repeats it. */
+const OBSERVE_MS = 3_000;
+const KEPT_STAGES = 1_024;
+const SHOWN_CHARACTERS = 200;
+
+export interface ServiceRouting {
+  readonly cluster: Cluster;
+  readonly ingress: () => IngressSettings;
+  readonly redact: (activation: string, text: string) => Promise<string>;
+  readonly ids: Ids;
+}
+
+/** A route is one Service, whose selector names one activation (K2). It holds and counts no request. */
+export function createServiceRoutes(routing: ServiceRouting): RoutePort {
+  const { cluster, ids } = routing;
+  const { api, fleet } = cluster;
+  const stages = new Map<string, ServiceOrder | 'published'>();
+  const stale = (why: string) => refused(refusal('route-stage-unknown', why));
+  return {
+    capabilities: {
+      holdsRequests: false,
+      countsOpenRequests: false,
+      identifiesMember: false,
+      protectsOpenRequests: false,
+    },
+    async read(route) {
+      const state = servedBy(cluster, serviceName(route))?.state;
+      return state === undefined ? absent : seen(state);
+    },
+    async stage(target, contract, [member, ...others]) {
+      if (others.length > 0) throw new TypeError('a Service selects one activation');
+      const name = serviceName(contract.name);
+      const found = await api.get('services', name);
+      if (!found.ok) return found;
+      const before = found.value;
+      if (before && labelOf(before, 'fleet') !== fleet) return notOurs(cluster, 'Service', name);
+      if (before && labelOf(before, 'target') !== target && publishedIn(before)?.members.length) {
+        const reason = `The Service ${name} serves ${labelOf(before, 'target')}.`;
+        return refused(refusal('route-owned-by-another-target', reason));
+      }
+      const stage = ids.fresh('stage');
+      keepNewest(stages, stage, { fleet, target, contract, member, before }, KEPT_STAGES);
+      return ok({ stage, generation: nextGeneration(before) });
+    },
+    async publish({ stage }) {
+      const order = stages.get(stage);
+      if (order === 'published') return ok(order);
+      if (order === undefined) return stale(`The stage ${stage} is not known.`);
+      const { contract, member, before } = order;
+      const name = serviceName(contract.name);
+      // The Ingress goes first, because nothing is published again once the selector has moved (I6).
+      if (member !== undefined) {
+        const kept = await (needsIngress(contract)
+          ? keepIngress(cluster, order, routing.ingress())
+          : removeIngress(cluster, name));
+        if (!kept.ok) return kept;
+      }
+      const service = serviceOf(order);
+      const written = await (before ? api.patch('services', name, service) : api.create('services', service));
+      if (!written.ok) return written;
+      if (typeof written.value === 'string') return stale(`The Service ${name} has changed since it was read.`);
+      stages.set(stage, 'published');
+      await cluster.caughtUp('services', written.value);
+      return ok('published');
+    },
+    observe: (route, path, host) => observe(routing, serviceName(route), path, host),
+    async remove(route) {
+      const name = serviceName(route);
+      const isGone = (): boolean => {
+        const service = cluster.cached('services').get(name);
+        return service === undefined || isDeleted(service);
+      };
+      const removed = await removeIngress(cluster, name);
+      const deleted = removed.ok && !isGone() ? await api.delete('services', name) : removed;
+      if (!deleted.ok) return deleted;
+      await cluster.shows(isGone);
+      return ok('removed');
+    },
+    hold: async () => ok('held'),
+    release: async () => ok('released'),
+    open: async () => unknown('a Service counts no requests'),
+    switchReport: async () => absent,
+    subscribe(listener) {
+      cluster.onChange((kind, { metadata }) => {
+        if (kind !== 'services') return;
+        const served = servedBy(cluster, metadata.name);
+        // The engine then reads its routes again, and mends one that somebody deleted or edited.
+        if (served === null || served.state.amiss !== undefined) listener({ kind: 'link', state: 'up' });
+      });
+    },
+  };
+}
+
+function servedBy(
+  cluster: Cluster,
+  name: string,
+): { readonly service: KubeService; readonly state: RouteState } | null {
+  const service = cluster.cached('services').get(name);
+  const state = service === undefined || isDeleted(service) ? null : routeStateOf(service);
+  return service && state ? { service, state } : null;
+}
+
+/** Whether the Service has ready endpoints, and all of them are pods of the member. */
+function leadsTo(cluster: Cluster, service: KubeService, { activation }: RouteMember): boolean {
+  const target = labelOf(service, 'target');
+  const own = new Set(
+    cluster
+      .cached('pods')
+      .of(target, activation)
+      .map(({ metadata }) => metadata.name),
+  );
+  const ready = cluster
+    .cached('endpointslices')
+    .of(target)
+    .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === service.metadata.name)
+    .flatMap(({ endpoints }) => endpoints ?? [])
+    .filter(({ conditions }) => conditions?.ready !== false);
+  return ready.length > 0 && ready.every(({ targetRef }) => own.has(targetRef?.name ?? ''));
+}
+
+async function observe(
+  { cluster, redact }: ServiceRouting,
+  name: string,
+  path: string | null,
+  asked: string | undefined,
+): Promise<Evidence<RouteObservation>> {
+  const served = servedBy(cluster, name);
+  const member = served?.state.members[0];
+  if (served === null || member === undefined) return absent;
+  if (!(await cluster.until(() => leadsTo(cluster, served.service, member), OBSERVE_MS))) return absent;
+  const { incarnation, activation, backend } = member;
+  // The API server passes on only HTTP/1.1. For anything else, the endpoints are the evidence.
+  if (path === null) return seen({ incarnation, status: null, body: null });
+  const host = asked ?? served.state.names[0]?.replace('*', 'idunn');
+  const headers = probeHeaders(host === undefined ? {} : { headers: { host } }, backend.port);
+  const reply = await askThrough(cluster, ['services', `${name}:${MAIN}`], { path, headers }, OBSERVE_MS);
+  if (typeof reply === 'string') return unknown(reply);
+  const { status, text } = reply;
+  const body = status < 300 ? null : (await redact(activation, text)).slice(0, SHOWN_CHARACTERS).toWellFormed();
+  return seen({ incarnation, status, body });
+}

@@ -1,0 +1,69 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { RouteMember, RouteState } from '@idunn/authority';
+import { parseJsonOrNull } from '@idunn/kernel';
+import type { RouteContract } from '@idunn/release';
+import { LABEL, labelOf, labelsOf, MAIN, serviceName } from '../names.ts';
+import type { KubeLabels, KubeService } from '../objects.ts';
+
+/** Holds the published `RouteState`. Its generation rises with each publication, so no patch is without effect. */
+const PUBLISHED = 'idunn/route';
+
+export interface ServiceOrder {
+  readonly fleet: string;
+  readonly target: string;
+  readonly contract: RouteContract;
+  readonly member: RouteMember | undefined;
+  /** The Service as it was read. The write fails if it has changed since (K2). */
+  readonly before: KubeService | null;
+}
+
+/** Without a member it matches no pod. With no selector at all, Kubernetes would leave the old endpoints in place. */
+const selectorFor = (fleet: string, target: string, member: RouteMember | undefined): KubeLabels =>
+  labelsOf({ fleet, target, activation: member?.activation ?? 'none' });
+
+export const publishedIn = (service: KubeService | null): RouteState | null =>
+  parseJsonOrNull(service?.metadata.annotations?.[PUBLISHED] ?? '') as RouteState | null;
+
+export const nextGeneration = (before: KubeService | null): number => (publishedIn(before)?.generation ?? 0) + 1;
+
+/** A new Service, or the merge patch of the one before. The user's type and annotations stay. */
+export function serviceOf({ fleet, target, contract, member, before }: ServiceOrder): object {
+  const { name, listen, protocol, names, prefixes, serviceProtocol } = contract;
+  const state: RouteState = {
+    route: name,
+    generation: nextGeneration(before),
+    listen,
+    protocol,
+    names,
+    ...(prefixes && { prefixes }),
+    certificates: [],
+    members: member === undefined ? [] : [member],
+  };
+  const cleared = Object.fromEntries(Object.keys(before?.spec.selector ?? {}).map((label) => [label, null]));
+  const http2 = serviceProtocol === 'h2c' && { appProtocol: 'kubernetes.io/h2c' };
+  return {
+    metadata: {
+      name: serviceName(name),
+      ...(before && { resourceVersion: before.metadata.resourceVersion }),
+      labels: { [LABEL.fleet]: fleet, [LABEL.target]: target },
+      annotations: { [PUBLISHED]: JSON.stringify(state) },
+    },
+    spec: {
+      selector: { ...cleared, ...selectorFor(fleet, target, member) },
+      // The pods' port is named, because the next build may listen on another.
+      ports: [{ name: MAIN, port: listen.port, targetPort: MAIN, ...http2 }],
+    },
+  };
+}
+
+/** The published member counts only while selector and port still lead to it (I3). */
+export function routeStateOf(service: KubeService): RouteState | null {
+  const state = publishedIn(service);
+  if (state === null) return null;
+  const { selector, ports = [] } = service.spec;
+  const wanted = selectorFor(labelOf(service, 'fleet'), labelOf(service, 'target'), state.members[0]);
+  const hasPort = ports.some(({ name, port }) => name === MAIN && port === state.listen.port);
+  if (hasPort && isDeepStrictEqual(selector, wanted)) return state;
+  const because = `The selector or the port of the Service ${service.metadata.name} was edited.`;
+  return { ...state, members: [], amiss: { kind: 'edited', because } };
+}

@@ -1,0 +1,98 @@
+import type { MintRequest, PodPort } from '@idunn/authority';
+import { absent, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
+import type { Activation } from '@idunn/readiness';
+import { podContractOf } from '@idunn/release';
+import { createWorkloadDriver, type WorkloadDriver } from '../../runtime/activations/driver.ts';
+import { fillWords } from '../../runtime/activations/launch-words.ts';
+import { PodLogs } from '../logs/pod-logs.ts';
+import { LABEL } from '../names.ts';
+import type { PodHealth } from '../pods/serving.ts';
+import { POD_DIRECTORY } from '../pods/template.ts';
+import type { ClusterContext } from './context.ts';
+import { type SetHandle, setOf, setReportOf } from './read.ts';
+import { deleteAll } from './stop.ts';
+import { createSetSupervisor } from './supervisor.ts';
+
+export type SetDriver = WorkloadDriver<SetHandle> & PodPort<SetHandle> & { readonly podLogs: PodLogs };
+
+/** The workload driver of a cluster. */
+export function createSetDriver(context: ClusterContext): SetDriver {
+  const { cluster, notes, options } = context;
+  const supervisor = createSetSupervisor(context);
+  // The generic driver retires nothing that `find` sees. Here a pod on a lost node must not prevent that: it stays
+  // listed by its labels, and ends when the node returns.
+  const driver = createWorkloadDriver(options, { ...supervisor, find: async () => absent });
+  const podLogs = new PodLogs(context);
+  return {
+    ...driver,
+    podLogs,
+    find: (target, activation) => supervisor.find(target, activation),
+    async mint(request) {
+      const { activation, expected, launch } = request;
+      const { namespace } = cluster.api;
+      if (podContractOf(launch)?.namespace !== namespace) {
+        const reason = `The release was planned for another namespace than ${namespace}.`;
+        return refused(refusal('cluster-request-refused', reason, { remedy: `Run idunn up ${expected.target}.` }));
+      }
+      await notes.load(activation);
+      const minted = await driver.mint(request);
+      const health = minted.ok ? healthOf(context, request, minted.value) : minted;
+      if (!health.ok) return health;
+      const noted = await notes.create(activation, {
+        schema: 'idunn.set-note/v1',
+        target: expected.target,
+        namespace,
+        health: health.value,
+        executable: expected.runtime.executable,
+        logLimits: { bytes: launch.limits.logBytes, files: launch.limits.logFiles },
+      });
+      return noted.ok ? minted : noted;
+    },
+    async start(request) {
+      const { activation } = request.activation;
+      if ((await notes.load(activation)) !== null) return driver.start(request);
+      return refused(refusal('activation-spent', `Activation ${activation} is retired.`));
+    },
+    async stop(handle, graceMs) {
+      await podLogs.save(handle);
+      return driver.stop(handle, graceMs);
+    },
+    async retire(target, activation) {
+      await supervisor.find(target, activation);
+      if (setOf(cluster, { target, activation })) throw new Error(`activation ${activation} is retired while it lives`);
+      const deleted = await deleteAll(cluster, { [LABEL.activation]: activation });
+      if (!deleted.ok) throw new Error(deleted.refusal.reason);
+      await driver.retire(target, activation);
+    },
+    async logTail(target, activation, lines, process) {
+      const saved = await driver.logTail(target, activation, lines, process);
+      return [...saved, ...(await podLogs.tail({ target, activation }, lines, process))].slice(-lines);
+    },
+    async pods(target, activation) {
+      const report = setReportOf(cluster, { target, activation });
+      return report === null ? absent : seen(report);
+    },
+    async scale(handle, replicas) {
+      const set = setOf(cluster, handle);
+      // With the uid, the patch fails on another set of that name.
+      const patch = { metadata: { uid: handle.identity.instance }, spec: { replicas } };
+      const patched = set && (await cluster.api.patch(set.kind, set.metadata.name, patch));
+      if (patched?.ok === false) return patched;
+      if (set === null || patched === null || patched.value === 'conflict') {
+        return refused(refusal('activation-spent', `The set of ${handle.activation} is gone.`));
+      }
+      await cluster.caughtUp(set.kind, patched.value);
+      return ok('scaled');
+    },
+  };
+}
+
+function healthOf({ options }: ClusterContext, request: MintRequest, activation: Activation): Outcome<PodHealth> {
+  const { health, launch, state, expected } = request;
+  if (health.kind !== 'attended') throw new TypeError('a pod needs a probe');
+  const { probe } = health;
+  if (probe.kind !== 'command') return ok({ ...health, probe });
+  const artifactFile = (artifact: string, path: string) => options.artifactFile(expected.release, artifact, path);
+  const argv = fillWords(probe.argv, { launch, state, activation, activationDirectory: POD_DIRECTORY, artifactFile });
+  return argv.ok ? ok({ ...health, probe: { kind: 'command', argv: argv.value } }) : argv;
+}

@@ -1,0 +1,83 @@
+import type { DriverHandle, PodSetReport } from '@idunn/authority';
+import { type Digest, digestJson, type Json } from '@idunn/kernel';
+import type { OpaqueIdentity } from '@idunn/readiness';
+import type { Cluster } from '../connection/cluster.ts';
+import { labelOf, MAIN, objectName } from '../names.ts';
+import type { KubeObject, KubePod, KubeSet } from '../objects.ts';
+import { conditionOf, hasEnded, isDeleted, reportOf } from '../pods/status.ts';
+
+export type SetHandle = DriverHandle<'opaque', OpaqueIdentity>;
+export type SetOwner = Pick<SetHandle, 'target' | 'activation'>;
+
+export const SET_KINDS = ['replicasets', 'statefulsets'] as const;
+export type SetKind = (typeof SET_KINDS)[number];
+
+/** What a set was created with. */
+export const ANNOTATION = {
+  release: 'idunn/release',
+  executable: 'idunn/executable',
+  template: 'idunn/template',
+  leastReady: 'idunn/least-ready',
+} as const;
+
+export const annotationOf = ({ metadata }: KubeSet, name: keyof typeof ANNOTATION): string | undefined =>
+  metadata.annotations?.[ANNOTATION[name]];
+
+export const handleOf = ({ target, activation }: SetOwner, instance: string): SetHandle => ({
+  version: 1,
+  driver: 'opaque',
+  target,
+  activation,
+  identity: { kind: 'opaque', instance },
+});
+
+/** The set of the service's own process, unless it is gone or being deleted. */
+export function setOf(cluster: Cluster, owner: SetOwner): (KubeSet & { readonly kind: SetKind }) | null {
+  const name = objectName(owner);
+  for (const kind of SET_KINDS) {
+    const set = cluster.cached(kind).get(name);
+    if (set !== undefined && !isDeleted(set)) return { ...set, kind };
+  }
+  return null;
+}
+
+/** The pods that count towards the set's size. */
+export const podsOf = (cluster: Cluster, { target, activation }: SetOwner): readonly KubePod[] =>
+  cluster
+    .cached('pods')
+    .of(target, activation, MAIN)
+    .filter((pod) => !isDeleted(pod) && !hasEnded(pod))
+    .toSorted((one, other) => one.metadata.name.localeCompare(other.metadata.name));
+
+/** The service's sets, and its pods that may still run, of one target or of all. */
+export function livingOf(cluster: Cluster, target?: string): readonly KubeObject[] {
+  const read = <K extends SetKind | 'pods'>(kind: K) =>
+    target === undefined ? cluster.cached(kind).all() : cluster.cached(kind).of(target);
+  const living = [...SET_KINDS.flatMap(read), ...read('pods').filter((pod) => !hasEnded(pod))];
+  return living.filter((one) => labelOf(one, 'process') === MAIN);
+}
+
+export function setReportOf(cluster: Cluster, owner: SetOwner): PodSetReport | null {
+  const set = setOf(cluster, owner);
+  if (set === null) return null;
+  const reason = conditionOf(set, 'ReplicaFailure')?.message;
+  return { wanted: set.spec.replicas, pods: podsOf(cluster, owner).map(reportOf), ...(reason && { reason }) };
+}
+
+/** Only of the pod's `spec`, because versions of Kubernetes write a template's metadata differently. */
+export const templateDigest = ({ spec }: KubeSet): Digest => digestJson(spec.template.spec as unknown as Json);
+
+const imageOf = ({ spec }: Pick<KubePod, 'spec'>): string =>
+  spec.containers.find(({ name }) => name === MAIN)?.image ?? 'no image';
+
+/** How a set or its pods were changed since the start (K1); `null` if they were not. */
+export function changeOf(set: KubeSet, pods: readonly KubePod[]): string | null {
+  const { name, generation } = set.metadata;
+  if (generation !== 1 && templateDigest(set) !== annotationOf(set, 'template')) {
+    return `The pod template of ${name} was edited`;
+  }
+  // An admission controller may put a mirror in place of the registry.
+  const digest = imageOf(set.spec.template).split('@')[1];
+  const other = pods.find((pod) => imageOf(pod).split('@')[1] !== digest);
+  return other === undefined ? null : `The pod ${other.metadata.name} runs ${imageOf(other)}`;
+}

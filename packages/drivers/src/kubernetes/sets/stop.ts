@@ -1,0 +1,60 @@
+import type { StopAnswer } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { Cluster } from '../connection/cluster.ts';
+import { LABEL } from '../names.ts';
+import type { KubeLabels, KubePod } from '../objects.ts';
+import { PRE_STOP_SECONDS } from '../pods/serving.ts';
+import { hasEnded, isDeleted, isOnLostNode } from '../pods/status.ts';
+import type { ClusterContext } from './context.ts';
+import { SET_KINDS, type SetOwner } from './read.ts';
+
+/** How long after a pod's grace period its kubelet may take to report the end. */
+const REPORT_MS = 5_000;
+
+/** Deletes the fleet's sets, pods and Secrets that have these labels. The sets go first, or they would make new pods. */
+export async function deleteAll(
+  { api, fleet }: Cluster,
+  labels: KubeLabels,
+  graceSeconds?: number,
+): Promise<Outcome<'deleted'>> {
+  for (const kind of [...SET_KINDS, 'pods', 'secrets'] as const) {
+    const deleted = await api.delete(
+      kind,
+      { ...labels, [LABEL.fleet]: fleet },
+      kind === 'pods' ? graceSeconds : undefined,
+    );
+    if (!deleted.ok) return deleted;
+  }
+  return ok('deleted');
+}
+
+/** Ends every process of an activation. A pod whose kubelet does not confirm its end may still run (K4). */
+export async function stopSet(context: ClusterContext, owner: SetOwner, graceMs: number): Promise<StopAnswer> {
+  const { cluster, notes, options } = context;
+  const { target, activation } = owner;
+  const labels = { [LABEL.fleet]: cluster.fleet, [LABEL.activation]: activation };
+  const left = (): KubePod[] =>
+    cluster
+      .cached('pods')
+      .of(target, activation)
+      .filter((pod) => !hasEnded(pod));
+  const note = notes.of(activation);
+  if (!note?.isSpent) await notes.add(activation, { isSpent: true });
+  // A candidate that never passed has no requests to finish. One with a grant may have writes.
+  const isIdle = note !== null && !note.hasPassed && note.epoch === undefined;
+  const pause = left().some(({ spec }) => spec.containers.some((one) => 'lifecycle' in one)) ? PRE_STOP_SECONDS : 0;
+  const graceSeconds = isIdle || graceMs === 0 ? 1 : pause + Math.ceil(graceMs / 1_000);
+  const deleted = await deleteAll(cluster, labels, graceSeconds);
+  // The cache may not have the newest pod yet.
+  const listed = deleted.ok ? await cluster.api.list('pods', labels) : deleted;
+  if (!listed.ok) return { kind: 'unknown', because: listed.refusal.reason };
+  for (const pod of listed.value.items) await cluster.caughtUp('pods', pod);
+  await cluster.shows(() => SET_KINDS.every((kind) => cluster.cached(kind).of(target, activation).every(isDeleted)));
+  const isOverdue = ({ metadata }: KubePod): boolean =>
+    Date.parse(metadata.deletionTimestamp ?? '') + REPORT_MS < options.clock.wallMs();
+  await cluster.until(
+    () => left().every((pod) => isOnLostNode(pod) || isOverdue(pod)),
+    graceSeconds * 1_000 + REPORT_MS,
+  );
+  return left().length === 0 ? { kind: 'gone', proof: 'tree-empty', forced: false } : { kind: 'parent-gone' };
+}

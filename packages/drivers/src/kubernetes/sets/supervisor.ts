@@ -1,0 +1,100 @@
+import { absent, type Evidence, isDigest, seen, Turns, unknown } from '@idunn/kernel';
+import { exitOf } from '../../runtime/containers/manager.ts';
+import type { Supervisor } from '../../runtime/supervisor/port.ts';
+import { labelOf } from '../names.ts';
+import type { KubeObject, KubeSet } from '../objects.ts';
+import { lastEndOf } from '../pods/status.ts';
+import type { ClusterContext } from './context.ts';
+import { SetEvents } from './events.ts';
+import {
+  annotationOf,
+  changeOf,
+  handleOf,
+  livingOf,
+  podsOf,
+  type SetHandle,
+  type SetOwner,
+  setOf,
+  templateDigest,
+} from './read.ts';
+import { startSet } from './start.ts';
+import { stopSet } from './stop.ts';
+
+function ownersOf(objects: readonly KubeObject[]): readonly SetOwner[] {
+  const targets = new Map(objects.map((one) => [labelOf(one, 'activation'), labelOf(one, 'target')]));
+  return [...targets].map(([activation, target]) => ({ target, activation }));
+}
+
+/** Runs each activation as one set of pods. It lives as long as the set, whatever happens to the pods (K3). */
+export function createSetSupervisor(context: ClusterContext): Supervisor<SetHandle> {
+  const { cluster, notes } = context;
+  const events = new SetEvents(cluster);
+  /** A stop waits for a start that is under way. */
+  const turns = new Turns();
+
+  /** Why nothing can be said about an activation from this namespace (I10); `null` if it belongs here. */
+  async function elsewhere({ target, activation }: SetOwner): Promise<string | null> {
+    const note = await notes.load(activation);
+    if (note !== null && note.target !== target) return `${activation} belongs to ${note.target}`;
+    if (note === null || note.namespace === cluster.api.namespace) return null;
+    return `it was started in the namespace ${note.namespace}; name that under [cluster.${cluster.name}] again`;
+  }
+
+  async function exactly(handle: SetHandle): Promise<Evidence<KubeSet>> {
+    const because = await elsewhere(handle);
+    const set = setOf(cluster, handle);
+    if (because !== null) return unknown(because);
+    return set?.metadata.uid === handle.identity.instance ? seen(set) : absent;
+  }
+
+  return {
+    capabilities: { provesAllProcessesGone: false, canGate: true, survivesReboot: true },
+    start: (request) => turns.take(request.activation.activation, () => startSet(context, request)),
+    async stop(handle, graceMs) {
+      const because = await elsewhere(handle);
+      if (because !== null) return { kind: 'unknown', because };
+      await turns.take(handle.activation, async () => null);
+      return stopSet(context, handle, graceMs);
+    },
+    async find(target, activation) {
+      const because = await turns.take(activation, () => elsewhere({ target, activation }));
+      const found = livingOf(cluster, target).find((one) => labelOf(one, 'activation') === activation)?.metadata;
+      if (because !== null) return unknown(because);
+      if (found === undefined) return absent;
+      // A pod that has outlived its set still names it as its owner.
+      return seen(handleOf({ target, activation }, found.ownerReferences?.[0]?.uid ?? found.uid));
+    },
+    running: async (target) =>
+      seen(ownersOf(livingOf(cluster, target)).map(({ activation }) => ({ activation, pid: null }))),
+    launched: async () => seen(ownersOf(livingOf(cluster))),
+    async observe(handle, release) {
+      const set = await exactly(handle);
+      if (set.kind !== 'seen') return set;
+      const [started, executable = ''] = [annotationOf(set.value, 'release'), annotationOf(set.value, 'executable')];
+      if (started !== release || !isDigest(executable)) return unknown(`it was started from release ${started}`);
+      const changed = changeOf(set.value, podsOf(cluster, handle));
+      const argv = templateDigest(set.value);
+      return seen({ identity: handle.identity, executable, argv, entry: null, ...(changed && { changed }) });
+    },
+    async disagreement(handle) {
+      const set = await exactly(handle);
+      if (set.kind !== 'seen') return set;
+      const changed = changeOf(set.value, podsOf(cluster, handle));
+      return changed === null ? absent : seen(changed);
+    },
+    async lastExit(activation) {
+      const target = notes.of(activation)?.target ?? '';
+      const [end] = podsOf(cluster, { target, activation }).flatMap((pod) => lastEndOf(pod) ?? []);
+      return end === undefined ? null : exitOf(end.exitCode);
+    },
+    recall(activation) {
+      const note = notes.of(activation);
+      // Only the cluster knows whether it runs.
+      return note?.isSpent ? { status: 'unknown', logLimits: note.logLimits } : null;
+    },
+    forget: (activation) => notes.forget(activation),
+    watch: (handle) => events.watch(handle),
+    subscribe: (listener) => events.subscribe(listener),
+    close: () => events.close(),
+  };
+}

@@ -1,0 +1,85 @@
+import { join } from 'node:path';
+import { removeActivations } from '@idunn/drivers';
+import {
+  Cluster,
+  type ClusterContext,
+  clusterLogReader,
+  createServiceRoutes,
+  createSetDriver,
+  deleteAll,
+  LABEL,
+  POD_DIRECTORY,
+  SetNotes,
+} from '@idunn/drivers/kubernetes';
+import type { LocalHost } from '../host.ts';
+import { workloadOptions } from '../open-host.ts';
+import { openSetChannel } from './channel.ts';
+import { checkCluster } from './checks.ts';
+import { artifactInImage, ClusterImages, withClusterImages } from './images.ts';
+import type { ClusterHost, ClusterHostOptions } from './port.ts';
+
+/** Programs, routes and logs are the cluster's. Builds, keys, leases, backups and rehearsals stay with `local`. */
+export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost): ClusterHost {
+  const { host, name, settings } = given;
+  const { fleet, directories, clock, timers, ids } = host;
+  const log = (text: string): void => host.log('cluster', text);
+  const cluster = new Cluster({ name, fleet, settings: settings(), clock, timers, log });
+  const images = new ClusterImages({
+    host,
+    cluster: name,
+    repository: () => settings().images,
+    releases: local.release,
+  });
+  const options: ClusterContext['options'] = {
+    ...workloadOptions(host),
+    ...(local.logins && { logins: local.logins }),
+    machine: name,
+    roots: { runtime: join(directories.runtime, 'k'), logs: directories.logs },
+    remoteDirectory: POD_DIRECTORY,
+    artifactFile: (_release, artifact, path) => artifactInImage(artifact, path),
+  };
+  const notes = new SetNotes(options);
+  const context: ClusterContext = { cluster, options, notes, imageOf: (...asked) => images.ensure(...asked) };
+  const driver = createSetDriver(context);
+  const channel = openSetChannel(context, driver, host);
+  const redact = (activation: string, text: string): Promise<string> => driver.redact(activation, text);
+  const route = createServiceRoutes({ cluster, ingress: settings, redact, ids });
+  return {
+    link: cluster,
+    release: withClusterImages(images, local.release),
+    workload: driver,
+    channel,
+    route,
+    logs: clusterLogReader(context, driver),
+    lease: local.lease,
+    keys: local.keys,
+    backups: local.backups,
+    ...(local.restore && { restore: local.restore }),
+    ...(local.contracts && { contracts: local.contracts }),
+    upkeep: {
+      ...local.upkeep,
+      redact: (_target, activation, text) => redact(activation, text),
+      attended: async (target) => channel.attended(target),
+      // No process of the activation runs on this machine.
+      audit: (target, { activation: _activation, ...files }, signal) => local.upkeep.audit(target, files, signal),
+      async removeFiles(target, files) {
+        const deleted = await deleteAll(cluster, { [LABEL.target]: target });
+        if (!deleted.ok) return deleted;
+        for (const { metadata } of cluster.cached('services').of(target)) {
+          const removed = await route.remove(metadata.name);
+          if (!removed.ok) return removed;
+        }
+        await removeActivations(driver, options.roots.runtime, target, files.activations);
+        const erased = await local.upkeep.removeFiles(target, files);
+        await images.collect();
+        return erased;
+      },
+    },
+    checks: async () => Promise.all([checkCluster(name, settings(), timers), images.check()]),
+    close() {
+      channel.closeAll();
+      driver.close();
+      cluster.close();
+    },
+  };
+}
