@@ -6,8 +6,11 @@ import { isInStages, isOutOfSight } from './words.ts';
 export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {
   // Even a report that is still fresh does not show what has happened since.
   if (isOutOfSight(target)) return 'unknown';
-  const { replicas, admitted } = target;
+  const { replicas, admitted, pods } = target;
   const health = healthOfFirst(target);
+  const lacksPods = pods !== undefined && pods.ready < pods.wanted && target.transaction === null;
+  if (lacksPods && pods.ready === 0) return 'unhealthy';
+  if (lacksPods && health === 'healthy') return 'degraded';
   if (replicas === undefined || admitted === null || target.transaction !== null) return health;
   const serving = replicas.each.filter(({ state }) => state === 'serving');
   const alike = serving.filter((one) => one.admitted?.release === admitted.release);

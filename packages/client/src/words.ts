@@ -1,4 +1,4 @@
-import type { StagedStatus, TargetStatus } from '@idunn/schemas';
+import type { AnyPlanAnswer, StagedStatus, TargetStatus } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 
 /** A human-readable duration: `4.6 ms`, `312 ms`, `1.42 s`, `3 min 05 s`. */
@@ -152,18 +152,35 @@ export function silenceNote(
   since: string,
   nowMs: number,
   phase: string = '',
+  cluster?: { readonly problem: string | null },
 ): { what: string; more: string } {
   const effect = BETWEEN_PROCESSES.test(phase)
     ? 'A switch of processes had begun, so the service may be down.'
     : 'Nothing was stopped or started.';
+  const problem = cluster?.problem ? `${cluster.problem.replace(/\.$/, '')}. ` : '';
+  const advice = cluster ? `${problem}Run idunn doctor.` : `Look at ${machine}’s network and agent.`;
   return {
     what: `${machine} has been silent for ${silence(since, nowMs)}.`,
-    more: `${effect} Look at ${machine}’s network and agent.`,
+    more: `${effect} ${advice}`,
   };
 }
 
 /** A target's incidents without the one that only repeats `silenceNote`. */
 export const besideSilence = ({ machine, incidents }: TargetStatus): TargetStatus['incidents'] =>
   machine?.state === 'silent' ? incidents.filter(({ code }) => code !== 'agent-silent') : incidents;
+
+/** `9 of 9 pods ready, on 3 nodes`. Only the nodes of ready pods count. */
+export function podsText({ wanted, ready, each }: DeepReadonly<NonNullable<TargetStatus['pods']>>): string {
+  const nodes = new Set(each.filter((pod) => pod.ready).map(({ node }) => node)).size;
+  return `${ready} of ${plural(wanted, 'pod')} ready${nodes === 0 ? '' : `, on ${plural(nodes, 'node')}`}`;
+}
+
+/** The namespace of a plan for a cluster; `null` for any other plan. */
+export function namespaceOf(plan: AnyPlanAnswer): string | null {
+  const manager = 'launch' in plan ? plan.launch.manager : undefined;
+  return manager !== undefined && 'stopMs' in manager ? manager.namespace : null;
+}
+
+export const HOLD_IN_CLUSTER = 'Kubernetes goes on restarting and replacing pods. Only idunn down stops that.';
 
 export { matchesAny, SENTENCES } from './sentences.ts';

@@ -172,7 +172,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   };
   const tenants = new TenantSockets();
   const doctor: ApiParts['doctor'] = async () => [...(await parts.doctor()), ...(await tenants.doctor(context))];
-  const machines = machineParts(context, drivers.agents, engine);
+  const machines = machineParts(context, drivers.agents, engine, drivers.hosts.clusters);
   const served: ApiParts = { ...parts, adopt, adoptions, region, doctor, machines, polling };
   const server = apiServer(served, events, context.log);
   maintenanceRoute(server, parts, context.store, context.machine.clock);
@@ -223,7 +223,13 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
         drivers.hosts.local.endBackups(),
       ]);
       engine.releases.endWaits();
-      await Promise.all([drivers.agents.close(), server.close(), tenants.close(), telemetry.stop()]);
+      await Promise.all([
+        drivers.agents.close(),
+        drivers.hosts.clusters.close(),
+        server.close(),
+        tenants.close(),
+        telemetry.stop(),
+      ]);
       adoptions.stop();
       await Promise.all([bindings.stop(), policies.stop(), polling.stop()]);
       await certificates.stop();

@@ -32,6 +32,7 @@ import {
   stagesDirectory,
 } from '@idunn/release';
 import { admitDrivers } from './admit-drivers.ts';
+import { Clusters } from './clusters/clusters.ts';
 import { type DaemonContext, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { generateSecrets } from './generated-secrets.ts';
@@ -135,33 +136,31 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
       },
     ],
   };
-  const host = await openHost(
-    {
-      fleet: id,
-      machine: machine.name,
-      name: id,
-      directories,
-      uid: machine.user.uid,
-      environment: machine.account.environment,
-      key: authority,
-      keyring,
-      secrets,
-      release: planning,
-      settings: () => fleet.last.fleet,
-      settingsFile: 'fleet.toml',
-      hidden: () => hiddenFromSteps(fleet.last.fleet),
-      observerEndpoint: (target) =>
-        target === OBSERVER_TARGET ? null : { socket: presenceSocket(directories), keyId, publicKey },
-      attendantSocket: join(directories.runtime, 'attendant.sock'),
-      whoseLog: whoseLog(context.store),
-      log: (part, text) => context.log.info({ part }, text),
-      warn: (part, text, target) => context.log.warn({ part, target }, text),
-      clock,
-      timers,
-      ids,
-    },
-    openLinuxRuntime,
-  );
+  const options: HostOptions = {
+    fleet: id,
+    machine: machine.name,
+    name: id,
+    directories,
+    uid: machine.user.uid,
+    environment: machine.account.environment,
+    key: authority,
+    keyring,
+    secrets,
+    release: planning,
+    settings: () => fleet.last.fleet,
+    settingsFile: 'fleet.toml',
+    hidden: () => hiddenFromSteps(fleet.last.fleet),
+    observerEndpoint: (target) =>
+      target === OBSERVER_TARGET ? null : { socket: presenceSocket(directories), keyId, publicKey },
+    attendantSocket: join(directories.runtime, 'attendant.sock'),
+    whoseLog: whoseLog(context.store),
+    log: (part, text) => context.log.info({ part }, text),
+    warn: (part, text, target) => context.log.warn({ part, target }, text),
+    clock,
+    timers,
+    ids,
+  };
+  const host = await openHost(options, openLinuxRuntime);
   const runners = [...fleet.last.fleet.bindings.values()].map(({ binding }) => binding.runner);
   if (runners.some(buildsInContainers)) host.endLeftoverBuilds();
   const local = host.release;
@@ -172,10 +171,12 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     const planned = admitted.ok ? await local.planAny(request, signal) : admitted;
     if (!planned.ok) return planned;
     const { plan } = planned.value;
+    const pinned = clusters.whyPinned(plan.machine);
+    if (pinned !== null) return refused(pinned);
     const usable = await admitDrivers(context, hosts.on(plan.machine), plan, request.retained === undefined);
     if (!usable.ok) return usable;
     // An agent has checked its secrets when it accepted the plan.
-    if (hosts.on(plan.machine) !== hosts.local) return planned;
+    if (!hosts.hasFilesHere(plan.machine)) return planned;
     // A retained release is not built again.
     const needed = request.retained === undefined ? plannedSecrets(plan) : (plan.launch?.secrets ?? []);
     const generated = await generateSecrets(context, plan.target, needed);
@@ -202,7 +203,18 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     stage: async (target, contract, members) =>
       host.route.stage(target, (await (await packaged())?.route(target, contract)) ?? contract, members),
   };
-  const hosts: Hosts = createHosts(context, agents, { ...host, release, route }, { packages, source, builds });
+  const clusters: Clusters = new Clusters(context, async (name, settings) =>
+    (await import('@idunn/host/cluster')).openClusterHost({ host: options, name, settings }, hosts.local),
+  );
+  const hosts: Hosts = createHosts(
+    context,
+    agents,
+    clusters,
+    { ...host, release, route },
+    { packages, source, builds },
+  );
+  await clusters.follow();
+  fleet.afterRead(() => clusters.follow());
   const link = createObserverLink({
     socket: join(sockets, 'link.sock'),
     audience,
@@ -240,14 +252,15 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
   return ok(parts);
 }
 
-/** Paths that no runner's mount may expose (I11): Idunn's files, every target's state, and secret files. */
+/** Paths that no runner's mount may expose (I11): Idunn's files, every target's state, secret files and kubeconfigs. */
 export function hiddenFromSteps(fleet: Fleet): readonly string[] {
   const { root, directories, bindings } = fleetOn(fleet, MACHINE);
   const bound = [...bindings.values()].flatMap(({ binding: { state, secret } }) => [
     ...(state === undefined ? [] : [state.root]),
     ...Object.values(secret).flatMap(({ file }) => file ?? []),
   ]);
-  return [root, ...Object.values(directories), ...bound];
+  const kubeconfigs = [...(fleet.clusters?.values() ?? [])].map(({ kubeconfig }) => kubeconfig);
+  return [root, ...Object.values(directories), ...bound, ...kubeconfigs];
 }
 
 const gitMissing = (): Outcome<never> =>

@@ -2,10 +2,15 @@ import type { DoctorCheck } from '@idunn/client';
 import type { Fleet } from '@idunn/release';
 
 /** Checks who can spoof the forwarded headers that a service receives. */
-export function forwardedCheck({ bindings }: Fleet): DoctorCheck {
+export function forwardedCheck({ bindings, clusters }: Fleet): DoctorCheck {
   const check = 'forwarded headers';
-  const open = [...bindings.values()].flatMap(({ binding: { target, route } }) =>
-    route?.driver === 'router' && route.protocol === 'http' && route.trusted_proxies === undefined ? [target] : [],
+  const open = [...bindings.values()].flatMap(({ binding: { target, node, route } }) =>
+    !clusters?.has(node) &&
+    route?.driver === 'router' &&
+    route.protocol === 'http' &&
+    route.trusted_proxies === undefined
+      ? [target]
+      : [],
   );
   if (open.length === 0)
     return { check, verdict: 'good', detail: 'trusted only from the proxies that the bindings name', remedy: null };

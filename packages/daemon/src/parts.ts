@@ -16,6 +16,7 @@ import {
   explicitWaits,
   type Fleet,
   fleetOn,
+  isClusterBinding,
   isStaticPlan,
   loginOf,
   longestHoldMs,
@@ -31,6 +32,7 @@ import { authorizationParts, authorizerKeys } from './authorizations.ts';
 import { backupSettings } from './backups/settings.ts';
 import { buildParts } from './builds.ts';
 import type { CertificateService } from './certificates/parts.ts';
+import { clusterChecks } from './clusters/views.ts';
 import { type DaemonContext, type DaemonHost, OBSERVER_TARGET } from './context.ts';
 import type { Drivers } from './drivers.ts';
 import { ExecRegistry } from './exec/registry.ts';
@@ -118,7 +120,7 @@ export function apiParts(
     async runsAs(views) {
       const found: Record<string, NonNullable<TargetStatus['runsAs']>> = {};
       for (const { target, admitted, replicas } of views) {
-        if (admitted === null) continue;
+        if (admitted === null || drivers.hosts.clusters.at(engine.machineOf(target)) !== null) continue;
         const runs =
           hostOf(target) === local
             ? await local.runsAs(admitted.activation)
@@ -239,6 +241,7 @@ export function apiParts(
     postgres: (target) => checkBoundServer(context, drivers.hosts, target),
     doctor: async () => [
       ...(await observerStarted().then(() => doctorChecks(context, drivers))),
+      ...(await clusterChecks(context, drivers.hosts.clusters)),
       ...(await driverChecks(context, drivers.hosts)),
       ...(await proxyChecks(context, drivers.hosts)),
       ...(await postgresChecks(context, drivers.hosts)),
@@ -311,7 +314,7 @@ async function doctorChecks(
     await readerCheck(machine, fleet.last.fleet, drivers.source),
     forwardedCheck(own),
     separationCheck(machine, fleet.last.fleet),
-    ...combinationChecks(fleet.last.fleet, (name) => placesOfMachine({ machines }, name)),
+    ...combinationChecks(fleet.last.fleet, (name) => placesOfMachine({ machines, fleet }, name)),
   ];
 }
 
@@ -322,6 +325,7 @@ function separationCheck({ name, user }: DaemonHost, { bindings }: Fleet): Docto
   const all = 'leases and seals protect against crashes and bugs, not against a hostile workload';
   const without = [...bindings.values()]
     .map(({ binding }) => binding)
+    .filter((binding) => !isClusterBinding(binding))
     .filter(({ workload }) => workload.user === undefined && !runtimeHas(workload, 'allocates-users'));
   const runBy = (who: string, isHere: boolean): string => {
     const targets = without.filter(({ node }) => (node === name) === isHere).map(({ target }) => target);

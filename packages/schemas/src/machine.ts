@@ -4,16 +4,18 @@ import { instant, refusal } from './common.ts';
 /** `invited`: no agent has joined yet. `silent` implies nothing about the programs on that machine (I10). */
 export const machineState = z.enum(['invited', 'attached', 'silent', 'removed']);
 
-/** The remote machine that a target runs on. */
+/** The remote machine or the cluster that a target runs on. */
 export const targetMachine = z.object({
   name: z.string(),
   state: machineState,
   /** `null` unless the machine is silent. Never earlier than the time when the daemon started listening. */
   silentSince: instant.nullable(),
+  /** Set for a Kubernetes cluster. `problem` says why its API server is silent. */
+  cluster: z.exactOptional(z.object({ problem: z.string().nullable() })),
 });
 
 /** A machine with an agent. The machines of a region are in `regionAnswer`. */
-export const machineAnswer = targetMachine.extend({
+export const machineAnswer = targetMachine.omit({ cluster: true }).extend({
   /** The agent last reported this field and the next. Both are `null` until it first attaches. */
   system: z.string().nullable(),
   agentVersion: z.string().nullable(),

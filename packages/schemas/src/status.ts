@@ -107,6 +107,24 @@ const replica = z.object({
   continuity,
 });
 
+const pods = z.object({
+  wanted: z.int(),
+  ready: z.int(),
+  /** Why Kubernetes cannot create a pod, such as a quota. */
+  reason: z.string().nullable(),
+  each: z.array(
+    z.object({
+      name: z.string(),
+      /** `null` until the pod is scheduled. */
+      node: z.string().nullable(),
+      ready: z.boolean(),
+      restarts: z.int(),
+      /** Why the pod is not ready, in the words of the scheduler or the kubelet. */
+      reason: z.string().nullable(),
+    }),
+  ),
+});
+
 export const targetStatus = z.object({
   target: z.string(),
   health: targetHealth,
@@ -157,6 +175,8 @@ export const targetStatus = z.object({
   incarnations: z.array(incarnation),
   /** Omitted if there is one replica and the binding asks for no more. `bound` is the count in the deployed binding. */
   replicas: z.exactOptional(z.object({ wanted: z.int(), bound: z.int(), each: z.array(replica) })),
+  /** The admitted build's pods, for a target in a cluster. Omitted while the cluster is silent. */
+  pods: z.exactOptional(pods),
   /** `null` if the target has no state under a lease. */
   lease: z
     .object({ epoch: z.int(), activation: z.string().nullable(), state: z.enum(['held', 'revoked', 'none']) })

@@ -23,10 +23,12 @@ export interface MachineLink {
  */
 export class MachineSilent extends Error {
   readonly machine: string;
+  readonly isCluster: boolean;
 
-  constructor(machine: string) {
+  constructor(machine: string, kind: 'agent' | 'cluster' = 'agent') {
     super(`${machine} does not answer`);
     this.machine = machine;
+    this.isCluster = kind === 'cluster';
   }
 }
 

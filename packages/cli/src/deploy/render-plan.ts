@@ -1,5 +1,6 @@
 import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
 import { backupText, writersText } from '@idunn/client/database-words';
+import { namespaceOf } from '@idunn/client/words';
 import { openRequestsOf } from '../follow/requests.ts';
 import { graphRows } from '../graph/render.ts';
 import type { Style } from '../render/style.ts';
@@ -16,9 +17,7 @@ export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
   const { source } = plan;
   const from = source.origin === PUSHED ? ', pushed from a clone' : ` of ${source.ref} from ${source.origin}`;
   const rows: [string, string][] = [
-    ...(plan.machine === 'local'
-      ? []
-      : [['machine', `${plan.machine}: it builds, and the paths are there`] satisfies [string, string]]),
+    ...placeRows(plan),
     ['source', `${short(source.commit)}${from}`],
     ...(source.credentials ?? []).map((secret): [string, string] => ['read with', credentialOf(secret)]),
     ...(plan.package ? [['package', `${plan.package.digest}; no step runs here`] satisfies [string, string]] : []),
@@ -45,6 +44,12 @@ export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
   ];
 }
 
+function placeRows(plan: AnyPlanAnswer): [string, string][] {
+  const namespace = namespaceOf(plan);
+  if (namespace !== null) return [['cluster', `${plan.machine}, namespace ${namespace}; the daemon’s machine builds`]];
+  return plan.machine === 'local' ? [] : [['machine', `${plan.machine}: it builds, and the paths are there`]];
+}
+
 function grantRows(plan: AnyPlanAnswer): [string, string][] {
   return [
     ...Object.entries(plan.runners).flatMap(([profile, { secrets = [] }]) =>
@@ -59,6 +64,7 @@ function grantRows(plan: AnyPlanAnswer): [string, string][] {
 
 function serviceRows(plan: PlanAnswer): [string, string][] {
   const { launch, state, route, deadlines } = plan;
+  const carried = namespaceOf(plan) === null ? routeOf : serviceOf;
   return [
     ['program', programOf(launch)],
     ...(launch.cwd === undefined ? [] : [['runs in', packaged(launch.cwd)] satisfies [string, string]]),
@@ -76,7 +82,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ...(launch.writable?.mounts ?? []).map(({ store, path }): [string, string] => ['mount', `${store} at ${path}`]),
     ...transitionRows(plan),
     ...stateChangeRows(plan),
-    ['route', route === null ? 'none' : routeOf(route, plan.waits?.holdMs ?? route.holdMs)],
+    ['route', route === null ? 'none' : carried(route, plan.waits?.holdMs ?? route.holdMs)],
     ...(plan.replicas === undefined ? [] : [['replicas', String(plan.replicas)] satisfies [string, string]]),
     ...graphRows(plan),
     ['start', startOf(plan)],
@@ -264,6 +270,12 @@ function startedBy(program: PlanAnswer['launch']['program']): string {
 /** A single-file artifact has no paths. */
 const packaged = ({ artifact, path }: { artifact: string; path: string }): string =>
   path === '' ? `artifact ${artifact}` : `${path} of artifact ${artifact}`;
+
+function serviceOf({ listen, names, prefixes = [] }: NonNullable<PlanAnswer['route']>): string {
+  const matched = [...names, ...prefixes].join(', ');
+  const ingress = matched === '' ? 'only inside the cluster; route.names adds an Ingress' : `an Ingress for ${matched}`;
+  return `the Service ${listen.host}:${listen.port}, ${ingress}`;
+}
 
 function routeOf(route: NonNullable<PlanAnswer['route']>, holdMs = route.holdMs): string {
   const { name, listen, prefixes, stripPrefix, sticky, serviceProtocol, tls, limits = {} } = route;

@@ -1,3 +1,4 @@
+import { podsText } from '@idunn/client/words';
 import type { Context } from '../context.ts';
 import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
@@ -16,10 +17,10 @@ export async function printUrls(context: Context, targets: readonly string[], is
   if (targets.length === 0) return;
   const status = await client.status(targets.length === 1 ? targets[0] : undefined);
   if (!status.ok) return;
-  const rows = status.value.targets.flatMap(({ target, url, maintenance }) => {
+  const rows = status.value.targets.flatMap(({ target, url, maintenance, pods }) => {
     if (url === undefined || !targets.includes(target)) return [];
     const closed = maintenance === undefined ? '' : `  ${style.note(`503 until idunn maintenance off ${target}`)}`;
-    const shown = style.bold(reachable(url, context)) + closed;
+    const shown = style.bold(reachable(url, context)) + closed + (pods ? style.dim(`  ${podsText(pods)}`) : '');
     return [isNamed ? [target, shown] : [shown]];
   });
   printLines(

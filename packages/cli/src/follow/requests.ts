@@ -1,4 +1,5 @@
 import type { OutcomeEvent, PlanAnswer } from '@idunn/client';
+import { namespaceOf } from '@idunn/client/words';
 import { duration, plural } from '../render/words.ts';
 
 /** The requests that the router refused or cut during the switch, or whose clients gave up. */
@@ -25,11 +26,13 @@ export function failedRequestLines(event: Pick<OutcomeEvent, 'requests' | 'targe
  * How long a deployment gives the old version's open requests. A test compares these times with the authority's,
  * because importing that package would slow down every command.
  */
-export function openRequestsOf({ health, state, rollout, route, drainMs, deadlines }: PlanAnswer): string {
+export function openRequestsOf(plan: PlanAnswer): string {
+  const { health, state, rollout, route, drainMs, deadlines } = plan;
   const drain = `drain ${duration(drainMs)}`;
   const isGated =
     state !== null && !state.postgres?.overlap && (health.kind !== 'idunn' || state.fence === 'tree-empty');
   if (route === null || (!isGated && rollout.strategy !== 'stop-then-start')) return drain;
+  if (namespaceOf(plan) !== null) return 'requests fail until the new pod is ready, because a Service holds none';
   const [graceMs, setting] = state === null ? [deadlines.stopMs, 'stop_ms'] : [deadlines.relinquishMs, 'relinquish_ms'];
   const short = `get 500 ms, then SIGTERM and ${duration(graceMs)} (deadlines.${setting})`;
   return route.proxy === undefined ? `${drain} before the pause; later requests ${short}` : `open requests ${short}`;

@@ -91,3 +91,11 @@ export function decidedIn(
     ...(prefix.length > 0 && { prefix, stripPrefix: /^strip_prefix\s*=\s*true/m.test(route) }),
   };
 }
+
+/** What a second run keeps of a binding whose `node` is a cluster. */
+export const clusterChoicesIn = (
+  binding: string,
+): { readonly replicas: number; readonly names: readonly string[] } => ({
+  replicas: Number(/^replicas\s*=\s*(\d+)/m.exec(binding)?.[1] ?? 1),
+  names: textsOf(tableOf(binding, 'route'), 'names'),
+});

@@ -18,6 +18,7 @@ import {
 } from '@idunn/init';
 import { type FleetPlacement, placeInFleet } from '@idunn/install/setup';
 import { exists, makeOwnDirectory, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
+import { boundCluster } from '../bound.ts';
 import { type CommonOptions, refuse } from '../context.ts';
 import { controlGroups } from '../doctor/programs.ts';
 import { checkFiles } from '../edge/check-files.ts';
@@ -27,7 +28,7 @@ import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { chooseUsers, createUsers, setUpFleet } from '../setup/target-users.ts';
-import { admittedIn, decidedIn, differencesOf, targetIn, textAt } from './again.ts';
+import { admittedIn, clusterChoicesIn, decidedIn, differencesOf, targetIn, textAt } from './again.ts';
 import { domainDoubts } from './domains.ts';
 import { ownUserFindings } from './own-user.ts';
 import { type InitReport, renderDifferences, renderInit } from './render.ts';
@@ -112,7 +113,9 @@ async function decidedBefore(
   const { port, ...decided } = decidedIn(binding, repository);
   // A first domain moves the route to 443.
   const keepsPort = port !== undefined && (options.domain === undefined || decided.domain !== undefined);
-  return { target, ...decided, ...(keepsPort && { port }) };
+  const node = fleet.ok ? await boundCluster(fleet.value.directory, target) : undefined;
+  const cluster = node && binding && { node, ...clusterChoicesIn(binding) };
+  return { target, ...decided, ...(keepsPort && { port }), ...(cluster && { cluster }) };
 }
 
 export interface ProposalPlace {

@@ -1,7 +1,9 @@
+import type { Context } from '../context.ts';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { reasonIn } from '../region/members.ts';
 import { confirmName } from '../render/confirm.ts';
+import type { LostMachine } from './render.ts';
 import { destroyedWarning, renderInvitation, renderMachineList, renderMachineRemoval } from './render.ts';
 
 interface MachineOptions extends CommonOptions {
@@ -35,7 +37,8 @@ export async function machineRemove(environment: Environment, name: string, opti
     const listed = await client.machines();
     if (!listed.ok) return refuse(environment, json, listed.refusal);
     // The daemon refuses an unknown name, so that needs no confirmation.
-    const machine = listed.value.machines.find((one) => one.name === name);
+    const machine =
+      listed.value.machines.find((one) => one.name === name) ?? (await removedCluster(opened.value, name));
     if (machine !== undefined) {
       const warning = destroyedWarning(machine, environment.nowMs());
       const question = { name, command: `idunn machine remove ${name} --destroyed`, warning };
@@ -44,4 +47,12 @@ export async function machineRemove(environment: Environment, name: string, opti
     }
   }
   return show(opened.value, client.removeMachine(name, { destroyed, ...reasonIn(options) }), renderMachineRemoval);
+}
+
+/** A cluster that has left fleet.toml shows only through its targets. */
+async function removedCluster({ client }: Context, name: string): Promise<LostMachine | undefined> {
+  const status = await client.status();
+  const there = status.ok ? status.value.targets.filter(({ machine }) => machine?.name === name) : [];
+  const machine = there[0]?.machine;
+  return machine?.state === 'removed' ? { ...machine, targets: there.map(({ target }) => target) } : undefined;
 }

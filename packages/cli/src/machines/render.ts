@@ -66,11 +66,13 @@ function lastNews({ state, silentSince, heardAt, invitedUntil }: MachineAnswer, 
 
 export function silenceLines({ machine, transaction }: TargetStatus, nowMs: number, style: Style): string[] {
   if (machine === undefined || machine.silentSince === null) return [];
-  const { what, more } = silenceNote(machine.name, machine.silentSince, nowMs, transaction?.phase);
-  return [`${style.note(what)} ${more}`];
+  const { what, more } = silenceNote(machine.name, machine.silentSince, nowMs, transaction?.phase, machine.cluster);
+  return [`${style.note(what)} ${printable(more)}`];
 }
 
-export const destroyedWarning = ({ name, state, silentSince, targets }: MachineAnswer, nowMs: number): string[] => [
+export type LostMachine = Pick<MachineAnswer, 'name' | 'state' | 'silentSince' | 'targets'>;
+
+export const destroyedWarning = ({ name, state, silentSince, targets }: LostMachine, nowMs: number): string[] => [
   silentSince === null
     ? `${name} is ${state}.`
     : `${name} has been silent for ${silence(silentSince, nowMs)}. A machine that is only cut off looks the same.`,

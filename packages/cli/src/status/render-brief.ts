@@ -1,5 +1,6 @@
 import type { Status, TargetStatus } from '@idunn/client';
 import { OBSERVER } from '@idunn/client';
+import { podsText } from '@idunn/client/words';
 import { shortCommit } from '../follow/stage-outcome.ts';
 import { stageAt } from '../follow/stages.ts';
 import { ordinaryText, waitLines } from '../follow/waits.ts';
@@ -30,13 +31,19 @@ export function renderBriefStatus(status: Status, options: BriefOptions): string
   const hasMachineAway = machines.some(({ state }) => state !== 'attached');
   return [
     ...serviceLines(targets, options),
-    ...(named === undefined ? [] : targets.flatMap(postgresLines).map((line) => style.dim(`  ${line}`))),
+    ...(named === undefined ? [] : targets.flatMap(factLines).map((line) => style.dim(`  ${line}`))),
     ...(isEmpty && named === undefined ? ['No service yet. Run idunn init in its repository, and then idunn up.'] : []),
     ...targets.flatMap((one) => troubleLines(one, nowMs, style)),
     ...fleetLines(hasMachineAway ? status : rest, nowMs, style),
     '',
     style.dim(`fleet ${status.fleet} on ${status.machine}; --verbose shows more`),
   ];
+}
+
+/** Missing pods are among the troubles instead. */
+function factLines(target: TargetStatus): string[] {
+  const { pods } = target;
+  return [...(pods && pods.ready >= pods.wanted ? [podsText(pods)] : []), ...postgresLines(target)];
 }
 
 /** The daemon deploys its observer at every start. */

@@ -14,6 +14,7 @@ import { healthMark, type Signs, type Style, signsOf } from '../render/style.ts'
 import { table, widthOf } from '../render/table.ts';
 import { ago, besideSilence, plural, short, stageText, timeOf } from '../render/words.ts';
 import { isWindowWait, stageLines } from '../rollouts/render.ts';
+import { podLines } from './render-pods.ts';
 import { siteHead, siteLines } from './render-site.ts';
 import { hasPollProblem, maintenanceLines, pollLines, postgresLines } from './target-notes.ts';
 
@@ -154,6 +155,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
     ...routeTroubleLines(target),
     ...certificates.flatMap((one) => detail([certificateLine(one)], one.expiresAt === null)),
     ...detail(replicaLines(target, style), target.health !== 'healthy'),
+    ...podLines(target, style, shown),
     ...(target.dependencies ?? []).flatMap((need) => detail([dependencyLine(need, style)], !need.ready)),
     ...detail(driverLines(target)),
     ...detail(
@@ -247,8 +249,9 @@ function certificateLine({
   return `tls     ${names.length === 0 ? file : names.join(', ')} ${until}`;
 }
 
-function driverLines({ drivers }: TargetStatus): string[] {
+function driverLines({ drivers, machine }: TargetStatus): string[] {
   if (drivers === undefined) return [];
+  if (machine?.cluster) return ['driver  kubernetes probes, restarts and replaces its pods; no request is held'];
   const { workload, route, firewall } = drivers;
   const end = workload.provesAllProcessesGone ? 'proves the end of every process' : 'sees only the main process end';
   const lines = [`driver  ${workload.name} runs it: ${end}`];

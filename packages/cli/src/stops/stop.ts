@@ -13,8 +13,9 @@ import {
 } from '@idunn/authority';
 import type { DeepReadonly, RefusalAnswer } from '@idunn/client';
 import { OBSERVER } from '@idunn/client';
+import { HOLD_IN_CLUSTER } from '@idunn/client/words';
 import { type Evidence, refusal } from '@idunn/kernel';
-import { boundTargets } from '../bound.ts';
+import { boundCluster, boundTargets } from '../bound.ts';
 import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
@@ -36,6 +37,7 @@ export type Verb = 'engage' | 'clear' | 'status';
 interface Found {
   readonly about: StopFile;
   readonly own: boolean;
+  readonly fleet?: string;
   /** The command that clears the freeze or hold, run by its owner. */
   readonly clearedBy: string;
 }
@@ -57,7 +59,7 @@ export async function changeStop(
     refuse(environment, json, found);
     return found.code === 'words-invalid' ? EXIT.usage : EXIT.refused;
   }
-  const { about, own, clearedBy } = found;
+  const { about, own, fleet, clearedBy } = found;
   if (verb !== 'status') {
     const made = own ? await makeStopDirectory(dirname(about.file)) : null;
     if (made?.ok === false) return refuse(environment, json, made.refusal);
@@ -77,6 +79,8 @@ export async function changeStop(
   else {
     const style = styleOf(environment, environment.out);
     const lines = [answer, ...also].flatMap((stop) => renderStop(stop, style));
+    const isHeld = kind === 'hold' && answer.state === 'engaged' && fleet !== undefined;
+    if (isHeld && (await boundCluster(fleet, target))) lines.push(style.note(`! ${HOLD_IN_CLUSTER}`));
     printLines(environment.out, lines);
   }
   // Fail if the daemon would not accept the written record as its owner's.
@@ -127,7 +131,7 @@ async function placeOf(
   if (unknown !== null) return unknown;
   const ownerUid = await ownerOf(environment, dirname(file), opened.value.directories.state);
   const clearedBy = `idunn ${kind} clear ${target ?? '--fleet'}`;
-  return { about: { file, kind, target: name, ownerUid }, own: true, clearedBy };
+  return { about: { file, kind, target: name, ownerUid }, own: true, fleet: opened.value.located.directory, clearedBy };
 }
 
 /**

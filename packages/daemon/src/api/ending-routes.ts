@@ -15,7 +15,7 @@ async function previewOf(
   asked: Parameters<ApiParts['ending']['removal']>[0],
 ): ReturnType<ApiParts['ending']['removal']> {
   const machine = machines?.of(asked.target);
-  return machine?.state === 'silent' ? refused(notAttached(machine.name)) : ending.removal(asked);
+  return machine?.state === 'silent' ? refused(notAttached(machine.name, 'cluster' in machine)) : ending.removal(asked);
 }
 
 /** Whether a command may go to the engine. `known` says whether the fleet has its target. */

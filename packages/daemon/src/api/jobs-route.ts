@@ -12,7 +12,7 @@ export function jobsRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
   serve('runJob', { knows }, async ({ body: { target, job }, by }) => {
     // On a silent machine, the run would be recorded as begun and start at some unknown later time.
     const machine = parts.machines?.of(target);
-    if (machine && machine.state !== 'attached') return refused(notAttached(machine.name));
+    if (machine && machine.state !== 'attached') return refused(notAttached(machine.name, 'cluster' in machine));
     const run = await parts.engine.runJob({ target, job, ...(await by()) });
     return run.ok ? ok({ schema: 'idunn.job-run/v1', target, job, run: run.value, result: null }) : run;
   });

@@ -1,18 +1,19 @@
-import type { Requester } from '@idunn/authority';
-import type { MachineInvitation, MachineList, MachineRemoval, TargetMachine } from '@idunn/client';
+import type { Requester, TargetView } from '@idunn/authority';
+import type { MachineInvitation, MachineList, MachineRemoval, TargetMachine, TargetStatus } from '@idunn/client';
 import type { Refusal } from '@idunn/kernel';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { MachineCommand } from '../machines/refusals.ts';
 import { serving } from './serve.ts';
 
-/** The machines with an agent. None of these waits for a machine. */
+/** The machines with an agent, and the clusters. None of these waits for a machine. */
 export interface MachineParts {
   add(name: string, by: Requester): Promise<Outcome<MachineInvitation>>;
   list(): Promise<MachineList>;
   remove(name: string, options: { readonly destroyed: boolean }, by: Requester): Promise<Outcome<MachineRemoval>>;
   /** `null` for a target of the daemon's own machine. */
   of(target: string): TargetMachine | null;
+  podsOf?(view: TargetView): Promise<TargetStatus['pods']>;
   /** Why the target's machine refuses a command; `null` if it does not. */
   whyRefused?(target: string, command: MachineCommand): Refusal | null;
   /** Calls `listener` whenever the state of a machine changes. */

@@ -46,6 +46,9 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
   const attended = await parts.attended(only);
   const runsAs = await parts.runsAs(views);
   const needs = await parts.graphViews?.dependencies(views, only);
+  const pods = new Map(
+    await Promise.all(views.map(async (one) => [one, await parts.machines?.podsOf?.(one)] as const)),
+  );
   return views
     .toSorted((a, b) => a.target.localeCompare(b.target))
     .map((view) => {
@@ -63,7 +66,7 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
         ...(commitSubject && { commitSubject }),
       };
       const machine = parts.machines?.of(view.target);
-      return { ...targetStatusOf(view, attended[view.target], runsAs[view.target], machine), ...more };
+      return { ...targetStatusOf(view, attended[view.target], runsAs[view.target], machine, pods.get(view)), ...more };
     });
 }
 
@@ -105,7 +108,10 @@ const isService = (one: ReadTarget): boolean => one.admitted !== null && one.tar
 /** The weakest user separation of all admitted services. With none admitted, it is the lowest level. */
 function weakestOf(targets: readonly ReadTarget[]): Status['separation'] {
   const admitted = targets.filter(isService);
-  const found = admitted.map(({ runsAs }) => runsAs?.separation ?? 'same-user');
+  // Pods share no process and no file, whatever their users are.
+  const found = admitted.map(({ runsAs, machine }) =>
+    machine?.cluster ? 'user-per-workload' : (runsAs?.separation ?? 'same-user'),
+  );
   if (found.length === 0 || found.includes('same-user')) return 'same-user';
   return found.includes('user-per-target') ? 'user-per-target' : 'user-per-workload';
 }

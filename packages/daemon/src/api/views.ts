@@ -23,8 +23,9 @@ export function targetStatusOf(
   attended: TargetStatus['attended'] = [],
   runsAs?: TargetStatus['runsAs'],
   machine?: TargetStatus['machine'] | null,
+  pods?: TargetStatus['pods'],
 ): DeepReadonly<TargetStatus> {
-  const status = { ...view, attended, ...(runsAs && { runsAs }), ...(machine && { machine }) };
+  const status = { ...view, attended, ...(runsAs && { runsAs }), ...(machine && { machine }), ...(pods && { pods }) };
   return { ...status, health: targetHealthOf(status) };
 }
 

@@ -16,7 +16,7 @@ import {
   StoreFault,
 } from '@idunn/kernel';
 import { REGION_RECORD_KINDS } from '@idunn/region/records';
-import { type Fleet, parseFleet, releaseDirectory, resolveDirectories } from '@idunn/release';
+import { type Fleet, machineOfFiles, parseFleet, releaseDirectory, resolveDirectories } from '@idunn/release';
 import { ALL_KINDS, makeDirectories, OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';
@@ -169,7 +169,8 @@ async function enter(
 
 function needsOf({ bindings }: Fleet, target: string): FleetRestore['targets'][number] {
   const binding = bindings.get(target)?.binding;
-  if (binding && binding.node !== MACHINE) return { target, machine: binding.node, stateRoot: null, missing: [] };
+  if (binding && machineOfFiles(binding) !== MACHINE)
+    return { target, machine: binding.node, stateRoot: null, missing: [] };
   const missing = pathsIn(binding).filter(({ path }) => !existsSync(path));
   return { target, stateRoot: binding?.state?.root ?? null, missing };
 }

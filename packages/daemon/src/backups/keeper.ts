@@ -64,7 +64,8 @@ export class BackupKeeper {
 
   /** Whether the machine has an agent that is not connected now. */
   isSilent(machine: string): boolean {
-    return this.#drivers.hosts.on(machine).link?.standing().kind === 'silent';
+    const hasAgent = this.#context.machines.entry(machine) !== null;
+    return hasAgent && this.#drivers.hosts.on(machine).link?.standing().kind === 'silent';
   }
 
   take(order: BackupOrder, signal: AbortSignal, settings = this.settingsOf(order.target)) {

@@ -15,6 +15,8 @@ export interface FleetSource {
    * if an earlier version was valid.
    */
   readFor(target: string): Promise<Outcome<FleetReading>>;
+  /** From now on each read also waits for `follower`, so that its caller finds the files applied. */
+  afterRead(follower: () => Promise<void>): void;
   /** The result of the last `read`. */
   readonly last: FleetReading;
 }
@@ -49,9 +51,11 @@ export async function openFleet(
     return refused.ok ? openFleet(directory, account, clock) : refused; // Somebody corrected it in between.
   }
   let [seen, last] = [first, reading(first.fleet, first.faults)];
+  const followers: (() => Promise<void>)[] = [];
   const read = async (about?: string): Promise<FleetReading> => {
     const now = await reader.read(about);
     if (now !== seen) [seen, last] = [now, reading(now.fleet ?? last.fleet, now.faults)];
+    for (const follow of followers) await follow();
     return last;
   };
   return ok({
@@ -60,6 +64,7 @@ export async function openFleet(
       return last;
     },
     read,
+    afterRead: (follower) => void followers.push(follower),
     async readFor(target) {
       const now = await read(target);
       const broken = now.faults.some(({ file }) => file === join(directory, 'fleet.toml'));

@@ -18,7 +18,7 @@ async function onBoundMachine(
   const why = whyBoundMachineRefuses(context, target, command);
   if (why !== null) return refused(why);
   const machine = context.fleet.last.fleet.bindings.get(target)?.binding.node ?? context.machine.name;
-  const { keys, link } = hosts.on(machine);
+  const { keys, link } = hosts.hasFilesHere(machine) ? hosts.local : hosts.on(machine);
   if (link !== undefined && link.standing().kind !== 'attached') return refused(notAttached(machine));
   if (keys === undefined) return refused(refusal('agent-too-old', `The agent of ${machine} has no idunn ${command}.`));
   const made = await run(keys).catch(asRefused);

@@ -30,8 +30,11 @@ export function machinePorts(
     },
     machineOf(target) {
       const node = fleet.last.fleet.bindings.get(target)?.binding.node;
-      return node === undefined || machines.entry(node) === null ? machine.name : node;
+      return node === undefined || (machines.entry(node) ?? hosts.clusters.at(node)) === null ? machine.name : node;
     },
-    otherMachines: () => machines.entries().flatMap(({ name, removed }) => (removed === null ? [name] : [])),
+    otherMachines: () => [
+      ...machines.entries().flatMap(({ name, removed }) => (removed === null ? [name] : [])),
+      ...hosts.clusters.names(),
+    ],
   };
 }

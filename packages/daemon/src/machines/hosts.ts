@@ -9,6 +9,7 @@ import {
   releaseDirectory,
   type SealedRelease,
 } from '@idunn/release';
+import type { Clusters } from '../clusters/clusters.ts';
 import type { DaemonContext } from '../context.ts';
 import { retireSigners } from '../keys/retirement.ts';
 import { whoseLog } from '../logs/whose-log.ts';
@@ -19,9 +20,12 @@ import { type Transfers, transfersTo, type UploadSources } from './transfers.ts'
 
 /** The machines of the fleet. */
 export interface Hosts {
-  /** Always the same object for one machine. A name that no agent has means the daemon's own machine. */
+  /** A name that no agent and no cluster has means the daemon's own machine. */
   on(machine: string): Host;
   readonly local: LocalHost;
+  readonly clusters: Clusters;
+  /** Whether a machine's builds, secrets and state root are on the daemon's own. A cluster's are. */
+  hasFilesHere(machine: string): boolean;
   /** Passes `use` a directory with the files of a release. Those on another machine are copied here for that time. */
   withFiles<T>(plan: AnyPlan, release: SealedRelease, use: (root: string) => Promise<Outcome<T>>): Promise<Outcome<T>>;
 }
@@ -29,6 +33,7 @@ export interface Hosts {
 export function createHosts(
   context: DaemonContext,
   agents: Agents,
+  clusters: Clusters,
   local: Hosts['local'],
   stores: UploadSources & { readonly packages: PackageSource },
 ): Hosts {
@@ -50,12 +55,16 @@ export function createHosts(
     });
   return {
     local,
+    clusters,
+    hasFilesHere: (name) => context.machines.entry(name) === null,
     withFiles(plan, release, use) {
       const remote = agents.at(plan.machine);
       if (remote === null) return use(releaseDirectory(directories.releases, release.release));
       return transfersTo(context, stores, remote).download(plan, release, use).catch(asRefused);
     },
     on(name) {
+      const cluster = clusters.at(name);
+      if (cluster !== null) return cluster;
       const remote = agents.at(name);
       if (remote === null) return local;
       const host = made.get(remote) ?? hostOver(name, remote);

@@ -3,6 +3,8 @@ import type { MachineAnswer, RefusalAnswer, TargetMachine } from '@idunn/client'
 import { type Code, ok, refusal, refused } from '@idunn/kernel';
 import { machineName } from '@idunn/release';
 import type { MachineParts } from '../api/machine-routes.ts';
+import type { Clusters } from '../clusters/clusters.ts';
+import { clusterState, podsOf } from '../clusters/views.ts';
 import type { DaemonContext } from '../context.ts';
 import { listRecords } from '../records.ts';
 import type { Agents } from './agents.ts';
@@ -11,6 +13,16 @@ import { whyMachineRefuses } from './refusals.ts';
 
 /** Maximum number of machine records, including removed machines. */
 const MACHINES_LIMIT = 1_000;
+
+const FRESH = {
+  schema: 'idunn.machine/v1',
+  invitation: null,
+  publicKey: null,
+  greeting: null,
+  heardAtMs: null,
+  removed: null,
+  signers: [],
+} as const;
 
 const hubCode = () => import('./hub.ts');
 const instant = (ms: number | null): string | null => (ms === null ? null : new Date(ms).toISOString());
@@ -22,6 +34,7 @@ export function machineParts(
   context: DaemonContext,
   agents: Agents,
   engine: Pick<EngineApi, 'machineOf'>,
+  clusters?: Clusters,
 ): MachineParts {
   const { fleet, machines, store } = context;
   const { clock, ids } = context.machine;
@@ -46,6 +59,7 @@ export function machineParts(
       const { fleet: now, faults } = await fleet.read();
       const fault = faults.find(({ file }) => file.endsWith('/fleet.toml'));
       if (fault !== undefined) return not(fault.code, `${fault.file}:${fault.line}:${fault.column}: ${fault.message}.`);
+      if (clusters?.at(name)) return not('machine-name-invalid', `${name} is a cluster.`, 'Choose another name.');
       if (now.machines === undefined)
         return not('machines-not-configured', `${now.root}/fleet.toml has no [machines].`);
       await agents.follow();
@@ -63,8 +77,7 @@ export function machineParts(
         const isHeld = was?.removed?.destroyed === false && was.signers.some((one) => isOn(name, one.target));
         if (isHeld) return { ...was, actor: by.actor, invitation };
         const signers = was === null || was.removed?.destroyed === true ? [] : was.signers;
-        const fresh = { publicKey: null, greeting: null, heardAtMs: null, removed: null };
-        return { schema: 'idunn.machine/v1', name, actor: by.actor, invitation, signers, ...fresh };
+        return { ...FRESH, name, actor: by.actor, invitation, signers };
       };
       if (!(await machines.change(name, invited, asked(by, 'added', { name })))) {
         const remedy = `Choose another name. To let that machine join anew, first run idunn machine remove ${name}.`;
@@ -115,7 +128,14 @@ export function machineParts(
     },
 
     async remove(name, wish, by) {
-      const record = machines.entry(name);
+      await fleet.read();
+      const isCluster = Boolean(clusters?.at(name));
+      if (isCluster && (clusters?.names().includes(name) || !wish.destroyed)) {
+        const remedy = `Take [cluster.${name}] out of fleet.toml. If it is gone for good, repeat this with --destroyed.`;
+        return not('machine-name-unknown', `${name} is a cluster, and has no agent.`, remedy);
+      }
+      // A cluster gets a record only to keep the word that it is destroyed.
+      const record = machines.entry(name) ?? (isCluster ? { ...FRESH, name, actor: by.actor } : null);
       if (record === null)
         return not('machine-name-unknown', `No machine with an agent is called ${name.slice(0, 63)}.`);
       if (wish.destroyed && stateOf(record).state === 'attached') {
@@ -129,21 +149,33 @@ export function machineParts(
         .flatMap(({ target }) => (isOn(name, target) ? [target] : []));
       const destroyed = wish.destroyed || record.removed?.destroyed === true;
       const removed = (was: MachineRecord | null): MachineRecord | null =>
-        was === null || (was.removed?.destroyed === destroyed && was.invitation === null)
+        was?.removed?.destroyed === destroyed && was.invitation === null
           ? null
-          : { ...was, actor: by.actor, invitation: null, removed: { destroyed } };
+          : { ...(was ?? record), actor: by.actor, invitation: null, removed: { destroyed } };
       await machines.change(name, removed, asked(by, 'removed', { name, destroyed }));
       agents.running?.hub.changed(name);
+      clusters?.changed(name);
       return ok({ schema: 'idunn.machine-removal/v1', name, destroyed, targets });
     },
 
     of(target) {
-      const record = agents.running === null ? null : machines.entry(engine.machineOf(target));
+      const name = engine.machineOf(target);
+      const cluster = clusters?.at(name);
+      if (cluster) return clusterState(name, cluster, clock);
+      const record = agents.running === null ? null : machines.entry(name);
       return record === null ? null : stateOf(record);
+    },
+
+    async podsOf(view) {
+      const cluster = clusters?.at(engine.machineOf(view.target));
+      return cluster ? podsOf(cluster, view) : undefined;
     },
 
     whyRefused: (target, command) => whyMachineRefuses(context, { target, machine: engine.machineOf(target) }, command),
 
-    onChange: (listener) => agents.onChange(listener),
+    onChange(listener) {
+      agents.onChange(listener);
+      clusters?.onChange(listener);
+    },
   };
 }

@@ -4,14 +4,16 @@ import { type Feature, placesOfAgent, refusedCell, type TargetPlace } from '@idu
 import type { DaemonContext } from '../context.ts';
 import { whyTooOld } from './too-old.ts';
 
-export function notAttached(machine: string): Refusal {
+export function notAttached(machine: string, isCluster = false): Refusal {
+  if (isCluster)
+    return refusal('agent-silent', `Idunn cannot reach the cluster ${machine}.`, { remedy: 'Run idunn doctor.' });
   const remedy = `Look at ${machine}’s network and agent. If idunn machine list shows it as removed, add it again.`;
   return refusal('agent-silent', `The agent of ${machine} does not answer.`, { remedy });
 }
 
 /** The refusal that a call to another machine threw; `null` for any other fault. */
 export function refusalOfAgent(fault: unknown): Refusal | null {
-  if (fault instanceof MachineSilent) return notAttached(fault.machine);
+  if (fault instanceof MachineSilent) return notAttached(fault.machine, fault.isCluster);
   // Check the shape instead of the class, which a single-machine fleet does not load.
   return fault instanceof Error && 'refusal' in fault ? (fault.refusal as Refusal) : null;
 }
@@ -37,12 +39,13 @@ const COMMANDS = {
 } as const satisfies Record<string, readonly [Feature, string]>;
 
 export type MachineCommand = keyof typeof COMMANDS;
-type Machines = { readonly machines: Pick<DaemonContext['machines'], 'entry'> };
+type Machines = Pick<DaemonContext, 'fleet'> & { readonly machines: Pick<DaemonContext['machines'], 'entry'> };
 
 /** The columns of the table of combinations that hold for a machine. The daemon's own has none. */
-export function placesOfMachine({ machines }: Machines, machine: string): readonly TargetPlace[] {
+export function placesOfMachine({ machines, fleet }: Machines, machine: string): readonly TargetPlace[] {
   const entry = machines.entry(machine);
-  return entry === null ? [] : placesOfAgent(entry.greeting?.platform);
+  if (entry !== null) return placesOfAgent(entry.greeting?.platform);
+  return fleet.last.fleet.clusters?.has(machine) === true ? ['cluster'] : [];
 }
 
 /** Why the table, or the age of the agent, refuses a command on the target's machine. `null` if neither does. */
@@ -62,11 +65,7 @@ export function whyMachineRefuses(
 }
 
 /** The refusal of the machine that the target's binding named when it was last read. */
-export function whyBoundMachineRefuses(
-  context: Machines & Pick<DaemonContext, 'fleet'>,
-  target: string,
-  command: MachineCommand,
-): Refusal | null {
+export function whyBoundMachineRefuses(context: Machines, target: string, command: MachineCommand): Refusal | null {
   const machine = context.fleet.last.fleet.bindings.get(target)?.binding.node;
   return machine === undefined ? null : whyMachineRefuses(context, { target, machine }, command);
 }

@@ -15,7 +15,7 @@ import {
 } from '@idunn/kernel';
 import { OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
-import { MachineRecords } from '../machines/records.ts';
+import { MACHINE } from '../machine.ts';
 import { listRecords } from '../records.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 
@@ -46,9 +46,8 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
 }
 
 async function targetsElsewhere(store: RecordStore): Promise<Pick<FleetCheck, 'elsewhere'>> {
-  const machines = await MachineRecords.open(store, () => 0);
   const targets = await listRecords(store, 'target', null);
-  return { elsewhere: targets.flatMap(({ target, machine }) => (machines.entry(machine) === null ? [] : target)) };
+  return { elsewhere: targets.flatMap(({ target, machine }) => (machine === MACHINE ? [] : target)) };
 }
 
 /** Works on the store, and on the copy of it that a build has left. */

@@ -1,7 +1,9 @@
 // What `[offsite]` covers. Nothing here loads the S3 client or age.
+
 import { join, resolve } from 'node:path';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { Binding, Fleet } from '@idunn/release';
+import { machineOfFiles } from '@idunn/release';
 import { MACHINE } from '../machine.ts';
 import { pathsIn } from '../maintenance/content.ts';
 
@@ -16,7 +18,7 @@ export const NOT_CONFIGURED: Outcome<never> = refused(
 export function isCovered({ offsite, bindings }: Fleet, target: string): boolean {
   const binding = bindings.get(target)?.binding;
   if (offsite?.exclude.includes(target) !== false || binding?.state === undefined) return false;
-  return binding.node === MACHINE || binding.state.backup_schedule !== undefined;
+  return machineOfFiles(binding) === MACHINE || binding.state.backup_schedule !== undefined;
 }
 
 /** A repository on this machine, which would be lost with it. */

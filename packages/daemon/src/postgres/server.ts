@@ -1,6 +1,6 @@
 import type { DoctorCheck, PostgresCheck } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { boundPostgres } from '@idunn/release';
+import { boundPostgres, machineOfFiles } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
@@ -25,7 +25,7 @@ export async function checkBoundServer(
   return ok({
     schema: 'idunn.postgres-check/v1',
     target,
-    machine: binding.node,
+    machine: machineOfFiles(binding),
     database: state.stateId,
     secret: secret.name,
     url: stored === null ? 'external' : isMissing ? 'missing' : 'stored',

@@ -52,7 +52,7 @@ export function packageTransfers(context: DaemonContext, { packages, hosts, sour
       const held = await packages.read(plan.package.digest);
       const isOther = held.ok && tenant !== undefined && tenant !== held.value.held.tenant;
       if (isOther) return invalid(`${target} runs a package, which is pushed as it is: its tenant cannot change`);
-      if (!held.ok || hosts.on(plan.machine) === hosts.local) return held;
+      if (!held.ok || hosts.hasFilesHere(plan.machine)) return held;
       // The agent fetched the layers itself, so the daemon has only the documents.
       const fetched = await packages.layers(plan.package.repository, held.value.held, signal, () => {});
       return fetched.ok ? held : fetched;

@@ -2,7 +2,7 @@ import { deleteRecords, type RemovalPort, recordsOf, stopFile } from '@idunn/aut
 import type { TargetFiles } from '@idunn/host';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { hasDynamicUser } from '@idunn/release';
+import { hasDynamicUser, podContractOf } from '@idunn/release';
 import { removeCertificates } from '../certificates/removal.ts';
 import { DAEMON_KINDS, type DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
@@ -64,7 +64,8 @@ async function removeOnHosts(context: DaemonContext, drivers: RemovalDrivers, ta
   const plans = (await listRecords(store, 'plan', target)).map(({ plan }) => plan);
   const last = (await recordedPlan(store, target))?.machine;
   const visited = machines.visitedBy(target);
-  for (const name of [...visited, machine.name]) {
+  const clusters = plans.flatMap((plan) => (podContractOf(plan.launch) === null ? [] : plan.machine));
+  for (const name of new Set([...visited, ...clusters, machine.name])) {
     const host = hostUnlessRemoved(drivers, name);
     if (host === null) continue;
     const launches = plans.flatMap((plan) =>

@@ -30,9 +30,10 @@ export async function previewRemoval(
   const binding = bound?.binding;
   // A machine that never sealed the target is not asked; its owner may not have granted it.
   const machine = (await recordedPlan(store, target))?.machine ?? context.machine.name;
+  const isHere = drivers.hosts.hasFilesHere(machine);
   const state = kept?.state;
   // Prefix a remote path with its machine, so that it is not mistaken for a local one.
-  const shown = (path: string): string => (machine === context.machine.name ? path : `${machine}:${path}`);
+  const shown = (path: string): string => (isHere ? path : `${machine}:${path}`);
   const host = hostUnlessRemoved(drivers, machine);
   const existing = async (paths: readonly string[]): Promise<string[]> => {
     const real = await host?.upkeep.realPaths(target, paths);
@@ -42,13 +43,15 @@ export async function previewRemoval(
   const boundRoot = binding?.node === machine ? binding.state?.root : undefined;
   const roots = await existing([...new Set([state?.root, boundRoot])].filter((root) => root !== undefined));
   // An older agent reports every path of a state as missing. Without stores, the command would skip its backup (I10).
-  const isUnknown = host?.link !== undefined && state !== undefined && !roots.includes(state.root);
+  const isUnknown = !isHere && host !== null && state !== undefined && !roots.includes(state.root);
   // `state.backup_root` is a path only on the machine that the binding names.
   const locationsOn = (node: string) =>
     [undefined, ...(binding?.node === node ? [binding] : [])].map((one) => backupSettings(target, one).location);
-  const backups = new Set(locationsOn(context.machine.name).map((one) => backupDirectory(directories, one)));
+  const backups = new Set(
+    locationsOn(isHere ? machine : context.machine.name).map((one) => backupDirectory(directories, one)),
+  );
   const remote = new Set<string>();
-  for (const location of machine === context.machine.name || state === undefined ? [] : locationsOn(machine)) {
+  for (const location of isHere || state === undefined ? [] : locationsOn(machine)) {
     const listed = await host?.backups?.list(location);
     if (listed?.ok && listed.value.backups.length > 0) remote.add(shown(listed.value.directory));
   }

@@ -18,6 +18,7 @@ export function whyUnsupported(
   const places = route.inRegion === true ? (['region'] as const) : placesOfDrivers(route.proxy?.driver);
   const cell = refusedCell(feature === 'maintenance' ? feature : 'access-log', [...places, ...machine]);
   if (cell === null) return null;
+  if (cell.place === 'cluster') return not('it is in a cluster', `${cell.wayOut} ${otherwise}`);
   if (machine.includes(cell.place)) return not('it is on another machine', `${cell.wayOut} ${otherwise}`);
   const why = cell.place === 'region' ? 'it is a service of a region' : `${route.proxy?.driver} carries its route`;
   return not(why, `${cell.wayOut} ${otherwise}`);

@@ -112,7 +112,8 @@ export class RouteSettingsKeeper {
       ...(!isLogged && { accessLog: false as const }),
     };
     this.#missed.delete(target);
-    for (const host of new Set([this.#hosts.local, ...(route === null ? [] : [this.#hosts.on(machine)])])) {
+    const hasOwnRouter = route !== null && !this.#hosts.hasFilesHere(machine);
+    for (const host of [this.#hosts.local, ...(hasOwnRouter ? [this.#hosts.on(machine)] : [])]) {
       const applied = await host.routeSettings?.apply(target, wanted).catch(asRefused);
       if (applied?.ok === true) continue;
       // An agent has this port only once it has greeted this daemon.

@@ -35,13 +35,16 @@ const GAUGES: Readonly<Record<string, TargetGauge>> = {
   idunn_replicas: {
     help: 'Replicas of a target that has several: how many are wanted, and how many are seen serving.',
     labels: ['state'],
-    of: ({ replicas }) =>
-      replicas === undefined
+    of({ replicas, pods }) {
+      const wanted = (pods ?? replicas)?.wanted;
+      const serving = pods?.ready ?? replicas?.each.filter(({ state }) => state === 'serving').length ?? 0;
+      return wanted === undefined
         ? []
         : [
-            [{ state: 'wanted' }, replicas.wanted],
-            [{ state: 'serving' }, replicas.each.filter(({ state }) => state === 'serving').length],
-          ],
+            [{ state: 'wanted' }, wanted],
+            [{ state: 'serving' }, serving],
+          ];
+    },
   },
   idunn_rollout_stage: {
     help: 'The stage of the rollout at work, counted from 1.',

@@ -32,7 +32,7 @@ export async function dossierAnswer(
     incarnation,
     transaction,
     sealedAt: new Date(sealedAt.wallMs).toISOString(),
-    directory: link === undefined ? path : `${plan.machine}:${path}`,
+    directory: link === undefined || hosts.hasFilesHere(plan.machine) ? path : `${plan.machine}:${path}`,
     receipt: ready?.receipt ?? null,
     plan,
     release,

@@ -11,6 +11,8 @@ export interface BindingResources {
   /** The absolute path of the state directory. */
   readonly stateRoot: string;
   readonly port: number;
+  /** The cluster that the target runs in, and the host names of its Ingress. */
+  readonly cluster?: { readonly node: string; readonly replicas: number; readonly names: readonly string[] };
   /** Path prefixes by which the route shares its port. */
   readonly prefix?: readonly string[];
   readonly stripPrefix?: boolean;
@@ -36,7 +38,7 @@ export function bindingText(
   const service = proposal.kind === 'static' ? null : proposal;
   const { stores = [], variables = [], open = [], capabilities = [] }: Partial<Proposal> = service ?? {};
   const isStream = service ? protocolOf(service.health) === 'tcp' : false;
-  const { domain: domains = [] } = place;
+  const { domain: domains = [], cluster } = place;
   const missing = new Set<string>();
   const where = (name: string): string => {
     const found = facts.programs[name] ?? null;
@@ -59,6 +61,8 @@ export function bindingText(
     [
       'schema = "idunn.binding/v1"',
       `target = ${quoted(target)}`,
+      ...(cluster === undefined ? [] : [`node = ${quoted(cluster.node)}`]),
+      ...(cluster === undefined || cluster.replicas === 1 ? [] : [`replicas = ${cluster.replicas}`]),
       ...(capabilities.length === 0 ? [] : [`capabilities = ${listOf(capabilities.map(({ name }) => name))}`]),
     ].join('\n'),
     [
@@ -119,6 +123,7 @@ export function bindingText(
       ...(isStream ? ['protocol = "tcp"'] : []),
       `listen = { host = "${domains.length === 0 ? (place.host ?? '127.0.0.1') : '0.0.0.0'}", port = ${place.port} }`,
       ...(domains.length === 0 ? [] : [`names = ${listOf(domains)}`, 'redirect = { host = "0.0.0.0", port = 80 }']),
+      ...(domains.length === 0 && cluster?.names.length ? [`names = ${listOf(cluster.names)}`] : []),
       ...(place.prefix === undefined ? [] : [`prefixes = ${listOf(place.prefix)}`]),
       ...(place.stripPrefix === true ? ['strip_prefix = true'] : []),
       ...(isStream

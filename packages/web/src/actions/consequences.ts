@@ -1,5 +1,6 @@
 import type { AnyPlanAnswer, PlanAnswer } from '@idunn/client';
 import { backupText } from '@idunn/client/database-words';
+import { namespaceOf } from '@idunn/client/words';
 
 /** Describes how the handover affects clients. */
 export function handoverOf(plan: AnyPlanAnswer): string {
@@ -12,6 +13,7 @@ export function handoverOf(plan: AnyPlanAnswer): string {
   if (plan.state.postgres?.overlap) {
     return 'Old and new both write until the old one has drained. If the migration would break it, it stops first.';
   }
+  if (namespaceOf(plan) !== null) return 'An outage: requests fail from the old pod’s end until the new one is ready.';
   return plan.health.kind === 'idunn'
     ? 'The new process warms up beside the old one. Writes pause only while the lease moves.'
     : 'Writes pause from the old process’s exit until the new one has started.';

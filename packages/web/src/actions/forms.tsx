@@ -1,3 +1,4 @@
+import { HOLD_IN_CLUSTER } from '@idunn/client/words';
 import { useState } from 'react';
 import { useTarget, useTargets } from '../live/index.ts';
 import { Ago } from '../parts/index.ts';
@@ -58,7 +59,8 @@ function Dependents({ target }: { readonly target: string }) {
 }
 
 function Scale({ action, onClose }: FormProps<ActionOf<'scale'>>) {
-  const wanted = useTarget(action.target)?.replicas?.wanted ?? 1;
+  const status = useTarget(action.target);
+  const wanted = (status?.pods ?? status?.replicas)?.wanted ?? 1;
   const [typed, setTyped] = useState(String(wanted));
   const replicas = Number(typed);
   const isValid = Number.isInteger(replicas) && replicas >= 1 && replicas <= REPLICAS_LIMIT;
@@ -83,6 +85,7 @@ function Scale({ action, onClose }: FormProps<ActionOf<'scale'>>) {
 function Stop({ action, onClose }: FormProps<ActionOf<'freeze' | 'hold'>>) {
   const { kind, verb, target } = action;
   const targets = useTargets();
+  const hasPods = targets.some((one) => one.machine?.cluster && one.target === (target ?? one.target));
   // The freeze or hold as it was when the dialog opened. The daemon refuses to replace any other.
   const [stop] = useState(() =>
     targets
@@ -92,6 +95,7 @@ function Stop({ action, onClose }: FormProps<ActionOf<'freeze' | 'hold'>>) {
   return (
     <Dialog action={action} order={stopOrder(action, stop?.since ?? null)} onClose={onClose}>
       <p>{EFFECTS[kind][verb]}</p>
+      {kind === 'hold' && verb === 'engage' && hasPods && <p className="notice warn">{HOLD_IN_CLUSTER}</p>}
       {stop && (
         <p className="notice wait">
           <span>

@@ -1,14 +1,16 @@
+import type { TargetMachine } from '@idunn/client';
 import { silenceNote } from '@idunn/client/words';
 import { useNow } from '../clock.ts';
 
 /** That a service's machine is silent, in the words of `idunn status`. */
 export function Silence(props: {
   readonly name: string;
+  readonly cluster: TargetMachine['cluster'];
   readonly since: string;
   readonly phase: string | undefined;
   readonly className: string;
 }) {
-  const { what, more } = silenceNote(props.name, props.since, useNow(), props.phase);
+  const { what, more } = silenceNote(props.name, props.since, useNow(), props.phase, props.cluster);
   return (
     <div className={props.className}>
       <p>

@@ -26,7 +26,7 @@ const seconds = (ms: number): string => `${Math.ceil(ms / 100) / 10} s`;
 
 export function pauseNote({ expectedMs, holdMs }: ExpectedPause): string {
   const pause = expectedMs === null ? 'a pause follows while it restarts' : `expected pause ${seconds(expectedMs)}`;
-  if (holdMs === 0) return `${pause}; this proxy holds no requests, so they will fail`;
+  if (holdMs === 0) return `${pause}; this route holds no requests, so they will fail`;
   if (expectedMs === null) return `${pause}; requests wait for up to ${seconds(holdMs)}`;
   if (expectedMs <= holdMs) return `${pause}; requests wait meanwhile`;
   const limit = holdMs === LONGEST_HOLD_MS ? 'any hold' : 'route.hold_ms allows';

@@ -7,6 +7,8 @@ export function urlOf({ listen, names, prefixes, protocol, tls }: Reached): stri
   const scheme = protocol === 'tcp' ? 'tcp' : tls === null ? 'http' : 'https';
   const address = listen.host.includes(':') ? `[${listen.host}]` : listen.host;
   const host = names.find((name) => !name.startsWith('*')) ?? names[0] ?? address;
+  // The port of a cluster's Service is not the one on which its ingress answers for the names.
+  const hasIngress = names.length > 0 && listen.host.endsWith('.svc');
   const isDefault = (scheme === 'http' && listen.port === 80) || (scheme === 'https' && listen.port === 443);
-  return `${scheme}://${host}${isDefault ? '' : `:${listen.port}`}${prefixes?.[0] ?? ''}`;
+  return `${scheme}://${host}${isDefault || hasIngress ? '' : `:${listen.port}`}${prefixes?.[0] ?? ''}`;
 }

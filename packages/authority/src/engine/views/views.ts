@@ -1,5 +1,5 @@
 import { type Code, catalogue, type Evidence, moment } from '@idunn/kernel';
-import { type AnyPlan, driverNamesOf, type Plan, type Steward } from '@idunn/release';
+import { type AnyPlan, driverNamesOf, type Plan, podContractOf, type Steward } from '@idunn/release';
 import { routeTroubles } from '../../decisions/checks/route-troubles.ts';
 import { whyNotClaimed, whyNotHome } from '../../decisions/region/home.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
@@ -226,7 +226,7 @@ function driversOf(ports: FleetPorts, plan: Plan): Pick<TargetView, 'drivers'> {
   const names = driverNamesOf(plan);
   const carried = { name: names.route, holdsRequests, countsOpenRequests, identifiesMember };
   // A start through a process manager is refused unless the program gets its own control group.
-  const provesAllProcessesGone = launch.manager !== undefined || can.provesAllProcessesGone;
+  const provesAllProcessesGone = (launch.manager !== undefined && !podContractOf(launch)) || can.provesAllProcessesGone;
   return {
     drivers: {
       workload: { name: names.workload, provesAllProcessesGone },

@@ -1,5 +1,5 @@
 import type { TargetStatus } from '@idunn/client';
-import { besideSilence } from '@idunn/client/words';
+import { besideSilence, podsText } from '@idunn/client/words';
 import type { ReactNode } from 'react';
 import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
 import { Ago, Prose } from '../../parts/index.ts';
@@ -64,7 +64,7 @@ const timed = (before: string, at: string, after = '', bare = false) => (
 
 /** The notes for a service's row, the worst first. A batch deploys `first` before it. */
 export function notesOf(status: TargetStatus, first?: string): readonly ReactNode[] {
-  const { target, machine, transaction, continuity, down, away, adoption, hold, replicas } = status;
+  const { target, machine, transaction, continuity, down, away, adoption, hold, replicas, pods } = status;
   const notes: ReactNode[] = [];
   const add = (note: NoteProps): void => {
     const buttons = note.remedy && <RemedyButtons remedy={note.remedy} target={target} />;
@@ -79,6 +79,7 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
       <Silence
         key="machine"
         name={machine.name}
+        cluster={machine.cluster}
         since={machine.silentSince}
         phase={transaction?.phase}
         className="notice remark warn"
@@ -108,6 +109,13 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
     });
   }
   for (const [title, text] of symptomsOf(status)) add({ tone: 'warn', title, text });
+  if (pods !== undefined && pods.ready < pods.wanted) {
+    add({
+      tone: 'warn',
+      title: podsText(pods),
+      text: pods.reason ?? pods.each.find((pod) => pod.reason)?.reason ?? '',
+    });
+  }
   if (replicas?.each.some(({ state }) => state !== 'serving')) {
     const { length } = replicas.each.filter(({ state }) => state === 'serving');
     add({ tone: 'warn', title: `${length} of ${replicas.wanted} replicas serve` });

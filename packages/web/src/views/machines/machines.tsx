@@ -9,6 +9,7 @@ import { FleetCommand } from '../../parts/command.tsx';
 import { Ago, Health, Prose, Refusal } from '../../parts/index.ts';
 import { Table } from '../../parts/table.tsx';
 import { Agents } from './agents.tsx';
+import { Clusters } from './clusters.tsx';
 import { Region } from './region.tsx';
 
 const SEPARATIONS = {
@@ -28,6 +29,7 @@ export default function Machines() {
       <h1>Machines</h1>
       {fleet.region && <Region region={fleet.region} />}
       {fleet.machines && <Agents machines={fleet.machines} />}
+      <Clusters />
       <ThisMachine fleet={fleet} />
       <Checks />
       {!fleet.region && (

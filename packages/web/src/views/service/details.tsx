@@ -1,5 +1,6 @@
 import type { BatchAnswer, TargetStatus } from '@idunn/client';
 import { writersText } from '@idunn/client/database-words';
+import { podsText } from '@idunn/client/words';
 import { Link } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
@@ -14,7 +15,7 @@ const State = ({ is, good }: { readonly is: string; readonly good: string }) => 
 
 /** The parts that only some targets have. */
 export function Details({ status }: { readonly status: TargetStatus }) {
-  const { target, queued, replicas, admitted, jobs, dependencies, route, postgres } = status;
+  const { target, queued, replicas, pods, admitted, jobs, dependencies, route, postgres } = status;
   return (
     <>
       <Table
@@ -36,6 +37,17 @@ export function Details({ status }: { readonly status: TargetStatus }) {
           State: ({ state, phase }) => words(<State is={state} good="serving" />, phase),
           Commit: (one) => one.admitted && <Digest value={one.admitted.revision} />,
           'Next restart': ({ continuity: { nextAttemptAt } }) => nextAttemptAt && <Ago at={nextAttemptAt} />,
+        }}
+      />
+      {pods?.reason && <p className="notice warn">{pods.reason}</p>}
+      <Table
+        title={pods === undefined ? '' : podsText(pods)}
+        rows={pods?.each}
+        columns={{
+          Pod: (one) => <code>{one.name}</code>,
+          Node: (one) => one.node ?? 'none yet',
+          State: ({ ready, reason }) => words(<State is={ready ? 'ready' : 'not ready'} good="ready" />, reason),
+          Restarts: (one) => one.restarts,
         }}
       />
       <Table

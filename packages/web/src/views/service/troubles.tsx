@@ -17,6 +17,7 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
       {machine?.silentSince && (
         <Silence
           name={machine.name}
+          cluster={machine.cluster}
           since={machine.silentSince}
           phase={status.transaction?.phase}
           className="notice warn"

@@ -1,0 +1,56 @@
+import type { TargetView } from '@idunn/authority';
+import type { DoctorCheck, TargetMachine, TargetStatus } from '@idunn/client';
+import { plural } from '@idunn/client/words';
+import type { ClusterHost } from '@idunn/host/cluster';
+import type { Clock } from '@idunn/kernel';
+import type { DaemonContext } from '../context.ts';
+import { unlessSilent } from '../routes/checks.ts';
+import type { Clusters } from './clusters.ts';
+import { clusterUses } from './uses.ts';
+
+/** A cluster as the `machine` of a target's status. */
+export function clusterState(name: string, { link }: ClusterHost, clock: Clock): TargetMachine {
+  const standing = link.standing();
+  if (standing.kind !== 'silent') return { name, state: standing.kind, silentSince: null, cluster: { problem: null } };
+  // Whole seconds, so that the two clocks' jitter does not look like a change to the live status.
+  const sinceMs = Math.floor((clock.wallMs() - clock.monotonicMs() + standing.sinceMs) / 1_000) * 1_000;
+  const cluster = { problem: standing.because ?? null };
+  return { name, state: 'silent', silentSince: new Date(sinceMs).toISOString(), cluster };
+}
+
+/** The pods of the admitted activation. The host answers from its cache. */
+export async function podsOf(
+  { workload }: ClusterHost,
+  { target, admitted }: TargetView,
+): Promise<TargetStatus['pods']> {
+  const report = admitted && (await workload.pods?.(target, admitted.activation).catch(unlessSilent));
+  if (report?.kind !== 'seen') return undefined;
+  const { wanted, pods, reason } = report.value;
+  const each = pods
+    .map((pod) => ({ name: pod.name, node: pod.node, ready: pod.ready, restarts: pod.restarts, reason: pod.reason }))
+    .toSorted((a, b) => a.name.localeCompare(b.name));
+  return { wanted, ready: each.filter(({ ready }) => ready).length, reason: reason ?? null, each };
+}
+
+/** The lines of `idunn doctor` for each cluster that fleet.toml or a running target names. */
+export async function clusterChecks(context: DaemonContext, clusters: Clusters): Promise<readonly DoctorCheck[]> {
+  const written = [...((await context.fleet.read()).fleet.clusters?.keys() ?? [])];
+  const bad = (name: string, detail: string, remedy: string): DoctorCheck[] => [
+    { check: `cluster ${name}`, verdict: 'bad', detail, remedy },
+  ];
+  const tried = written.map(async (name): Promise<readonly DoctorCheck[]> => {
+    const [host, pinned] = [clusters.at(name), clusters.whyPinned(name)];
+    if (host === null || context.machines.entry(name) !== null) {
+      return bad(name, 'idunn machine list has this name too', `Give [cluster.${name}] in fleet.toml another name.`);
+    }
+    return pinned === null ? host.checks() : bad(name, pinned.reason, pinned.remedy);
+  });
+  const checks = (await Promise.all(tried)).flat();
+  for (const [name, { running }] of await clusterUses(context)) {
+    if (written.includes(name) || running.length === 0) continue;
+    const detail = `it has left fleet.toml, and may still run ${plural(running.length, 'target')}: ${running.join(', ')}`;
+    const remedy = `Put [cluster.${name}] back. If it is gone for good, run idunn machine remove ${name} --destroyed.`;
+    checks.push(...bad(name, detail, remedy));
+  }
+  return checks;
+}
