@@ -15,6 +15,7 @@ export const SENTENCES = {
     backup: /^the backup before [^:]*$/,
     firstReading: /^the first good reading /,
     firstPresence: /^the first signed presence /,
+    pods: /^the cluster: \d+ of \d+ pods are ready/,
     active: /^act-\S+ to be active(?: under epoch \d+)?$/,
     acknowledgement: /^the observer’s acknowledgement$/,
     receipt: /^the observer’s Ready receipt$/,

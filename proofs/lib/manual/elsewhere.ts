@@ -1,6 +1,7 @@
 /** Pages that an end-to-end test reads and follows: the test, and which of the page's blocks it takes. */
 export const FOLLOWED: readonly { page: string; by: string; takes: 'console' | { begins: string } }[] = [
   { page: 'docs/tutorial/first-service.md', by: 'tests/e2e/your-service.test.ts', takes: 'console' },
+  { page: 'docs/guides/cluster.md', by: 'tests/cluster/guide.test.ts', takes: 'console' },
   { page: 'docs/guides/from-systemd.md', by: 'tests/e2e/adopt.test.ts', takes: 'console' },
   ...['node-sqlite', 'python-sqlite', 'web-worker', 'monorepo', 'nginx', 'web-server'].map((name) => ({
     page: `docs/guides/${name}.md`,

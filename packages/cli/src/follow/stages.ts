@@ -59,9 +59,9 @@ const OF_PHASE: Readonly<Record<string, StageName>> = {
 };
 
 /** These stages have no phase of their own. Only their waits reveal them. */
-const { rehearsal, migrationRehearsal, drain, firstReading, firstPresence, rolloutStage } = SENTENCES.wait;
+const { rehearsal, migrationRehearsal, drain, firstReading, firstPresence, pods, rolloutStage } = SENTENCES.wait;
 const REHEARSAL = [rehearsal, migrationRehearsal];
-const LAUNCH = [firstReading, firstPresence];
+const LAUNCH = [firstReading, firstPresence, pods];
 
 const SKIPPED = [SENTENCES.note.notApplicable, SENTENCES.note.retained];
 

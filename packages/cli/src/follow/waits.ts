@@ -20,6 +20,7 @@ const ORDINARY: readonly (readonly [readonly RegExp[], string])[] = [
 
 /** Describes a wait that needs no operator. Returns `null` for any other wait. */
 export function ordinaryText({ what, remedy }: WaitNoteAnswer): string | null {
+  if (WAIT.pods.test(what)) return printable(what.slice(what.indexOf(': ') + 2));
   const known = ORDINARY.find(([patterns]) => matchesAny(what, patterns))?.[1];
   return known ?? (matchesAny(remedy, Object.values(endsAlone)) ? `waiting for ${printable(abridged(what))}` : null);
 }

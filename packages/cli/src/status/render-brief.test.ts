@@ -86,3 +86,12 @@ test('a service in maintenance has no tick', async (t) => {
   const text = await shown(t, [{ ...shop, maintenance: { actor: 'ada', since: AT } }]);
   assert.match(text, /^shop {2}! maintenance [^]*idunn maintenance off shop/);
 });
+
+test('a service in a cluster shows its pods, and why one is not ready', async (t) => {
+  const each = ['n1', 'n2'].map((node) => ({ name: `web-${node}`, node, ready: true, restarts: 0, reason: null }));
+  const pods = { wanted: 2, ready: 2, reason: null, each };
+  assert.match(await shown(t, [service('web', { pods })], { words: ['web'] }), /^ {2}2 of 2 pods ready, on 2 nodes$/m);
+  const late = { name: 'web-x', node: null, ready: false, restarts: 0, reason: 'Insufficient cpu' };
+  const short = service('web', { health: 'degraded', pods: { ...pods, wanted: 3, each: [...each, late] } });
+  assert.match(await shown(t, [short]), /2 of 3 pods ready, on 2 nodes\n.*web-x, not ready: Insufficient cpu\n/);
+});
