@@ -53,7 +53,7 @@ test('no edit of [cluster.prod] starts a running service a second time', { skip 
   process.kill(pid, 'SIGKILL');
   await eventually(status, (one) => one === undefined);
   await fleet.daemon();
-  await says(fleet, 'doctor', /cluster prod .*may still run 1 target: web/);
+  await says(fleet, 'doctor', /cluster prod .*may still run web/);
   await says(fleet, 'up web', /Put \[cluster\.prod\] back/);
   await writeFile(file, written);
   assert.equal(await healthy(), activation);

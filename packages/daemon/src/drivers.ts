@@ -10,7 +10,7 @@ import {
   type Reading,
   readSecret,
 } from '@idunn/drivers';
-import { type HostOptions, linuxSystem, openHost, openLinuxRuntime, openSource } from '@idunn/host';
+import { type HostOptions, linuxSystem, openClusterHost, openHost, openLinuxRuntime, openSource } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
 import { bindProvider, MAX_ANCHOR_KEYS } from '@idunn/readiness';
 import {
@@ -203,8 +203,8 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     stage: async (target, contract, members) =>
       host.route.stage(target, (await (await packaged())?.route(target, contract)) ?? contract, members),
   };
-  const clusters: Clusters = new Clusters(context, async (name, settings) =>
-    (await import('@idunn/host/cluster')).openClusterHost({ host: options, name, settings }, hosts.local),
+  const clusters: Clusters = new Clusters(context, (name, settings) =>
+    openClusterHost({ host: options, name, settings }, hosts.local),
   );
   const hosts: Hosts = createHosts(
     context,

@@ -1,5 +1,5 @@
 import type { MachineLink, MachineStanding } from '@idunn/authority';
-import type { ClusterHost } from '@idunn/host/cluster';
+import type { ClusterHost } from '@idunn/host';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { type ClusterSettings, createLanes, type Fleet } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
@@ -53,8 +53,8 @@ export class Clusters {
   whyPinned(name: string): Refusal | null {
     const use = this.#pinned.get(name);
     if (use === undefined) return null;
-    const reason = `[cluster.${name}] names another namespace than ${use.namespace}, which has ${use.running.join(', ')}.`;
-    const remedy = 'Put the namespace back in fleet.toml. Or run idunn down for each target there, and then idunn up.';
+    const reason = `fleet.toml names another namespace than ${use.namespace}, which has ${use.running.join(', ')}.`;
+    const remedy = 'Put the namespace back in fleet.toml. Or run idunn down for each service there, and then idunn up.';
     return refusal('machine-changed', reason, { remedy });
   }
 
@@ -84,7 +84,7 @@ export class Clusters {
   close(): Promise<void> {
     return this.#inTurn('', async () => {
       this.#followed = 'closed';
-      for (const name of this.names()) await this.at(name)?.close();
+      for (const name of this.names()) this.at(name)?.close();
     });
   }
 
@@ -98,11 +98,11 @@ export class Clusters {
       const connection = before ?? (await this.#connect(name, NOWHERE));
       if (!connection.isOpen) return;
       connection.isOpen = false;
-      await connection.host.close();
+      connection.host.close();
       connection.announce();
     } else if (before?.isOpen === true && isSamePlace(before.settings, settings)) before.settings = settings;
     else {
-      if (before?.isOpen === true) await before.host.close();
+      if (before?.isOpen === true) before.host.close();
       await this.#connect(name, settings);
       // The engine then looks the cluster up again, and finds the new link.
       before?.announce();

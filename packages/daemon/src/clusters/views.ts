@@ -1,7 +1,6 @@
 import type { TargetView } from '@idunn/authority';
 import type { DoctorCheck, TargetMachine, TargetStatus } from '@idunn/client';
-import { plural } from '@idunn/client/words';
-import type { ClusterHost } from '@idunn/host/cluster';
+import type { ClusterHost } from '@idunn/host';
 import type { Clock } from '@idunn/kernel';
 import type { DaemonContext } from '../context.ts';
 import { unlessSilent } from '../routes/checks.ts';
@@ -48,7 +47,7 @@ export async function clusterChecks(context: DaemonContext, clusters: Clusters):
   const checks = (await Promise.all(tried)).flat();
   for (const [name, { running }] of await clusterUses(context)) {
     if (written.includes(name) || running.length === 0) continue;
-    const detail = `it has left fleet.toml, and may still run ${plural(running.length, 'target')}: ${running.join(', ')}`;
+    const detail = `it has left fleet.toml, and may still run ${running.join(', ')}`;
     const remedy = `Put [cluster.${name}] back. If it is gone for good, run idunn machine remove ${name} --destroyed.`;
     checks.push(...bad(name, detail, remedy));
   }

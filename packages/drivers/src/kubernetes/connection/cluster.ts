@@ -62,7 +62,7 @@ export class Cluster implements MachineLink {
 
   /** For calls that a pod or a kubelet answers. Their failure says nothing about the API server. */
   get transport(): ApiTransport {
-    if (this.#transport === null) throw new MachineSilent(this.name);
+    if (this.#transport === null) throw new MachineSilent(this.name, 'cluster');
     return this.#transport;
   }
 
@@ -79,7 +79,7 @@ export class Cluster implements MachineLink {
   }
 
   cached<K extends WatchedKind>(kind: K): ObjectCache<KubeKinds[K]> {
-    if (!this.isAttached) throw new MachineSilent(this.name);
+    if (!this.isAttached) throw new MachineSilent(this.name, 'cluster');
     return this.#caches.get(kind) as unknown as ObjectCache<KubeKinds[K]>;
   }
 
@@ -117,7 +117,7 @@ export class Cluster implements MachineLink {
   async shows(holds: () => boolean): Promise<void> {
     if (await this.until(holds, ANSWER_MS)) return;
     this.#session.abort(new Error('A watch did not report a change.'));
-    throw new MachineSilent(this.name);
+    throw new MachineSilent(this.name, 'cluster');
   }
 
   /** Waits until the cache has reached an object that the server returned. Versions of one kind are rising numbers. */
@@ -135,7 +135,7 @@ export class Cluster implements MachineLink {
     const reply = await transport.send(call).catch(messageOf);
     if (typeof reply !== 'string' && !UNAVAILABLE.has(reply.status)) return reply;
     session.abort(new Error(`${transport.access.server}: ${typeof reply === 'string' ? reply : messageIn(reply)}`));
-    throw new MachineSilent(this.name);
+    throw new MachineSilent(this.name, 'cluster');
   }
 
   async #stayConnected(): Promise<void> {
