@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
+import { ROLE_RULES } from '@idunn/drivers/kubernetes';
 import type { Scope } from '../../e2e/lib/fleet.ts';
 import { admin, answers, eventually, type Listed } from './admin.ts';
 import { kubeconfigOf } from './kubeconfig.ts';
@@ -68,14 +69,6 @@ const GROUPS: Readonly<Record<string, string>> = {
   roles: RBAC,
   rolebindings: RBAC,
 };
-const ALL = ['create', 'get', 'list', 'watch', 'patch', 'delete'];
-const RULES = [
-  { apiGroups: ['apps'], resources: ['replicasets', 'statefulsets'], verbs: ALL },
-  { apiGroups: [''], resources: ['pods', 'services', 'secrets'], verbs: ALL },
-  { apiGroups: [''], resources: ['pods/log', 'pods/exec', 'pods/proxy', 'services/proxy'], verbs: ['get', 'create'] },
-  { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs: ['list', 'watch'] },
-  { apiGroups: ['networking.k8s.io'], resources: ['ingresses'], verbs: ALL },
-];
 const EVENTS_SHOWN = 15;
 
 export const isReady = ({ metadata, status }: TestPod): boolean =>
@@ -98,7 +91,7 @@ export async function makeNamespace(scope: Scope): Promise<TestNamespace> {
   });
   const metadata = { name: 'idunn' };
   await api('POST', 'serviceaccounts', { metadata });
-  await api('POST', 'roles', { metadata, rules: RULES });
+  await api('POST', 'roles', { metadata, rules: ROLE_RULES });
   const subjects = [{ kind: 'ServiceAccount', ...metadata, namespace: name }];
   await api('POST', 'rolebindings', { metadata, subjects, roleRef: { apiGroup: RBAC, kind: 'Role', ...metadata } });
   const { status } = await api<{ status: { token: string } }>('POST', 'serviceaccounts/idunn/token', { spec: {} });
