@@ -74,6 +74,8 @@ export interface Broken {
   readonly decideBatch?: typeof decideBatch;
   /** Wraps the ports of one engine. */
   readonly ports?: (ports: EnginePorts) => EnginePorts | FleetPorts;
+  /** Takes the place of `ports`, for a host with effects of its own. */
+  readonly hosts?: (ports: EnginePorts, world: World, life: Life) => FleetPorts;
 }
 
 /** One world, and the lives of the engines that follow one another in it. */
@@ -321,7 +323,7 @@ export class Simulation implements Struck {
       queueDepth: () => this.#scenario.queueDepth ?? QUEUE_LIMIT,
       onFault: (fault: unknown) => this.faults.push(fault),
     };
-    const around = this.#broken.ports?.(ports) ?? ports;
+    const around = this.#broken.hosts?.(ports, world, life) ?? this.#broken.ports?.(ports) ?? ports;
     const { decide, decideContinuity, decideBatch } = this.#broken;
     const engine = answering(this.world, createEngine(around, options, decide, decideContinuity, decideBatch));
     this.#rival?.join(world);

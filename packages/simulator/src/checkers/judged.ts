@@ -19,7 +19,7 @@ export type Checked =
   | 'I13'
   | 'I14'
   | 'I15'
-  | `P${1 | 2 | 3 | 4 | 5 | 6}`
+  | `${'P' | 'K'}${1 | 2 | 3 | 4 | 5 | 6}`
   | 'R1'
   | 'apart'
   | 'replicas'

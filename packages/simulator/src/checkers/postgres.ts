@@ -127,7 +127,7 @@ const RULES: readonly (readonly [Checked, Rule])[] = [
 ];
 
 /** The invariants of each state in PostgreSQL. */
-export const postgres = ({ world, shapes }: Judged): readonly Violation[] =>
+export const postgres = ({ world, shapes }: Pick<Judged, 'world' | 'shapes'>): readonly Violation[] =>
   Object.entries(shapes).flatMap(([target, shape]) => {
     if (shape.postgres === undefined) return [];
     const server: Server = { world, shape, writers: new Map(), row: { epoch: 0, activation: null } };

@@ -13,7 +13,12 @@ import { denied } from './lies.ts';
 import { type Life, silence } from './life.ts';
 
 /** Starts, finds, observes and stops simulated programs; one launch for each activation, ever. */
-export function fakeWorkload(world: World, life: Life, fleetAt: (target: string) => string): WorkloadPort {
+export function fakeWorkload(
+  world: World,
+  life: Life,
+  fleetAt: (target: string) => string,
+  onStart?: (process: Process, request: LaunchRequest) => void,
+): WorkloadPort {
   const watched = new Set<string>();
   /** The process that a request creates, before it runs. */
   const made = (request: LaunchRequest): Process => {
@@ -50,6 +55,7 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
       process.migratesItself = world.plans.get(commitBehind(world, request))?.transition?.releaseCommand !== true;
     }
     world.processes.set(activation, process);
+    onStart?.(process, request);
     if (request.start === 'gated') waitAtGate(world, process);
     else live(world, process);
     return ok(process.handle);

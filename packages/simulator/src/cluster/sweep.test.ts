@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { OperatorCommand } from '../scaling.ts';
+import type { Scenario } from '../scenario.ts';
+import { TWO_STAGES } from '../staging.ts';
+import { pointsTried } from '../sweep.ts';
+import { EVERY_POINT } from '../testing/stride.ts';
+import type { TargetShape } from '../world/sources.ts';
+import { type ClusterRun, EXCLUSIVE, SHARED, SINGLE, serving, WEB, WITH_WORKER } from './testing/cluster-run.ts';
+
+type Deed = OperatorCommand | ((at: ClusterRun) => void);
+
+const up = (ref = 'good/2'): Deed => ({ kind: 'up', ref });
+const lose: Deed = ({ cluster }) => cluster.loseNode();
+const vanish: Deed = ({ cluster, first }) => cluster.delete(first(), 'person');
+const BREAKING: TargetShape = { ...SHARED, postgres: { overlap: true, changes: 'breaking', releaseCommand: true } };
+
+/** The target, what serves in the end, and what happens to it. */
+const COURSES: Readonly<Record<string, readonly [TargetShape, string, ...Deed[]]>> = {
+  'a deployment': [WEB, 'good/2 x3', up()],
+  'a rollback': [WEB, 'good/1 x3', up(), { kind: 'rollback', to: null }],
+  'a build that never gets healthy': [WEB, 'good/1 x3', up('never-warms/2')],
+  'a restart': [WEB, 'good/1 x3', { kind: 'restart' }],
+  'a scale': [WEB, 'good/1 x6', { kind: 'scale', replicas: 6 }],
+  'a rollout': [{ ...WEB, rollout: TWO_STAGES }, 'good/2 x3', up()],
+  'a down': [WITH_WORKER, 'nothing', { kind: 'down' }],
+  'a removal': [WEB, 'nothing', { kind: 'remove', deleteState: false }],
+  'a deleted set': [SHARED, 'good/1 x3', vanish],
+  'a deployment that stops first': [SINGLE, 'good/2 x1', up()],
+  'an overlap beside a lost node': [WITH_WORKER, 'good/2 x3', lose, up()],
+  'a breaking change beside a lost node': [BREAKING, 'good/2 x3', lose, up()],
+  'an exclusive deployment': [EXCLUSIVE, 'good/2 x1', up()],
+  'an exclusive return': [EXCLUSIVE, 'good/1 x1', up('says-failed/2')],
+  'a lost writer': [EXCLUSIVE, 'good/1 x1', lose],
+  'a lost companion': [WITH_WORKER, 'good/1 x3', lose],
+};
+const STRIDE = EVERY_POINT ? 1 : 23;
+
+for (const [name, [shape, served, ...deeds]] of Object.entries(COURSES)) {
+  async function course(faults: Partial<Scenario>, lostAfterMs?: number) {
+    const at = await serving(shape, faults);
+    const points = () => ({ crash: at.sim.points, cut: at.network.points.length });
+    const from = points();
+    if (lostAfterMs !== undefined) {
+      at.world.time.after(lostAfterMs, () => at.cluster.loseNode());
+      at.world.time.after(4_000, () => at.cluster.heal());
+    }
+    for (const deed of deeds) await (typeof deed === 'function' ? deed(at) : at.run(deed));
+    await at.sim.pass(500);
+    const to = points();
+    await at.sim.pass(4_000);
+    const where = JSON.stringify({ ...faults, lostAfterMs });
+    assert.deepEqual([await at.violations(), where], [[], where]);
+    // A handover that cannot see its incumbent end is given up.
+    const mayReturn = lostAfterMs !== undefined && shape.alone === true && at.served() === 'good/1 x1';
+    if (!mayReturn) assert.deepEqual([at.served(), where], [served, where]);
+    return { from, to };
+  }
+
+  test(`K1 to K6 hold in ${name}, wherever the engine dies, the API server falls silent or a node is lost`, async () => {
+    const { from, to } = await course({});
+    for (const crashAt of pointsTried(from.crash + 1, to.crash, STRIDE)) await course({ crashAt });
+    for (const point of pointsTried(from.cut + 1, to.cut, STRIDE)) {
+      await course({ cuts: [{ atMs: 0, point, forMs: 3_000, noticedAfterMs: 200 }] });
+    }
+    for (const afterMs of deeds.includes(lose) ? [] : pointsTried(0, 250, 5 * STRIDE)) await course({}, afterMs);
+  });
+}
