@@ -48,7 +48,7 @@ export function createReporter(
 
   workload.subscribe((event) => {
     if (event.kind === 'died') followed.delete(event.activation);
-    tell(event);
+    if (event.kind !== 'pods-changed') tell({ ...event, kind: event.kind });
   });
   channel.subscribe((event) => (event.kind === 'presence' ? follow(event) : tell(event)));
   return {

@@ -15,7 +15,7 @@ import { type CallRows, type CallSubject, ofTarget } from './row.ts';
 import * as is from './words.ts';
 import { count, done, evidence, handle, list, name, nothing, object, outcome, text } from './words.ts';
 
-export interface CarriedWorkload extends Omit<WorkloadPort, 'capabilities' | 'subscribe' | 'watch'> {
+export interface CarriedWorkload extends Omit<WorkloadPort, 'capabilities' | 'subscribe' | 'watch' | 'scale' | 'pods'> {
   watch(handle: WorkloadHandle): Promise<void>;
 }
 export type CarriedChannel = Omit<ChannelPort, 'presence' | 'listened' | 'subscribe'>;
