@@ -67,3 +67,27 @@ test('K4: a program that must run alone, and that nothing fences, waits for its 
   at.cluster.delete(at.first(), 'person');
   assert.deepEqual([await at.violations(), at.served()], [[], 'good/1 x1']);
 });
+
+test('I9: a restart whose own node is lost begins again on another', async () => {
+  const at = await serving(EXCLUSIVE);
+  at.world.mute = 'never-active';
+  at.cluster.delete(at.first(), 'person');
+  await at.sim.pass(1_000);
+  at.world.mute = null;
+  at.cluster.loseNode();
+  await at.sim.pass(8_000);
+  assert.deepEqual([at.served(), await at.violations()], ['good/1 x1', []]);
+});
+
+test('K2: a deleted Service comes back, but older records take no traffic from a newer set', async () => {
+  const at = await serving(WEB);
+  at.world.routes.clear();
+  at.cluster.changed(at.first());
+  await at.sim.pass(500);
+  assert.deepEqual([at.served(), at.cluster.sets.size], ['good/1 x3', 1]);
+  at.sim.backUp();
+  await at.run({ kind: 'up', ref: 'good/2' });
+  at.sim.restore();
+  await at.sim.pass(5_000);
+  assert.deepEqual([at.served(), at.incidents()], ['good/2 x3', ['unrecorded-process']]);
+});

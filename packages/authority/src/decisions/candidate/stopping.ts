@@ -5,7 +5,7 @@ import { runsBeforeGrant, standsAlone } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { announce } from '../region/announce.ts';
 import type { Persist } from '../steps/decision.ts';
-import type { DeployEvidence } from '../steps/evidence.ts';
+import { can, type DeployEvidence } from '../steps/evidence.ts';
 import { attempt, type Fallible, failOn } from '../steps/steps.ts';
 import {
   awaitLease,
@@ -52,11 +52,11 @@ export function* prepareStop(at: CandidateContext): Fallible<Persist> {
 export const TRIAL = 'trial';
 
 /**
- * An operator's proxy may be down, may have been edited, or may reject the route. Check this while the incumbent still
- * serves (I7).
+ * An operator's proxy or a cluster may be down, may have been edited, or may reject the route. Check this while the
+ * incumbent still serves (I7).
  */
 function* tryRoute({ e, subject, plan: { route, launch }, untilMs }: CandidateContext): Fallible {
-  if (route?.proxy === undefined || launch.endpoint === null) return;
+  if (route === null || (route.proxy === undefined && !can(e).runsPods) || launch.endpoint === null) return;
   const backend = { host: launch.endpoint.host, port: launch.endpoint.fromPort };
   const members = [{ incarnation: subject.incarnation, activation: TRIAL, backend }];
   const what = 'the proxy to validate the proposed route';

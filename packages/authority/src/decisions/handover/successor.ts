@@ -5,7 +5,7 @@ import { echoOf } from '../candidate/echo.ts';
 import { advanceLaunch, exited, issuedBy } from '../candidate/launch.ts';
 import { runsBeside, unrecordedBlocker } from '../checks/lease-check.ts';
 import { checkFiles, recordWarning } from '../checks/release-files.ts';
-import { checksLeaseRow, handoverEndsFirst, handoverStandsAlone, standsAlone } from '../checks/strategy.ts';
+import { checksLeaseRow, handoverEndsFirst, handoverStandsAlone, isGated, standsAlone } from '../checks/strategy.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { endProcess } from '../recovery/clearing.ts';
 import { setSizeOf } from '../replicas/count.ts';
@@ -27,6 +27,8 @@ export function* runSuccessor(h: HandoverContext): Fallible {
   if (progress.at === 'moving') return;
   if (mayBeLockedOut(h)) yield* holdRoute(h);
   if (isGone(e, id) || mayBeLockedOut(h)) yield fail(exited(id));
+  // The cluster does not replace this pod, and a restart has no deadline (I9).
+  if (isGated(h.plan) && e.pods?.kind === 'seen' && e.pods.value.lost !== undefined) yield fail(exited(id));
 }
 
 /** An incumbent may survive its stop, but no role is opened twice. So it returns as a new activation (P2). */

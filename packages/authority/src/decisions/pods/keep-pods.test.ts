@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seen, unknown } from '@idunn/kernel';
-import { NOW } from '../../testing/samples.ts';
+import { NOW, OLD } from '../../testing/samples.ts';
 import { decideContinuity } from '../restart/continuity.ts';
 import type { ContinuityEvidence } from '../restart/restart-steps.ts';
 import { evidence } from '../testing/continuity.ts';
@@ -9,7 +9,7 @@ import { IN_CLUSTER, podSet } from '../testing/pods.ts';
 import { PODS_MISSING_MS } from './keep-pods.ts';
 
 function next(more: Partial<ContinuityEvidence>): string {
-  const decision = decideContinuity(evidence({ ...IN_CLUSTER, ...more }));
+  const decision = decideContinuity(evidence({ ...IN_CLUSTER, plan: { ...OLD.plan, route: null }, ...more }));
   if (decision.kind === 'rest') return decision.concerns.map(({ code }) => code).join();
   return decision.kind === 'act' ? decision.effect.kind : decision.kind;
 }

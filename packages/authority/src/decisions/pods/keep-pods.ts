@@ -1,19 +1,21 @@
 import type { Replica } from '../../records/replica.ts';
 import { scaleOf } from '../../records/scale.ts';
+import { memberOf, routeNames } from '../checks/member.ts';
 import { isFencedByServer } from '../checks/strategy.ts';
 import { podsFor } from '../replicas/count.ts';
 import { restartReplica } from '../restart/restart-replica.ts';
 import { type ContinuityEvidence, lookAt, type Rest, type RestartSteps, rest } from '../restart/restart-steps.ts';
 import { nextLookMs } from '../steps/deadline.ts';
 import { act, earliest } from '../steps/decision.ts';
-import { answerTo, can, NOT_READ } from '../steps/evidence.ts';
+import { type Effect, effectKey } from '../steps/effects.ts';
+import { can, NOT_READ } from '../steps/evidence.ts';
 import { retryAtMs } from '../steps/steps.ts';
 import { describePods, readyIn } from './report.ts';
 
 /** A cluster replaces a pod within seconds, which needs no operator. */
 export const PODS_MISSING_MS = 30_000;
 
-/** The cluster keeps a set's pods running (K3). Idunn keeps their number, and reports those that are missing. */
+/** The cluster keeps a set's pods running (K3). Idunn keeps their number and route, and reports missing ones. */
 export function* keepPods(e: ContinuityEvidence, replica: Replica): RestartSteps<Rest> {
   if (!can(e).runsPods) return rest();
   const { pods = NOT_READ } = e;
@@ -31,7 +33,8 @@ export function* keepPods(e: ContinuityEvidence, replica: Replica): RestartSteps
   if (e.head?.state.phase === 'scaling') return rest();
 
   const count = e.target.stranded === null ? podsFor(e.plan, scaleOf(e.target)) : set.wanted;
-  const wakeAtMs = set.wanted === count ? null : yield* restoreCount(e, replica, count);
+  const scaledMs = set.wanted === count ? null : yield* mend(e, { kind: 'scale', handle: replica.handle, count });
+  const wakeAtMs = earliest([scaledMs, yield* keepRoute(e, replica)]);
   if (readyIn(set) >= count) return rest({ wakeAtMs });
   const { missingSinceMs = e.now.monotonicMs } = e;
   const dueMs = missingSinceMs + PODS_MISSING_MS;
@@ -39,11 +42,18 @@ export function* keepPods(e: ContinuityEvidence, replica: Replica): RestartSteps
   return rest({ missingSinceMs, wakeAtMs, concerns: [{ code: 'replicas-missing', detail: describePods(set, count) }] });
 }
 
-/** Undoes another party's change of the count, unless a hold is engaged. Returns when to look again. */
-function* restoreCount(e: ContinuityEvidence, { handle }: Replica, count: number): RestartSteps<number> {
+/** A Service may be deleted. Or a delayed write may select a candidate after its abort. An edit is only reported. */
+function* keepRoute(e: ContinuityEvidence, replica: Replica): RestartSteps<number | null> {
+  if (e.plan.route === null || e.head !== null || e.target.stranded !== null) return null;
+  yield* lookAt(e, 'route');
+  if (routeNames(e.route, replica.document.activation) || (e.route.kind === 'seen' && e.route.value.amiss)) return null;
+  return yield* mend(e, { kind: 'restore-route', plan: replica.plan, member: memberOf(replica, replica.document) });
+}
+
+/** Undoes a change that did not come from a command, unless a hold is engaged. Returns when to look again. */
+function* mend(e: ContinuityEvidence, effect: Effect): RestartSteps<number> {
   yield* lookAt(e, 'hold');
   if (e.hold.kind !== 'absent') return nextLookMs(e);
-  const effect = { kind: 'scale', handle, count } as const;
-  const answered = answerTo(e, effect);
+  const answered = e.answers[effectKey(effect)];
   return answered !== undefined && e.now.monotonicMs < retryAtMs(answered) ? retryAtMs(answered) : yield act(effect);
 }

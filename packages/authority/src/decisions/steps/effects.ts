@@ -200,6 +200,8 @@ export interface EffectShapes extends SiteEffectShapes {
   retire: { asks: { activation: string }; answers: 'retired' };
   /** Removes all members from the plan's route, and reads the route back. */
   'empty-route': { asks: { plan: Digest }; answers: 'emptied' };
+  /** Makes `member` the route's only one, unless the route leads to another activation that still exists. */
+  'restore-route': { asks: { plan: Digest; member: RouteMember }; answers: 'published' | 'left' };
   /** Retires the spare activation that continuity minted in advance, if there is one. */
   'retire-spare': { asks: object; answers: 'retired' };
   /** Closes the machine's connections to the plan's state, until its lease is prepared again. */
@@ -274,6 +276,7 @@ export function effectKey(effect: Effect): string {
     case 'share':
     case 'observe-route':
     case 'empty-route':
+    case 'restore-route':
     case 'retire-spare':
     case 'read-freeze':
     case 'install-site':

@@ -17,6 +17,7 @@ import { awaitRequests, holdRoute } from './perform-hold.ts';
 import { confirm, lease, openRole, performChannel } from './perform-lease.ts';
 import { accepting, migration, readState } from './perform-migration.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
+import { restoreRoute } from './restore-route.ts';
 
 /** Number of log lines attached to the refusal when a candidate dies. */
 const LAST_LINES = 20;
@@ -118,6 +119,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const { route } = await planOf(context, effect);
       return route === null ? unfit(effect) : emptyRoute(machine.route, target, route);
     }
+    case 'restore-route':
+      return restoreRoute(context, effect);
     case 'retire-spare': {
       const spare = (await new Journal(ports.store).read('continuity', target))?.value.spare ?? null;
       return spare === null
