@@ -1,7 +1,8 @@
-import type { MachinePorts, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
+import type { MachinePorts, MigrationPort, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
 import type {
   AttendantDriver,
   FileServer,
+  LiveTasks,
   LogReader,
   RouterDriver,
   Separation,
@@ -39,6 +40,7 @@ export interface LocalHost extends Host {
   readonly release: ReleaseService;
   readonly workload: WorkloadPort & { readonly capabilities: WorkloadCapabilities };
   readonly backups: HostBackups;
+  readonly migration?: MigrationPort & { runningBy(tasks: LiveTasks): MigrationPort };
   /** What planning needs to know about this machine. */
   readonly facts: HostPort;
   readonly keys: HostKeys;

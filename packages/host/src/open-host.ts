@@ -12,7 +12,7 @@ import {
   withPostgres,
 } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
-import { createDigestMemo, releaseDirectory, stagesDirectory } from '@idunn/release';
+import { createDigestMemo, inLocalContainer, releaseDirectory, stagesDirectory } from '@idunn/release';
 import { createAdoption } from './adopt/adoption.ts';
 import { openBackups } from './backups/backups.ts';
 import { createDoctor } from './doctor/checks.ts';
@@ -79,7 +79,10 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const drivers = { ...runtime, lease, channel, attendant, traffic };
   return {
     ...programPorts(drivers),
-    workload: { ...workload, rehearse: rehearsingOnCopy(databases, (...asked) => workload.rehearse(...asked)) },
+    workload: {
+      ...workload,
+      rehearse: rehearsingOnCopy(databases, (request, signal) => workload.rehearse(inLocalContainer(request), signal)),
+    },
     release,
     ...(tools && { contracts: tools.contracts }),
     ...(linux && {

@@ -107,7 +107,7 @@ export {
   hostQuestions,
   type Lineage,
 } from './plan/host-facts.ts';
-export { podContractOf } from './plan/managers/kubernetes.ts';
+export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
 export { boundPostgres } from './plan/postgres.ts';
 export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, withCommandSecrets } from './plan/secrets.ts';

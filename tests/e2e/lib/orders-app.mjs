@@ -40,5 +40,5 @@ if (part === 'web') {
       (body) => response.end(JSON.stringify(body)),
       (error) => response.writeHead(500).end(String(error)),
     );
-  }).listen(Number(port), '127.0.0.1');
+  }).listen(Number(port), process.env.LISTEN ?? '127.0.0.1');
 }

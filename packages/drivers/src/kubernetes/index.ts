@@ -1,4 +1,5 @@
 export { PresenceEar } from '../runtime/channel/presence-ear.ts';
+export { whyUnfit } from '../runtime/containers/images.ts';
 export { messageIn } from './connection/api.ts';
 export { Cluster } from './connection/cluster.ts';
 export { readKubeconfig } from './connection/kubeconfig.ts';
@@ -10,6 +11,8 @@ export { askThrough } from './pods/proxy.ts';
 export { isKubeletProbe, type PodHealth, probeHeaders } from './pods/serving.ts';
 export { containerOf, isReady, obstacleOf, reasonOf, type StartObstacle } from './pods/status.ts';
 export { POD_DIRECTORY } from './pods/template.ts';
+export { checkAddresses, loginsForPods } from './postgres/logins.ts';
+export { createPodMigrations } from './postgres/migrations.ts';
 export { clusterRole, ROLE_RULES } from './rights.ts';
 export { createServiceRoutes } from './route/driver.ts';
 export type { ClusterContext } from './sets/context.ts';

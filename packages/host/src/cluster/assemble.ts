@@ -4,10 +4,12 @@ import {
   Cluster,
   type ClusterContext,
   clusterLogReader,
+  createPodMigrations,
   createServiceRoutes,
   createSetDriver,
   deleteAll,
   LABEL,
+  loginsForPods,
   POD_DIRECTORY,
   SetNotes,
 } from '@idunn/drivers/kubernetes';
@@ -17,6 +19,7 @@ import { openSetChannel } from './channel.ts';
 import { checkCluster } from './checks.ts';
 import { artifactInImage, ClusterImages, withClusterImages } from './images.ts';
 import type { ClusterHost, ClusterHostOptions } from './port.ts';
+import { withDatabases } from './postgres.ts';
 
 /** Programs, routes and logs are the cluster's. Builds, keys, leases, backups and rehearsals stay with `local`. */
 export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost): ClusterHost {
@@ -32,7 +35,7 @@ export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost)
   });
   const options: ClusterContext['options'] = {
     ...workloadOptions(host),
-    ...(local.logins && { logins: local.logins }),
+    ...(local.logins && { logins: loginsForPods(local.logins) }),
     machine: name,
     roots: { runtime: join(directories.runtime, 'k'), logs: directories.logs },
     remoteDirectory: POD_DIRECTORY,
@@ -44,7 +47,8 @@ export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost)
   const channel = openSetChannel(context, driver, host);
   const redact = (activation: string, text: string): Promise<string> => driver.redact(activation, text);
   const route = createServiceRoutes({ cluster, ingress: settings, redact, ids });
-  return {
+  const migrations = createPodMigrations(context, driver.podLogs, join(directories.state, 'migration-pods', name));
+  return withDatabases<ClusterHost>(context, local, {
     link: cluster,
     release: withClusterImages(images, local.release),
     workload: driver,
@@ -54,6 +58,7 @@ export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost)
     lease: local.lease,
     keys: local.keys,
     backups: local.backups,
+    ...(local.migration && { migration: local.migration.runningBy(migrations) }),
     ...(local.restore && { restore: local.restore }),
     ...(local.contracts && { contracts: local.contracts }),
     upkeep: {
@@ -81,5 +86,5 @@ export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost)
       driver.close();
       cluster.close();
     },
-  };
+  });
 }

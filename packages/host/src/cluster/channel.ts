@@ -1,6 +1,14 @@
 import { SetProber } from '@idunn/attendant/sets';
 import type { ChannelEvent, ChannelPort } from '@idunn/authority';
-import { type ClusterContext, labelOf, PresenceEar, type SetDriver, type SetHandle } from '@idunn/drivers/kubernetes';
+import {
+  annotationOf,
+  type ClusterContext,
+  labelOf,
+  PresenceEar,
+  type SetDriver,
+  type SetHandle,
+  setOf,
+} from '@idunn/drivers/kubernetes';
 import {
   absent,
   messageOf,
@@ -117,9 +125,15 @@ export function openSetChannel(context: ClusterContext, driver: SetDriver, host:
       const set = sets.get(activation);
       if (set === undefined) return refused(refusal('channel-closed', `Activation ${activation} is not attended.`));
       const before = notes.of(activation)?.epoch ?? 0;
+      const found = setOf(cluster, set.handle);
+      const isGated = found !== null && annotationOf(found, 'gated') !== undefined;
+      if (isGated && before !== 0 && before !== epoch) {
+        return refused(refusal('gate-opened-otherwise', `The gate of ${activation} was opened for epoch ${before}.`));
+      }
       if (epoch < before) return refused(refusal('presence-epoch-fell', `${activation} has epoch ${before} already.`));
       const noted = await notes.add(activation, { epoch });
-      if (!noted.ok) return noted;
+      const opened = noted.ok && isGated ? await driver.scale(set.handle, 1) : noted;
+      if (!opened.ok) return opened;
       set.prober.grant(epoch);
       return ok('delivered');
     },

@@ -5,6 +5,7 @@ import type { ImageOrder, LayerFile, PushedImage } from '@idunn/drivers/registry
 import { type Digest, isDigest, type Outcome, ok, Turns } from '@idunn/kernel';
 import {
   type Directories,
+  inLocalContainer,
   jsonOf,
   type LaunchContract,
   type OpenRegistry,
@@ -165,6 +166,7 @@ export const withClusterImages = <Port extends ReleasePort>(images: ClusterImage
     if (!image.ok) return image;
     say(image.value.reference);
     await images.collect();
-    return sealed;
+    const { whyUnfit } = await import('@idunn/drivers/kubernetes');
+    return whyUnfit(image.value.config, inLocalContainer(plan).launch) ?? sealed;
   },
 });

@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import type { MigrationPort } from '@idunn/authority';
 import {
   type BackupDriver,
   createMigrationDriver,
@@ -10,6 +9,7 @@ import {
 } from '@idunn/drivers';
 import type { ReleasePort } from '@idunn/release';
 import { directoryFinder } from '../backups/backups.ts';
+import type { LocalHost } from '../host.ts';
 import type { HostOptions } from '../options.ts';
 import type { LinuxDrivers } from '../runtime/port.ts';
 
@@ -38,7 +38,7 @@ export function openMigration(
   { directories, hidden }: HostOptions,
   { workload, rehearsalSandbox }: LinuxDrivers,
   { backup, lease, release, databases }: MigrationDrivers,
-): MigrationPort {
+): NonNullable<LocalHost['migration']> {
   return createMigrationDriver({
     ...workload.context,
     backup,

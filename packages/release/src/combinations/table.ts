@@ -69,7 +69,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'body-limit': INGRESS,
     'route-options': INGRESS,
     // What belongs to one machine
-    postgres: OWN_MACHINE,
     mounts: 'Take mount, devices and network out of [workload] of the binding.',
     processes: 'Take limits.processes out of the binding.',
     'open-files': 'Take limits.open_files out of the binding.',

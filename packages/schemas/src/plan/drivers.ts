@@ -41,6 +41,8 @@ export const kubernetes = z.object({
   namespace: z.string(),
   /** How long the program has between SIGTERM and SIGKILL. */
   stopMs: z.number(),
+  /** Two of its pods never run side by side, because its rollout is stop-then-start. */
+  alone: z.exactOptional(z.literal(true)),
   /** Directories of the image that are writable and empty. */
   scratch: z.array(z.string()),
   /** The program's port in each pod. Absent if it has no endpoint. */

@@ -1,11 +1,12 @@
 import { dirname } from 'node:path';
 import { sideBySide, Turns } from '@idunn/kernel';
+import { activationFiles } from '../../runtime/activations/activation-directory.ts';
 import { logPathIn } from '../../runtime/activations/log-names.ts';
 import { notedSpans, writeSpans } from '../../runtime/activations/log-times.ts';
 import { Redactors } from '../../runtime/activations/redactors.ts';
 import { bytesOf, LINE_LIMIT_BYTES, type Start, statsOf, TOO_LONG } from '../../runtime/logs/log-cursor.ts';
 import type { TimedLine } from '../../runtime/logs/port.ts';
-import { makeDirectory, placePrivate } from '../../system/files.ts';
+import { isDirectory, makeDirectory, placePrivate } from '../../system/files.ts';
 import { linesOf } from '../connection/transport.ts';
 import { labelOf, MAIN } from '../names.ts';
 import type { KubePod } from '../objects.ts';
@@ -46,7 +47,9 @@ export class PodLogs {
     const { name, uid } = pod.metadata;
     const [activation, process] = [labelOf(pod, 'activation'), labelOf(pod, 'process')];
     const redactor = await this.#redactors.of(activation);
-    if ((await notes.load(activation)) === null) return;
+    // A migration has its secrets, but no note.
+    const { keptSecrets } = activationFiles(this.#context.options.roots.runtime, activation);
+    if ((await notes.load(activation)) === null && !isDirectory(keptSecrets)) return;
     const isOneOfMany = cluster.cached('pods').of(labelOf(pod, 'target'), activation, process).length > 1;
     const prefix = isOneOfMany ? `[${name.slice(name.lastIndexOf('-') + 1)}] ` : '';
     const redact = (text: string): string =>

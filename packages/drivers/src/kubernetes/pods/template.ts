@@ -5,6 +5,7 @@ import type { StartRequest } from '../../runtime/supervisor/start-request.ts';
 import type { SecretValue } from '../../system/secrets/records.ts';
 import { labelsOf, MAIN, objectName, type PodOwner } from '../names.ts';
 import type { KubeLabels } from '../objects.ts';
+import { authorityFileOf } from '../postgres/logins.ts';
 
 /** The activation directory, as a pod sees it. */
 export const POD_DIRECTORY = '/run/idunn';
@@ -12,6 +13,8 @@ export const POD_DIRECTORY = '/run/idunn';
 const NOBODY = 65_534;
 /** How long a pod stays on a node that does not answer. Kubernetes' default is 300. */
 const LOST_NODE_SECONDS = 10;
+/** Where the Secret has the certificate of the PostgreSQL server's authority. */
+const AUTHORITY = { key: 'postgres-authority', path: '.postgres-authority' } as const;
 
 export interface PodImage {
   /** By digest (K1). */
@@ -22,7 +25,7 @@ export interface PodImage {
 }
 
 /** One process of an activation. `command` has every slot, secret and login filled in. */
-export type PodProgram = Pick<StartRequest, 'launch' | 'state' | 'command'>;
+export type PodProgram = Pick<StartRequest, 'launch' | 'state' | 'command' | 'login'>;
 
 export interface PodTemplate {
   readonly metadata: { readonly labels: KubeLabels };
@@ -51,12 +54,14 @@ export function secretOf(
   program: PodProgram,
   kept: readonly SecretValue[],
   name: string = objectName(owner),
+  authority: Buffer | null = null,
 ): object {
   const hidden = secretVariablesOf(program);
   const files = kept.filter((one) => program.launch.secrets.some((secret) => secret.name === one.name));
   const variables = Object.entries(program.command.environment).filter(([variable]) => hidden.has(variable));
   const data = Object.fromEntries([
     ['activation', btoa(owner.activation)],
+    ...(authority === null ? [] : [[AUTHORITY.key, authority.toString('base64')]]),
     ...files.map((file) => [`file.${file.name}`, file.bytes.toString('base64')]),
     ...variables.map(([variable, value]) => [`env.${variable}`, Buffer.from(value).toString('base64')]),
   ]) as KubeLabels;
@@ -80,7 +85,8 @@ export function podTemplate(
   ].sort();
   // Without any item, the volume would show every key. Even an empty pod thus needs its Secret (K6).
   const files = launch.secrets.map(({ name }) => ({ key: `file.${name}`, path: name }));
-  const items = [{ key: 'activation', path: '.activation' }, ...files];
+  const authority = authorityFileOf(program.login);
+  const items = [{ key: 'activation', path: '.activation' }, ...files, ...(authority === null ? [] : [AUTHORITY])];
   const container = {
     name: MAIN,
     image: image.reference,
@@ -91,6 +97,7 @@ export function podTemplate(
     volumeMounts: [
       ...scratch.map((mountPath, at) => ({ name: `scratch-${at}`, mountPath })),
       { name: 'secrets', mountPath: `${POD_DIRECTORY}/secrets`, readOnly: true },
+      ...(authority === null ? [] : [{ name: 'secrets', mountPath: authority, subPath: AUTHORITY.path }]),
     ],
     resources: resourcesOf(launch),
     securityContext: {

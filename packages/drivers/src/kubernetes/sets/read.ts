@@ -4,7 +4,7 @@ import type { OpaqueIdentity } from '@idunn/readiness';
 import type { Cluster } from '../connection/cluster.ts';
 import { labelOf, MAIN, objectName } from '../names.ts';
 import type { KubeObject, KubePod, KubeSet } from '../objects.ts';
-import { conditionOf, hasEnded, isDeleted, reportOf } from '../pods/status.ts';
+import { conditionOf, hasEnded, isDeleted, isOnLostNode, reportOf } from '../pods/status.ts';
 
 export type SetHandle = DriverHandle<'opaque', OpaqueIdentity>;
 export type SetOwner = Pick<SetHandle, 'target' | 'activation'>;
@@ -17,11 +17,23 @@ export const ANNOTATION = {
   release: 'idunn/release',
   executable: 'idunn/executable',
   template: 'idunn/template',
+  gated: 'idunn/gated',
   leastReady: 'idunn/least-ready',
 } as const;
 
 export const annotationOf = ({ metadata }: KubeSet, name: keyof typeof ANNOTATION): string | undefined =>
   metadata.annotations?.[ANNOTATION[name]];
+
+/** A gated set has no pod until its grant raises the count, which is the first change of its `spec` (I1). */
+export const isAtGate = (set: KubeSet): boolean =>
+  annotationOf(set, 'gated') !== undefined && set.metadata.generation === 1;
+
+/** Kubernetes has given the pod's node up, but replaces no pod of a StatefulSet while that may still run. */
+const isStranded = (pod: KubePod): boolean =>
+  pod.metadata.ownerReferences?.[0]?.kind === 'StatefulSet' &&
+  isDeleted(pod) &&
+  !hasEnded(pod) &&
+  (isOnLostNode(pod) || conditionOf(pod, 'DisruptionTarget')?.reason === 'DeletionByTaintManager');
 
 export const handleOf = ({ target, activation }: SetOwner, instance: string): SetHandle => ({
   version: 1,
@@ -61,7 +73,13 @@ export function setReportOf(cluster: Cluster, owner: SetOwner): PodSetReport | n
   const set = setOf(cluster, owner);
   if (set === null) return null;
   const reason = conditionOf(set, 'ReplicaFailure')?.message;
-  return { wanted: set.spec.replicas, pods: podsOf(cluster, owner).map(reportOf), ...(reason && { reason }) };
+  const lost = cluster.cached('pods').of(owner.target, owner.activation).find(isStranded)?.spec.nodeName;
+  return {
+    wanted: set.spec.replicas,
+    pods: podsOf(cluster, owner).map(reportOf),
+    ...(reason && { reason }),
+    ...(lost && { lost }),
+  };
 }
 
 /** Only of the pod's `spec`, because versions of Kubernetes write a template's metadata differently. */

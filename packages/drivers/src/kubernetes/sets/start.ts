@@ -1,4 +1,6 @@
+import { readFile } from 'node:fs/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { podContractOf } from '@idunn/release';
 import { activationFiles } from '../../runtime/activations/activation-directory.ts';
 import { keptValues } from '../../runtime/activations/secrets.ts';
 import type { StartRequest } from '../../runtime/supervisor/start-request.ts';
@@ -7,6 +9,7 @@ import { labelsOf, objectName, type PodOwner } from '../names.ts';
 import type { KubeLabels, KubeSet } from '../objects.ts';
 import { servingAdditions } from '../pods/serving.ts';
 import { type PodProgram, type PodTemplate, podTemplate, secretOf } from '../pods/template.ts';
+import { authorityFileOf } from '../postgres/logins.ts';
 import type { ClusterContext } from './context.ts';
 import { ANNOTATION, handleOf, type SetHandle, type SetKind, setOf, templateDigest } from './read.ts';
 
@@ -24,13 +27,17 @@ export async function startSet(context: ClusterContext, request: StartRequest): 
   if (!image.ok) return image;
   const secret = await createSecret(context, owner, request);
   if (!secret.ok) return secret;
-  const template = podTemplate(owner, request, image.value, servingAdditions(launch, note.health, true));
+  const isGated = request.start === 'gated';
+  const isAlone = isGated || podContractOf(launch)?.alone === true;
+  const template = podTemplate(owner, request, image.value, servingAdditions(launch, note.health, !isAlone));
   const annotations = {
     [ANNOTATION.release]: release,
     [ANNOTATION.executable]: note.executable,
     [ANNOTATION.leastReady]: String(leastReady),
+    ...(isGated && { [ANNOTATION.gated]: 'true' }),
   };
-  const set = await createSet(cluster, 'replicasets', owner, { replicas, template }, annotations);
+  const spec = { replicas: isGated ? 0 : replicas, template };
+  const set = await createSet(cluster, isAlone ? 'statefulsets' : 'replicasets', owner, spec, annotations);
   if (!set.ok) return set;
   const noted = await notes.add(activation, { isSpent: true });
   return noted.ok ? ok(handleOf(owner, set.value.metadata.uid)) : noted;
@@ -44,7 +51,8 @@ export async function createSecret(
   name: string = objectName(owner),
 ): Promise<Outcome<unknown>> {
   const kept = await keptValues(activationFiles(options.roots.runtime, owner.activation).keptSecrets);
-  const secret = secretOf(owner, program, kept, name);
+  const authority = authorityFileOf(program.login);
+  const secret = secretOf(owner, program, kept, name, authority === null ? null : await readFile(authority));
   const created = await api.create('secrets', secret);
   if (!created.ok || created.value !== 'exists') return created;
   const deleted = await api.delete('secrets', name);
@@ -60,7 +68,9 @@ export async function createSet(
   annotations: KubeLabels = {},
 ): Promise<Outcome<KubeSet>> {
   const [name, labels] = [objectName(owner), labelsOf(owner)];
-  const spec = { ...given, selector: { matchLabels: labels } };
+  // By default, a StatefulSet would replace its pod after an edit of the template (K1).
+  const ofKind = kind === 'statefulsets' && { serviceName: name, updateStrategy: { type: 'OnDelete' } };
+  const spec = { ...ofKind, ...given, selector: { matchLabels: labels } };
   // The dry run returns the template with the server's defaults. Any later difference from that is an edit.
   let created = await cluster.api.create(kind, { metadata: { name, labels }, spec }, { dryRun: 'All' });
   if (created.ok && created.value !== 'exists') {

@@ -10,6 +10,7 @@ import {
   annotationOf,
   changeOf,
   handleOf,
+  isAtGate,
   livingOf,
   podsOf,
   type SetHandle,
@@ -74,7 +75,8 @@ export function createSetSupervisor(context: ClusterContext): Supervisor<SetHand
       if (started !== release || !isDigest(executable)) return unknown(`it was started from release ${started}`);
       const changed = changeOf(set.value, podsOf(cluster, handle));
       const argv = templateDigest(set.value);
-      return seen({ identity: handle.identity, executable, argv, entry: null, ...(changed && { changed }) });
+      const gate = isAtGate(set.value) && { gate: 'waiting' as const };
+      return seen({ identity: handle.identity, executable, argv, entry: null, ...gate, ...(changed && { changed }) });
     },
     async disagreement(handle) {
       const set = await exactly(handle);

@@ -25,7 +25,10 @@ const keptFile = ({ roots }: WorkloadDriverOptions, activation: string, name: st
 export const loginSecret = (url: string): SecretValue => secretOf(LOGIN, url);
 
 /** Adds the variables of a login to a command. */
-export function withLogin<Request extends StartRequest>(request: Request, login: StartRequest['login']): Request {
+export function withLogin<Request extends Pick<StartRequest, 'state' | 'command'>>(
+  request: Request,
+  login: StartRequest['login'],
+): Request {
   const { state, command } = request;
   if (login === undefined || state?.postgres === undefined) return request;
   const environment = { ...command.environment, ...loginVariables(state.postgres, login.url) };

@@ -39,24 +39,16 @@ export class ReleaseImages {
   /** Pulls or loads the image if the engine lacks it. Refuses an image that cannot run under the launch contract. */
   async ensure(
     release: Digest,
-    { program, manager, args }: LaunchContract,
+    launch: LaunchContract,
     signal: AbortSignal = AbortSignal.timeout(FETCH_MS),
   ): Promise<Outcome<SealedImage>> {
-    if (program.kind !== 'image' || manager?.driver !== 'container') throw new TypeError('a plan without an image');
+    const { program } = launch;
+    if (program.kind !== 'image') throw new TypeError('a plan without an image');
     const { image } = program;
     const had = await (typeof image === 'string'
       ? this.#pull(image, signal)
       : this.#load(release, image.artifact, signal));
-    if (!had.ok) return had;
-    const { Entrypoint, Cmd, Volumes } = had.value.Config;
-    if ([program.entrypoint, Entrypoint, args, Cmd].every((words) => !words?.length)) {
-      return refused(
-        refusal('image-unusable', 'The image names no program, and the recipe has no service.entrypoint.'),
-      );
-    }
-    const loose = Object.keys(Volumes ?? {}).filter((path) => !isPlaced(path.replace(/\/$/, ''), manager));
-    if (loose.length === 0) return had;
-    return refused(refusal('image-volume-unplaced', `The image keeps data in ${loose.join(' and ')}.`));
+    return (had.ok && whyUnfit(had.value.Config, launch)) || had;
   }
 
   /** Removes the images of deleted releases from the container engine. The next call retries any failures. */
@@ -105,6 +97,21 @@ export class ReleaseImages {
   #nameOf(release: Digest): string {
     return `localhost/idunn/${this.#options.fleet}:${hexOf(release)}`;
   }
+}
+
+/** The refusal of an image that cannot run under the launch contract; `null` if it can. */
+export function whyUnfit(
+  config: ContainerImage['Config'],
+  { program, manager, args }: LaunchContract,
+): Outcome<never> | null {
+  if (program.kind !== 'image' || manager?.driver !== 'container') throw new TypeError('a plan without an image');
+  const { Entrypoint, Cmd, Volumes } = config;
+  if ([program.entrypoint, Entrypoint, args, Cmd].every((words) => !words?.length)) {
+    return refused(refusal('image-unusable', 'The image names no program, and the recipe has no service.entrypoint.'));
+  }
+  const loose = Object.keys(Volumes ?? {}).filter((path) => !isPlaced(path.replace(/\/$/, ''), manager));
+  if (loose.length === 0) return null;
+  return refused(refusal('image-volume-unplaced', `The image keeps data in ${loose.join(' and ')}.`));
 }
 
 const hexOf = (digest: Digest): string => digest.slice('sha256:'.length);

@@ -1,4 +1,4 @@
-import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort } from '@idunn/authority';
+import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort, StateChange } from '@idunn/authority';
 import {
   absent,
   type Evidence,
@@ -11,6 +11,7 @@ import {
   Turns,
   unknown,
 } from '@idunn/kernel';
+import { inLocalContainer } from '@idunn/release';
 import { closeState, openState } from '../../system/user/state-access.ts';
 import { backUpFor } from '../backups/before-migration.ts';
 import { type BackupFile, backupAt } from '../backups/directory.ts';
@@ -20,7 +21,7 @@ import { GrantStore } from './grant-store.ts';
 import { LiveDatabase } from './live-database.ts';
 import { rehearseChange } from './rehearse.ts';
 import { checkStores, finishAside, hasFiles, setAside, whyNotFenced } from './stores.ts';
-import { type PreparedTasks, programStepsOf, type TasksEnd } from './tasks.ts';
+import { type LiveTasks, type PreparedTasks, programStepsOf, type TasksEnd } from './tasks.ts';
 
 export interface MigrationDriverOptions extends MigrationDeps {
   /** A private directory on a disk, for the grants. */
@@ -33,20 +34,27 @@ export interface MigrationDriverOptions extends MigrationDeps {
 /** Backs up and migrates states. It first ends the migrations that an earlier daemon left. */
 export class Migrations implements MigrationPort {
   readonly #deps: MigrationDriverOptions;
+  readonly #live: LiveTasks;
   readonly #grants: GrantStore;
   readonly #swept: Promise<unknown>;
   readonly #turns = new Turns();
   /** The abort controller of each running call, by grant. */
   readonly #busy = new Map<string, AbortController>();
 
-  constructor(options: MigrationDriverOptions) {
+  constructor(options: MigrationDriverOptions, live?: { readonly tasks: LiveTasks; readonly swept: Promise<unknown> }) {
+    this.#live = live?.tasks ?? options.programs;
     this.#deps = options;
     this.#grants = new GrantStore(options.directory);
-    this.#swept = options.programs.sweep().catch(() => {});
+    this.#swept = Promise.all([live?.swept, this.#live.sweep().catch(() => {})]);
+  }
+
+  /** A port that rehearses and backs up here too, but has `tasks` run the programs on the live state. */
+  runningBy(tasks: LiveTasks): MigrationPort {
+    return new Migrations(this.#deps, { tasks, swept: this.#swept });
   }
 
   rehearse: MigrationPort['rehearse'] = (change, signal) =>
-    this.#swept.then(() => rehearseChange(this.#deps, change, signal));
+    this.#swept.then(() => rehearseChange(this.#deps, forRehearsal(change), signal));
 
   backUp(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationBackup>> {
     const { backup, clock, directoryOf, revisionOf, onBackup } = this.#deps;
@@ -102,17 +110,17 @@ export class Migrations implements MigrationPort {
     before: readonly string[] | null,
     signal: AbortSignal,
   ): Promise<Outcome<MigrationEnd>> {
-    const { programs, lease, backup, clock } = this.#deps;
+    const { lease, backup, clock } = this.#deps;
     const { id, plan, epoch } = grant;
     const state = stateOf(plan);
-    const user = await programs.userOf(plan);
+    const user = await this.#live.userOf(plan);
     if (!user.ok) return user;
     const runs = user.value;
     const context = backup.scratch.contextOf(id, signal);
     const beganMs = clock.monotonicMs();
     const steps = await this.#prepare(grant, signal);
     if (!steps.ok) {
-      await programs.end(id);
+      await this.#live.end(id);
       return steps;
     }
     await this.#grants.write(grant, { status: 'spent' });
@@ -144,7 +152,7 @@ export class Migrations implements MigrationPort {
     const url = await database?.url();
     if (url?.ok === false) return url;
     const run = { id: grant.id, change: grant, log: this.#logOf(grant), ...(url && { database: { url: url.value } }) };
-    const steps = await this.#deps.programs.prepare(run);
+    const steps = await this.#live.prepare(run);
     if (!steps.ok) return steps;
     const why = signal.aborted ? 'it was withdrawn' : await this.#whyVoid(grant);
     if (why !== null) return isVoid(why);
@@ -156,7 +164,7 @@ export class Migrations implements MigrationPort {
   async #endOf(grant: MigrationGrant): Promise<Outcome<MigrationEnd>> {
     const { end } = this.#grants.read(grant);
     if (end !== null) return ok(end);
-    const output = await this.#deps.programs.lastWords({ id: grant.id, log: this.#logOf(grant) });
+    const output = await this.#live.lastWords({ id: grant.id, log: this.#logOf(grant) });
     // Without a program to run, nothing can be half done.
     const isIdle = grant.migrations.length > 0 && programStepsOf(grant).length === 0;
     const detail = isIdle ? 'the service migrates by itself' : `the daemon or agent that ran it ended${output}`;
@@ -168,9 +176,9 @@ export class Migrations implements MigrationPort {
    * decides the result.
    */
   async #close(grant: MigrationGrant, known: MigrationEnd): Promise<Outcome<MigrationEnd>> {
-    const { programs, lease } = this.#deps;
+    const { lease } = this.#deps;
     const database = this.#databaseOf(grant);
-    const surviving = await programs.end(grant.id);
+    const surviving = await this.#live.end(grant.id);
     const locked = await database?.lockOut();
     const left = locked?.ok === false ? locked.refusal.reason.replace(/\.$/, '') : surviving;
     if (left !== null) return refused(refusal('migration-not-ended', `The migration may still write: ${left}.`));
@@ -186,9 +194,9 @@ export class Migrations implements MigrationPort {
   }
 
   async #closeFiles({ plan }: MigrationGrant): Promise<void> {
-    const { programs, lease } = this.#deps;
+    const { lease } = this.#deps;
     const state = stateOf(plan);
-    const user = await programs.userOf(plan);
+    const user = await this.#live.userOf(plan);
     // Reopen the databases: a candidate with its own user can read one only while another process has it open.
     await lease.prepare(state);
     // If closing fails now, it happens before the next start.
@@ -208,7 +216,7 @@ export class Migrations implements MigrationPort {
   }
 
   #logOf({ id, plan }: MigrationGrant): string {
-    return this.#deps.programs.logOf(plan.target, id);
+    return this.#live.logOf(plan.target, id);
   }
 
   #inTurn<T>({ id, plan }: MigrationGrant, outer: AbortSignal | null, act: (signal: AbortSignal) => Promise<T>) {
@@ -220,6 +228,13 @@ export class Migrations implements MigrationPort {
     });
   }
 }
+
+/** The incumbent may have run in a cluster even if the new build does not. */
+const forRehearsal = ({ plan, incumbent, ...change }: StateChange): StateChange => ({
+  ...change,
+  plan: inLocalContainer(plan),
+  ...(incumbent && { incumbent: { ...incumbent, plan: inLocalContainer(incumbent.plan) } }),
+});
 
 const warningsOf = ({ file }: MigrationBackup): Promise<readonly string[]> =>
   backupAt(file).then(

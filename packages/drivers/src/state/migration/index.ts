@@ -1,1 +1,2 @@
 export { grantFile } from './grant-store.ts';
+export type { LiveTasks } from './tasks.ts';

@@ -21,6 +21,9 @@ export interface MigrationTasks {
   withOutput(why: Refusal, run: TaskRun): Promise<Refusal>;
 }
 
+/** What a migration of the live state needs of them. */
+export type LiveTasks = Omit<MigrationTasks, 'withOutput'>;
+
 export interface TaskRun {
   readonly id: string;
   readonly change: StateChange;

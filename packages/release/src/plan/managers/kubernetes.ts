@@ -24,6 +24,7 @@ export const kubernetesPlanning: ManagerPlanning<KubernetesContract> = {
       scratch,
       ...(protocol !== undefined && { port }),
       ...(dockerfileOf(recipe)?.read_only === false && { writable: true }),
+      ...(binding.rollout.strategy === 'stop-then-start' && { alone: true }),
     };
   },
 };
@@ -38,4 +39,14 @@ export function withPodEndpoint(launch: LaunchContract): LaunchContract {
   if (port === undefined || launch.endpoint === null) return launch;
   const { protocol, host } = launch.endpoint;
   return { ...launch, endpoint: { protocol, host, fromPort: port, toPort: port } };
+}
+
+/** The same program in a container on this machine, for a rehearsal. A launch for no cluster stays as it is. */
+export function inLocalContainer<Asked extends { readonly launch: LaunchContract }>(asked: Asked): Asked {
+  const pod = podContractOf(asked.launch);
+  if (pod === null) return asked;
+  const { scratch, port, writable } = pod;
+  const kept = { scratch, ...(port !== undefined && { port }), ...(writable && { writable }) };
+  const manager = { driver: 'container', network: 'bridge', mounts: [], devices: [], stores: [], ...kept } as const;
+  return { ...asked, launch: { ...asked.launch, manager } };
 }

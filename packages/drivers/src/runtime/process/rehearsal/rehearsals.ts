@@ -131,7 +131,10 @@ export class Rehearsals {
     signal: AbortSignal,
   ): Promise<Outcome<RehearsalPass>> {
     const { options, machine, ports } = this.#context;
-    const port = await ports().promise(place.id, request.launch.endpoint, []);
+    const { endpoint, manager: contract } = request.launch;
+    // A pod's program keeps its fixed port, which is free in the container's own network.
+    const fixed = contract && 'port' in contract && endpoint?.socket !== true ? contract.port : undefined;
+    const port = fixed === undefined ? await ports().promise(place.id, endpoint, []) : ok(fixed);
     if (!port.ok) return port;
     const staged = await stage({
       request:

@@ -6,7 +6,7 @@ import { MigrationPrograms, type ProgramDeps } from './migration-programs.ts';
 /** Creates the migration port, with this runtime to run its programs. */
 export function createMigrationDriver(
   options: ProgramDeps & Omit<MigrationDriverOptions, 'programs' | 'clock'>,
-): MigrationPort {
+): MigrationPort & Pick<Migrations, 'runningBy'> {
   const programs = new MigrationPrograms({ ...options, directory: join(options.directory, 'runs') });
   return new Migrations({ ...options, programs, clock: options.options.clock });
 }

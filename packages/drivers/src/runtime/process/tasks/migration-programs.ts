@@ -186,11 +186,7 @@ export class MigrationPrograms implements MigrationTasks {
   }
 
   async lastWords({ id, log }: Pick<TaskRun, 'id' | 'log'>): Promise<string> {
-    const lines = linesOf(await this.#output({ id, log })).filter((line) => !line.startsWith(OURS));
-    if (lines.length === 0) return '';
-    const first = firstLinesOf(lines, LAST_LINES);
-    const begin = first.length === 0 ? '' : `its first lines:\n${quoted(first)}\n`;
-    return `; ${begin}its last lines:\n${quoted(lines.slice(-LAST_LINES))}`;
+    return lastWordsOf(await this.#output({ id, log }));
   }
 
   async withOutput(why: Refusal, run: TaskRun): Promise<Refusal> {
@@ -254,6 +250,15 @@ export class MigrationPrograms implements MigrationTasks {
     const { roots, secretStore } = this.#deps.options;
     return new Redactors(roots.runtime, secretStore?.given);
   }
+}
+
+/** The first and last lines of a redacted output, to append to a sentence. */
+export function lastWordsOf(output: string): string {
+  const lines = linesOf(output).filter((line) => !line.startsWith(OURS));
+  if (lines.length === 0) return '';
+  const first = firstLinesOf(lines, LAST_LINES);
+  const begin = first.length === 0 ? '' : `its first lines:\n${quoted(first)}\n`;
+  return `; ${begin}its last lines:\n${quoted(lines.slice(-LAST_LINES))}`;
 }
 
 const quoted = (lines: readonly string[]): string =>

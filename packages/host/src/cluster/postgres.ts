@@ -1,0 +1,33 @@
+import { type ClusterContext, checkAddresses } from '@idunn/drivers/kubernetes';
+import { type Refusal, refused } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import type { Host, LocalHost } from '../host.ts';
+
+/** Keeps rehearsals and psql on the daemon's machine, and refuses early a server that pods cannot reach. */
+export function withDatabases<Whole extends Host>({ options }: ClusterContext, local: LocalHost, host: Whole): Whole {
+  const { release, workload, upkeep, exec } = host;
+  async function whyUnreachable(state: StateContract | null): Promise<Refusal | null> {
+    const checked = state?.postgres && options.logins && (await checkAddresses(options.logins, state));
+    return checked?.ok === false && checked.refusal.code === 'postgres-local-only' ? checked.refusal : null;
+  }
+  const changed: Partial<Host> = {
+    workload: { ...workload, rehearse: (...asked) => local.workload.rehearse(...asked) },
+    ...(exec && { exec: { start: (orders) => ((orders.psql && local.exec) || exec).start(orders) } }),
+    release: {
+      ...release,
+      async seal(plan, ...rest) {
+        const why = await whyUnreachable(plan.launch === undefined ? null : plan.state);
+        return why === null ? release.seal(plan, ...rest) : refused(why);
+      },
+    },
+    upkeep: {
+      ...upkeep,
+      async checkPostgres(target, state) {
+        const [checks = [], why] = [await upkeep.checkPostgres?.(target, state), await whyUnreachable(state)];
+        if (why === null) return checks;
+        return [...checks, { check: `postgres ${target}`, verdict: 'bad', detail: why.reason, remedy: why.remedy }];
+      },
+    },
+  };
+  return { ...host, ...changed };
+}
