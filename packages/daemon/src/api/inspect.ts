@@ -34,13 +34,7 @@ export async function inspect(parts: ApiParts, word: string): Promise<Outcome<De
     return incarnation === undefined ? unknownSubject(id) : answer({ kind: 'incarnation', value: incarnation }, id);
   }
   if (view !== null) {
-    const value = targetStatusOf(
-      view,
-      [],
-      undefined,
-      parts.machines?.of(view.target),
-      await parts.machines?.podsOf?.(view),
-    );
+    const value = targetStatusOf(view, [], undefined, parts.machines?.of(view.target));
     return answer({ kind: 'target', value }, view.admitted?.incarnation ?? null);
   }
   const transaction = await parts.engine.transaction(id);

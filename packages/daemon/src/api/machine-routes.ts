@@ -1,5 +1,5 @@
-import type { Requester, TargetView } from '@idunn/authority';
-import type { MachineInvitation, MachineList, MachineRemoval, TargetMachine, TargetStatus } from '@idunn/client';
+import type { Requester } from '@idunn/authority';
+import type { MachineInvitation, MachineList, MachineRemoval, TargetMachine } from '@idunn/client';
 import type { Refusal } from '@idunn/kernel';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
@@ -13,7 +13,6 @@ export interface MachineParts {
   remove(name: string, options: { readonly destroyed: boolean }, by: Requester): Promise<Outcome<MachineRemoval>>;
   /** `null` for a target of the daemon's own machine. */
   of(target: string): TargetMachine | null;
-  podsOf?(view: TargetView): Promise<TargetStatus['pods']>;
   /** Why the target's machine refuses a command; `null` if it does not. */
   whyRefused?(target: string, command: MachineCommand): Refusal | null;
   /** Calls `listener` whenever the state of a machine changes. */

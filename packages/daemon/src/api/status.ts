@@ -46,9 +46,6 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
   const attended = await parts.attended(only);
   const runsAs = await parts.runsAs(views);
   const needs = await parts.graphViews?.dependencies(views, only);
-  const pods = new Map(
-    await Promise.all(views.map(async (one) => [one, await parts.machines?.podsOf?.(one)] as const)),
-  );
   return views
     .toSorted((a, b) => a.target.localeCompare(b.target))
     .map((view) => {
@@ -66,7 +63,7 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
         ...(commitSubject && { commitSubject }),
       };
       const machine = parts.machines?.of(view.target);
-      return { ...targetStatusOf(view, attended[view.target], runsAs[view.target], machine, pods.get(view)), ...more };
+      return { ...targetStatusOf(view, attended[view.target], runsAs[view.target], machine), ...more };
     });
 }
 

@@ -19,14 +19,27 @@ import type { Plan, SealedRelease, StaticPlan } from '@idunn/release';
 
 /** A target's status: the engine's view plus a one-word health. */
 export function targetStatusOf(
-  view: TargetView,
+  { pods, ...view }: TargetView,
   attended: TargetStatus['attended'] = [],
   runsAs?: TargetStatus['runsAs'],
   machine?: TargetStatus['machine'] | null,
-  pods?: TargetStatus['pods'],
 ): DeepReadonly<TargetStatus> {
-  const status = { ...view, attended, ...(runsAs && { runsAs }), ...(machine && { machine }), ...(pods && { pods }) };
+  const status = {
+    ...view,
+    attended,
+    ...(runsAs && { runsAs }),
+    ...(machine && { machine }),
+    ...(pods && { pods: podsOf(pods) }),
+  };
   return { ...status, health: targetHealthOf(status) };
+}
+
+function podsOf(set: NonNullable<TargetView['pods']>): NonNullable<TargetStatus['pods']> {
+  const each = set.pods
+    .map(({ name, node, ready, restarts, reason }) => ({ name, node, ready, restarts, reason }))
+    .toSorted((a, b) => a.name.localeCompare(b.name));
+  const reason = set.lost === undefined ? (set.reason ?? null) : `the node ${set.lost} does not answer`;
+  return { wanted: set.wanted, ready: each.filter(({ ready }) => ready).length, reason, each };
 }
 
 export const transactionAnswerOf = (view: TransactionView): DeepReadonly<TransactionAnswer> => ({
@@ -52,7 +65,7 @@ export function historyOf(fleet: string, entries: readonly HistoryEntry[]): Deep
  * schema lacks. This list makes such a field a compile error.
  */
 export type UndeclaredFields = [
-  None<Undeclared<TargetView, Omit<TargetStatus, 'health' | 'attended'>>>,
+  None<Undeclared<Omit<TargetView, 'pods'>, Omit<TargetStatus, 'health' | 'attended'>>>,
   None<Undeclared<TransactionView, Omit<TransactionAnswer, 'schema'>>>,
   None<Undeclared<OperationReceipt, Omit<OperationReceiptAnswer, 'schema'>>>,
   None<Undeclared<HistoryEntry, Omit<HistoryEntryAnswer, 'at'>>>,

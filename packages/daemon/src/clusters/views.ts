@@ -1,9 +1,7 @@
-import type { TargetView } from '@idunn/authority';
-import type { DoctorCheck, TargetMachine, TargetStatus } from '@idunn/client';
+import type { DoctorCheck, TargetMachine } from '@idunn/client';
 import type { ClusterHost } from '@idunn/host';
 import type { Clock } from '@idunn/kernel';
 import type { DaemonContext } from '../context.ts';
-import { unlessSilent } from '../routes/checks.ts';
 import type { Clusters } from './clusters.ts';
 import { clusterUses } from './uses.ts';
 
@@ -15,20 +13,6 @@ export function clusterState(name: string, { link }: ClusterHost, clock: Clock):
   const sinceMs = Math.floor((clock.wallMs() - clock.monotonicMs() + standing.sinceMs) / 1_000) * 1_000;
   const cluster = { problem: standing.because ?? null };
   return { name, state: 'silent', silentSince: new Date(sinceMs).toISOString(), cluster };
-}
-
-/** The pods of the admitted activation. The host answers from its cache. */
-export async function podsOf(
-  { workload }: ClusterHost,
-  { target, admitted }: TargetView,
-): Promise<TargetStatus['pods']> {
-  const report = admitted && (await workload.pods?.(target, admitted.activation).catch(unlessSilent));
-  if (report?.kind !== 'seen') return undefined;
-  const { wanted, pods, reason } = report.value;
-  const each = pods
-    .map((pod) => ({ name: pod.name, node: pod.node, ready: pod.ready, restarts: pod.restarts, reason: pod.reason }))
-    .toSorted((a, b) => a.name.localeCompare(b.name));
-  return { wanted, ready: each.filter(({ ready }) => ready).length, reason: reason ?? null, each };
 }
 
 /** The lines of `idunn doctor` for each cluster that fleet.toml or a running target names. */

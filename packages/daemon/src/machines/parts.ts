@@ -4,7 +4,7 @@ import { type Code, ok, refusal, refused } from '@idunn/kernel';
 import { machineName } from '@idunn/release';
 import type { MachineParts } from '../api/machine-routes.ts';
 import type { Clusters } from '../clusters/clusters.ts';
-import { clusterState, podsOf } from '../clusters/views.ts';
+import { clusterState } from '../clusters/views.ts';
 import type { DaemonContext } from '../context.ts';
 import { listRecords } from '../records.ts';
 import type { Agents } from './agents.ts';
@@ -164,11 +164,6 @@ export function machineParts(
       if (cluster) return clusterState(name, cluster, clock);
       const record = agents.running === null ? null : machines.entry(name);
       return record === null ? null : stateOf(record);
-    },
-
-    async podsOf(view) {
-      const cluster = clusters?.at(engine.machineOf(view.target));
-      return cluster ? podsOf(cluster, view) : undefined;
     },
 
     whyRefused: (target, command) => whyMachineRefuses(context, { target, machine: engine.machineOf(target) }, command),
