@@ -9,7 +9,7 @@ const COLD = 4;
 const AIM_MS = 300;
 /** Deployments after the timed ones, because tracing slows the daemon. */
 const TRACED = 3;
-/** What the daemon does for one `up` of ghostlight; docs/contributing/proofs.md says what they are for. */
+/** What the daemon does for one `up` of ghostlight; docs/contributing/benchmarks.md says what they are for. */
 const MOST = { forks: 7, syncs: 100 };
 
 export const proof: Proof = {

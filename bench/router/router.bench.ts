@@ -38,7 +38,7 @@ export const benchmark: Benchmark = {
           switching.map(({ failed }) => failed),
         ),
       ];
-      return { figures, conditions: ['Each time is a median; docs/router-performance.md has the method.'] };
+      return { figures, conditions: ['Each time is a median; docs/contributing/benchmarks.md has the method.'] };
     }),
 };
 

@@ -1,5 +1,5 @@
 // What the site and the house tests both know of the pages.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './root.mjs';
 
@@ -9,7 +9,7 @@ export const PAGES = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', 'docs/**/*
 
 const read = (page) => readFileSync(join(ROOT, page), 'utf8');
 
-/** The parts of docs/README.md with the pages that their tables link. */
+/** The parts of docs/README.md with the pages that they link. */
 export function contents() {
   const parts = read('docs/README.md').split(/^## /m).slice(1);
   return parts
@@ -39,4 +39,36 @@ export function linkFault(page, href) {
   const prose = read(to).replace(/^ *```[^]*?^ *```$/gm, '');
   const anchors = (prose.match(/(?<=^#+ ).+/gm) ?? []).map(anchorOf);
   return anchors.includes(anchor) ? null : `${page} links ${href}, and ${to} has no such heading`;
+}
+
+/** A page that only keeps a path which a released version prints. */
+export const isForward = (page) => /^This page has moved to \S+\n$/.test(read(page));
+
+/** Code blocks and tables count. Generated text, the addresses of links and bare punctuation do not. */
+export function writtenWords(text) {
+  if (/This page\s+is generated/.test(text)) return 0;
+  const written = text
+    .replace(/<!-- bench [^]*?<!-- \/bench.*|^\| incident \| what it is .*\n(?:\|.*\n)*/gm, '')
+    .replace(/\]\([^)]*\)|^ *```.*/gm, '');
+  return written.split(/\s+/).filter((word) => /[\p{L}\p{N}]/u.test(word)).length;
+}
+
+const sum = (counts) => counts.reduce((all, count) => all + count, 0);
+const wordsIn = (...patterns) => sum(globSync(patterns, { cwd: ROOT }).map((page) => writtenWords(read(page))));
+
+export function wordCounts() {
+  const forUsers = {
+    front: wordsIn('README.md', 'CHANGELOG.md', 'docs/*.md'),
+    tutorial: wordsIn('docs/tutorial/*.md'),
+    concepts: wordsIn('docs/concepts/*.md'),
+    guides: wordsIn('docs/guides/*.md'),
+    reference: wordsIn('docs/reference/*.md', 'scripts/meanings/*.md'),
+  };
+  return {
+    ...forUsers,
+    users: sum(Object.values(forUsers)),
+    toProduction: wordsIn('README.md', 'docs/tutorial/*.md', 'docs/guides/{installing,offsite,monitoring}.md'),
+    contributors: wordsIn('ARCHITECTURE.md', 'docs/contributing/*.md'),
+    besideCode: wordsIn('{packages,examples}/*/README.md', 'packages/*/src/**/README.md'),
+  };
 }

@@ -40,12 +40,6 @@ export const table = (heads: readonly string[], rows: readonly (readonly string[
     .map((cells) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`)
     .join('\n');
 
-export const keyTable = (keys: readonly Key[]): string =>
-  table(
-    ['key', 'type', 'default', 'limits'],
-    keys.map(({ path, type, otherwise, limits }) => [code(path), type, otherwise, limits]),
-  );
-
 const formsOf = (schema: Schema): readonly Schema[] => (schema.anyOf ?? schema.oneOf)?.flatMap(formsOf) ?? [schema];
 
 /** Every key below a table, parents first. `NAME` is a name of the user's, and `[]` an item of a list. */

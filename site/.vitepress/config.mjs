@@ -28,6 +28,7 @@ function links(markdown) {
       else {
         const close = inline.slice(index).find(({ type }) => type === 'link_close');
         for (const end of [token, close]) Object.assign(end, { type: 'text', content: '' });
+        if (file.endsWith('.md')) close.content = ` (${join(page, '..', file)} in the repository)`;
       }
     }
   });
@@ -48,13 +49,13 @@ const miniSearch = {
     combineWith: 'AND',
     fuzzy: (word) => (/[-_]/.test(word) ? 0 : 0.2),
     // The page that explains comes before those that list.
-    boostDocument: (id) => (/json|errors|reference|internals|proofs|CHANGELOG|ARCHITECTURE/.test(id) ? 0.4 : 1),
+    boostDocument: (id) => (/reference|contributing|CHANGELOG|ARCHITECTURE/.test(id) ? 0.4 : 1),
   },
 };
 
 export default {
   title: 'Idunn',
-  description: 'A deployment authority for services that keep state',
+  description: 'Deploys apps that keep data to your own servers',
   srcDir: '..',
   srcExclude: ['*/**/node_modules/**', '{.*,bench,examples,packages,proofs,scripts,site,tests}/**'],
   outDir: 'dist',
@@ -84,8 +85,9 @@ export default {
   themeConfig: {
     search: { provider: 'local', options: { detailedView: true, miniSearch } },
     nav: [
+      { text: 'Tutorial', link: '/docs/tutorial/first-service' },
       { text: 'Contents', link: '/docs/' },
-      { text: 'Terms', link: '/docs/#terms' },
+      { text: 'Troubleshooting', link: '/docs/guides/troubleshooting' },
       { text: 'Commands', link: '/docs/reference/commands' },
       { text: 'Errors', link: '/docs/reference/errors' },
     ],

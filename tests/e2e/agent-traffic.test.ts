@@ -70,7 +70,7 @@ test('an agent opens its own firewall for a route, and restores the rule when it
   const { fleet, succeeds, fails } = raven;
   const nft = (line: string): string => execFileSync('env', [...inHub, 'nft', line], { encoding: 'utf8' });
   const documented = /```nft\n([^`]+)```/.exec(
-    await readFile(new URL('../../docs/firewall.md', import.meta.url), 'utf8'),
+    await readFile(new URL('../../docs/guides/server.md', import.meta.url), 'utf8'),
   );
   const port = sitePorts(fleet).tlsPort;
   await addSite(fleet, 'shop', [], false, 'firewall = true');

@@ -12,7 +12,7 @@ import { NO_NGINX, startNginx } from './lib/nginx.ts';
 import { until } from './lib/until.ts';
 
 const skip = spawnSync('unshare', ['--net', 'nft', 'list', 'tables']).status === 0 ? NO_NGINX : 'it needs root and nft';
-const PAGE = new URL('../../docs/firewall.md', import.meta.url);
+const PAGE = new URL('../../docs/guides/server.md', import.meta.url);
 
 test('route.firewall lets real packets through a firewall that drops the rest, whoever carries the route', {
   skip,

@@ -10,7 +10,7 @@ const skip = NO_SERVER || NO_NGINX || (!existsSync('/usr/bin/curl') && 'curl is 
 const COMMIT = 'git add . && git -c user.name=Ada -c user.email=ada@example.org commit -qm Deploy';
 const FRAGMENT = '/etc/nginx/conf.d/idunn-main.conf';
 
-test('Debian’s nginx.service carries a route, as docs/nginx.md sets it up', { skip }, async (t) => {
+test('Debian’s nginx.service carries a route, as docs/guides/proxies.md sets it up', { skip }, async (t) => {
   const server = await bootServer(t, { network: 'own' });
   const sh = (lines: string) => server.sh(lines, { directory: '/opt/src/almanac' });
   const get = () => sh('curl --silent --fail --max-time 30 --header "Host: shop.example.org" 127.0.0.1/version');

@@ -88,7 +88,7 @@ test('a shared server', { skip: !IS_ROOT }, async (t) => {
     assert.equal((await fleet.idunn('verify', 'notes')).code, 0);
   });
 
-  await t.test('docs/guides/isolation.md says who reaches which socket, file and port', async () => {
+  await t.test('the access table says who reaches which socket, file and port', async () => {
     assert.equal((await fleet.up('pages')).code, 0);
     const { admitted, runsAs } = await statusOf(fleet, 'ghostlight');
     const { activation, release } = admitted;
@@ -107,7 +107,7 @@ test('a shared server', { skip: !IS_ROOT }, async (t) => {
       ID: createHash('sha256').update(activation).digest('hex').slice(0, 16),
       PORT: new URL(fleet.url).port,
     };
-    const page = readFileSync(new URL('../../docs/guides/isolation.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../packages/drivers/src/system/user/README.md', import.meta.url), 'utf8');
     const rows = [...page.matchAll(/^\| [^|]+ \| `([A-Z]+\S*)` \| (\S+) \| (\S+) \| (\S+) \|$/gm)];
     const paths = rows.map(([, path = '']) => path.replaceAll(/[A-Z]+/g, (name) => names[name] ?? name));
     const reach = (user: { uid: number; gid: number }) =>

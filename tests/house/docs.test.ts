@@ -2,32 +2,45 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fieldPaths, undocumented } from './lib/documented.ts';
+import { wordCounts } from '../../scripts/lib/manual.mjs';
+import { listedKeys, meaningsOf, unexplained } from '../../scripts/lib/reference-meanings.ts';
 import { ROOT } from './lib/repository.ts';
-import { fileEntries } from './lib/surface/files.ts';
+import { fileSchemas } from './lib/surface/files.ts';
 
-const page = (name: string): string => readFileSync(join(ROOT, 'docs', name), 'utf8');
-
-test('every field of binding, fleet and places files stands in the docs, beside its section', async () => {
-  const files = await fileEntries();
-  const pages = { binding: 'binding.md', fleet: 'fleet.md', places: 'guides/ladder.md' };
-  for (const [file, name] of Object.entries(pages)) {
-    const paths = fieldPaths(files[file] ?? '');
-    assert.ok(paths.length > 5, file);
-    assert.deepEqual(undocumented(paths, page(name)), [], `docs/${name}`);
+test('every key of the files that people write has a meaning, and every meaning a key', async () => {
+  const schemas = await fileSchemas();
+  for (const page of ['recipe', 'binding', 'fleet', 'policy', 'agent', 'ladder']) {
+    const files = page === 'ladder' ? ['ladder-v1.json', 'places'] : [page];
+    const paths = files.flatMap((file) => listedKeys(file, schemas[file]).map(({ path }) => path));
+    const { byKey } = meaningsOf(page);
+    const stale = [...byKey.keys()].filter((path) => !paths.includes(path));
+    assert.deepEqual({ page, unexplained: unexplained(paths, byKey), stale }, { page, unexplained: [], stale: [] });
   }
 });
 
-test('a field that the docs leave out, or name elsewhere only, is seen', () => {
-  const paths = fieldPaths({
-    'route?': { name: 'string', 'tls?': [{ key: 'string' }, 'null'] },
-    'slots?': { 'NAME?': { path: 'string' } },
-  });
-  assert.deepEqual(paths, [
-    ['route', 'name'],
-    ['route', 'tls', 'key'],
-    ['slots', 'path'],
+test('a key that the meanings leave out, or name only under another table, is seen', () => {
+  const byKey = new Map([
+    ['route', 'It has a `name`.'],
+    ['slots', 'Each has a `key`.'],
   ]);
-  const text = 'A `path`.\n## `[route]`\n| `name` | … |\n## `[slots]`\n```yaml\nslots:\n  key: …\n```\n';
-  assert.deepEqual(undocumented(paths, text), ['route.tls.key', 'slots.path']);
+  const paths = ['route', 'route.name', 'route.tls[].key', 'slots.NAME.path'];
+  assert.deepEqual(unexplained(paths, byKey), ['route.tls[].key', 'slots.NAME.path']);
+});
+
+test('the manual can be read in an evening', () => {
+  const counts = wordCounts();
+  assert.ok(counts.users <= 45_000 && counts.toProduction < 3_000, JSON.stringify(counts));
+});
+
+test('the figures of the README are those of the benchmark', () => {
+  const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
+  const tables = read('docs/contributing/benchmarks.md').replaceAll(/ +/g, ' ');
+  const measured = (figure: string, of: string): string | undefined =>
+    tables.split(`| ${figure} `)[1]?.split(`| ${of} | `)[1]?.split(' ')[0];
+  const rows = [...read('README.md').matchAll(/^\| ([^|(]+?)(?: \(.+\))? \| ([\d.,]+) \| ([\d,]+) \|$/gm)];
+  assert.notEqual(rows.length, 0);
+  assert.deepEqual(
+    rows.map((row) => row.slice(1)),
+    rows.map(([, of = '']) => [of, measured('write gap, ms', of), measured('failed, requests', of)]),
+  );
 });

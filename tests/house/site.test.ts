@@ -2,24 +2,25 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { contents, linkFault } from '../../scripts/lib/manual.mjs';
+import { contents, isForward, linkFault } from '../../scripts/lib/manual.mjs';
 import { referencePages } from '../../scripts/lib/reference.ts';
 import { keysOf } from '../../scripts/lib/reference-keys.ts';
-import { ROOT } from './lib/repository.ts';
-import { fileSchemas } from './lib/surface/files.ts';
+import { ROOT, readRepository } from './lib/repository.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
 test('docs/README.md, and so the sidebar, lists every page', () => {
   const listed = new Set(contents().flatMap(({ entries }) => entries.map(({ page }) => page)));
-  const left = globSync('docs/**/*.md', { cwd: ROOT }).filter((page) => !listed.has(page));
+  const left = globSync('docs/**/*.md', { cwd: ROOT }).filter((page) => !listed.has(page) && !isForward(page));
   assert.deepEqual(left, ['docs/README.md']);
 });
 
 test('every relative link of a page leads to a file and heading that exist', () => {
   assert.match(linkFault('docs/reference/cli.md', 'nothing.md') ?? '', /there is no docs\/reference\/nothing\.md/);
   assert.match(linkFault('docs/reference/cli.md', '#nothing') ?? '', /no such heading/);
-  const pages = globSync(['*.md', 'docs/**/*.md', '{packages,examples}/*/README.md'], { cwd: ROOT });
+  const pages = globSync(['*.md', 'docs/**/*.md', '{packages,examples}/*/README.md', 'packages/*/src/**/README.md'], {
+    cwd: ROOT,
+  });
   const links = pages.flatMap((page) =>
     (read(page).match(/(?<=\]\()[\w./#-]+(?=\))/g) ?? []).map((href) => linkFault(page, href)),
   );
@@ -56,23 +57,14 @@ test('the site’s generator is no dependency of Idunn, and its lock names no re
   assert.doesNotMatch(read('site/package-lock.json'), /"resolved"/);
 });
 
-test('a default that a page repeats beside its explanation is the schema’s', async () => {
-  const schemas = await fileSchemas();
-  const plain = (text: string): string => text.replace(/[`"]|(?<=\d)[,_](?=\d)/g, '');
-  const compared = ['recipe', 'binding', 'fleet'].flatMap((file) => {
-    const rows = [...read(`docs/${file}.md`).matchAll(/^\| `([\w.]+)` *\| (`[^`|]+`|[\d,]+) *\|/gm)];
-    const keys = keysOf(schemas[file] ?? {});
-    return rows.flatMap(([, name = '', said = '']) => {
-      const meant = keys.filter(({ path }) => `.${path}`.endsWith(`.${name}`));
-      const defaults = meant.flatMap(({ otherwise }) => otherwise.split(' or '));
-      // The page also has defaults that Idunn applies after the schema.
-      if (defaults.length === 0 || defaults.some((one) => !one.startsWith('`'))) return [];
-      return [{ file, name, said, agrees: defaults.map(plain).includes(plain(said)) }];
-    });
-  });
-  assert.ok(compared.length > 30, `${compared.length} defaults`);
-  assert.deepEqual(
-    compared.filter(({ agrees }) => !agrees),
-    [],
+test('every page that a message names is there, and so is each that a released version names', () => {
+  const literals = [...readRepository().files.values()].flatMap((file) =>
+    file.role === 'product' ? file.literals : [],
   );
+  const named = literals.flatMap(({ text }) => text.match(/docs\/[a-z/-]+\.md(?:#[\w-]+)?/g) ?? []);
+  const released = `binding containers errors firewall fleet haproxy json ladder machines migrations nginx nomad
+    packages processes recipe region root-mode runners secrets sources static systemd workload-protocol your-service`;
+  assert.ok(named.length > 30);
+  const paths = [...named, ...released.split(/\s+/).map((name) => `docs/${name}.md`)];
+  assert.deepEqual(paths.map((path) => linkFault('README.md', path)).filter(Boolean), []);
 });

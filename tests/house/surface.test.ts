@@ -61,7 +61,7 @@ test('the surface has every command and option of the reference, and those of th
   ]);
   assertSeen(listed, seen);
   assertSeen(
-    matches(page('agent.md'), /^\| `node idunn-agent (\w+)/gm).map((command) => `agent ${command}`),
+    matches(page('reference/agent.md'), /^\| `node idunn-agent (\w+)/gm).map((command) => `agent ${command}`),
     seen,
   );
 });
@@ -103,7 +103,7 @@ test('the surface has every error, incident and exit code of the docs', () => {
   const rows = (text: string, kind: string): readonly string[] =>
     matches(text, /^\| `([a-z0-9]+-[a-z0-9-]+)` \|/gm).map((code) => `${kind} ${code}`);
   assertSeen(rows(page('reference/errors.md'), 'error'), codes);
-  assertSeen(rows(page('reference/incidents.md').split('## Notifications')[0] ?? '', 'incident'), codes);
+  assertSeen(rows(page('reference/incidents.md'), 'incident'), codes);
   const exits = Object.values(now.codes).filter((one) => typeof one === 'string');
   assertSeen(matches(page('reference/cli.md'), /^\| (\d+) \|/gm), exits);
 });

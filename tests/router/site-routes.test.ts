@@ -121,7 +121,7 @@ test('under root the server is nobody, and names the directory that stops it', {
 
 test('the documented server block serves a site without a route', { skip: NO_NGINX }, async (t) => {
   const { directory, deploy } = await siteRig(t, null);
-  const page = readFileSync(new URL('../../docs/static-serving.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/guides/static.md', import.meta.url), 'utf8');
   const port = await freePort();
   const http = (/```nginx\n([^`]+)```/.exec(page)?.[1] ?? '')
     .replace('listen 80;', `listen 127.0.0.1:${port};`)

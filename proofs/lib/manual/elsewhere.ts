@@ -17,27 +17,21 @@ interface Listed {
 }
 
 /**
- * Blocks that install Idunn or run its own tests. A test cannot type them: they would run it again, or need the
- * repository's public address. `by` does the same work.
+ * Blocks that install Idunn or run its own tests. A test cannot type them: they would run it again, or replace the
+ * machine's own Idunn. `by` does the same work.
  */
 export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
-  { page: 'README.md', begins: 'npm install --global', by: 'tests/package/everywhere.test.ts' },
+  { page: 'README.md', begins: 'npm run quickstart', by: 'tests/package/everywhere.test.ts' },
+  { page: 'README.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
   { page: 'docs/guides/installing.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
   { page: 'docs/tutorial/first-service.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
-  { page: 'docs/quickstart.md', begins: 'git clone', by: 'tests/package/everywhere.test.ts' },
-  { page: 'docs/quickstart.md', begins: 'npm run quickstart -- --stop', by: 'tests/package/everywhere.test.ts' },
+  { page: 'docs/guides/installing.md', begins: 'npm run quickstart', by: 'tests/package/everywhere.test.ts' },
   { page: 'docs/contributing/testing.md', begins: 'npm run verify', by: 'scripts/verify.mjs' },
   { page: 'docs/contributing/proofs.md', begins: 'npm run proof', by: 'scripts/verify.mjs' },
-  {
-    page: 'docs/contributing/simulator.md',
-    begins: 'MIGRATION_SEEDS',
-    by: 'packages/simulator/src/migrations.test.ts',
-  },
 ];
 
 /** Blocks that no test runs. Keep them few. */
 export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
   { page: 'docs/contributing/benchmarks.md', begins: 'npm run bench', because: 'a benchmark needs an idle machine' },
-  { page: 'docs/router-performance.md', begins: 'apt-get install', because: 'a benchmark needs an idle machine' },
-  { page: 'docs/router-performance.md', begins: 'npm run bench:router', because: 'a benchmark needs an idle machine' },
+  { page: 'docs/contributing/benchmarks.md', begins: 'apt-get install', because: 'a benchmark needs an idle machine' },
 ];

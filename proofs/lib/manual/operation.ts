@@ -4,45 +4,47 @@ const PID = '$(pid_of ghostlight)';
 
 /** What an operator does to one service. The tutorial's program plays ghostlight. */
 export const operation: Chapter = [
-  { page: 'docs/guides/isolation.md', begins: 'useradd', after: 'id ghostlight-2 | grep "gid=.*(ghostlight)"' },
-  { page: 'docs/guides/builds.md', begins: 'useradd', after: 'id idunn-steps' },
-  { page: 'docs/guides/sources.md', begins: 'useradd', after: 'id idunn-reader' },
   {
-    page: 'README.md',
-    begins: 'idunn up',
-    before: 'idunn setup --yes; described ghostlight 8080',
-    fill: { 'idunn up': 'idunn up ghostlight' },
-    shows: /build[^]*switch[^]*ghostlight is live at \w+ after[^]*http:\/\/127\.0\.0\.1:8080/,
+    page: 'docs/guides/isolation.md',
+    begins: 'useradd',
+    after: 'id ghostlight-2 | grep "gid=.*(ghostlight)" && id idunn-steps && id idunn-reader',
   },
   {
     page: 'README.md',
-    begins: 'idunn status',
-    shows: /^ghostlight .*healthy .*http:\/\/127\.0\.0\.1:8080/m,
+    begins: 'idunn init',
+    directory: '/srv/src/ghostlight',
+    before: 'idunn setup --yes; repository ghostlight',
+    fill: { '8100': '8080' },
+    shows: /one SQLite file[^]*switch[^]*ghostlight is live at \w+ after[^]*^ghostlight .*healthy .*:8080/m,
   },
-  { page: 'docs/freezes.md', begins: 'idunn freeze engage', shows: /release day/ },
-  { page: 'docs/freezes.md', begins: 'idunn history', shows: /freeze\.engaged.*reason=release day[^]*freeze\.cleared/ },
+  { page: 'docs/guides/operating.md', begins: 'idunn freeze engage', shows: /release day/ },
   {
-    page: 'docs/continuity.md',
+    page: 'docs/guides/operating.md',
+    begins: 'idunn history',
+    shows: /freeze\.engaged.*reason=release day[^]*freeze\.cleared/,
+  },
+  {
+    page: 'docs/guides/operating.md',
     begins: 'kill -9',
     fill: { PID },
     after: 'eventually "idunn history ghostlight --full | grep outcome=restored"',
     shows: /outcome=admitted/,
   },
   {
-    page: 'docs/continuity.md',
+    page: 'docs/guides/operating.md',
     begins: 'idunn restart',
     before: 'eventually "status_has \'^ghostlight .*healthy\'"',
     shows: /ghostlight/,
   },
   {
-    page: 'docs/reference/incidents.md',
+    page: 'docs/guides/monitoring.md',
     begins: 'idunn incidents',
     before: `idunn hold engage ghostlight --reason drill; kill -9 ${PID}; eventually "status_has continuity-held"`,
     shows: /continuity-held ghostlight since .*\n +what to do: [^]*--all\n[^]*continuity-held/,
     after: 'idunn hold clear ghostlight',
   },
   {
-    page: 'docs/quickstart.md',
+    page: 'docs/guides/installing.md',
     begins: 'npx idunn up',
     before: 'cd /srv/src/ghostlight; echo 2 > VERSION; commit',
     fill: { 'npx ': '' },
@@ -106,13 +108,13 @@ export const shop: Chapter = [
     shows: /ERROR: nothing[^]*working/,
   },
   {
-    page: 'docs/settings.md',
+    page: 'docs/guides/secrets.md',
     begins: 'idunn env set',
     answers: { 'Value of API_KEY (hidden)': 'echo quince-jam-42' },
     shows: /^(?![^]*quince)[^]*GREETING +Good morning[^]*LOG_LEVEL of shop: removed/,
   },
   {
-    page: 'docs/maintenance.md',
+    page: 'docs/guides/routes.md',
     begins: 'idunn maintenance',
     shows: /is in maintenance[^]*Maintenance of shop is off/,
   },
@@ -167,7 +169,7 @@ export const several: Chapter = [
     shows: /BUILD +COMMIT +RELEASE +ADMITTED +BY +ROLE[^]*previous/,
   },
   {
-    page: 'docs/releases.md',
+    page: 'docs/guides/revoking.md',
     begins: 'idunn release list',
     before: `idunn release list web | awk 'NR == 2 { print $1 }' > /tmp/build`,
     fill: { '9f02c4': '$(cat /tmp/build)' },
@@ -189,10 +191,10 @@ export const several: Chapter = [
     after: 'test "$(idunn status web | grep --count "admitted [1-5] .*active")" = 5',
   },
   {
-    page: 'docs/profiles.md',
+    page: 'docs/guides/dependencies.md',
     begins: 'idunn up profile:shop',
     before: `without_state api 8081; without_state store 8082
-      page_block profiles.md '[profiles]' >> /etc/idunn/fleet.toml`,
+      page_block guides/dependencies.md '[profiles]' >> /etc/idunn/fleet.toml`,
     shows: /is scheduled for .* 02:00:00 Europe\/Oslo = /,
   },
 ];
@@ -215,19 +217,26 @@ export const names: Chapter = [
       mkdir dist; echo two > dist/index.html; echo 'fleet = "../fleet"' > .idunn.toml`,
     after: 'has_note 8080 two',
   },
+  { page: 'docs/tutorial/first-service.md', begins: 'sudo idunn setup', answers: { 'Go on?': 'echo y' } },
+  {
+    page: 'docs/tutorial/first-service.md',
+    begins: 'sudo idunn init',
+    directory: '/srv/src/shop',
+    before: 'cat /root/manual/acme.toml >> /etc/idunn/fleet.toml; repository shop',
+    fill: { 'notes.example.org': 'shop.example.org && commit' },
+    shows: /shop is live at/,
+  },
   {
     page: 'docs/guides/certificates.md',
     begins: 'idunn certificate list',
-    before: `idunn setup --yes; cat /root/manual/acme.toml >> /etc/idunn/fleet.toml
-      repository shop; idunn init --domain shop.example.org; commit; idunn up shop`,
     shows: /shop\.example\.org/,
     after: 'curl -ksSv https://shop.example.org 2>&1 | grep "issuer:.*Pebble"',
   },
   { page: 'docs/guides/proxies.md', begins: 'mkdir -p /etc/haproxy', after: 'test -S /run/haproxy-master.sock' },
   {
-    page: 'docs/nginx.md',
+    page: 'docs/guides/proxies.md',
     begins: 'sudo apt-get install nginx',
     before: `echo 'APT::Get::Upgrade "false";' > /etc/apt/apt.conf.d/manual`,
   },
-  { page: 'docs/nginx.md', begins: 'sudo apt-get install libnginx', after: 'nginx -T | grep "^stream {"' },
+  { page: 'docs/guides/proxies.md', begins: 'sudo apt-get install libnginx', after: 'nginx -T | grep "^stream {"' },
 ];

@@ -16,7 +16,7 @@ else: h.HTTPServer(("127.0.0.1", int(os.environ["PORT"])), Orders).serve_forever
 /** The service `shop` on Debian's PostgreSQL, as its package sets it up. */
 export const postgres: Chapter = [
   {
-    page: 'docs/reference/init.md',
+    page: 'docs/guides/postgres.md',
     begins: 'idunn init',
     directory: '/srv/src/shop',
     before: `idunn setup --yes; ${SHOP}
@@ -26,7 +26,7 @@ export const postgres: Chapter = [
     shows: /idunn_shop logs in[^]*shop is live/,
   },
   {
-    page: 'docs/exec.md',
+    page: 'docs/guides/postgres.md',
     begins: 'idunn postgres shell',
     before: `echo "INSERT INTO orders VALUES ('mended');" > /root/mend.sql`,
     answers: { 'shop=>': 'echo quit' },
@@ -42,14 +42,14 @@ export const postgres: Chapter = [
     after: 'has_note 8080 moved',
   },
   {
-    page: 'docs/guides/backups.md',
+    page: 'docs/guides/postgres.md',
     begins: 'tar -xzOf',
     directory: '/mnt',
     before: 'idunn backup shop --to /mnt/shop.tar.gz',
     after: 'pg_restore -f - /mnt/shop.dump | grep moved',
   },
   {
-    page: 'docs/guides/backups.md',
+    page: 'docs/guides/postgres.md',
     begins: 'pg_dump -Fc',
     before: `cd /; sudo -u postgres psql old -c "UPDATE orders SET item = 'again'" \
       -c "CREATE USER reader PASSWORD 'reader' IN ROLE pg_read_all_data"`,
@@ -57,7 +57,7 @@ export const postgres: Chapter = [
     after: 'has_note 8080 again',
   },
   {
-    page: 'docs/guides/backups.md',
+    page: 'docs/guides/postgres.md',
     begins: 'sudo -u postgres psql template1',
     // It needs a superuser too, and comes with the server.
     fill: { vector: 'pg_buffercache' },

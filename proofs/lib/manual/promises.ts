@@ -33,9 +33,9 @@ export const promises: Chapter = [
     after: HEALTHY,
   },
   { page, begins: 'idunn plan', shows: /^what to do: /m },
-  { page: 'docs/page-access.md', begins: 'idunn open', shows: /http:\/\/\S+:\d+\/\S+/ },
+  { page: 'docs/guides/dashboard.md', begins: 'idunn open', shows: /http:\/\/\S+:\d+\/\S+/ },
   {
-    page: 'docs/page-access.md',
+    page: 'docs/guides/dashboard.md',
     begins: 'idunn session list',
     // A link of a relay ends with its command, so one is left running.
     before: `setsid -f idunn open --print </dev/null >/root/link 2>&1; eventually 'grep -q http /root/link'`,

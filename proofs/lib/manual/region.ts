@@ -15,7 +15,7 @@ export const region: Chapter = [
     fill: PLACES,
     answers: { ...BUCKET_KEY, 'code (hidden)': 'ssh web1 idunn region code' },
   },
-  { page: 'docs/reference/cli.md', begins: 'idunn region init', fill: PLACES, answers: BUCKET_KEY },
+  { page: 'docs/guides/region.md', begins: 'idunn region init', fill: PLACES, answers: BUCKET_KEY },
   {
     page: GUIDE,
     begins: 'idunn up album',
@@ -27,7 +27,7 @@ export const region: Chapter = [
   },
   { page: GUIDE, begins: 'idunn drain', on: 'web1', shows: /album → web2 +moved[^]*album → web1 +moved/ },
   {
-    page: 'docs/guides/backups.md',
+    page: 'docs/guides/region.md',
     begins: 'idunn restore album --at',
     on: 'web1',
     before: 'date +%FT%T > /root/moment; sleep 2; curl -fsS -d second http://127.0.0.1:8100',
@@ -51,11 +51,11 @@ export const region: Chapter = [
     answers: { 'to go on: ': 'echo album' },
   },
   {
-    page: 'docs/reference/cli.md',
+    page: 'docs/guides/region.md',
     begins: 'idunn drain',
     on: 'web1',
     before: 'idunn move album web1',
     shows: /→ web2 +moved +cut [^]*web1 has no service of the region and takes none until/,
   },
-  { page: 'docs/region-packages.md', begins: 'idunn region rekey', on: 'web1' },
+  { page: 'docs/guides/region.md', begins: 'idunn region rekey', on: 'web1' },
 ];

@@ -29,7 +29,7 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     shows: /\["buy apples"\]/,
   },
   {
-    page: 'docs/exec.md',
+    page: 'docs/guides/logs.md',
     begins: 'idunn exec notes',
     answers: { '$ ': 'echo exit' },
     shows: /-rw.* \/srv\/notes\/notes\.db/,
@@ -43,7 +43,7 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     shows: /backup\.json\n(?:.*\n)*state\/notes\.db/,
   },
   {
-    page: 'docs/reference/cli.md',
+    page: 'docs/guides/logs.md',
     begins: 'idunn history',
     shows: /when \(UTC\) +target +what +who +outcome +why[^]*ticket 812/,
   },
@@ -53,13 +53,13 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     except: { 'source <(idunn completion zsh)': 'zsh', 'idunn completion fish': 'fish' },
   },
   {
-    page: 'docs/reference/metrics.md',
+    page: 'docs/guides/monitoring.md',
     begins: 'curl --unix-socket',
     fill: { $RUNTIME: '/run/idunn/main' },
     shows: /^idunn_/m,
   },
   {
-    page: 'docs/reference/incidents.md',
+    page: 'docs/guides/monitoring.md',
     begins: 'install -m 600',
     after: 'grep -E "^whsec_.{44}$" /etc/idunn/pager-secret',
   },
@@ -107,10 +107,10 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     after: 'idunn access list | grep github',
   },
   {
-    page: 'docs/prebuilt.md',
+    page: 'docs/guides/builds.md',
     begins: 'idunn up notes',
     directory: NOTES,
-    before: `cd ${NOTES}; { echo; page_block prebuilt.md '[prebuilt]'; } >> $bindings/notes.toml
+    before: `cd ${NOTES}; { echo; page_block guides/builds.md '[prebuilt]'; } >> $bindings/notes.toml
       mkdir -p dist /srv/downloads/notes; cp notes.py dist; echo 7 > /srv/downloads/VERSION
       tar -czf /srv/downloads/notes/7.tar.gz notes.py -C /srv/downloads VERSION; serve_downloads`,
     fill: { $DIGEST: '$(sha256sum < /srv/downloads/notes/7.tar.gz | cut -c-64)' },

@@ -96,7 +96,7 @@ stream { include "${settings.stream}/*.conf"; }
 }
 
 /**
- * Debian's nginx.service in a booted server, as docs/nginx.md sets it up; answers the table for fleet.toml.
+ * Debian's nginx.service in a booted server, as docs/guides/proxies.md sets it up; answers the table for fleet.toml.
  * The server may share this machine's network, so the default site goes, and the status port is a free one.
  */
 export async function enableNginx(server: Server): Promise<string> {

@@ -53,7 +53,7 @@ export function served(note?: string): Promise<string> {
 }
 
 /**
- * Does what the page "Your own service in ten minutes" says, step by step, in a directory of its own. Answers the
+ * Does what the tutorial says, step by step, in a directory of its own. Answers the
  * fleet, which it leaves running until the test ends.
  */
 export async function followPage(t: TestContext, { idunn, path }: Reader): Promise<string> {
@@ -68,10 +68,11 @@ export async function followPage(t: TestContext, { idunn, path }: Reader): Promi
     await rm(work, { recursive: true, force: true });
     await removeCreatedUsers('fleet');
   });
+  const env: Record<string, string> = { PATH: path, HOME: source };
   const run = ([program, ...rest]: readonly string[]): Promise<{ code: number; said: string }> => {
     const [file = '', ...words] = program === 'idunn' ? [...idunn, ...rest] : ['git', ...IDENTITY, ...rest];
     return new Promise((resolve) => {
-      execFile(file, words, { cwd: source, env: { PATH: path, HOME: source } }, (error, out, err) =>
+      execFile(file, words, { cwd: source, env }, (error, out, err) =>
         resolve({ code: error === null ? 0 : Number(error.code), said: out + err }),
       );
     });
@@ -85,6 +86,10 @@ export async function followPage(t: TestContext, { idunn, path }: Reader): Promi
       const name = block.name === 'broken.py' ? 'notes.py' : block.name;
       const before = block.name === 'broken.py' ? await readFile(join(source, name), 'utf8') : '';
       await writeFile(join(source, name), block.text + before);
+      continue;
+    }
+    if (block.words[0] === 'export') {
+      Object.assign(env, Object.fromEntries([block.words[1]?.split('=') ?? []]));
       continue;
     }
     const { code, said } = await run(block.words);

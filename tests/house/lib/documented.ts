@@ -14,15 +14,3 @@ export function fieldPaths(tree: Tree): readonly (readonly string[])[] {
   );
   return [...new Map(found.map((path) => [path.join('.'), path])).values()];
 }
-
-/** The words of a text that are set as code, inline or in blocks. */
-export const codeWords = (text: string): ReadonlySet<string> =>
-  new Set([...text.matchAll(/```[^]*?```|`[^`\n]+`/g)].flatMap(([code]) => code.match(/\w+/g) ?? []));
-
-/** The fields that no chapter of a page names together with the section of the file that they are in. */
-export function undocumented(paths: readonly (readonly string[])[], page: string): readonly string[] {
-  const chapters = page.split(/^## /m).map(codeWords);
-  const isNamed = (path: readonly string[]): boolean =>
-    chapters.some((words) => [path[0], path.at(-1)].every((word) => word === undefined || words.has(word)));
-  return paths.filter((path) => !isNamed(path)).map((path) => path.join('.'));
-}

@@ -13,7 +13,7 @@ import { readSigningKey, webhookHeaders } from './signing.ts';
 import { wayOf } from './ways.ts';
 
 const UID = process.geteuid?.() ?? 0;
-const PAGE = new URL('../../../../docs/reference/incidents.md', import.meta.url);
+const PAGE = new URL('../../../../docs/guides/monitoring.md', import.meta.url);
 /** The example that the convention itself gives. */
 const SECRET = 'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw';
 const AT_S = 1_614_265_330;

@@ -29,7 +29,7 @@ export const machinesErrors = entries({
   }),
   'not-on-machine': userFinal({
     reason: 'The command works only for targets on the daemon’s own machine.',
-    remedy: 'See in docs/guides/machines.md what works through an agent.',
+    remedy: 'See in docs/reference/combinations.md what works through an agent.',
   }),
   'agent-silent': systemRetryable({
     reason: 'The agent of the target’s machine, or the API server of its cluster, does not answer.',

@@ -13,9 +13,9 @@ import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
 
 /** The TOML blocks of a docs page, in order. */
 export function docsExample(page: string): string {
-  const text = readFileSync(new URL(`../../../../docs/${page}.md`, import.meta.url), 'utf8');
+  const text = readFileSync(new URL(`../../../../docs/reference/${page}.md`, import.meta.url), 'utf8');
   const block = /```toml\n([\s\S]*?)```/.exec(text)?.[1];
-  if (block === undefined) throw new Error(`docs/${page}.md has no example`);
+  if (block === undefined) throw new Error(`docs/reference/${page}.md has no example`);
   return block;
 }
 

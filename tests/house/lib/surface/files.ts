@@ -42,6 +42,7 @@ export async function fileSchemas(): Promise<Readonly<Record<string, Schema>>> {
     binding: await sections('binding/schema.ts', 'bindingShape'),
     fleet: await sections('fleet/schema.ts', 'fleetShape'),
     policy: await sections('policy/schema.ts', 'policyShape'),
+    agent: await sections('fleet/agent-file.ts', 'agentShape'),
     places: read(await imported('ladder/src/places/schema.ts', 'placesSchema')),
     ...published,
   };
@@ -49,7 +50,7 @@ export async function fileSchemas(): Promise<Readonly<Record<string, Schema>>> {
 
 /** Every file that people write. */
 export async function fileEntries(): Promise<Entries> {
-  const schemas = { ...(await fileSchemas()), agent: await sections('fleet/agent-file.ts', 'agentShape') };
+  const schemas = await fileSchemas();
   return Object.fromEntries(Object.entries(schemas).map(([file, schema]) => [file, treeOf(schema)]));
 }
 

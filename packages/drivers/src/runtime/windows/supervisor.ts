@@ -35,7 +35,7 @@ const LOOK_MS = { watched: 100, stopping: 10 };
 /** How long to wait for the processes of a terminated job to disappear. */
 const KILL_MS = 10_000;
 
-/** Runs each program in a job object of its own: see docs/guides/machines.md. */
+/** Runs each program in a job object of its own: see README.md here. */
 export class WindowsSupervisor implements Supervisor<WindowsHandle> {
   readonly capabilities = { provesAllProcessesGone: true, canGate: false, survivesReboot: false };
   readonly #options: WindowsDriverOptions;

@@ -159,7 +159,7 @@ function NoLadder() {
       </p>
       <pre>{EXAMPLE(fleet?.fleet ?? '')}</pre>
       <p>
-        Name the ladder at the end of <code>fleet.toml</code>, and look again. <code>docs/guides/ladder.md</code> has
+        Name the ladder at the end of <code>fleet.toml</code>, and look again. <code>docs/reference/ladder.md</code> has
         every field.
       </p>
       <pre>{'[ladder]\nfile = "ladder.yaml"'}</pre>
