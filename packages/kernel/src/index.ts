@@ -67,6 +67,7 @@ export {
   releaseAuthorizationSchema,
   signReleaseAuthorization,
 } from './crypto/release-authorization.ts';
+export { scramVerifier } from './crypto/scram.ts';
 export { openBox, type SealedBox, sealBox } from './crypto/sealed-box.ts';
 export { DIGEST_PATTERN, type Digest, digestBytes, digestJson, isDigest } from './digest.ts';
 export { isErrno, messageOf } from './errors.ts';

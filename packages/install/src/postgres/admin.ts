@@ -1,8 +1,7 @@
-import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
+import { scramVerifier } from '@idunn/kernel';
 
 const PASSWORD_BYTES = 24;
-/** PostgreSQL's default. */
-const SCRAM_ITERATIONS = 4_096;
 const FOREIGN = 'exists already, and this fleet did not create it';
 
 export interface AdminOrder {
@@ -53,13 +52,3 @@ REVOKE ALL ON DATABASE ${name} FROM PUBLIC;
 export const isForeignRole = (said: string): boolean => said.includes(FOREIGN);
 
 const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`;
-
-/** The form in which PostgreSQL stores a password (RFC 5803), so that no terminal or server log shows the password. */
-function scramVerifier(password: string): string {
-  const salt = randomBytes(16);
-  const salted = pbkdf2Sync(password, salt, SCRAM_ITERATIONS, 32, 'sha256');
-  const key = (name: string): Buffer => createHmac('sha256', salted).update(name).digest();
-  const stored = createHash('sha256').update(key('Client Key')).digest('base64');
-  const server = key('Server Key').toString('base64');
-  return `SCRAM-SHA-256$${SCRAM_ITERATIONS}:${salt.toString('base64')}$${stored}:${server}`;
-}

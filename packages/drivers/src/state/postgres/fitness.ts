@@ -4,10 +4,11 @@ import type { StateDatabase } from './access.ts';
 import { identifier, inSession, SqlError } from './connection.ts';
 import { lockOut } from './fence.ts';
 import { roleOf } from './names.ts';
+import type { Session } from './port.ts';
 import { createRole, type LoginRole, roleUrl } from './roles.ts';
 import { describe, readRow, refusalOf, underRow } from './row.ts';
 import { ANSWER_LIMIT_MS } from './shared-sessions.ts';
-import { addressOf } from './url.ts';
+import { addressOf, formatUrl } from './url.ts';
 
 const OLDEST_VERSION = 14;
 
@@ -46,6 +47,12 @@ export async function checkServer(db: StateDatabase): Promise<Outcome<'fit'>> {
   if (version < OLDEST_VERSION)
     return unfit(`version ${version} is too old`, `Use version ${OLDEST_VERSION} or newer.`);
   if (facts.isReadOnly) return unfit('it is a standby, or read-only', `Put the URL of the primary into ${secret}.`);
+  if (await sharesSessions(db)) {
+    const remedy =
+      `Put the server's direct URL into ${secret}. ` +
+      'To keep the pooler for the program, add pooler = "HOST:PORT" to state.postgres in the binding.';
+    return unfit('it is a pooler in transaction mode, and Idunn needs sessions of its own', remedy);
+  }
   if (database === db.name) {
     const remedy = `End the URL with another database, such as /postgres. Or ${rename}.`;
     return unfit(`${secret} names the database ${database}, which Idunn would create for the program`, remedy);
@@ -73,10 +80,24 @@ export async function checkServer(db: StateDatabase): Promise<Outcome<'fit'>> {
   );
 }
 
+/**
+ * A pooler gives a statement either the session that was used last, or the next one in turn. The process id of the
+ * login proves nothing, because harmless proxies replace it too.
+ */
+function sharesSessions({ admin, session }: StateDatabase): Promise<boolean> {
+  const pidOf = async (one: Session): Promise<number | undefined> =>
+    (await one.query<{ pid: number }>('SELECT pg_backend_pid() AS pid'))[0]?.pid;
+  const compare = async (second: Session): Promise<boolean> => {
+    const pid = await pidOf(second);
+    return pid !== (await pidOf(second)) || pid === (await pidOf(session));
+  };
+  return inSession(formatUrl(admin), compare, { answerLimitMs: ANSWER_LIMIT_MS });
+}
+
 /** Logs in as a program would. Behind a pooler with a fixed user, a locked role would go on writing. */
 export async function tryLogin(db: StateDatabase): Promise<Outcome<'fit'>> {
   const role: LoginRole = { name: roleOf(db.state, randomUUID()), kind: 'trial' };
-  const verdict = await underRow(db, createRole(db, role));
+  const verdict = await underRow(db, await createRole(db, role));
   if (verdict !== 'done') return refusalOf(db, verdict);
   const why = await whyLoginUnfit(db, role);
   // No wait: the next fence confirms that the trial's session has ended.

@@ -3,11 +3,12 @@ import { join } from 'node:path';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { contentsOf } from '@idunn/ladder/postgres';
 import type { StateContract } from '@idunn/release';
-import { identifier, inSession, literal } from './connection.ts';
+import { identifier, inSession } from './connection.ts';
 import { loadDump } from './dump.ts';
 import { withoutExtension } from './extensions.ts';
 import { databaseOf } from './names.ts';
 import { findPrograms, installedPrograms, majorOf, type Programs } from './programs.ts';
+import { passwordClause } from './roles.ts';
 import { createLike } from './side-databases.ts';
 import { formatUrl, loginUrl, parseUrl } from './url.ts';
 
@@ -44,8 +45,8 @@ export async function loadDatabase(adminUrl: string, request: DatabaseLoad): Pro
   await inSession(adminUrl, (session) => createLike(session, state, name, template));
   if (dump === null) return ok([`The backup holds no database, so ${databaseOf(state)} begins empty.`]);
   const [role, owner, password] = [identifier(name), identifier(databaseOf(state)), randomBytes(24).toString('hex')];
-  await inSession(adminUrl, (session) =>
-    session.query(`CREATE ROLE ${role} LOGIN PASSWORD ${literal(password)} IN ROLE ${owner};
+  await inSession(adminUrl, async (session) =>
+    session.query(`CREATE ROLE ${role} LOGIN ${await passwordClause(session, password)} IN ROLE ${owner};
       GRANT ${role} TO CURRENT_USER; ALTER ROLE ${role} SET role = ${owner}`),
   );
   const settings = { ...parseUrl(adminUrl), dbname: name };

@@ -4,14 +4,16 @@ import type { StateDatabase } from './access.ts';
 import { identifier, literal } from './connection.ts';
 import { roleOf } from './names.ts';
 import { runInDatabase } from './provision.ts';
-import { createRole, type LoginRole, roleUrl, stopIfSpent } from './roles.ts';
+import { createRole, type LoginRole, passwordClause, roleUrl, stopIfSpent } from './roles.ts';
 import { isForeign, queryTables, refusalOf, stopIf, underRow } from './row.ts';
 
 /**
  * Opens a role that may read the present tables, and returns its URL. It lasts until all roles are locked out. Only a
  * superuser could grant `pg_read_all_data`, which would also cover the server's other databases.
  */
-export async function openReader(db: StateDatabase): Promise<Outcome<string>> {
+export async function openReader(given: StateDatabase): Promise<Outcome<string>> {
+  // The server names this role. It must not get the password of another state's role by naming that one.
+  const db = { ...given, passwordOf: (role: string) => given.passwordOf(`${role} reads ${given.state.root}`) };
   const listed = "SELECT name, kind FROM idunn.role WHERE state_id = $1 AND kind = 'reader' AND status = 'open'";
   const [open] = await queryTables<LoginRole>(db, listed, [db.state.stateId]);
   const role: LoginRole = open ?? { name: roleOf(db.state, randomUUID()), kind: 'reader' };
@@ -20,9 +22,9 @@ export async function openReader(db: StateDatabase): Promise<Outcome<string>> {
     db,
     stopIf(isForeign(db), 'foreign'),
     stopIfSpent(role),
-    createRole(db, role),
+    await createRole(db, role),
     // Another machine, with another key, may have opened the role.
-    `ALTER ROLE ${name} PASSWORD ${literal(db.passwordOf(role.name))};`,
+    `ALTER ROLE ${name} ${await passwordClause(db.session, db.passwordOf(role.name))};`,
     `GRANT CONNECT ON DATABASE ${identifier(db.name)} TO ${name};`,
   );
   if (verdict !== 'done') return refusalOf(db, verdict);

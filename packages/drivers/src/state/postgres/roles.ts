@@ -1,8 +1,8 @@
-import { type Outcome, ok } from '@idunn/kernel';
+import { type Outcome, ok, scramVerifier } from '@idunn/kernel';
 import type { StateDatabase } from './access.ts';
 import { identifier, literal } from './connection.ts';
 import { roleOf } from './names.ts';
-import type { DatabaseLogin } from './port.ts';
+import type { DatabaseLogin, Session } from './port.ts';
 import { isForeign, queryTables, refusalOf, stopIf, underRow } from './row.ts';
 import { loginUrl } from './url.ts';
 
@@ -33,6 +33,12 @@ const SETTINGS: Readonly<Partial<Record<LoginRole['kind'], readonly string[]>>> 
   reader: ['default_transaction_read_only = on', "idle_in_transaction_session_timeout = '1min'"],
 };
 
+/** A server may log the statement, so it gets only a hash. Neon refuses hashes, and is known by its own setting. */
+export async function passwordClause(session: Session, password: string): Promise<string> {
+  const neon = await session.query("SELECT WHERE current_setting('neon.forward_ddl', true) = 'on'");
+  return `PASSWORD ${literal(neon.length > 0 ? password : scramVerifier(password))}`;
+}
+
 // The next four functions return PL/pgSQL for `underRow`.
 
 /** Lists a role unless it is listed. A role that is listed as `dropped` can never be opened (P2). */
@@ -49,12 +55,12 @@ export const stopIfSpent = ({ name }: LoginRole): string =>
   stopIf(`EXISTS (SELECT FROM idunn.role WHERE name = ${literal(name)} AND status <> 'open')`, 'spent');
 
 /** A writer acts as the owner, so what it creates belongs to the owner. As its member, Idunn may end its sessions. */
-export function createRole(db: StateDatabase, role: LoginRole): string {
+export async function createRole(db: StateDatabase, role: LoginRole): Promise<string> {
   const [name, owner] = [identifier(role.name), identifier(db.name)];
   const asOwner = `GRANT ${owner} TO ${name}; ALTER ROLE ${name} SET role = ${owner};`;
   return `${listRole(db, role, 'open')}
     IF FOUND THEN
-      CREATE ROLE ${name} LOGIN PASSWORD ${literal(db.passwordOf(role.name))};
+      CREATE ROLE ${name} LOGIN ${await passwordClause(db.session, db.passwordOf(role.name))};
       GRANT ${name} TO CURRENT_USER;
       ${role.kind === 'reader' ? '' : asOwner}
       ${(SETTINGS[role.kind] ?? []).map((setting) => `ALTER ROLE ${name} SET ${setting};`).join(' ')}
@@ -86,7 +92,7 @@ export function lockRoles(db: StateDatabase, which: string): string {
 /** Opens a role outside a swap. */
 export async function openRole(db: StateDatabase, role: LoginRole, epoch: number): Promise<Outcome<'open'>> {
   const checks = [stopIf(isForeign(db), 'foreign'), stopIf(`held.epoch <> ${epoch}`, 'differs'), stopIfSpent(role)];
-  const verdict = await underRow(db, ...checks, createRole(db, role));
+  const verdict = await underRow(db, ...checks, await createRole(db, role));
   return verdict === 'done' ? ok('open') : refusalOf(db, verdict);
 }
 

@@ -55,7 +55,7 @@ export const stopIf = (condition: string, verdict: RowVerdict): string =>
 
 /**
  * Runs PL/pgSQL in one transaction that holds the state's row, as `held` (P3). It is one message, so a daemon that is
- * cut off keeps no lock. It raises no error for a verdict, because the server would log the text with its passwords.
+ * cut off keeps no lock. It raises no error for a verdict, because the server would log the whole text.
  */
 export async function underRow(db: StateDatabase, ...statements: readonly string[]): Promise<RowVerdict> {
   const block = `DECLARE held idunn.lease; one text; BEGIN

@@ -73,8 +73,8 @@ async function grant(db: StateDatabase, to: SwapRequest['to']): Promise<RowVerdi
     stopIf(`NOT ${isAt({ epoch, activation: null })}`, 'differs'),
     stopIfSpent(serviceRole(db, activation)),
     setRow(to),
-    createRole(db, serviceRole(db, activation)),
-    createRole(db, { name: holderRoleOf(db.state, activation, epoch), kind: 'holder', activation }),
+    await createRole(db, serviceRole(db, activation)),
+    await createRole(db, { name: holderRoleOf(db.state, activation, epoch), kind: 'holder', activation }),
   );
 }
 
