@@ -108,7 +108,7 @@ export {
   type Lineage,
 } from './plan/host-facts.ts';
 export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
-export { boundPostgres } from './plan/postgres.ts';
+export { boundPostgres, carriesLogin } from './plan/postgres.ts';
 export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, withCommandSecrets } from './plan/secrets.ts';
 export {

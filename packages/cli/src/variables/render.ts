@@ -11,6 +11,7 @@ function shown(setting: VariableSetting | null): string {
   return /^[^\s"(\p{Cc}](?:\P{Cc}*[^\s\p{Cc}])?$/u.test(value) ? value : JSON.stringify(value);
 }
 
+const SERVER_SLOT = /\{state-(?:url|host):/;
 const NOTES = { deployed: '', pending: 'not deployed yet', 'not-asked': 'not given: the recipe does not ask for it' };
 
 export function renderVariables({ target, variables }: VariableList, style: Style): string[] {
@@ -30,6 +31,9 @@ export function renderVariableChanges({ target, changes, ref }: VariableChanges,
     if (before?.kind !== 'secret') return line;
     return [line, `Its value is still stored. idunn secret remove ${target} ${before.value} deletes it.`];
   });
+  if (changes.some(({ before, after }) => before?.kind === 'slots' && SERVER_SLOT.test(before.value) && after)) {
+    lines.push('Idunn does not manage that database: it runs no release command there, and takes no backup of it.');
+  }
   if (ref === null) return [...lines, `${target} is not running. idunn up ${target} starts it with these settings.`];
   return deploys ? lines : [...lines, `Saved, and not deployed. idunn restart ${target} applies it.`];
 }

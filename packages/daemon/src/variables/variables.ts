@@ -4,6 +4,7 @@ import type { VariableChanges } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import {
   type BindingDocument,
+  carriesLogin,
   createLanes,
   isAlwaysGiven,
   isStaticBinding,
@@ -16,13 +17,15 @@ import {
 import type { ApiParts, VariableParts } from '../api/parts.ts';
 import type { DaemonContext } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';
+import { withOwnDatabase } from './own-database.ts';
 import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
 
 /** Reads and edits `[environment]` of a binding. The file stays the only place where a setting is kept. */
 export function variableParts(
-  { fleet, store, machine }: DaemonContext,
+  context: DaemonContext,
   { secrets, compared }: Pick<ApiParts, 'secrets' | 'compared'>,
 ): VariableParts {
+  const { fleet, store, machine } = context;
   const inTurn = createLanes();
 
   async function bindingOf(target: string): Promise<Outcome<BindingDocument>> {
@@ -63,10 +66,13 @@ export function variableParts(
     if (request.deploys === true && atWork !== undefined) {
       return refused(refusal('deployment-under-way', `${atWork} is at work on ${target}; nothing was changed.`));
     }
-    let { text } = document;
+    const logins = request.variables.filter(({ name, value }) => value && carriesLogin(boundTo(binding, name) ?? ''));
+    const declined = logins.length === 0 ? null : await withOwnDatabase(context, bound.value);
+    let text = declined ?? document.text;
     const values: { name: string; value: string }[] = [];
     for (const variable of request.variables) {
-      const written = writtenFor(binding, variable, request);
+      const isFree = declined !== null && logins.includes(variable);
+      const written = writtenFor(binding, variable, isFree ? { ...request, force: true } : request);
       if (!written.ok) return written;
       const { name, value } = variable;
       const secret = written.value !== null && 'secret' in written.value ? written.value.secret : null;

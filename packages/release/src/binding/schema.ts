@@ -164,6 +164,7 @@ const state = z.strictObject({
       pooler: z.string().refine(isHostAndPort, 'a host and a port, such as "127.0.0.1:6432"').optional(),
     })
     .optional(),
+  own_database: z.boolean().optional(),
   overlap: z.boolean().optional(),
   transition: z.enum(['none', 'migrate', 'fresh-root']).default('none'),
   irreversible_cut: z.enum(['refuse', 'permit']).default('refuse'),

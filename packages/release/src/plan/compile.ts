@@ -36,6 +36,7 @@ import type { HostFacts } from './host-facts.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
 import { withPodEndpoint } from './managers/kubernetes.ts';
 import { checkManager, compileManager, isManaged } from './managers/managers.ts';
+import { withoutDeclinedStore } from './own-database.ts';
 import { checkPostgres, checkServerSecret } from './postgres.ts';
 import { compileRegion } from './region.ts';
 import { withReplicas } from './replicas.ts';
@@ -70,7 +71,8 @@ export const servicePlan = (plan: AnyPlan): Outcome<Plan> =>
     : ok(plan);
 
 /** Compiles a frozen plan. A refusal lists every fault in the recipe and in the binding. */
-export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
+export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
+  const inputs = { ...written, ...withoutDeclinedStore(written) };
   const { fleet, machine, binding: bound, facts } = inputs;
   // A manager creates the control groups, even if the daemon could not.
   const hostFacts = isManaged(bound.binding) ? { ...inputs.hostFacts, endsProvable: true } : inputs.hostFacts;

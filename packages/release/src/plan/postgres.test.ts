@@ -103,3 +103,14 @@ test('a login fills a URL with further parameters, and separate variables', () =
   });
   assert.equal(loginVariables({ variables }, 'postgres://me@db/shop')['URL'], 'postgres://me@db/shop?schema=app');
 });
+
+test('own_database declines the store and its unset logins, and keeps the files', () => {
+  const environment = { DATABASE_URL: 'postgres://elsewhere', PGPORT: '{state-port:db}' };
+  const bound = bindingText({ postgres: undefined, own_database: true, overlap: true }, { environment });
+  const planOf = (...stores: object[]) =>
+    valueOf(compiled(bound, recipeText(stores, { required_environment: Object.keys(environment) })));
+  const { state, launch } = planOf(DATABASE);
+  assert.deepEqual([state, launch.environment], [null, { DATABASE_URL: { literal: 'postgres://elsewhere' } }]);
+  const mixed = planOf(DATABASE, FILES).state;
+  assert.deepEqual([mixed?.stores, mixed?.postgres], [[FILES], undefined]);
+});

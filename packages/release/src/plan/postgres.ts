@@ -62,8 +62,8 @@ export function checkPostgres(asked: RecipeDocument, { binding, document }: Bind
   if (variables.length === 0) {
     const message =
       `the program gets no login: write DATABASE_URL = "{state-url:${store.id}}" in [environment] of the binding, ` +
-      'and list DATABASE_URL in service.required_environment. To keep a database of your own, run ' +
-      'idunn init --no-postgres --overwrite, and then give its address with idunn env set';
+      'and list DATABASE_URL in service.required_environment. To keep a database of your own, write ' +
+      'own_database = true in place of postgres in [state]';
     faults.push(notAdmitted(message, ['environment']));
   }
   for (const [name, text] of variables) {

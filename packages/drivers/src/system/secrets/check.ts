@@ -26,6 +26,7 @@ export async function checkReadable(
 export function noServer(target: string, name: string): Outcome<never> {
   const remedy =
     `Run idunn postgres setup ${target}. ` +
-    `For a hosted server, store its URL with idunn secret set ${target} ${name}.`;
+    `For a hosted server, store its URL with idunn secret set ${target} ${name}. ` +
+    'To keep a database of your own, run idunn init --no-postgres --overwrite.';
   return refused(refusal('secret-not-set', `${target} has no PostgreSQL server yet.`, { remedy }));
 }

@@ -123,7 +123,10 @@ test('PostgreSQL is reached by the variables that the settings read, and their f
   const entries = "'NAME': os.environ['SHOP_DB'], 'USER': WHO, 'PASSWORD': 'shop', 'HOST': 'db'";
   const proposal = proposedFor(project(`WHO = os.getenv('SHOP_USER')\n${onServer(entries)}`));
   assert.equal(loginsOf(proposal), 'PGHOST=host PGPORT=port SHOP_USER=user PGPASSWORD=password SHOP_DB=database');
-  assert.match(stepsOf(proposal), /update\(HOST=os.environ\['PGHOST'\], PASSWORD=os.environ\['PGPASSWORD'\]\)/);
+  assert.match(
+    stepsOf(proposal),
+    /update\(HOST=os.environ.get\('PGHOST', \S+ PASSWORD=os.environ.get\('PGPASSWORD', \S+\)/,
+  );
   assert.equal(releaseOf(proposal), 'manage.py migrate --noinput');
   assert.doesNotMatch(doubtsOf(proposal), /PostgreSQL|SHOP_DB/);
 });

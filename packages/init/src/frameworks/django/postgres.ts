@@ -19,6 +19,9 @@ export interface DjangoDatabase extends FoundDatabase {
 const keyOf = (part: LoginPart): string => (part === 'database' ? 'NAME' : part.toUpperCase());
 const fromEnvironment = (parts: readonly LoginPart[]): string =>
   parts.map((part) => `${keyOf(part)}=os.environ['${libpqLogin(part).name}']`).join(', ');
+/** With `own_database` the variable is not set, and the project's value holds. */
+const unlessUnset = (part: LoginPart): string =>
+  `${keyOf(part)}=os.environ.get('${libpqLogin(part).name}', DATABASES['default'].get('${keyOf(part)}'))`;
 
 /** The PostgreSQL database of the settings, if Idunn can give Django its login. */
 export function djangoDatabase(facts: Facts, settings: DjangoSettings, wishes: Wishes): DjangoDatabase | null {
@@ -54,7 +57,7 @@ function asWritten(facts: Facts, settings: DjangoSettings): DjangoDatabase | nul
   return {
     because: `${engine.where} names it`,
     variables: parts.map(({ variable }) => variable),
-    lines: fixed.length === 0 ? [] : [`DATABASES['default'].update(${fromEnvironment(fixed)})`],
+    lines: fixed.length === 0 ? [] : [`DATABASES['default'].update(${fixed.map(unlessUnset).join(', ')})`],
   };
 }
 

@@ -1,0 +1,30 @@
+import type { BindingDocument } from '../binding/parse.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+import { carriesLogin } from './postgres.ts';
+
+interface Documents {
+  readonly binding: BindingDocument;
+  readonly recipe: RecipeDocument;
+}
+
+/**
+ * `state.own_database` in place of `state.postgres` declines the recipe's PostgreSQL store. The release command goes
+ * too, because its rehearsal would have no copy of that database.
+ */
+export function withoutDeclinedStore({ binding: bound, recipe: asked }: Documents): Partial<Documents> {
+  const { state: granted, ...binding } = bound.binding;
+  const { state, ...recipe } = asked.recipe;
+  if (granted?.own_database !== true || granted.postgres !== undefined || !state || !recipe.service) return {};
+  const store = state.store.filter(({ kind }) => kind !== 'postgres');
+  if (store.length === state.store.length) return {};
+  const required = recipe.service.required_environment.filter((name) => !carriesLogin(binding.environment[name] ?? ''));
+  const service = { ...recipe.service, required_environment: required };
+  const hasFiles = store.length > 0;
+  return {
+    binding: { ...bound, binding: { ...binding, state: hasFiles ? { ...granted, overlap: false } : undefined } },
+    recipe: {
+      ...asked,
+      recipe: { ...recipe, service, release_command: undefined, state: hasFiles ? { ...state, store } : undefined },
+    },
+  };
+}
