@@ -8,7 +8,7 @@ import { endFleet } from '../../scripts/lib/end-fleet.mjs';
 import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
 import { NO_MINIO, startMinio } from './lib/minio.ts';
-import { addOrders, COMPATIBLE, type OrdersOptions, ordersTables, rebindOrders } from './lib/orders.ts';
+import { addOrders, COMPATIBLE, type OrdersOptions, rebindOrders, storeServerUrl } from './lib/orders.ts';
 import { makeFleetWithAgent } from './lib/routed-agent.ts';
 import { until } from './lib/until.ts';
 
@@ -156,34 +156,41 @@ test('the bucket brings a database back, but never over one that survived', { sk
   assert.equal(await count(), 1);
 });
 
-test('an app with its own database moves into a store with its data', { skip }, async (t) => {
-  await using server = await startPostgres();
-  const { fleet, idunn, order, count } = await newOrders(t, server);
-  const own = urlOf(server, 'own');
-  await sqlAt(server.superuserUrl, 'CREATE DATABASE own');
-  execFileSync(process.execPath, [join(fleet.repository, 'orders/app.mjs'), 'release'], { env: { DATABASE_URL: own } });
-  const recipe = await readFile(join(fleet.repository, 'deployment/orders.toml'), 'utf8');
-  const binding = await readFile(join(fleet.directory, 'bindings/orders.toml'), 'utf8');
-  await fleet.commit({ 'deployment/orders.toml': recipe.replace(ordersTables(), '') });
-  await rebindOrders(fleet, (text) => text.replace(/\[state\][^[]*/, '').replace('{state-url:db}', own));
-  await idunn('up', 'orders');
-  await order();
-  const dump = join(fleet.work, 'own.dump');
-  execFileSync(join(server.bin, 'pg_dump'), ['-Fc', '-f', dump, own]);
-  const restore = ['restore', 'orders', '--from', dump];
-  assert.match((await fleet.idunn(...restore, '--json')).out, /keeps no state/);
+for (const files of ['', '[[state.store]]\nid = "media"\nkind = "files"\npath = "media"\n']) {
+  test(`an app with its own database${files && ' and files'} moves into a store with its data`, { skip }, async (t) => {
+    await using server = await startPostgres();
+    const { fleet, idunn, order, count } = await newOrders(t, server, { recipe: files });
+    const own = urlOf(server, 'own');
+    await sqlAt(server.superuserUrl, 'CREATE DATABASE own');
+    execFileSync(process.execPath, [join(fleet.repository, 'orders/app.mjs'), 'release'], {
+      env: { DATABASE_URL: own },
+    });
+    const binding = await readFile(join(fleet.directory, 'bindings/orders.toml'), 'utf8');
+    const setOwn = ['env', 'set', 'orders', `DATABASE_URL=${own}`];
+    assert.match((await fleet.idunn(...setOwn, '--json')).out, /variable-has-slot/);
+    await idunn('secret', 'remove', 'orders', 'postgres');
+    assert.match(await idunn(...setOwn), /does not manage that database/);
+    await rebindOrders(fleet, (text) => (files ? `${text}\n[rehearsal]\nnetwork = true\n` : text));
+    await idunn('up', 'orders');
+    await order();
+    const dump = join(fleet.work, 'own.dump');
+    execFileSync(join(server.bin, 'pg_dump'), ['-Fc', '-f', dump, own]);
+    const restore = ['restore', 'orders', '--from', dump];
+    assert.match((await fleet.idunn(...restore, '--json')).out, /keeps no state|has no such store/);
 
-  await fleet.commit({ 'deployment/orders.toml': recipe });
-  await rebindOrders(fleet, () => binding);
-  assert.match((await fleet.idunn(...restore, '--json')).out, /Run idunn down orders/);
-  await idunn('down', 'orders');
-  await idunn(...restore);
-  await idunn('up', 'orders');
-  await order();
-  assert.equal(await count(), 2);
-  assert.equal((await sqlAt(own, 'SELECT id FROM orders')).length, 1);
-  assert.doesNotMatch(await idunn('fleet', 'remove', '--confirm', fleet.id), /not made by this fleet/);
-});
+    await rebindOrders(fleet, () => binding);
+    storeServerUrl(fleet, server.url);
+    assert.match((await fleet.idunn('up', 'orders', '--json')).out, /postgres-empty/);
+    assert.match((await fleet.idunn(...restore, '--json')).out, /Run idunn down orders/);
+    await idunn('down', 'orders');
+    await idunn(...restore);
+    await idunn('up', 'orders');
+    await order();
+    assert.equal(await count(), 2);
+    assert.equal((await sqlAt(own, 'SELECT id FROM orders')).length, 1);
+    assert.doesNotMatch(await idunn('fleet', 'remove', '--confirm', fleet.id), /not made by this fleet/);
+  });
+}
 
 test('an agent backs up a database, and restores it after it was dropped', { skip }, async (t) => {
   await using server = await startPostgres();

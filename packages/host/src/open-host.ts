@@ -6,7 +6,6 @@ import {
   createSqliteLease,
   logReader,
   programPorts,
-  rehearsingOnCopy,
   removeFleetGroups,
   type WorkloadDriverOptions,
   withPostgres,
@@ -79,10 +78,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const drivers = { ...runtime, lease, channel, attendant, traffic };
   return {
     ...programPorts(drivers),
-    workload: {
-      ...workload,
-      rehearse: rehearsingOnCopy(databases, (request, signal) => workload.rehearse(inLocalContainer(request), signal)),
-    },
+    workload: { ...workload, rehearse: (request, signal) => workload.rehearse(inLocalContainer(request), signal) },
     release,
     ...(tools && { contracts: tools.contracts }),
     ...(linux && {

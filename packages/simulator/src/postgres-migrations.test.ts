@@ -130,6 +130,16 @@ test('P6: records from the middle of a migration neither take the lease nor rest
   }
 });
 
+test('after records from the middle of a migration, the refusal names the command that serves again', async () => {
+  const simulation = new Simulation({ ...onPostgres(BREAKING), restored: { takenAtMs: 620, atMs: 3_000 } });
+  const report = await simulation.run();
+  assert.match(end(report), /^operator-required exclusive nobody/);
+  assert.match(report.results.at(-1)?.refusal?.remedy ?? '', /Run idunn up app/);
+  const up = { kind: 'up', ref: 'good/2', target: 'app', operationId: 'again', actor: 'ops', tenant: 'local' } as const;
+  const taken = await simulation.ask((engine) => engine.submit(up));
+  assert.equal(taken.ok && (await simulation.resultOf(taken.value.transaction)).outcome, 'admitted');
+});
+
 test('a server that goes away during a failed migration delays the restore, and needs no operator', async () => {
   for (let fromMs = 600; fromMs < 720; fromMs += EVERY_POINT ? 3 : 40) {
     const unreadable = [{ what: 'lease', target: 'app', fromMs, untilMs: 20_000 }] as const;

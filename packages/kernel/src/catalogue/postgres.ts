@@ -34,6 +34,14 @@ export const postgresErrors = entries({
     reason: 'The database could not be copied to a temporary server for a rehearsal. The live database is unchanged.',
     remedy: 'Remove the cause that the message names, such as a full disk or another role’s table, and deploy again.',
   }),
+  'postgres-busy': userFinal({
+    reason: 'A long transaction that Idunn may not end could block a migration and its undo. Nothing was changed.',
+    remedy: 'Let that transaction end, and deploy again.',
+  }),
+  'postgres-empty': userFinal({
+    reason: 'The service has served without a PostgreSQL store, and would now start on an empty database.',
+    remedy: 'Bring its data with idunn restore, or start empty with idunn up TARGET --new-state.',
+  }),
   'postgres-unavailable': systemRetryable({
     reason: 'The PostgreSQL server cannot be reached, or a statement failed there.',
     remedy: 'Check that the server runs and that this machine reaches it. The server’s log may say more.',

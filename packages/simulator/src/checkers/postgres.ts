@@ -116,6 +116,18 @@ const backedUp: Rule =
     return world.migrations.get(entry.role.of)?.isBackedUp ? undefined : `${entry.role.of} ran without a backup`;
   };
 
+/** A transaction's migration begins at most once, under whatever grant. */
+const runsOnce: Rule = () => {
+  const begun = new Set<string>();
+  return (entry) => {
+    if (entry.kind !== 'migration' || entry.step !== 'began') return undefined;
+    const [deployment = ''] = entry.grant.split('-migration');
+    if (begun.has(deployment)) return `the migration of ${deployment} ran a second time`;
+    begun.add(deployment);
+    return undefined;
+  };
+};
+
 const RULES: readonly (readonly [Checked, Rule])[] = [
   ['P1', fenced],
   ['P2', lockedOut],
@@ -124,6 +136,7 @@ const RULES: readonly (readonly [Checked, Rule])[] = [
   ['P5', rehearsedApart],
   ['P6', nothingDropped],
   ['I6', backedUp],
+  ['I6', runsOnce],
 ];
 
 /** The invariants of each state in PostgreSQL. */

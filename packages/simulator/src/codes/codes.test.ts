@@ -117,6 +117,8 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'not-a-service': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-link-unexpected': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-moved': 'these courses have no static release; beginning.test.ts reaches it',
+  'postgres-empty': 'these courses have no database server; database/first.test.ts reaches it',
+  'postgres-not-used': 'these courses have no dump; tests/e2e/postgres-backups.test.ts reaches it',
   'postgres-unavailable': 'these courses have no database server; tests/postgres/restore.test.ts reaches it',
   'postgres-writers-differ': 'these courses have no database server; overlap/writers.test.ts reaches it',
   'unrecorded-site': 'these courses have no static release; sites/sites.test.ts reaches it',

@@ -125,6 +125,14 @@ export const TEETH_OF_POSTGRES: readonly Tooth[] = [
     },
   },
   {
+    name: 'runs a release command twice',
+    breaks: 'I6',
+    scenario: onPostgres({ overlap: true, releaseCommand: true }),
+    ports: around((port) => ({
+      run: (grant, signal) => port.run(grant, signal).then(() => port.run({ ...grant, id: `${grant.id}-2` }, signal)),
+    })),
+  },
+  {
     name: 'changes a database without a backup',
     breaks: 'I6',
     scenario: onPostgres(COMPATIBLE),

@@ -42,8 +42,7 @@ export const endsFirst = (e: DeployEvidence, plan: Plan, predecessors: readonly 
   });
 
 /** A build serves or has served, and the plans let the candidate write to PostgreSQL beside it. */
-export function mayOverlap(e: DeployEvidence, plan: Plan): boolean {
-  const incumbents = [e.target.stranded, e.target.admitted].filter((replica) => replica !== null);
+export function mayOverlap(e: DeployEvidence, plan: Plan, incumbents: readonly Replica[]): boolean {
   return runsBeforeGrant(plan) && incumbents.length > 0 && !endsFirst(e, plan, incumbents);
 }
 

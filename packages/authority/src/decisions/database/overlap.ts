@@ -15,7 +15,7 @@ import { lockOut } from './roles.ts';
 export function* chooseOverlap(at: CandidateContext): Fallible {
   const { tx, e, plan } = at;
   if (!runsBeforeGrant(plan) || tx.stopsFirst || fencedMigration(tx) !== undefined) return;
-  if (!mayOverlap(e, plan)) yield persist(tx.state, { stopsFirst: true });
+  if (!mayOverlap(e, plan, incumbentsOf(e))) yield persist(tx.state, { stopsFirst: true });
   // That restart makes these checks, and is moving the lease.
   if (isRestarting(tx, e, true)) return;
   if (e.rows.kind === 'absent') yield* prepareLease(e, at.subject, at.untilMs);

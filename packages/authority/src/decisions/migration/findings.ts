@@ -25,7 +25,7 @@ export function withFindings(
   const { admitted, stranded, cut } = e.target;
   const isRoutine = keepsSchema(plan, rehearsed) && rehearsed.from === rehearsed.to && cut === undefined;
   const serves = admitted !== null && stranded === null && !isGone(e, admitted.document.activation);
-  const overlaps = isRoutine && serves && mayOverlap(e, plan) && database.breaksOld.length === 0;
+  const overlaps = isRoutine && serves && mayOverlap(e, plan, [admitted]) && database.breaksOld.length === 0;
   const backsUp = !isRoutine || database.changesState || plan.state?.postgres?.backupOnDeploy === true;
   // Without a gate, only the migration's fence keeps the candidate from writing beside the incumbent (P1).
   const isSkipped = !backsUp && runsNothing(plan, rehearsed) && (overlaps || startKindOf(plan) === 'gated');

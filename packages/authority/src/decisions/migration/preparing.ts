@@ -7,6 +7,7 @@ import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitRestart, blockedBy, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { prepareStop } from '../candidate/stopping.ts';
+import { passFirstDatabase } from '../database/first.ts';
 import { deadlineMs, isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -113,6 +114,7 @@ function* currentState(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fa
   const last = lastServed(e.target)?.plan ?? e.target.cut?.plan ?? null;
   const effect = last === null ? null : ({ kind: 'read-state', plan: last } as const);
   const before = effect === null ? null : yield* attempt(e, effect, { what, untilMs });
+  if (before !== null && before.state?.postgres === undefined) yield* passFirstDatabase(tx, e, plan);
   const { state, rows } =
     before !== null && before.state?.root === plan.state?.root ? before : { ...plan, rows: e.rows };
   if (state === null || rows.kind === 'absent') return null;

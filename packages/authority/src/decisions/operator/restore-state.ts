@@ -1,4 +1,4 @@
-import { type Digest, refusal } from '@idunn/kernel';
+import { type Digest, type Refusal, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import { launchOf } from '../../records/replica.ts';
 import type { RestoreIntent } from '../../records/restore.ts';
@@ -15,7 +15,17 @@ import { deadlineMs, isPast, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectOf, EffectResult } from '../steps/effects.ts';
 import { type DeployEvidence, isGone, isRunning, planOf } from '../steps/evidence.ts';
-import { ask, attempt, type Fallible, fail, failOn, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
+import {
+  ask,
+  attempt,
+  type Fallible,
+  fail,
+  failOn,
+  outcomeOf,
+  retryAfter,
+  retryAtMs,
+  type Steps,
+} from '../steps/steps.ts';
 import { takeToStop } from './stop-everything.ts';
 
 /** `idunn restore`, up to its intent. Until then the service is untouched, and a failure rejects the request (I7). */
@@ -23,7 +33,8 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const digest = tx.state.phase === 'planned' ? tx.state.plan : undefined;
   if (digest === undefined) return yield* choosePlan(tx, e);
   const plan = planOf(e, digest);
-  if (plan.state === null) return yield* planFirstDatabase(tx, e);
+  if (plan.state === null)
+    return yield* planFirstDatabase(tx, e, refusal('backup-not-accepted', `${tx.target} keeps no state.`));
   if (isMoving(e) && plan.machine !== e.boundTo) {
     const reason = `The restore was planned for ${plan.machine}, and the binding now names ${e.boundTo}.`;
     yield fail(refusal('machine-changed', reason, { remedy: 'Run the command again.' }));
@@ -39,7 +50,12 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
     ...(current?.plan === digest ? ({ restarts: true } as const) : {}),
     ...('keepsDatabase' in tx.request && ({ keepsDatabase: true } as const)),
   };
-  const backup = yield* attempt(e, { kind: 'verify-backup', ...asked, ...undoing(e, plan) }, verifying);
+  const verified = yield* outcomeOf(e, { kind: 'verify-backup', ...asked, ...undoing(e, plan) }, verifying);
+  if (!verified.ok) {
+    const why = verified.refusal;
+    return why.code === 'postgres-not-used' ? yield* planFirstDatabase(tx, e, why) : yield fail(why);
+  }
+  const backup = verified.value;
   // Do not stop the service if its release could not start again.
   if (current?.plan === digest && !isGone(e, current.document.activation)) {
     const files = yield* checkServingFiles(e, current, plan, tx.id);
@@ -103,10 +119,10 @@ function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist
 }
 
 /** A service that moves into a PostgreSQL store gets its data first, so that it never serves an empty database. */
-function* planFirstDatabase(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist> {
+function* planFirstDatabase(tx: TransactionRecord, e: DeployEvidence, otherwise: Refusal): Fallible<Persist> {
   const { target } = tx;
   const plan = yield* nextPlan(tx, e);
-  if (plan.state?.postgres === undefined) yield fail(refusal('backup-not-accepted', `${target} keeps no state.`));
+  if (plan.state?.postgres === undefined) yield fail(otherwise);
   if (onDuty(e.target) !== null) {
     const reason = `${target} still runs on its old database, so what it writes after the dump would be lost.`;
     const remedy = `Run idunn down ${target}, dump the database again, restore that file, and run idunn up ${target}.`;

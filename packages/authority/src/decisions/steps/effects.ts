@@ -263,7 +263,6 @@ export function effectKey(effect: Effect): string {
     case 'back-up':
     case 'migrate':
     case 'revoke-migration':
-    case 'verify-backup':
     case 'replace-state':
     case 'prepare-lease':
     case 'adopt-lease':
@@ -292,6 +291,7 @@ export function effectKey(effect: Effect): string {
       return `${effect.kind} ${effect.replica} ${effect.order.kind}`;
     case 'check-site':
       return `${effect.kind} ${effect.site.directory} ${effect.round}`;
+    case 'verify-backup':
     case 'serve-site':
       return `${effect.kind} ${effect.plan}`;
     case 'erase':

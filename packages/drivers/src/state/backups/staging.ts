@@ -67,12 +67,17 @@ export class RestoreStaging {
   async unpack({ id, plan, file }: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
     const { scratch } = this.#deps;
     const state = stateOf(plan);
-    const bare = state.postgres === undefined ? null : await readBareDump(file, state);
+    const bare = await readBareDump(file, state);
+    if (bare?.ok === true && state.postgres === undefined) {
+      return refused(
+        refusal('postgres-not-used', `${file} is a PostgreSQL dump, and ${plan.target} has no such store.`),
+      );
+    }
     if (bare?.ok === true) {
       await scratch.begin(id);
       this.#waiting.set(id, { plan, digest: bare.value.digest });
     }
-    if (bare !== null) return bare;
+    if (bare !== null && state.postgres !== undefined) return bare;
     // A missing root is created after the backup has been verified.
     const immovable = isThere(state.root) ? whyImmovable(state) : null;
     if (immovable !== null) return refused(immovable);

@@ -8,7 +8,6 @@ import { codeOf, must } from '../../runtime/process/testing/bench.ts';
 import { inSession } from '../postgres/connection.ts';
 import { readCatalog } from '../postgres/rehearsal/catalog.ts';
 import { CATALOG_LIMIT, rememberCatalog } from '../postgres/rehearsal/release-catalogs.ts';
-import { rehearsingOnCopy } from '../postgres/rehearsal/start-on-copy.ts';
 import { noPostgres, startPostgres, type TestPostgres } from '../postgres/testing/server.ts';
 import { databaseBench, demand, NO_SANDBOX, signal } from './testing/database-bench.ts';
 
@@ -156,11 +155,16 @@ for (const version of [14, 18]) {
       assert.equal(readFileSync(join(state.root, 'uploads/a'), 'utf8'), 'old');
     });
 
-    test('P5: a rehearsal without a migration gets a copy too', async (t) => {
-      const { bench, databases, state, grantOf, sql } = await databaseBench(t, server, SMALL);
-      const { launch, health } = grantOf({ start: ['DROP TABLE orders'] }).plan;
-      must(await rehearsingOnCopy(databases, bench.driver.rehearse)(bench.request(launch, health, { state }), signal));
-      await sql('TABLE orders');
+    test('a long foreign transaction refuses only a migration that stops the service', async (t) => {
+      const { port, grantOf, findings, url } = await databaseBench(t, server, SMALL);
+      const breaking = { ...grantOf({ migrate: ['ALTER TABLE orders DROP note'] }), incumbent: grantOf({}) };
+      await inSession(url, async (superuser) => {
+        await superuser.query('BEGIN; TABLE orders');
+        assert.match(JSON.stringify(await port.rehearse(breaking, signal)), /postgres-busy.*pg_terminate_backend/);
+        await findings({ migrate: ['ALTER TABLE orders ADD x int'] }, {});
+        await superuser.query('COMMIT');
+        must(await port.rehearse(breaking, signal));
+      });
     });
   });
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { MigrationRehearsal, RehearsalPass, StateChange } from '@idunn/authority';
-import { type Outcome, ok } from '@idunn/kernel';
+import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { Plan, RehearsalContract } from '@idunn/release';
 import { stateOf } from '../backups/restore.ts';
 import { inSession } from '../postgres/connection.ts';
@@ -9,6 +9,7 @@ import { endCopySessions, watchActivity } from '../postgres/rehearsal/activity.t
 import { type Catalog, readCatalog } from '../postgres/rehearsal/catalog.ts';
 import { compareCatalogs } from '../postgres/rehearsal/compare.ts';
 import type { DatabaseCopy } from '../postgres/rehearsal/copy.ts';
+import { watchForeignTransactions } from '../postgres/rehearsal/foreign-transactions.ts';
 import { rememberCatalog } from '../postgres/rehearsal/release-catalogs.ts';
 import { bytesOf } from '../postgres/rehearsal/selection.ts';
 import { LIVE_SESSION } from '../postgres/rehearsal/source.ts';
@@ -61,6 +62,7 @@ export function rehearseDatabase(
 /** Answers `null` as soon as the result is seen to depend on the rows, if a larger copy can be had. */
 async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<MigrationRehearsal | null>> {
   const { deps, id, change, database, signal } = trial;
+  const whyBusy = await watchForeignTransactions(database.source);
   const files = await copyFiles(change.plan, trial.files, deps.backup.scratch.contextOf(id, signal));
   if (!files.ok) return files;
   const before = await inSession(database.url, readCatalog);
@@ -81,7 +83,11 @@ async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<Migr
   const changesState = changesDatabase || changesFiles || changes.length > 0;
   const breaksOld = changesState && breaks.length === 0 ? await tryIncumbent(trial) : breaks;
   signal.throwIfAborted();
-  const isBackedUp = changesState || change.plan.state?.postgres?.backupOnDeploy === true;
+  const { schema, postgres } = stateOf(change.plan);
+  const stopsService = breaksOld.length > 0 || postgres?.overlap !== true || change.from !== schema;
+  const busy = changes.length > 0 && change.incumbent !== undefined && stopsService ? await whyBusy() : null;
+  if (busy !== null) return refused(busy);
+  const isBackedUp = changesState || postgres?.backupOnDeploy === true;
   const backupMs = BACKUP.fixedMs + (bytesOf(database.source.tables) + files.value.bytes) / BACKUP.bytesPerMs;
   const warnings = [
     ...(changesState ? database.warnings : []),

@@ -5,5 +5,4 @@ export { databaseOf } from './names.ts';
 export type * from './port.ts';
 export { findPrograms, majorOf } from './programs.ts';
 export type { DatabaseDeps } from './rehearsal/source.ts';
-export { rehearsingOnCopy } from './rehearsal/start-on-copy.ts';
 export { TemporaryServers } from './rehearsal/temporary-server.ts';

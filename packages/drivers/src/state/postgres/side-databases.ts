@@ -12,7 +12,7 @@ type Side = 'incoming' | 'replaced';
 /** The SQLSTATE for a template with another encoding or locale. */
 const TEMPLATE_DIFFERS = '22023';
 /** Whether Idunn may end a session of `pg_stat_activity`. */
-const MAY_END = `(pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')
+export const MAY_END = `(pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')
   AND usesysid NOT IN (SELECT oid FROM pg_roles WHERE rolsuper))`;
 
 export const sideDatabaseOf = (state: StateContract, side: Side, restore: string): string =>

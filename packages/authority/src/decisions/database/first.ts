@@ -1,0 +1,21 @@
+import { refusal } from '@idunn/kernel';
+import type { Plan } from '@idunn/release';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { deadlineMs, nextLookMs } from '../steps/deadline.ts';
+import { wait } from '../steps/decision.ts';
+import type { DeployEvidence } from '../steps/evidence.ts';
+import { type Fallible, fail } from '../steps/steps.ts';
+
+/** A service that has served without a PostgreSQL store may have its data elsewhere. It starts empty only if asked. */
+export function* passFirstDatabase(tx: TransactionRecord, e: DeployEvidence, { state, target }: Plan): Fallible {
+  if (state?.postgres === undefined || (tx.request.kind === 'up' && tx.request.newState === true)) return;
+  if (e.rows.kind === 'unknown') {
+    const untilMs = deadlineMs(tx, 'planned', null);
+    yield wait(`the database of ${target}: ${e.rows.because}`, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
+  }
+  if (e.rows.kind === 'seen' && Object.values(e.rows.value).some(({ epoch }) => epoch > 0)) return;
+  const remedy =
+    `To bring its data, run idunn down ${target}, dump the old database with pg_dump -Fc, and run ` +
+    `idunn restore ${target} --from FILE && idunn up ${target}. To start empty, run idunn up ${target} --new-state.`;
+  yield fail(refusal('postgres-empty', `${target} would now start on a new, empty database.`, { remedy }));
+}
