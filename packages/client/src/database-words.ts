@@ -12,9 +12,11 @@ export function writersText({
   return `one version writes at a time${hasFiles ? ', because it also keeps files' : ''}; a deployment pauses it`;
 }
 
-/** Whether a deployment takes a backup before its migration. */
-export const backupText = (state?: PlanAnswer['state']): string =>
-  state?.postgres === undefined || state.postgres.backupOnDeploy ? 'a backup' : 'a backup if it changes a copy';
+/** Whether a deployment takes a backup before its migration. One that changes the schema's name always does. */
+export const backupText = (state: PlanAnswer['state'] | undefined, keepsSchema: boolean): string =>
+  state?.postgres === undefined || state.postgres.backupOnDeploy || !keepsSchema
+    ? 'a backup'
+    : 'a backup if it changes a copy';
 
 const SHOWN = 4;
 

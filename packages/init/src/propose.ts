@@ -99,6 +99,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const { releaseCommand, ...released } = guessReleaseCommand(facts, release, stores.length > 0 || postgres !== null);
   guesses.push(...further.guesses, ...released.guesses);
   doubts.push(...further.doubts, ...released.doubts);
+  if (postgres !== null && release !== null && releaseCommand === undefined) doubts.push(NO_TABLES);
   const forking = forks(facts);
   const several = launch.several ?? (forking === null ? null : `${forking} may start others`);
   const singleProcess = !facts.controlGroups && several === null;
@@ -138,6 +139,12 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   return answered(withWholeWorkspace(facts, withDatabase(proposal, postgres, wishes)));
 }
 
+const NO_TABLES: Doubt = {
+  what: 'without that release command, nothing creates the tables in its new database',
+  remedy:
+    'Run idunn setup, and then idunn init --overwrite. Or put the command before the start, as A && B: Idunn ' +
+    'rehearses that on a copy too.',
+};
 const PLACES = /^(?:port|host|state-)/;
 const LENIENT = 'it counts as healthy while / answers, even with a redirect or 404';
 const NO_STORE = /^no state was found|no store for them was found$/;

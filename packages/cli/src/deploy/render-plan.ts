@@ -213,8 +213,11 @@ function transitionRows({ transition, state }: PlanAnswer): [string, string][] {
     const words = run === null || run.args.length === 0 ? '' : ` with ${run.args.map(wordOf).join(' ')}`;
     const how = run === null ? 'the service itself' : `${programOf(run)}${words}, for at most ${duration(timeoutMs)}`;
     if (isStanding && transition.releaseCommand === true)
-      return ['release command', `${backupText(state)}, then ${how}`];
-    return ['migration', `${when}: ${backupText(state)}, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`];
+      return ['release command', `${backupText(state, true)}, then ${how}`];
+    return [
+      'migration',
+      `${when}: ${backupText(state, isStanding)}, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`,
+    ];
   });
   return kind === 'fresh-root' ? [...rows, ['fresh root', 'a state of another schema is set aside']] : rows;
 }
@@ -231,9 +234,11 @@ export function stateChangeRows(
   const { kind, from, to, migrations } = migration;
   if (kind === 'fresh-root') return [['this time', `the state of ${from} is set aside; ${to} begins empty`]];
   const isCommand = transition?.releaseCommand === true && from === to && migrations.length === 1;
-  if (isCommand) return [['this time', `${backupText(state)}, then the release command`]];
+  if (isCommand) return [['this time', `${backupText(state, true)}, then the release command`]];
   const schemas = from === to ? `on ${to}` : `from ${from} to ${to}`;
-  return [['this time', `${backupText(state)}, then ${plural(migrations.length, 'migration')} ${schemas}`]];
+  return [
+    ['this time', `${backupText(state, from === to)}, then ${plural(migrations.length, 'migration')} ${schemas}`],
+  ];
 }
 
 function companionOf(companion: NonNullable<PlanAnswer['launch']['companions']>[number]): string {

@@ -7,7 +7,7 @@ import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
 import { EXIT } from '../exit.ts';
 import type { FollowOptions } from '../follow/follow.ts';
-import { keptDatabases, type Leftover, renderLeftovers } from '../removal/render.ts';
+import { keptOnServer, type Leftover, renderLeftovers } from '../removal/render.ts';
 import { confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
 
@@ -96,12 +96,12 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
     });
   }
   const targets = status.targets.map(({ target }) => target).filter((target) => target !== OBSERVER);
-  const databases: string[] = [];
+  const databases: string[][] = [];
   const kept: Leftover[] = [{ what: 'fleet-files', path: located.directory }];
   for (const target of targets) {
     const removal = await client.removal(target, { deleteState: false });
     if (!removal.ok) return refuse(environment, json, removal.refusal);
-    databases.push(...keptDatabases(removal.value));
+    databases.push(...keptOnServer(removal.value));
     kept.push(...removal.value.leaves.filter(({ what }) => OUTLASTING.has(what)));
   }
   const details = [`Targets: ${targets.join(', ') || 'none'}`, ...renderLeftovers('It leaves:', kept, databases)];

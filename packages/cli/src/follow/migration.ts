@@ -33,12 +33,11 @@ export function migrationOutcome(event: OutcomeEvent, hasRun: boolean = false): 
   return [...(migration ? stateLines(migration, event) : []), ...(hasRun && isUndone ? [UNMANAGED_DATA] : [])];
 }
 
-/** After a failure without a restore, the refusal says what the database keeps. */
+/** After a failure, the refusal says whether the backup was restored. */
 function databaseLines(migration: Migration): string[] {
-  const { step, backup } = migration;
+  const { backup } = migration;
   const rows = [...findingRows(migration), ...(backup === null ? [] : [['backup', backup] as const])];
-  const lines = rows.map(([label, text]) => `  ${label.padEnd(13)}${text}`);
-  return step === 'restored' && backup !== null ? [...lines, 'The database is restored from that backup.'] : lines;
+  return rows.map(([label, text]) => `  ${label.padEnd(13)}${text}`);
 }
 
 function stateLines(migration: Migration, { outcome }: OutcomeEvent): string[] {

@@ -167,5 +167,5 @@ test('a PostgreSQL deployment says what the copy showed, and what a failure left
   assert.match(await shown({ changesState: false }, { backup: null }), /changed nothing on a copy of the database$/);
   const failed = { outcome: 'aborted', refusal: FAILED };
   assert.doesNotMatch(await shown({}, { overlap: true, step: 'backed-up' }, failed), /restored|touched/);
-  assert.match(await shown({}, { step: 'restored' }, failed), /restored from that backup/);
+  assert.doesNotMatch(await shown({}, { step: 'restored' }, failed), /restored/);
 });

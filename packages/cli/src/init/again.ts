@@ -21,12 +21,19 @@ export const textAt = (path: string): Promise<string | null> =>
     ({ code }: NodeJS.ErrnoException) => (code === 'ENOENT' || code === 'ENOTDIR' ? null : ''),
   );
 
+/** A binding may hold a password as plain text: in a URL, as a parameter, or as a variable's whole value. */
+const withoutPasswords = (line: string): string =>
+  line
+    .replace(/(:\/\/[^\s:/]*:)\S+@/g, '$1***@')
+    .replace(/(password=)[^\s&;"]+/gi, '$1***')
+    .replace(/^(\w*PASS(?:WORD|WD)?\s*=\s*(?:\{\s*text\s*=\s*)?)(["'])(?!\{state-).*\2/, '$1"***"');
+
 export function changedLines(before: string, after: string): readonly string[] {
   const all = diff(before.trimEnd().split('\n'), after.trimEnd().split('\n'));
   const isShown = (at: number): boolean =>
     all.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1).some(([change]) => change !== 0);
   const lines = all.flatMap(([change, line], at) => {
-    if (isShown(at)) return [`${SIGNS[change]} ${line}`];
+    if (isShown(at)) return [`${SIGNS[change]} ${withoutPasswords(line)}`];
     return at > 0 && isShown(at - 1) ? ['…'] : [];
   });
   return lines.at(-1) === '…' ? lines.slice(0, -1) : lines;

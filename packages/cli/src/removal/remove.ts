@@ -9,7 +9,7 @@ import { EXIT } from '../exit.ts';
 import { run } from '../follow/submit.ts';
 import { confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { keptDatabases, renderLeftovers, renderRemoval } from './render.ts';
+import { keptOnServer, renderLeftovers, renderRemoval } from './render.ts';
 
 export interface RemoveOptions extends OperationOptions {
   readonly confirm?: string;
@@ -51,7 +51,7 @@ export async function remove(environment: Environment, target: string, options: 
   const head = code === EXIT.done ? 'The removal left:' : 'The removal will leave:';
   const isTaken = code === EXIT.done || code === EXIT.going;
   if (!json && isTaken)
-    printLines(environment.out, renderLeftovers(head, removal.value.leaves, keptDatabases(removal.value)));
+    printLines(environment.out, renderLeftovers(head, removal.value.leaves, keptOnServer(removal.value)));
   return code;
 }
 

@@ -23,17 +23,17 @@ const WORDS: Readonly<Record<Leftover['what'], string>> = {
 export const renderLeftovers = (
   head: string,
   leaves: readonly Leftover[],
-  databases: readonly string[] = [],
-): string[] => [
-  head,
-  ...table([
-    ...databases.map((name) => [indented(name), 'the PostgreSQL database']),
-    ...leaves.map(({ what, path }) => [indented(path), WORDS[what]]),
-  ]),
-];
+  onServer: readonly string[][] = [],
+): string[] => [head, ...table([...onServer, ...leaves.map(({ what, path }) => [indented(path), WORDS[what]])])];
 
-export const keptDatabases = ({ database, deleteState }: Removal): readonly string[] =>
-  database === undefined || deleteState ? [] : [database];
+/** What stays on a PostgreSQL server. Idunn's role cannot drop itself. */
+export function keptOnServer({ database, deleteState }: Removal): string[][] {
+  if (database === undefined) return [];
+  return [
+    ...(deleteState ? [] : [[indented(database), 'the PostgreSQL database']]),
+    [indented(`idunn_${database}`), 'Idunn’s own PostgreSQL role and database, if idunn postgres setup created them'],
+  ];
+}
 
 /** The text that the user confirms. */
 export function renderRemoval(removal: Removal): string[] {
@@ -43,7 +43,7 @@ export function renderRemoval(removal: Removal): string[] {
   return [
     `This stops ${target}, and deletes its route, releases, caches, logs, keys, stored secrets and records.`,
     ...state,
-    ...renderLeftovers('It leaves:', removal.leaves, keptDatabases(removal)),
+    ...renderLeftovers('It leaves:', removal.leaves, keptOnServer(removal)),
   ];
 }
 

@@ -70,17 +70,18 @@ test('a cut that opens while a backup looks at its state stops that backup', asy
   assert.match(taken.ok ? '' : taken.refusal.reason, /half migrated/);
 });
 
-test('further attempts of a failed migration never displace the backup from before it', async (t) => {
+test('later deployments never displace the backup from before a failed or a breaking migration', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'idunn-k-'));
   t.after(() => rmSync(directory, { recursive: true }));
-  const backups = ['third', 'second', 'first'].map((name) => {
+  const backups = ['third', 'second', 'first', 'break'].map((name) => {
     writeFileSync(join(directory, name), '');
     return { file: join(directory, name), bytes: 0, manifest: { target: 'app', kind: 'deployment' } } as BackupFile;
   });
+  const beforeBreak = { backup: join(directory, 'break') };
   const cut = { whole: false, backup: join(directory, 'first') };
   const context = {
     fleet,
-    store: { get: async () => ({ value: { cut } }), commit: async () => {} },
+    store: { get: async () => ({ value: { cut, beforeBreak } }), commit: async () => {} },
     machines,
     machine: { clock: { wallMs: () => 0 } },
   };
@@ -90,7 +91,7 @@ test('further attempts of a failed migration never displace the backup from befo
   t.mock.method(keeper, 'servedPlan', async () => null);
   const grant = { plan: { target: 'app' }, keepsSchema: true } as MigrationGrant;
   await keeper.pruneAfter(grant, { file: join(directory, 'third'), digest: '' });
-  assert.deepEqual(readdirSync(directory).toSorted(), ['first', 'third']);
+  assert.deepEqual(readdirSync(directory).toSorted(), ['break', 'first', 'third']);
 });
 
 test('I6: the backup of a deployment is recorded once, before the engine hears of it', async (t) => {

@@ -167,8 +167,10 @@ export class BackupKeeper {
   async pruneAfter({ plan: { target }, keepsSchema }: MigrationGrant, taken: MigrationBackup): Promise<void> {
     if (!keepsSchema) return;
     // After a failed migration, each retry backs up a half-migrated state. Only the backup in `cut` can undo it.
-    const cut = (await readRecord(this.#context.store, 'target', target))?.cut;
-    await this.prune(target, this.settingsOf(target), taken.file, 'deployment', cut?.backup ? [cut.backup] : []);
+    // The one in `beforeBreak` is the way back across the last breaking change.
+    const record = await readRecord(this.#context.store, 'target', target);
+    const kept = [record?.cut, record?.beforeBreak].flatMap((one) => one?.backup ?? []);
+    await this.prune(target, this.settingsOf(target), taken.file, 'deployment', kept);
   }
 
   /** The backups are on the machine that served the target last, or else on that of its binding. */

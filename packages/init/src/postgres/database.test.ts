@@ -73,3 +73,9 @@ test('--postgres says so if the framework’s settings name another database', (
   const files = node('drizzle-kit', URL, { ...DRIZZLE, 'drizzle.config.ts': `dialect: 'mysql', url: ${URL}` });
   assert.match(doubtsOf(proposedFor(files, { postgres: true })), /gets no PostgreSQL store/);
 });
+
+test('without control groups, init says that nothing creates the tables', () => {
+  const doubts = (controlGroups: boolean) => doubtsOf(proposedFor(node('knex pg', '', KNEX), {}, { controlGroups }));
+  assert.match(doubts(false), /nothing creates the tables/);
+  assert.doesNotMatch(doubts(true), /tables/);
+});

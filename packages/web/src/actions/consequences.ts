@@ -36,7 +36,8 @@ export function stateChanges({ transition, stateChange, state }: PlanAnswer): St
     if (one === undefined) return [];
     const step =
       place === transition.everyRelease ? 'As for every new release' : `${one.from.join(' or ')} → ${one.to}`;
-    const how = `${backupText(state)}, then ${one.run === null ? 'the service migrates by itself' : 'its command'}`;
+    const backup = backupText(state, from === to);
+    const how = `${backup}, then ${one.run === null ? 'the service migrates by itself' : 'its command'}`;
     return { text: `${step}: ${how}.`, isIrreversible: !one.reversible };
   });
 }
