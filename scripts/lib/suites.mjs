@@ -182,7 +182,7 @@ export const SUITES = [
     name: 'postgres',
     tier: 'all',
     tests: [
-      { folder: 'tests/postgres', job: 'file' },
+      { folder: 'tests/postgres', job: 'file', built: true },
       { folder: DRIVERS, job: 'file', built: true, only: DATABASE_COPIES },
     ],
   },
