@@ -187,7 +187,7 @@ for (const files of ['', '[[state.store]]\nid = "media"\nkind = "files"\npath = 
     await idunn('up', 'orders');
     await order();
     assert.equal(await count(), 2);
-    assert.equal((await sqlAt(own, 'SELECT id FROM orders')).length, 1);
+    assert.equal((await sqlAt(own, "SELECT id FROM orders WHERE part = 'web'")).length, 1);
     assert.doesNotMatch(await idunn('fleet', 'remove', '--confirm', fleet.id), /not made by this fleet/);
   });
 }

@@ -8,7 +8,6 @@ import { observerAway } from '../checks/receipt.ts';
 import { checkFiles } from '../checks/release-files.ts';
 import { readRows } from '../checks/rows.ts';
 import { handoverStandsAlone } from '../checks/strategy.ts';
-import { isOvertaken } from '../migration/rows.ts';
 import { isExpired } from '../operator/withdrawing.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { isPast, nextLookMs, overdue } from '../steps/deadline.ts';
@@ -32,9 +31,9 @@ export function* checkLeaseRow(h: HandoverContext): Steps {
   const how = left === null ? '' : ', which goes on once its process was ended and is seen gone';
   const place = postgresState(h.plan) === null ? (h.plan.state?.root ?? 'the state root') : 'PostgreSQL';
   const remedy =
-    `Idunn's records are older than the database. Run idunn up ${h.tx.target}, which keeps the data as it is. ` +
+    `Idunn's records may be older than the database. Run idunn up ${h.tx.target}, which keeps the data as it is. ` +
     'If that activation still runs, first stop it with idunn takeover.';
-  const isOutdated = h.tx.migration?.database !== undefined && isOvertaken(h);
+  const isOutdated = h.tx.migration?.database !== undefined && e.rows.kind === 'seen' && left === null;
   const why = refusal(incident, `${place}: ${progress.detail}${how}.`, isOutdated ? { remedy } : {});
   if (isPast(e, untilMs)) yield decideBy(abandon(h, why, true));
   yield wait(`the lease row in ${why.reason}`, why.remedy, { untilMs, wakeAtMs: nextLookMs(e), incident });
