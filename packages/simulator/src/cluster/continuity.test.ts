@@ -91,3 +91,12 @@ test('K2: a deleted Service comes back, but older records take no traffic from a
   await at.sim.pass(5_000);
   assert.deepEqual([at.served(), at.incidents()], ['good/2 x3', ['unrecorded-process']]);
 });
+
+test('K4: a job whose pod does not end opens an incident, and is not started beside it', async () => {
+  const job = { cron: '* * * * *', takesMs: 600_000, overlap: 'skip', timeoutMs: 70_000 } as const;
+  const at = await serving({ ...WEB, job });
+  await at.sim.pass(61_000);
+  (at.first().process.job ?? assert.fail('no run')).finish = () => undefined;
+  await at.sim.pass(140_000);
+  assert.deepEqual([at.incidents(), at.world.jobRuns.length], [['job-failed'], 1]);
+});

@@ -16,7 +16,7 @@ const routesAtOnce: typeof decide = (tx, e) => {
   } = state;
   const members = [{ incarnation, activation: id, backend: { host: '127.0.0.1', port: 1 } }];
   const answer = e.answers[`stage-route ${id}`]?.outcome;
-  if (answer?.ok !== true) return { kind: 'act', effect: { kind: 'stage-route', plan, members } };
+  if (!answer?.ok) return { kind: 'act', effect: { kind: 'stage-route', plan, members } };
   const staged = answer.value as { stage: string; generation: number };
   return e.answers[`publish-route ${staged.stage}`] ? next : { kind: 'act', effect: { kind: 'publish-route', staged } };
 };

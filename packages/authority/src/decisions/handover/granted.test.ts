@@ -20,6 +20,7 @@ import {
 import { decide } from '../decide.ts';
 import { type Effect, effectKey } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
+import { IN_CLUSTER } from '../testing/pods.ts';
 import { observeRoute } from './granted.ts';
 import { decideHandover } from './handover.ts';
 import { handoverContext } from './progress.ts';
@@ -193,4 +194,14 @@ test('an answer that the probe accepts at the same path shows that the route ser
   assert.ok(!isServed(302, '/other'));
   assert.ok(!isServed(404, '/version'));
   assert.ok(!isServed(503, '/version'));
+});
+
+test('in a cluster, the endpoints alone show that an h2c service is routed', () => {
+  assert.ok(NEW.plan.route !== null && HANDOVER.phase === 'incumbent-fenced');
+  const plan = { ...NEW.plan, route: { ...NEW.plan.route, serviceProtocol: 'h2c' as const } };
+  const h = { ...handoverContext(transaction(HANDOVER), evidence(IN_CLUSTER), HANDOVER, HANDOVER.passage), plan };
+  const effect = { kind: 'observe-route', route: plan.route.name, path: null } as const;
+  assert.deepEqual(observeRoute(h).next().value, { kind: 'act', effect });
+  const answers = answered([effect, { incarnation: NEW.subject.incarnation, status: null, body: null }]);
+  assert.ok(observeRoute({ ...h, e: { ...h.e, answers } }).next().done);
 });

@@ -134,7 +134,9 @@ function wasNotPublished({ e, handover }: HandoverContext, publication: EffectOf
 export function* observeRoute({ e, plan, handover, untilMs }: HandoverContext): Steps {
   const { route, health } = plan;
   if (route === null) return;
-  const path = route.protocol === 'tcp' ? null : (health.path ?? '/');
+  // A cluster's API server passes on only HTTP/1.1.
+  const isStream = route.protocol === 'tcp' || (can(e).runsPods === true && route.serviceProtocol === 'h2c');
+  const path = isStream ? null : (health.path ?? '/');
   const host = health.kind === 'attended' && health.probe.kind === 'http' ? health.probe.headers?.['host'] : undefined;
   const effect = { kind: 'observe-route', route: route.name, path, ...(host === undefined ? {} : { host }) } as const;
   const what = 'the proxy to be seen serving the new member';
@@ -142,17 +144,13 @@ export function* observeRoute({ e, plan, handover, untilMs }: HandoverContext): 
   const reached = can(e).identifiesMember
     ? incarnation === handover.successor.subject.incarnation
     : incarnation !== null;
-  if (reached && isGood(plan, status)) return;
+  if (reached && (isStream || isGood(plan, status))) return;
   const answered = `it answered ${status ?? 'nothing'} from ${incarnation ?? 'nobody'}`;
   yield repeat(e, effect, { what: `${what}: ${answered}`, untilMs });
 }
 
-/**
- * What counts as served: a TCP connection, a successful response, or any response if the health contract defines no
- * request.
- */
-function isGood({ route, health }: Plan, status: number | null): boolean {
-  if (route?.protocol === 'tcp') return true;
+/** What counts as served: a successful response, or any response if the health contract defines no request. */
+function isGood({ health }: Plan, status: number | null): boolean {
   if (status === null) return false;
   if (health.path === null) return true;
   const probe = health.kind === 'attended' ? health.probe : null;

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seen } from '@idunn/kernel';
-import { NEW, NOW, rows } from '../../testing/samples.ts';
+import { laterBy, NEW, NOW, rows } from '../../testing/samples.ts';
 import { effectOf, present, serving, step } from '../testing/handover.ts';
+import { IN_CLUSTER } from '../testing/pods.ts';
 
 test('I6: once an intent exists the row says where it stands, whatever phase is recorded', () => {
   assert.equal(effectOf({ rows: seen(rows(5, 'act-new')) }), 'open-channel');
@@ -24,4 +25,9 @@ test('F5: a phase of the handover has its own span from when it was seen to begi
   assert.equal(until({ 'write-lease-granted': begun }), begun + readyMs);
   assert.equal(until({ 'write-lease-granted': begun, 'route-observed': begun + 50 }), begun + 50 + routeMs);
   assert.ok((until({}) ?? 0) > begun + readyMs, 'another engine saw it begin');
+});
+
+test('K5: a fence in a cluster outlasts a stop that has waited for a silent node', () => {
+  const late = { rows: seen(rows(4, 'act-old')), now: laterBy(NEW.plan.deadlines.handoverMs + 1) };
+  assert.deepEqual([effectOf(late), effectOf({ ...late, ...IN_CLUSTER })], ['autopsy', 'hold-route']);
 });

@@ -11,7 +11,7 @@ import { limitMs } from '../migration/choose.ts';
 import { isExpired } from '../operator/withdrawing.ts';
 import { deadlineMs } from '../steps/deadline.ts';
 import { type Persist, persist } from '../steps/decision.ts';
-import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
+import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 
 /** Context for every step of a handover. */
 export interface HandoverContext {
@@ -70,12 +70,16 @@ function handoverDeadlineMs(h: Omit<HandoverContext, 'untilMs'>): number | null 
   const enteredMs = e.marks.reached[phase];
   const migration = fencedMigration(tx);
   const migratingMs = granted && migration !== undefined ? limitMs(plan, migration, 'start') : 0;
-  const capMs = spanMs + launchMs + migratingMs + companionsMs(h);
+  const capMs = spanMs + launchMs + migratingMs + companionsMs(h) + podsEndMs(h);
   if (own === undefined || enteredMs === undefined || handover.relaunches > 0 || e.machine) return capMs;
   const startingMs = phase === 'write-lease-granted' ? migratingMs : granted ? 0 : launchMs;
   const withCompanionsMs = !granted || phase === 'route-observed' ? companionsMs(h) : 0;
   return Math.min(capMs, enteredMs + plan.deadlines[own] + startingMs + withCompanionsMs);
 }
+
+/** Time added to a fence in a cluster, where each stop waits for a node that may just have gone silent (K5). */
+export const podsEndMs = ({ e, plan }: Pick<HandoverContext, 'e' | 'plan'>): number =>
+  can(e).runsPods && plan.state !== null ? plan.deadlines.startMs : 0;
 
 /** Time added to a deadline for old companions and jobs to exit, and for new companions to settle. */
 function companionsMs({ e, handover, plan: { launch, deadlines } }: Omit<HandoverContext, 'untilMs'>): number {

@@ -4,7 +4,7 @@ import { lastServed } from '../../records/target.ts';
 import { passPermit } from '../checks/permit.ts';
 import { stopCompanions } from '../handover/companions.ts';
 import { stopPredecessors } from '../handover/fence.ts';
-import type { HandoverContext } from '../handover/progress.ts';
+import { type HandoverContext, podsEndMs } from '../handover/progress.ts';
 import { holdRoute, keepHolding } from '../handover/route-hold.ts';
 import { expiredBy } from '../operator/withdrawing.ts';
 import { isPast, outOfTime, overdue } from '../steps/deadline.ts';
@@ -73,7 +73,8 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
 function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Persist> {
   const { tx, e, plan, progress } = h;
   if (!isVacant(h)) {
-    const fenceMs = tx.clock.startedAt.monotonicMs + plan.deadlines.handoverMs + 2 * plan.deadlines.stopMs;
+    const fenceMs =
+      tx.clock.startedAt.monotonicMs + plan.deadlines.handoverMs + 2 * plan.deadlines.stopMs + podsEndMs(h);
     const fencing = { ...h, untilMs: fenceMs };
     const late = refusal('fence-not-proven', 'The incumbent was not fenced by the deadline.');
     if (isPast(e, fenceMs)) yield fail(overdue(late, plan, 'handoverMs'));

@@ -104,7 +104,13 @@ export class JobRunner {
   /** A target that is down reports no failing job, because no run could clear the failure. */
   #causes(states: readonly JobState[]): ReadonlyMap<IncidentCode, string> {
     const isUp = (this.#actor.record?.value.admitted ?? null) !== null;
-    const failures = isUp ? states.flatMap(({ failure }) => failure ?? []) : [];
+    // A run on a lost node does not end, and blocks every later one (K4).
+    const isInCluster = this.#core.machines?.of(this.#actor.target)?.evidence.isCluster === true;
+    const failureOf = ({ job, running, failure }: JobState): string | null =>
+      isInCluster && running?.stopping === 'timed-out'
+        ? `job ${job} has passed its time limit, and runs again only once its node confirms that its pod has ended`
+        : failure;
+    const failures = isUp ? states.flatMap((state) => failureOf(state) ?? []) : [];
     return new Map(failures.length === 0 ? [] : [['job-failed', failures.join('; ')]]);
   }
 

@@ -96,7 +96,7 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
       cluster.onChange((kind, { metadata }) => {
         if (kind !== 'services') return;
         const served = servedBy(cluster, metadata.name);
-        // The engine then reads its routes again, and mends one that somebody deleted or edited.
+        // The engine then reads its routes again. It restores a deleted one, and reports an edited one.
         if (served === null || served.state.amiss !== undefined) listener({ kind: 'link', state: 'up' });
       });
     },
