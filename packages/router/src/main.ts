@@ -4,6 +4,7 @@ import { type Outcome, ok, type Refusal, refusal, refused, systemClock, systemTi
 import { accessDirectory } from './access/format.ts';
 import { type Ask, PROTOCOL } from './control/protocol.ts';
 import { listenForControl } from './control/server.ts';
+import { serveGivenRoute } from './given-route.ts';
 import { fileLog, type Log } from './log.ts';
 import { Router } from './router.ts';
 import { takeLock, takeLockAgain } from './state/lock.ts';
@@ -25,6 +26,8 @@ const { values } = parseArgs({
     log: { type: 'string' },
     'log-bytes': { type: 'string', default: '4194304' },
     build: { type: 'string', default: 'unknown' },
+    /** Serve this route from the start, as one of several routers behind a Kubernetes Service. */
+    route: { type: 'string' },
     /** Report on descriptor 3 once the router is serving. */
     notify: { type: 'boolean', default: false },
     /** Take over from the parent router, through the IPC channel. */
@@ -83,6 +86,8 @@ async function run(log: Log): Promise<Outcome<'serving'>> {
   });
   if (!opened.ok) return opened;
   const router = opened.value;
+  const given = values.route === undefined ? null : await serveGivenRoute(router, stateFile, values.route);
+  if (given?.ok === false) return given;
   const hello = { program: 'idunn-router', protocol: PROTOCOL, fleet, pid: process.pid, build: options.build } as const;
   const gate = new Gate();
   let state: 'serving' | 'succeeding' | 'stopping' = 'serving';
@@ -99,7 +104,8 @@ async function run(log: Log): Promise<Outcome<'serving'>> {
   const stop = (): void => {
     if (state !== 'serving') return;
     state = 'stopping';
-    end('write');
+    // Behind a Service others take the new connections, as a successor does. So each client first gets its answer.
+    end(given === null ? 'write' : 'leave');
   };
   const succeed = async ({ program, build }: Ask<'succeed'>): Promise<Outcome<'succeeded'>> => {
     if (state !== 'serving') return refused(refusal('router-busy', 'The router is being replaced or stopped already.'));

@@ -1,11 +1,9 @@
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { exists } from '@idunn/install/system';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { ownInstallation } from '@idunn/kernel/helper';
+import { ownBundles, ownInstallation } from '@idunn/kernel/helper';
 
 /** Files that the owner may have put there before the first write, or that an interrupted write left. */
 const EXPECTED = /^(?:agent\.toml|native|builds)$/;
@@ -26,7 +24,7 @@ export async function writeAgentFolder(folder: string): Promise<Outcome<WrittenA
   if (!names.includes('start.cjs') && !names.every((name) => EXPECTED.test(name))) {
     return refused(refusal('agent-folder-occupied', `${folder} holds other files, and is no agent’s folder.`));
   }
-  const from = await bundles();
+  const from = await ownBundles();
   const listed = JSON.parse(await readFile(join(from, 'agent/files.json'), 'utf8')) as readonly string[];
   const files = await Promise.all(listed.map(async (name) => ({ name, bytes: await readFile(join(from, name)) })));
   const hash = createHash('sha256');
@@ -47,13 +45,4 @@ async function place(path: string, bytes: Buffer): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o755 });
   await writeFile(`${path}.next`, bytes, { mode: 0o644 });
   await rename(`${path}.next`, path);
-}
-
-/** In a clone, the bundles are built on demand. */
-async function bundles(): Promise<string> {
-  const { kind, root } = ownInstallation();
-  if (kind !== 'clone') return kind === 'package' ? join(root, 'dist') : root;
-  const directory = join(root, 'node_modules/.cache/agent');
-  await promisify(execFile)(process.execPath, [join(root, 'scripts/bundle-agent.mjs'), directory]);
-  return directory;
 }

@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type { Code } from '../catalogue/index.ts';
 import type { Timers } from '../clock.ts';
 import { connectPrivately } from '../ownership/pipe.ts';
@@ -53,6 +53,8 @@ type Reply =
 
 export interface LinkOptions<P extends HelperProtocol> extends HelperName {
   readonly controlSocket: string;
+  /** Reaches a socket that is not on this machine, or says why it cannot. */
+  readonly dial?: (controlSocket: string) => Promise<Duplex | string>;
   readonly greeting: P['asks']['hello'];
   readonly timers: Timers;
   readonly state: (state: 'up' | 'down') => void;
@@ -72,7 +74,7 @@ const SILENCE_MS = { before: 5_000, after: 10_000 } as const;
 export class ControlLink<P extends HelperProtocol> {
   readonly #options: LinkOptions<P>;
   readonly #pending = new Map<number, Pending>();
-  #socket: Socket | null = null;
+  #socket: Duplex | null = null;
   #hello: P['answers']['hello'] | null = null;
   #nextId = 1;
   #cancelGreeting: (() => void) | null = null;
@@ -96,7 +98,7 @@ export class ControlLink<P extends HelperProtocol> {
   async connect(): Promise<Outcome<P['answers']['hello']>> {
     if (this.#hello !== null) return ok(this.#hello);
     this.#isMute = false;
-    const socket = await connectPrivately(this.#options.controlSocket);
+    const socket = await (this.#options.dial ?? connectPrivately)(this.#options.controlSocket);
     if (typeof socket === 'string') return outcomeOf<never>(unreached(socket), this.#options);
     this.#socket = socket;
     socket.on('error', () => undefined); // `close` follows.
@@ -125,7 +127,7 @@ export class ControlLink<P extends HelperProtocol> {
     this.#socket?.destroy();
   }
 
-  #ask<T>(socket: Socket, op: string, ask: object, withinMs: number): Promise<HelperAnswer<T>> {
+  #ask<T>(socket: Duplex, op: string, ask: object, withinMs: number): Promise<HelperAnswer<T>> {
     const id = this.#nextId++;
     return new Promise((resolve) => {
       const withdraw = this.#options.timers.after(withinMs, () => {
@@ -141,11 +143,11 @@ export class ControlLink<P extends HelperProtocol> {
     });
   }
 
-  #greetAgain(socket: Socket): void {
+  #greetAgain(socket: Duplex): void {
     this.#cancelGreeting = this.#options.timers.after(SILENCE_MS.before, () => void this.#greet(socket));
   }
 
-  async #greet(socket: Socket): Promise<void> {
+  async #greet(socket: Duplex): Promise<void> {
     const answer = await this.#ask(socket, 'hello', this.#options.greeting, SILENCE_MS.after);
     if (this.#socket !== socket) return;
     this.#isMute = answer.kind === 'lost';
@@ -165,7 +167,7 @@ export class ControlLink<P extends HelperProtocol> {
     else pending?.settle({ kind: 'refused', refusal: message.refusal });
   }
 
-  #closed(socket: Socket): void {
+  #closed(socket: Duplex): void {
     if (this.#socket !== socket) return;
     const wasUp = this.#hello !== null;
     this.#cancelGreeting?.();

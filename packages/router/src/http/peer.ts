@@ -3,6 +3,8 @@ import { copyOf } from './grammar.ts';
 export interface Proxies {
   /** Whether the route for this host and target trusts the forwarding headers from this address. */
   isProxy(address: string, host: string, target: string): boolean;
+  /** Whether the service must not notice the router. Such a route is alone on its listener. */
+  isTransparent?(): boolean;
 }
 
 /** Builds the headers that describe the client to a service. */
@@ -15,6 +17,7 @@ export class Peer {
   readonly #localPort: number;
   readonly #version: '1.1' | '2';
   readonly #proxies: Proxies;
+  readonly #isTransparent: boolean;
   #host: string | null = null;
   #lines = '';
 
@@ -30,10 +33,12 @@ export class Peer {
     this.#localPort = localPort;
     this.#version = version;
     this.#proxies = proxies;
+    this.#isTransparent = proxies.isTransparent?.() === true;
   }
 
   /** `Forwarded` (RFC 7239), its `X-` forms and `Via` (RFC 9110, 7.6.3). `claimed`: those that the peer sent. */
   forwardedLines(host: string, target: string, claimed: ReadonlyMap<string, string> | null): string {
+    if (this.#isTransparent) return this.#asClaimed(claimed);
     if (claimed !== null && this.#proxies.isProxy(this.#address, host, target)) return this.#build(host, claimed);
     // A connection almost always asks for one host.
     if (host !== this.#host) {
@@ -41,6 +46,13 @@ export class Peer {
       this.#lines = copyOf(this.#build(host, null));
     }
     return this.#lines;
+  }
+
+  /** A share reads the client from `X-Forwarded-For`, so that header is always there. */
+  #asClaimed(claimed: ReadonlyMap<string, string> | null): string {
+    const others = [...(claimed ?? [])].filter(([name]) => name !== 'x-forwarded-for');
+    const client = `X-Forwarded-For: ${claimed?.get('x-forwarded-for') ?? this.#address}\r\n`;
+    return others.map(([name, value]) => `${name}: ${value}\r\n`).join('') + client;
   }
 
   #build(host: string, claimed: ReadonlyMap<string, string> | null): string {

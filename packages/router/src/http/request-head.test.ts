@@ -69,3 +69,10 @@ test('a body is framed anew: chunked, by its length, or none', () => {
   assert.equal(headersFor([], '::1', 'POST')['content-length'], '0');
   assert.equal(headersFor(['transfer-encoding', 'chunked'], '::1', 'POST')['transfer-encoding'], 'chunked');
 });
+
+test('a transparent router passes forwarding headers as they came', () => {
+  const peer = new Peer('10.0.0.1', 'http', 8080, { isProxy: () => false, isTransparent: () => true });
+  const claimed = new Map(Object.entries({ 'x-forwarded-for': '192.0.2.7', 'x-forwarded-proto': 'https' }));
+  assert.equal(peer.forwardedLines('a', '/', claimed), 'x-forwarded-proto: https\r\nX-Forwarded-For: 192.0.2.7\r\n');
+  assert.equal(peer.forwardedLines('a', '/', null), 'X-Forwarded-For: 10.0.0.1\r\n');
+});

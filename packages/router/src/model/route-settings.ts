@@ -11,6 +11,8 @@ const schema = z.object({
   /** The service's own pages, as their bytes. */
   pages: z.object({ 502: page, 503: page, 504: page, maintenance: page }).exactOptional(),
   accessLog: z.literal(false).exactOptional(),
+  /** Forwarding headers pass as they came, from any peer. */
+  transparent: z.literal(true).exactOptional(),
 });
 
 /**

@@ -91,6 +91,7 @@ export class HttpListener {
     return {
       dispatch: (client, head) => this.#dispatch(client, head, named(head.host), tlsName),
       isProxy: (address, asked, target) => this.#names.pathsOf(named(asked))?.routeOf(target)?.trusts(address) === true,
+      isTransparent: () => this.#names.first?.isTransparent === true,
       dateLine: () => this.#connections.dateLine(),
       faulted: this.#surroundings.faulted,
     };

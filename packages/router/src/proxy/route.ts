@@ -152,6 +152,10 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return this.#home === 'nobody' || (this.#home === 'here' && this.#members.length === 0);
   }
 
+  get isTransparent(): boolean {
+    return this.#settings?.of(this.target).isTransparent === true;
+  }
+
   #applyContract(): void {
     const own = this.#served?.contract;
     const contract = (this.#home === 'here' ? own : undefined) ?? this.#edge?.contract ?? own ?? null;

@@ -10,6 +10,7 @@ import type { ClientSettings } from './routed-client.ts';
 
 export interface LiveSettings extends ClientSettings {
   readonly inMaintenance: boolean;
+  readonly isTransparent?: boolean;
 }
 
 const MAINTENANCE_PAGE = Buffer.from(`<!doctype html>
@@ -64,12 +65,17 @@ export class SettingsCache {
     else this.#settings.set(target, this.#liveOf(settings));
   }
 
-  #liveOf({ maintenance, pages: own = {}, accessLog }: RouteSettings): LiveSettings {
+  #liveOf({ maintenance, pages: own = {}, accessLog, transparent }: RouteSettings): LiveSettings {
     const pages = new Map<PageName, Buffer>();
     for (const name of [502, 503, 504, 'maintenance'] as const) {
       if (own[name] !== undefined) pages.set(name, Buffer.from(own[name], 'base64'));
     }
     pages.set('maintenance', pages.get('maintenance') ?? pages.get(503) ?? MAINTENANCE_PAGE);
-    return { inMaintenance: maintenance !== undefined, pages, accessLog: accessLog === false ? null : this.#accessLog };
+    return {
+      inMaintenance: maintenance !== undefined,
+      isTransparent: transparent === true,
+      pages,
+      accessLog: accessLog === false ? null : this.#accessLog,
+    };
   }
 }
