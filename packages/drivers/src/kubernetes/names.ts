@@ -10,6 +10,8 @@ export const LABEL = {
 
 /** Names the service's own process, the container of every pod, and its port. */
 export const MAIN = 'main';
+/** The process of a rollout's router pods. No job or companion can have this name. */
+export const ROUTER = 'idunn.router';
 
 /** Whom an object belongs to. Without `process`, it is the service's own. */
 export interface PodOwner {

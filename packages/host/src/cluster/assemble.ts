@@ -11,6 +11,8 @@ import {
   LABEL,
   loginsForPods,
   POD_DIRECTORY,
+  PodShares,
+  podTaskPorts,
   SetNotes,
 } from '@idunn/drivers/kubernetes';
 import type { LocalHost } from '../host.ts';
@@ -46,16 +48,18 @@ export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost)
   const driver = createSetDriver(context);
   const channel = openSetChannel(context, driver, host);
   const redact = (activation: string, text: string): Promise<string> => driver.redact(activation, text);
-  const route = createServiceRoutes({ cluster, ingress: settings, redact, ids });
+  const shares = new PodShares(context, (files, signal) =>
+    images.push({ name: 'idunn-router', base: null, files, known: {}, signal, say: log }),
+  );
+  const route = createServiceRoutes({ cluster, ingress: settings, redact, ids, shares });
   const migrations = createPodMigrations(context, driver.podLogs, join(directories.state, 'migration-pods', name));
   return withDatabases<ClusterHost>(context, local, {
     link: cluster,
     release: withClusterImages(images, local.release),
-    workload: driver,
+    ...podTaskPorts(context, driver, local.lease),
     channel,
     route,
     logs: clusterLogReader(context, driver),
-    lease: local.lease,
     keys: local.keys,
     backups: local.backups,
     ...(local.migration && { migration: local.migration.runningBy(migrations) }),
@@ -83,6 +87,7 @@ export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost)
     checks: async () => Promise.all([checkCluster(name, settings(), timers), images.check()]),
     close() {
       channel.closeAll();
+      shares.close();
       driver.close();
       cluster.close();
     },

@@ -52,13 +52,9 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     embedded: 'Use kind = "http" in [health] of the recipe.',
     socket: 'Let the program listen on a port.',
     static: 'Serve the files from an image, or keep the site on a machine.',
-    jobs: OWN_MACHINE,
-    companions: OWN_MACHINE,
-    exec: OWN_MACHINE,
     // No router of Idunn's is in the path of a request
     acme: INGRESS_TLS,
     'certificate-files': INGRESS_TLS,
-    rollout: 'Use a policy without stages.',
     haproxy: NO_DRIVER,
     nginx: NO_DRIVER,
     firewall: 'Take route.firewall out of the binding.',

@@ -35,8 +35,6 @@ const OF_RECIPE: readonly Use[] = [
   ['embedded', { at: ['health', 'kind'], when: is('idunn') }],
   ['socket', { at: ['service', 'socket'], when: is(true) }],
   ['error-pages', { at: ['service', 'error_pages'] }],
-  ['companions', { at: ['process', 0] }],
-  ['jobs', { at: ['job', 0] }],
 ];
 
 const refusedUses = (document: Document, uses: readonly Use[], node: string): ConfigFault[] =>

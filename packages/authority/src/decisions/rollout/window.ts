@@ -80,11 +80,13 @@ export function pollOf(
   const atMs = e.now.monotonicMs;
   // A window's first poll counts from the router's reply, because the share may not have been in effect earlier.
   const fromMs = before === null ? atMs : before.clock.run === null ? before.answeredMs : before.clock.atMs;
+  const run = before?.clock.run ?? before?.tally?.run ?? null;
   const clock = {
     window: record.window,
     incumbent: e.target.admitted?.document.activation ?? null,
-    run: before?.clock.run ?? before?.tally?.run ?? null,
-    begunMs: before?.clock.begunMs ?? atMs,
+    run,
+    // The time in which a router was still starting is no part of the window.
+    begunMs: before === null || run === null ? atMs : before.clock.begunMs,
     atMs,
     elapsedMs: (before?.clock.elapsedMs ?? 0) + (isTicking && before?.refused === null ? atMs - fromMs : 0),
   };

@@ -1,16 +1,18 @@
+import { appendFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { sideBySide, Turns } from '@idunn/kernel';
 import { activationFiles } from '../../runtime/activations/activation-directory.ts';
+import { rotateIfLarge } from '../../runtime/activations/log-file.ts';
 import { logPathIn } from '../../runtime/activations/log-names.ts';
-import { notedSpans, writeSpans } from '../../runtime/activations/log-times.ts';
+import { notedSpans, thinned, writeSpans } from '../../runtime/activations/log-times.ts';
 import { Redactors } from '../../runtime/activations/redactors.ts';
-import { bytesOf, LINE_LIMIT_BYTES, type Start, statsOf, TOO_LONG } from '../../runtime/logs/log-cursor.ts';
+import { LINE_LIMIT_BYTES, type Start, statsOf, TOO_LONG } from '../../runtime/logs/log-cursor.ts';
 import type { TimedLine } from '../../runtime/logs/port.ts';
-import { isDirectory, makeDirectory, placePrivate } from '../../system/files.ts';
+import { isDirectory, makeDirectory } from '../../system/files.ts';
 import { linesOf } from '../connection/transport.ts';
-import { labelOf, MAIN } from '../names.ts';
+import { labelOf, MAIN, ROUTER } from '../names.ts';
 import type { KubePod } from '../objects.ts';
-import { containerOf, isDeleted, isOnLostNode, lastEndOf } from '../pods/status.ts';
+import { containerOf, isDeleted, isOnLostNode, lastEndOf, obstacleOf, reasonOf } from '../pods/status.ts';
 import type { ClusterContext } from '../sets/context.ts';
 import type { SetOwner } from '../sets/read.ts';
 
@@ -95,6 +97,12 @@ export class PodLogs {
         found.push({ activation: owner.activation, process, line, fromMs: atMs, toMs: atMs, pod: '', stamp: '' });
       }
     });
+    // `status` lists only the service's own pods, so the log says why another could not run.
+    for (const pod of process === MAIN ? [] : cluster.cached('pods').of(owner.target, owner.activation, process)) {
+      if (obstacleOf(pod) === null || ['Completed', 'Error'].includes(lastEndOf(pod)?.reason ?? '')) continue;
+      const [atMs, line] = [options.clock.wallMs(), `[${pod.metadata.name}: ${reasonOf(pod)}]`];
+      found.push({ activation: owner.activation, process, line, fromMs: atMs, toMs: atMs, pod: '', stamp: '' });
+    }
     return found.filter(({ toMs }) => toMs >= sinceMs).sort((one, other) => one.toMs - other.toMs);
   }
 
@@ -114,6 +122,7 @@ export class PodLogs {
   async save(owner: SetOwner, only?: string): Promise<void> {
     const pods = this.#context.cluster.cached('pods').of(owner.target, owner.activation, only);
     const processes = new Set(pods.filter((pod) => !isDeleted(pod)).map((pod) => labelOf(pod, 'process')));
+    processes.delete(ROUTER);
     // A full disk must not keep a build from being stopped (I13).
     await Promise.allSettled(
       [...processes].map((process) =>
@@ -126,17 +135,19 @@ export class PodLogs {
     const read = await this.read(owner, process, { lines: LINES.saved, sinceMs: null }, WAIT_MS.saved);
     const lines = read.slice(-LINES.saved);
     const file = this.#file(owner, process);
-    const before = Buffer.from((await bytesOf(file, 0, (await statsOf(file))?.size ?? 0)) ?? '', 'latin1');
+    // Each run of a job adds to the same file.
+    const limits = this.#context.notes.of(owner.activation)?.logLimits;
+    if (limits) rotateIfLarge(file, limits);
     const begunMs = lines[0]?.fromMs ?? this.#context.options.clock.wallMs();
     const [first = { end: 0, fromMs: begunMs, toMs: begunMs }, ...spans] = notedSpans(file);
-    let end = before.length;
+    let end = (await statsOf(file))?.size ?? 0;
     for (const { line, fromMs, toMs } of lines) {
       end += Buffer.byteLength(line) + 1;
       spans.push({ end, fromMs, toMs });
     }
     await makeDirectory(dirname(file));
-    await placePrivate(file, Buffer.concat([before, ...lines.map(({ line }) => Buffer.from(`${line}\n`))]));
-    writeSpans(file, [first, ...spans]);
+    await appendFile(file, lines.map(({ line }) => `${line}\n`).join(''), { mode: 0o600 });
+    writeSpans(file, spans.length > 2 * LINES.saved ? thinned([first, ...spans]) : [first, ...spans]);
   }
 
   #file({ target, activation }: SetOwner, process: string): string {

@@ -4,7 +4,7 @@ import { logPathIn } from '../../runtime/activations/log-names.ts';
 import { notedSpans } from '../../runtime/activations/log-times.ts';
 import { logReader } from '../../runtime/logs/log-reader.ts';
 import type { LogName, LogReader, TimedLine } from '../../runtime/logs/port.ts';
-import { labelOf } from '../names.ts';
+import { labelOf, ROUTER } from '../names.ts';
 import type { KubeObject } from '../objects.ts';
 import { hasEnded } from '../pods/status.ts';
 import type { ClusterContext } from '../sets/context.ts';
@@ -27,7 +27,10 @@ export function clusterLogReader(context: ClusterContext, driver: SetDriver): Lo
     tail: (...asked) => files.tail(...asked),
     async list(target) {
       const saved = await files.list(target);
-      const pods = cluster.cached('pods').of(target);
+      const pods = cluster
+        .cached('pods')
+        .of(target)
+        .filter((pod) => labelOf(pod, 'process') !== ROUTER);
       const begunMs = ({ activation }: LogName): number =>
         Math.min(
           notedSpans(logPathIn(options.roots.logs, target, activation))[0]?.fromMs ?? Number.MAX_SAFE_INTEGER,

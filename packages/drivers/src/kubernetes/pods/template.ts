@@ -10,7 +10,7 @@ import { authorityFileOf } from '../postgres/logins.ts';
 /** The activation directory, as a pod sees it. */
 export const POD_DIRECTORY = '/run/idunn';
 /** The user `nobody`, for an image whose own is root or only a name. */
-const NOBODY = 65_534;
+export const NOBODY = 65_534;
 /** How long a pod stays on a node that does not answer. Kubernetes' default is 300. */
 const LOST_NODE_SECONDS = 10;
 /** Where the Secret has the certificate of the PostgreSQL server's authority. */
@@ -87,12 +87,13 @@ export function podTemplate(
   const files = launch.secrets.map(({ name }) => ({ key: `file.${name}`, path: name }));
   const authority = authorityFileOf(program.login);
   const items = [{ key: 'activation', path: '.activation' }, ...files, ...(authority === null ? [] : [AUTHORITY])];
+  const { entrypoint } = launch.program;
   const container = {
     name: MAIN,
     image: image.reference,
     imagePullPolicy: 'IfNotPresent',
-    command: launch.program.entrypoint?.map(literal),
-    args: command.argv.slice(1).map(literal),
+    // Kubernetes takes an empty `command` for none, and would put the image's entrypoint before a task's words.
+    [entrypoint === undefined ? 'args' : 'command']: [...(entrypoint ?? []), ...command.argv.slice(1)].map(literal),
     env: variablesOf(program, image, secret),
     volumeMounts: [
       ...scratch.map((mountPath, at) => ({ name: `scratch-${at}`, mountPath })),
@@ -161,7 +162,7 @@ function securityOf({ endpoint }: LaunchContract, { config }: PodImage): object 
   };
 }
 
-const placementOf = (matchLabels: KubeLabels, { architecture }: PodImage): object => ({
+export const placementOf = (matchLabels: KubeLabels, { architecture }: PodImage): object => ({
   nodeSelector: { 'kubernetes.io/os': 'linux', ...(architecture !== null && { 'kubernetes.io/arch': architecture }) },
   tolerations: ['not-ready', 'unreachable'].map((taint) => ({
     key: `node.kubernetes.io/${taint}`,

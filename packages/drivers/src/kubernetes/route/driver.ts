@@ -1,8 +1,8 @@
-import type { RouteMember, RouteObservation, RoutePort, RouteState } from '@idunn/authority';
+import type { RouteMember, RouteObservation, RoutePort, RouteState, SharePort } from '@idunn/authority';
 import { absent, type Evidence, type Ids, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import { keepNewest } from '../../system/keep-newest.ts';
 import type { Cluster } from '../connection/cluster.ts';
-import { labelOf, MAIN, serviceName } from '../names.ts';
+import { LABEL, labelOf, MAIN, ROUTER, serviceName } from '../names.ts';
 import type { KubeService } from '../objects.ts';
 import { askThrough } from '../pods/proxy.ts';
 import { probeHeaders } from '../pods/serving.ts';
@@ -20,11 +20,12 @@ export interface ServiceRouting {
   readonly ingress: () => IngressSettings;
   readonly redact: (activation: string, text: string) => Promise<string>;
   readonly ids: Ids;
+  readonly shares?: SharePort;
 }
 
 /** A route is one Service, whose selector names one activation (K2). It holds and counts no request. */
 export function createServiceRoutes(routing: ServiceRouting): RoutePort {
-  const { cluster, ids } = routing;
+  const { cluster, ids, shares } = routing;
   const { api, fleet } = cluster;
   const stages = new Map<string, ServiceOrder | 'published'>();
   const stale = (why: string) => refused(refusal('route-stage-unknown', why));
@@ -73,8 +74,11 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
       if (typeof written.value === 'string') return stale(`The Service ${name} has changed since it was read.`);
       stages.set(stage, 'published');
       await cluster.caughtUp('services', written.value);
+      // If this fails, the routers of a rollout still end with their incumbent.
+      await shares?.share(contract.name, null);
       return ok('published');
     },
+    ...(shares && { share: shares.share.bind(shares), tally: shares.tally.bind(shares) }),
     observe: (route, path, host) => observe(routing, serviceName(route), path, host),
     async remove(route) {
       const name = serviceName(route);
@@ -94,7 +98,7 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
     switchReport: async () => absent,
     subscribe(listener) {
       cluster.onChange((kind, { metadata }) => {
-        if (kind !== 'services') return;
+        if (kind !== 'services' || metadata.labels?.[LABEL.process] === ROUTER) return;
         const served = servedBy(cluster, metadata.name);
         // The engine then reads its routes again. It restores a deleted one, and reports an edited one.
         if (served === null || served.state.amiss !== undefined) listener({ kind: 'link', state: 'up' });

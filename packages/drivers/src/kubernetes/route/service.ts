@@ -2,11 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { RouteMember, RouteState } from '@idunn/authority';
 import { parseJsonOrNull } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
-import { LABEL, labelOf, labelsOf, MAIN, serviceName } from '../names.ts';
+import { LABEL, labelOf, labelsOf, MAIN, ROUTER, serviceName } from '../names.ts';
 import type { KubeLabels, KubeService } from '../objects.ts';
 
 /** Holds the published `RouteState`. Its generation rises with each publication, so no patch is without effect. */
 const PUBLISHED = 'idunn/route';
+/** Holds the published `RouteContract`, for the routers of a rollout. */
+const CONTRACT = 'idunn/contract';
 
 export interface ServiceOrder {
   readonly fleet: string;
@@ -23,6 +25,9 @@ const selectorFor = (fleet: string, target: string, member: RouteMember | undefi
 
 export const publishedIn = (service: KubeService | null): RouteState | null =>
   parseJsonOrNull(service?.metadata.annotations?.[PUBLISHED] ?? '') as RouteState | null;
+
+export const contractIn = ({ metadata }: KubeService): RouteContract | null =>
+  parseJsonOrNull(metadata.annotations?.[CONTRACT] ?? '') as RouteContract | null;
 
 export const nextGeneration = (before: KubeService | null): number => (publishedIn(before)?.generation ?? 0) + 1;
 
@@ -46,7 +51,7 @@ export function serviceOf({ fleet, target, contract, member, before }: ServiceOr
       name: serviceName(name),
       ...(before && { resourceVersion: before.metadata.resourceVersion }),
       labels: { [LABEL.fleet]: fleet, [LABEL.target]: target },
-      annotations: { [PUBLISHED]: JSON.stringify(state) },
+      annotations: { [PUBLISHED]: JSON.stringify(state), [CONTRACT]: JSON.stringify(contract) },
     },
     spec: {
       selector: { ...cleared, ...selectorFor(fleet, target, member) },
@@ -63,7 +68,10 @@ export function routeStateOf(service: KubeService): RouteState | null {
   const { selector, ports = [] } = service.spec;
   const wanted = selectorFor(labelOf(service, 'fleet'), labelOf(service, 'target'), state.members[0]);
   const hasPort = ports.some(({ name, port }) => name === MAIN && port === state.listen.port);
-  if (hasPort && isDeepStrictEqual(selector, wanted)) return state;
+  const isSelected = [MAIN, ROUTER].some((process) =>
+    isDeepStrictEqual(selector, { ...wanted, [LABEL.process]: process }),
+  );
+  if (hasPort && isSelected) return state;
   const because = `The selector or the port of the Service ${service.metadata.name} was edited.`;
   return { ...state, members: [], amiss: { kind: 'edited', because } };
 }

@@ -45,6 +45,9 @@ export function createSetDriver(context: ClusterContext): SetDriver {
         health: health.value,
         executable: expected.runtime.executable,
         logLimits: { bytes: launch.limits.logBytes, files: launch.limits.logFiles },
+        restartTarget: (launch.companions ?? []).flatMap(({ name, onExit }) =>
+          onExit === 'restart-target' ? name : [],
+        ),
       });
       return noted.ok ? minted : noted;
     },

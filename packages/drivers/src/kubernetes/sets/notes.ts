@@ -16,6 +16,8 @@ export interface SetNote {
   /** The sealed digest for which the image stands. */
   readonly executable: Digest;
   readonly logLimits: LogLimits;
+  /** The companions whose exit restarts the target. */
+  readonly restartTarget?: readonly string[];
   /** Its set has been created or stopped, so it never gets another (K6). */
   readonly isSpent?: true;
   /** Enough pods have passed the probe once. */

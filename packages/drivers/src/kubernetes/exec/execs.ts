@@ -1,0 +1,73 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ExecCause, ExecEnd, ExecOrders, RunningExec } from '../../runtime/supervisor/executing.ts';
+import type { KubePod } from '../objects.ts';
+import { containerOf, isDeleted, isOnLostNode, isReady } from '../pods/status.ts';
+import type { ClusterContext } from '../sets/context.ts';
+import { podsOf, setOf } from '../sets/read.ts';
+import { type KeptCommand, startKept } from './keeper.ts';
+
+/** From SIGTERM to SIGKILL. It is short, because a handover may be waiting. */
+const GRACE_MS = 2_000;
+
+/** Runs the commands of `idunn exec` in a pod of the service. */
+export class PodExecs {
+  readonly #context: ClusterContext;
+  /** With the activation of each. */
+  readonly #running = new Map<RunningExec, string>();
+
+  constructor(context: ClusterContext) {
+    this.#context = context;
+  }
+
+  async start(orders: ExecOrders): Promise<Outcome<RunningExec>> {
+    const [{ target, state, withLease }, { activation }] = [orders, orders.activation];
+    if (state !== null && !withLease) {
+      const reason = `A command in a pod of ${target} has the service’s login, so it could write.`;
+      const remedy = `Add --with-lease. To read only, run idunn postgres shell ${target}.`;
+      return refused(refusal('exec-not-read-only', reason, { remedy }));
+    }
+    const pods = podsOf(this.#context.cluster, { target, activation });
+    // An operator needs a shell most when no pod passes its probe.
+    const pod = pods.find(isReady) ?? pods.find((one) => containerOf(one)?.state?.running && !isOnLostNode(one));
+    if (pod === undefined) return refused(refusal('exec-not-serving', `No pod of ${target} runs.`));
+    const command = await startKept(this.#context, pod.metadata.name, orders);
+    if (typeof command !== 'string') return ok(this.#follow(command, pod, orders));
+    return refused(refusal('exec-not-started', `The command did not start in ${pod.metadata.name}: ${command}.`));
+  }
+
+  async fence(activation: string): Promise<void> {
+    const own = [...this.#running.keys()].filter((one) => this.#running.get(one) === activation);
+    for (const one of own) one.end('fenced');
+    await Promise.all(own.map(({ ended }) => ended));
+  }
+
+  #follow(command: KeptCommand, pod: KubePod, { target, activation: { activation } }: ExecOrders): RunningExec {
+    const { cluster, options } = this.#context;
+    const ending = Promise.withResolvers<ExecCause>();
+    let cause: ExecCause | null = null;
+    const end = (why: ExecCause): void => {
+      if (cause !== null || !this.#running.has(running)) return;
+      cause = why;
+      ending.resolve(why);
+      // An interactive shell ignores SIGTERM.
+      command.signal(command.hasTerminal ? 'SIGHUP' : 'SIGTERM');
+      const kill = options.timers.after(GRACE_MS, () => command.signal('SIGKILL'));
+      const giveUp = options.timers.after(2 * GRACE_MS, () => command.disconnect());
+      void command.exit.then(kill).then(giveUp);
+    };
+    const unsubscribe = cluster.onChange(() => {
+      const now = cluster.cached('pods').get(pod.metadata.name);
+      if (now !== undefined && isOnLostNode(now)) end('connection-lost');
+      else if (now === undefined || isDeleted(now) || !setOf(cluster, { target, activation })) end('service-stopped');
+    });
+    const ended = command.exit.then((exitCode): ExecEnd => {
+      if (exitCode === null) end('connection-lost');
+      unsubscribe();
+      this.#running.delete(running);
+      return { exitCode, cause };
+    });
+    const running: RunningExec = { ...command, end, ending: ending.promise, ended };
+    this.#running.set(running, activation);
+    return running;
+  }
+}

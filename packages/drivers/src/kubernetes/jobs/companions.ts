@@ -1,0 +1,132 @@
+import type { CompanionPort, CompanionRun, WorkloadPort } from '@idunn/authority';
+import { ok, refusal, refused, seen } from '@idunn/kernel';
+import { labelOf, MAIN, ROUTER } from '../names.ts';
+import type { KubePod } from '../objects.ts';
+import {
+  conditionOf,
+  containerOf,
+  hasEnded,
+  isDeleted,
+  isOnLostNode,
+  isReady,
+  lastEndOf,
+  obstacleOf,
+  reasonOf,
+} from '../pods/status.ts';
+import { SET_KINDS, type SetOwner, setOf } from '../sets/read.ts';
+import { createSet } from '../sets/start.ts';
+import { REPORT_MS } from '../sets/stop.ts';
+import { deleteJoined, type JoinedPodContext, joinPod } from './join.ts';
+
+/** How long one start waits for the container. The engine repeats it. */
+const START_MS = 2_000;
+/** A kubelet looks for ended containers once a second, so the last second of a run is not yet certain. */
+const UNCERTAIN_MS = 1_000;
+
+type Owner = SetOwner & { readonly process: string };
+
+export interface PodCompanions extends CompanionPort, Pick<WorkloadPort, 'subscribe'> {
+  /** The names of the companions and jobs that have a set or a pod. */
+  joined(activation: string): Promise<readonly string[]>;
+}
+
+/**
+ * Each companion is a set of one pod, and each start of its container is a run. Kubernetes restarts it (K3). With
+ * state it is a StatefulSet, which never runs two pods under the lease's role (K5).
+ */
+export function createPodCompanions(context: JoinedPodContext): PodCompanions {
+  const { cluster, notes, options } = context;
+  /** When each pod's current run was first seen. The node's own clock may differ from this one. */
+  const begun = new Map<string, { readonly run: number; readonly atMs: number }>();
+  cluster.onChange((_kind, object) => void (isDeleted(object) && begun.delete(object.metadata.uid)));
+
+  const podsOf = ({ target, activation, process }: Owner): readonly KubePod[] =>
+    cluster
+      .cached('pods')
+      .of(target, activation, process)
+      .filter((pod) => !hasEnded(pod));
+  const podOf = (owner: Owner): KubePod | undefined => podsOf(owner).find((pod) => !isDeleted(pod));
+
+  /** The current run, or the end of run `asked` if the kubelet has already started another. */
+  function runOf(owner: Owner, asked: number = Number.POSITIVE_INFINITY): CompanionRun {
+    const [name, pod] = [owner.process, podOf(owner)];
+    const [container, end] = pod === undefined ? [] : [containerOf(pod), lastEndOf(pod)];
+    const run = (container?.restartCount ?? 0) + 1;
+    if (end !== undefined && (run > asked || container?.state?.running === undefined)) {
+      const why = end.message ?? (end.reason === 'OOMKilled' ? 'out of memory' : null);
+      const how = `exited with code ${end.exitCode}${why === null ? '' : ` (${why})`}`;
+      return { name, run: Math.min(run, asked), state: 'ended', how };
+    }
+    if (pod === undefined || !isReady(pod)) return { name, run, state: 'starting', pid: null, runningMs: 0 };
+    const [nowMs, known] = [options.clock.monotonicMs(), begun.get(pod.metadata.uid)];
+    const atMs = known?.run === run ? known.atMs : nowMs;
+    begun.set(pod.metadata.uid, { run, atMs });
+    return { name, run, state: 'running', pid: null, runningMs: Math.max(0, nowMs - atMs - UNCERTAIN_MS) };
+  }
+
+  /** Why the companion does not run, unless it only needs time. */
+  function whyStuck(owner: Owner): string | null {
+    const [set, pod] = [setOf(cluster, owner), podOf(owner)];
+    if (pod === undefined) return (set && conditionOf(set, 'ReplicaFailure')?.message) ?? null;
+    return obstacleOf(pod) !== null || isOnLostNode(pod) ? reasonOf(pod) : null;
+  }
+
+  async function joined(activation: string): Promise<readonly string[]> {
+    const { target = '' } = (await notes.load(activation)) ?? {};
+    const names = ([...SET_KINDS, 'pods'] as const).flatMap((kind) =>
+      cluster
+        .cached(kind)
+        .of(target, activation)
+        .map((one) => labelOf(one, 'process')),
+    );
+    return [...new Set(names)].filter((name) => name !== MAIN && name !== ROUTER);
+  }
+
+  return {
+    joined,
+    // The image's digest seals the program (K1).
+    async startCompanion({ run, sealed: _sealed, ...request }) {
+      const owner = { target: request.target, activation: request.activation.activation, process: request.name };
+      if (setOf(cluster, owner) === null) {
+        const kind = request.state === null ? 'replicasets' : 'statefulsets';
+        const made = await joinPod(context, request, (own, template) =>
+          createSet(cluster, kind, own, { replicas: 1, template }),
+        );
+        if (!made.ok) return made;
+      }
+      const hasBegun = (found = runOf(owner, run)): boolean =>
+        found.state === 'running' || (found.state === 'ended' && found.run === run);
+      const stuck = (await cluster.until(hasBegun, START_MS)) ? null : whyStuck(owner);
+      if (stuck === null) return ok(runOf(owner, run));
+      const remedy = `Kubernetes tries again. See idunn logs ${owner.target} --process ${owner.process}.`;
+      return refused(refusal('join-closed', `The pod of ${owner.process} does not run: ${stuck}.`, { remedy }));
+    },
+    async stopCompanions(activation, names, graceMs) {
+      const found = (await joined(activation)).filter((name) => names.includes(name));
+      const owners = found.map((process) => ({ target: notes.of(activation)?.target ?? '', activation, process }));
+      for (const deleted of await Promise.all(owners.map((owner) => deleteJoined(context, owner, graceMs)))) {
+        if (!deleted.ok) return deleted;
+      }
+      // A pod on a lost node delays no handover. If it has a role, PostgreSQL locks that out (K5).
+      const isStopped = (owner: Owner): boolean => setOf(cluster, owner) === null && podsOf(owner).every(isOnLostNode);
+      await cluster.until(() => owners.every(isStopped), graceMs + REPORT_MS);
+      return ok('stopped');
+    },
+    async companions(target, activation, names) {
+      const { restartTarget = [] } = (await notes.load(activation)) ?? {};
+      const owners = names.map((process) => ({ target, activation, process })).filter((one) => setOf(cluster, one));
+      return seen(owners.map((owner) => runOf(owner, restartTarget.includes(owner.process) ? 1 : undefined)));
+    },
+    subscribe(listener) {
+      cluster.onChange((kind, object) => {
+        const isOfSet = kind === 'pods' && object.metadata.ownerReferences !== undefined;
+        if (!isOfSet || [MAIN, ROUTER].includes(labelOf(object, 'process'))) return;
+        listener({
+          kind: 'companion-ended',
+          target: labelOf(object, 'target'),
+          activation: labelOf(object, 'activation'),
+        });
+      });
+    },
+  };
+}
