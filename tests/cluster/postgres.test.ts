@@ -12,7 +12,7 @@ import { eventually } from './lib/admin.ts';
 import { enterCluster } from './lib/enter.ts';
 import { clusterFleet } from './lib/fleet.ts';
 import { HOST } from './lib/layout.ts';
-import { addOrdersImage } from './lib/orders.ts';
+import { addOrdersImage, dropDockerfile } from './lib/orders.ts';
 import { clusterPostgres } from './lib/postgres.ts';
 import { visit } from './lib/traffic.ts';
 
@@ -93,6 +93,7 @@ test('an app with PostgreSQL moves from the machine to a cluster, and migrates t
   });
 
   await step('a compatible migration overlaps, and runs once under a role of its own', async () => {
+    await dropDockerfile(fleet);
     await migrations(`${COMPATIBLE}; INSERT INTO orders (part) VALUES ('migration')`);
     assert.equal((await fleet.up('orders')).outcome.migration?.overlap, true);
     await servesAnew();

@@ -18,6 +18,17 @@ kind = "http"
 path = "/"
 ${ordersTables((part) => `args = ${argvOf(part)}`)}`;
 
+/** From now on the program is an artifact on Node's image, which needs no build. */
+export async function dropDockerfile(fleet: ClusterFleet): Promise<void> {
+  const recipe = RECIPE.replace(/^image = .*/m, `image = "${await nodeImage()}"\nargs = ${argvOf('web')}`)
+    .replaceAll('"app.mjs"', '"{artifact:app}/app.mjs"')
+    .replace('"DATABASE_URL"', '"DATABASE_URL", "LISTEN"');
+  await fleet.commit({
+    'deployment/orders.toml': `${recipe}[[artifact]]\nid = "app"\npath = "orders"\nkind = "directory"\n`,
+  });
+  await rebindOrders(fleet, (text) => `${text}LISTEN = "0.0.0.0"\n`);
+}
+
 /** Starts the daemon, and binds `orders` as a Dockerfile app with overlap, still to the daemon's machine. */
 export async function addOrdersImage(
   scope: Scope,

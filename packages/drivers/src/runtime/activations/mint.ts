@@ -100,7 +100,9 @@ export class Mint {
       endpoint: endpoint === null || port.value === null ? null : { host: endpoint.host, port: port.value },
     };
     const { launch, state, health } = request;
-    const runs = chooseUser(launch, state, launch.identity === undefined ? [] : await this.#usersInTurn());
+    // A remote program has no user on this machine, and its paths are not this machine's.
+    const hasUser = launch.identity !== undefined && remoteDirectory === undefined;
+    const runs = hasUser ? chooseUser(launch, state, await this.#usersInTurn()) : null;
     const context = {
       launch,
       state,
