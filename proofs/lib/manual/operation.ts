@@ -141,7 +141,8 @@ const POSTGRES = `git init --quiet --initial-branch=main /srv/src/db; cd /srv/sr
   installed() { sed "s,postgresql/15,postgresql/$(ls /usr/lib/postgresql | tail -1),"; }
   page_block guides/dependencies.md initdb | installed > db/start.sh
   page_block guides/dependencies.md listen_addresses > db/postgresql.conf
-  { printf 'schema = "idunn.recipe/v1"\\ntarget = "db"\\n'; page_block guides/dependencies.md 'recipe of db'; } > $recipe
+  { printf 'schema = "idunn.recipe/v1"\\ntarget = "db"\\n'
+    page_block guides/dependencies.md 'recipe of db'; } > $recipe
   commit
   { printf 'schema = "idunn.binding/v1"\\ntarget = "db"\\n'
     page_block guides/dependencies.md 'binding of db' | installed
