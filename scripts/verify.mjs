@@ -17,7 +17,7 @@ import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
 import { runJobs } from './lib/run-jobs.mjs';
 import { endAll } from './lib/run-program.mjs';
 import { jobsOf } from './lib/run-suite.mjs';
-import { sliceOrder } from './lib/slice.mjs';
+import { sliceOrder, startsNodes } from './lib/slice.mjs';
 import { SUITES } from './lib/suites.mjs';
 import { requireEveryTest } from './lib/test-files.mjs';
 
@@ -35,6 +35,8 @@ const SLOWEST_SHOWN = 10;
 const BUDGETS_S = { verify: 12 * 60, ci: 30 * 60, all: 60 * 60 };
 /** CI starts no job of its slice after this time, except for the first few. The slowest takes nine minutes. */
 const SLICE = { untilS: 21 * 60, leastJobs: 6 };
+/** After its slice CI runs one job with Kubernetes nodes, unless it is later than this. One takes up to four minutes. */
+const CLUSTER_UNTIL_S = 24 * 60;
 const PROGRESS_FILE = join(ROOT, 'node_modules/.cache/verify-progress.json');
 
 const begun = performance.now();
@@ -174,11 +176,13 @@ async function runEverything() {
 async function runSlice() {
   const always = allJobs.filter(({ tier }) => tier === 'ci');
   const slow = allJobs.filter(({ tier }) => tier === 'all');
-  const jobs = [...always, ...sliceOrder(slow, options.changed, currentCommit())];
+  const order = sliceOrder(slow, options.changed, currentCommit());
+  const jobs = [...always, ...order.filter((job) => !startsNodes(job))];
   console.log(`slow tests for ${options.changed.length} changed files, until minute ${SLICE.untilS / 60}`);
   await run(jobs, {
     mayStart: (job) => jobs.indexOf(job) < always.length + SLICE.leastJobs || elapsedS() < SLICE.untilS,
   });
+  if (elapsedS() < CLUSTER_UNTIL_S) await run(order.filter(startsNodes).slice(0, 1));
 }
 
 function interrupt() {

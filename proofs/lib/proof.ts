@@ -24,7 +24,7 @@ export interface Claim {
 }
 
 export interface ProofRun {
-  /** Ends within 50 s and does less. */
+  /** Does less. Most then end within 50 s. */
   readonly quick: boolean;
   /** Tells the person what is going on; not part of the result. */
   readonly note: (text: string) => void;

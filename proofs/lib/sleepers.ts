@@ -6,7 +6,7 @@ import { commitAll, git } from '../../scripts/lib/ghostlight-source.mjs';
 import type { Fleet } from '../../tests/e2e/lib/fleet.ts';
 
 /** Targets of one repository: its whole tree is copied for each of them. */
-const PER_REPOSITORY = 10;
+export const PER_REPOSITORY = 10;
 /** Deployments under way at once; the queue of each target is its own. */
 const AT_ONCE = 8;
 const GIVE_UP_MS = 900_000;
@@ -57,21 +57,30 @@ export async function addSleepers(
   present: number = 0,
 ): Promise<readonly string[]> {
   const names = Array.from({ length: count }, (_, index) => `sleeper-${present + index + 1}`);
-  const [firsts, others, copies]: [string[], string[], string[]] = [[], [], []];
+  const groups: string[][] = [];
   for (let from = 0; from < count; from += PER_REPOSITORY) {
-    const [first = '', ...rest] = names.slice(from, from + PER_REPOSITORY);
-    await addRepository(fleet, present + from, [first, ...rest]);
-    firsts.push(first);
-    others.push(...rest);
-    copies.push(...rest.map((target) => `cp -al ${first}.git ${target}.git`));
+    const group = names.slice(from, from + PER_REPOSITORY);
+    await addRepository(fleet, present + from, group);
+    groups.push(group);
   }
+  await deployGroups(fleet, groups, note);
+  return names;
+}
+
+/** Deploys bound targets for the first time. Those of a group share a repository. */
+export async function deployGroups(
+  fleet: Fleet,
+  groups: readonly (readonly string[])[],
+  note: (text: string) => void,
+): Promise<void> {
+  const [firsts, others] = [groups.flatMap((group) => group.slice(0, 1)), groups.flatMap((group) => group.slice(1))];
+  const copies = groups.flatMap(([first, ...rest]) => rest.map((target) => `cp -al ${first}.git ${target}.git`));
   await deployAll(fleet, firsts, note);
-  if (others.length === 0) return names;
+  if (others.length === 0) return;
   // The others get the object cache of their repository's first target, which saves each a clone.
   const [cache = ''] = globSync(`${fleet.work}/cache/git/{,*/}trusted-origins`);
   execFileSync('sh', ['-e'], { cwd: dirname(cache), input: copies.join('\n') });
   await deployAll(fleet, others, note);
-  return names;
 }
 
 async function addRepository(fleet: Fleet, number: number, targets: readonly string[]): Promise<void> {

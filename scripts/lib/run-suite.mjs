@@ -6,6 +6,7 @@ import { canOthersReadClone, NOBODY } from './open-clone.mjs';
 import { PROOF_RUNNER, proofNames, whySkipped } from './proofs.mjs';
 import { ROOT } from './root.mjs';
 import { runProgram } from './run-program.mjs';
+import { startsNodes } from './slice.mjs';
 import { EXCLUSIVE } from './suites.mjs';
 import { declaredTests, filesOf } from './test-files.mjs';
 
@@ -47,7 +48,7 @@ export function jobsOf(suite, missing) {
     name: `${suite.name}: ${what}`,
     suite: suite.name,
     tier: tier ?? suite.tier ?? 'verify',
-    alone,
+    alone: alone || startsNodes(job),
     uses: Object.entries(EXCLUSIVE).flatMap(([thing, users]) =>
       job.files.some((file) => users.test(file)) ? thing : [],
     ),

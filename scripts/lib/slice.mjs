@@ -1,5 +1,6 @@
 // @ts-check
 import { createHash } from 'node:crypto';
+import { STARTS_NODES } from './suites.mjs';
 
 /** @typedef {Pick<import('./run-jobs.mjs').Job, 'name' | 'files'>} Named */
 
@@ -37,6 +38,9 @@ export const COVERED_BY = {
 
 /** @param {string} path `region` for `proofs/region-kill.proof.ts`, and for a folder `region`. */
 export const topicOf = (path) => path.split('/').at(-1)?.split(/[-.]/)[0] ?? '';
+
+/** @param {Pick<Named, 'files'>} job */
+export const startsNodes = ({ files }) => files.some((file) => STARTS_NODES.test(file));
 
 /**
  * How closely a job is tied to the changed files. 3: its own file changed. 2: a changed file or one of its folders

@@ -171,7 +171,7 @@ export const SUITES = [
     as: 'nobody',
     tests: [{ ...END_TO_END, only: [...AS_OTHERS, 'failures'] }],
   },
-  // Release operations over a real Kubernetes control plane, from packages that are pinned by digest.
+  // A real Kubernetes control plane and real nodes, from packages that are pinned by digest.
   { name: 'cluster', tier: 'all', tests: [{ folder: 'tests/cluster', job: 'file' }] },
   {
     name: 'simulate',
@@ -203,6 +203,9 @@ export const SUITES = [
     ],
   },
 ];
+
+/** These start three Kubernetes nodes. That takes two cores and would make other jobs late, so each runs alone. */
+export const STARTS_NODES = /^tests\/cluster\/(?!ladder\.)|^proofs\/cluster-/;
 
 /** What a machine has once, and the test files that use it: no two jobs with such files run at the same time. */
 export const EXCLUSIVE = {

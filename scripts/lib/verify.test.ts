@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempDisposableSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -13,7 +13,7 @@ import { ROOT } from './root.mjs';
 import { type Job, runJobs } from './run-jobs.mjs';
 import { runProgram } from './run-program.mjs';
 import { jobsOf, tallyOf } from './run-suite.mjs';
-import { COVERED_BY, sliceOrder, topicOf } from './slice.mjs';
+import { COVERED_BY, sliceOrder, startsNodes, topicOf } from './slice.mjs';
 import { SUITES } from './suites.mjs';
 import { declaredTests } from './test-files.mjs';
 
@@ -50,6 +50,14 @@ test('the slice begins with a changed test, then with those named like a changed
   assert.equal(order[0], 'end-to-end: tests/e2e/tenants.test.ts');
   for (const name of ['proofs: nomad', 'end-to-end: tests/e2e/nomad.test.ts']) assert.ok(order.indexOf(name) < 4, name);
   assert.deepEqual(order.toSorted(), namesOf(slow).toSorted());
+});
+
+test('a job runs alone if it starts Kubernetes nodes, and only in the slow tier', () => {
+  const entering = jobs.filter(({ files }) =>
+    files.some((file) => /lib\/enter\.ts/.test(readFileSync(join(ROOT, file), 'utf8'))),
+  );
+  assert.ok(entering.length > 0);
+  assert.deepEqual(namesOf(entering.filter((job) => !(startsNodes(job) && job.alone && job.tier === 'all'))), []);
 });
 
 test('a changed package brings the jobs that cover it to the front', () => {

@@ -1,15 +1,13 @@
 import { pushImage } from './images.ts';
 import type { TestNamespace } from './namespace.ts';
-import { sampleProgram } from './sample.ts';
-
-const PORT = 8080;
+import { SAMPLE_PORT, sampleProgram } from './sample.ts';
 
 /** An image that runs this build of the sample. */
 export const sampleImage = (build: string): Promise<string> =>
   pushImage(`sample:${build}`, {
     programs: ['/usr/bin/perl'],
     files: { '/serve.pl': sampleProgram(build) },
-    config: { Cmd: ['perl', '/serve.pl', `${PORT}`], User: '1000' },
+    config: { Cmd: ['perl', '/serve.pl', `${SAMPLE_PORT}`], User: '1000' },
   });
 
 /**
@@ -29,9 +27,14 @@ export async function plainDeployment(
     capabilities: { drop: ['ALL'] },
     seccompProfile: { type: 'RuntimeDefault' },
   };
-  const containers = [{ name, image, securityContext, readinessProbe: { httpGet: { path: '/health', port: PORT } } }];
+  const containers = [
+    { name, image, securityContext, readinessProbe: { httpGet: { path: '/health', port: SAMPLE_PORT } } },
+  ];
   const template = { metadata: { labels }, spec: { containers } };
-  await api('POST', 'services', { metadata, spec: { selector: labels, ports: [{ port: 80, targetPort: PORT }] } });
+  await api('POST', 'services', {
+    metadata,
+    spec: { selector: labels, ports: [{ port: 80, targetPort: SAMPLE_PORT }] },
+  });
   await api('POST', 'deployments', { metadata, spec: { replicas, selector: { matchLabels: labels }, template } });
   const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name, port: { number: 80 } } } }];
   await api('POST', 'ingresses', { metadata, spec: { rules: [{ host: `${name}.test`, http: { paths } }] } });

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { Scope } from '../../e2e/lib/fleet.ts';
 import { admin, answers, eventually } from './admin.ts';
-import { clusterFile, LOSABLE_NODE, PLACEMENTS } from './layout.ts';
-import { NODE_SELECTOR, type TestNamespace } from './namespace.ts';
+import { clusterFile, LOSABLE_NODE, type PLACEMENTS } from './layout.ts';
+import { placePods, type TestNamespace } from './namespace.ts';
 
 /** The node that one test at a time may use and cut off. */
 export interface LosableNode {
@@ -43,10 +43,7 @@ export async function takeLosableNode(scope: Pick<Scope, 'after'>): Promise<Losa
   const node: LosableNode = {
     name: LOSABLE_NODE,
     run,
-    place: ({ name }, where) =>
-      admin('PATCH', `/api/v1/namespaces/${name}`, {
-        metadata: { annotations: { [NODE_SELECTOR]: PLACEMENTS[where] } },
-      }),
+    place: placePods,
     async cut(...openPorts) {
       const chain = (hook: string, end: string, device: string): string => `chain ${hook} {
         type filter hook ${hook} priority 0

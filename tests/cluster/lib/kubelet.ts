@@ -4,7 +4,8 @@ type PatchType = NonNullable<KubeRequest['body']>['type'];
 const MERGE: PatchType = 'application/merge-patch+json';
 
 const NODE = 'node-1';
-const SIZE = { cpu: '8', memory: '32Gi', pods: '110' };
+const SIZE = { cpu: '8', memory: '32Gi', pods: '1000' };
+const LABELS = { 'kubernetes.io/hostname': NODE, 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64' };
 
 interface Pod {
   readonly metadata: { readonly name: string; readonly namespace: string; readonly deletionTimestamp?: string };
@@ -16,9 +17,14 @@ interface Pod {
  * Stands in for the kubelet of one node: it says that pods run, and starts nothing. A pod with an image that is called
  * `absent` waits for it, as it would for one that no registry has.
  */
-export async function runKubelet(api: KubeApi): Promise<{ stop(): void }> {
+export async function runKubelet(api: KubeApi, nextAddress?: () => string): Promise<{ stop(): void }> {
   const node = `/api/v1/nodes/${NODE}`;
-  await change(api, node, { apiVersion: 'v1', kind: 'Node', metadata: { name: NODE } }, 'application/apply-patch+yaml');
+  await change(
+    api,
+    node,
+    { apiVersion: 'v1', kind: 'Node', metadata: { name: NODE, labels: LABELS } },
+    'application/apply-patch+yaml',
+  );
   const ready = { type: 'Ready', status: 'True', reason: 'KubeletReady', message: 'it stands in', ...sinceNow() };
   await change(api, `${node}/status`, { status: { capacity: SIZE, allocatable: SIZE, conditions: [ready] } });
   await change(api, node, { spec: { taints: null } });
@@ -30,7 +36,7 @@ export async function runKubelet(api: KubeApi): Promise<{ stop(): void }> {
       // What is there already is told first.
       watch = await api.watch('/api/v1/pods', query, (type, pod) => {
         // A pod that is gone meanwhile, or a server that ends, is nobody's fault.
-        if (type === 'ADDED' || type === 'MODIFIED') tend(api, pod as Pod).catch(() => undefined);
+        if (type === 'ADDED' || type === 'MODIFIED') tend(api, pod as Pod, nextAddress).catch(() => undefined);
       });
       await watch.ended;
     }
@@ -46,7 +52,7 @@ export async function runKubelet(api: KubeApi): Promise<{ stop(): void }> {
   };
 }
 
-async function tend(api: KubeApi, { metadata, spec, status }: Pod): Promise<void> {
+async function tend(api: KubeApi, { metadata, spec, status }: Pod, nextAddress?: () => string): Promise<void> {
   const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`;
   if (metadata.deletionTimestamp !== undefined) {
     const value = { apiVersion: 'v1', kind: 'DeleteOptions', gracePeriodSeconds: 0 };
@@ -67,7 +73,9 @@ async function tend(api: KubeApi, { metadata, spec, status }: Pod): Promise<void
     return { name, image, imageID: '', restartCount: 0, ready: runs, started: runs, state };
   });
   const phase = runs ? 'Running' : 'Pending';
-  await change(api, `${path}/status`, { status: { phase, startTime: now(), conditions, containerStatuses } });
+  await change(api, `${path}/status`, {
+    status: { phase, podIP: nextAddress?.(), startTime: now(), conditions, containerStatuses },
+  });
 }
 
 const now = (): string => new Date().toISOString().replace(/\.\d+Z$/, 'Z');

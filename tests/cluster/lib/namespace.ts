@@ -58,7 +58,7 @@ export interface TestNamespace {
   readonly calls: () => Promise<readonly AuditedCall[]>;
 }
 
-export const NODE_SELECTOR = 'scheduler.alpha.kubernetes.io/node-selector';
+const NODE_SELECTOR = 'scheduler.alpha.kubernetes.io/node-selector';
 const RBAC = 'rbac.authorization.k8s.io';
 const GROUPS: Readonly<Record<string, string>> = {
   deployments: 'apps',
@@ -74,6 +74,10 @@ const EVENTS_SHOWN = 15;
 export const isReady = ({ metadata, status }: TestPod): boolean =>
   metadata.deletionTimestamp === undefined &&
   (status.conditions ?? []).some((one) => one.type === 'Ready' && one.status === 'True');
+
+/** Beyond the steady nodes, a test that may share the cluster needs `takeLosableNode`. */
+export const placePods = ({ name }: TestNamespace, where: keyof typeof PLACEMENTS): Promise<void> =>
+  admin('PATCH', `/api/v1/namespaces/${name}`, { metadata: { annotations: { [NODE_SELECTOR]: PLACEMENTS[where] } } });
 
 /** It is deleted with the scope. After a failure it first tells its pods, warnings and forbidden calls. */
 export async function makeNamespace(scope: Scope): Promise<TestNamespace> {

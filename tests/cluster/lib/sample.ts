@@ -33,6 +33,9 @@ export interface SampleService {
   serves(build: string): Promise<string>;
 }
 
+/** Also the port of a pod whose recipe names none. */
+export const SAMPLE_PORT = 8080;
+
 /** The text of the program. Its argument is the port. */
 export const sampleProgram = (build: string): string =>
   readFileSync(join(import.meta.dirname, 'sample.pl'), 'utf8').replace('BUILD_NAME', build);
@@ -65,6 +68,13 @@ path = "/health"
 ${recipe}
 `;
 }
+
+/** For an image that has the program already, and so is used as it is. */
+export const wholeImageRecipe = (image: string, target: string): string =>
+  sampleRecipe(image, { target }).replace(
+    /\[\[artifact.*(?=protocol)/s,
+    `[service]\nimage = "${image}"\nport = ${SAMPLE_PORT}\n`,
+  );
 
 export function sampleBinding(origin: string, commit: string, options: SampleOptions): string {
   const { target = 'web', replicas = 1, dockerfile, route = '', binding = '' } = options;

@@ -19,6 +19,8 @@ import { CLUSTER_VARIABLE, clusterFile, HOST, NETWORKS, REGISTRY } from '../layo
 import { PAUSE_IMAGE, settingsOf } from './settings.ts';
 
 export const SYSTEM_PATH: readonly string[] = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
+/** The first process of each pod. As Kubernetes' own does, it reaps orphans and ends at SIGTERM. */
+const PAUSE = ['perl', '-e', '$SIG{CHLD} = "IGNORE"; $SIG{TERM} = sub { exit }; sleep while 1'];
 const REMOVAL_MS = 30_000;
 const LOG_TAIL = 1_000;
 
@@ -34,7 +36,7 @@ export async function bootCluster(programs: string, nodes: readonly string[]): P
       () => false,
     ),
   );
-  await pushImage(PAUSE_IMAGE, { programs: ['/bin/sleep'], config: { Entrypoint: ['/bin/sleep', 'infinity'] } });
+  await pushImage(PAUSE_IMAGE, { programs: ['/usr/bin/perl'], config: { Entrypoint: PAUSE } });
   await whenUp(() => answers('/readyz'));
   writeFileSync(clusterFile('api.ready'), '');
   await whenUp(() => answers('/api/v1/namespaces/default/serviceaccounts/default'));
