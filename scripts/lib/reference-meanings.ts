@@ -26,7 +26,7 @@ const LEFT_OUT: Readonly<Record<string, RegExp>> = {
 };
 
 export const listedKeys = (file: string, schema: Schema = {}): readonly Key[] =>
-  keysOf(schema).filter(({ path }) => LEFT_OUT[file]?.test(path) !== true);
+  keysOf(schema).filter(({ path }) => !LEFT_OUT[file]?.test(path));
 
 const isBelow = (path: string, table: string): boolean => path.startsWith(`${table}.`) || path.startsWith(`${table}[`);
 
