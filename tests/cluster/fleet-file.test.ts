@@ -49,7 +49,7 @@ test('no edit of [cluster.prod] starts a running service a second time', { skip 
   assert.equal(await healthy(), activation);
 
   await edit(/\[cluster\.prod\][^]*/, '');
-  await says(fleet, 'status web', /unknown[^]*Put \[cluster\.prod\] back/);
+  await says(fleet, 'status web', /unknown[^]*no longer has the cluster prod.*\[cluster\] table back/);
   process.kill(pid, 'SIGKILL');
   await eventually(status, (one) => one === undefined);
   await fleet.daemon();

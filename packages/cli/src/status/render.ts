@@ -215,7 +215,7 @@ function stagedLines({ staged }: TargetStatus, style: Style): string[] {
   return [`${style.note('rollout')} ${stageText(staged)}`, ...stageLines(staged).map((line) => `        ${line}`)];
 }
 
-function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] {
+function authorityLines({ lease, route, machine }: TargetStatus, signs: Signs): string[] {
   const lines: string[] = [];
   if (lease !== null) {
     const holder = lease.activation === null ? 'nobody' : short(lease.activation);
@@ -226,7 +226,9 @@ function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] 
     );
   }
   if (route !== null) {
-    const members = route.members.map(({ incarnation, backend }) => `${backend} (${short(incarnation)})`);
+    const members = route.members.map(
+      ({ incarnation, backend }) => `${machine?.cluster ? 'its pods' : backend} (${short(incarnation)})`,
+    );
     const where = route.prefixes?.map((prefix) => route.endpoint + prefix).join(', ') ?? route.endpoint;
     lines.push(`route   ${where} ${signs.arrow} ${members.length === 0 ? 'nobody' : members.join(', ')}`);
   }

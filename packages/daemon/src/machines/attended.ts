@@ -9,15 +9,16 @@ import type { Hosts } from './hosts.ts';
 /** After this timeout a status omits the readings, so that it does not wait for a link that just went down. */
 const PATIENCE_MS = 500;
 
-/** The last readings of the attended programs on other machines, by target. */
+/** The last readings of the attended programs on other machines and in clusters, by target. */
 export async function attendedElsewhere(
-  { machines, machine }: DaemonContext,
+  { machines, machine, fleet }: DaemonContext,
   hosts: Hosts,
   engine: Pick<EngineApi, 'machineOf'>,
   only?: readonly string[],
 ): Promise<Record<string, TargetStatus['attended']>> {
   const found: Record<string, TargetStatus['attended']> = {};
   const all = new Set(machines.entries().flatMap(({ signers }) => signers.map(({ target }) => target)));
+  if (hosts.clusters.names().length > 0) for (const target of only ?? fleet.last.targets) all.add(target);
   const asked = [...all].map(async (target) => {
     const remote = only?.includes(target) === false ? null : hosts.on(engine.machineOf(target));
     if (remote?.link?.standing().kind !== 'attached') return;

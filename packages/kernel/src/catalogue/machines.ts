@@ -45,6 +45,7 @@ export const machinesErrors = entries({
   }),
   'machine-removed': userFinal({
     reason: 'The target’s machine was removed, so Idunn cannot see or stop what runs there.',
-    remedy: 'Add the machine again. If nothing runs there, run idunn machine remove with --destroyed.',
+    remedy:
+      'Add the machine again, or put its [cluster] table back. If nothing runs there, run idunn machine remove with --destroyed.',
   }),
 });
