@@ -14,7 +14,6 @@ const skip = await enterCluster();
 
 async function says(fleet: Fleet, command: string, pattern: RegExp): Promise<void> {
   const { out, err } = await fleet.idunn(...command.split(' '));
-  if (process.env['SAY']) console.log(command, out + err);
   assert.match(out + err, pattern);
 }
 

@@ -51,8 +51,7 @@ test('the guide moves a Dockerfile’s service to a cluster by one line, and bac
       'registry.example.org': REGISTRY,
       'http://www.example.org': `--header "host: www.example.org" ${ingress}`,
     },
-    async after([, command], said) {
-      if (process.env['SAY']) console.log(command, said);
+    async after([, command]) {
       if (command !== 'up') return;
       const local = await visit(`http://127.0.0.1:${port}`, { host: 'www.example.org' });
       places.push(local.body.startsWith('one ') ? 'server' : 'cluster');
