@@ -29,10 +29,10 @@ export async function minted(workload: Pick<WorkloadPort, 'mint'>, request: Mint
 /** What the engine relies on of every workload driver (I1, I2, I6, I9). */
 export function workloadPortContract<Handle extends DriverHandle>(
   name: string,
-  make: (t: TestContext) => WorkloadHarness<Handle>,
+  make: (t: TestContext) => WorkloadHarness<Handle> | Promise<WorkloadHarness<Handle>>,
 ): void {
   async function started(t: TestContext) {
-    const harness = make(t);
+    const harness = await make(t);
     const workload = harness.daemon();
     const request = harness.request();
     const launch = await minted(workload, request);
@@ -43,7 +43,7 @@ export function workloadPortContract<Handle extends DriverHandle>(
 
   describe(`workload port: ${name}`, () => {
     test('creating an activation twice answers the same one, and starts nothing', LIMIT, async (t) => {
-      const harness = make(t);
+      const harness = await make(t);
       const [workload, request] = [harness.daemon(), harness.request()];
       const first = must(await workload.mint(request));
       assert.deepEqual(must(await workload.mint(request)), first);
@@ -104,9 +104,12 @@ export function workloadPortContract<Handle extends DriverHandle>(
           workload.watch(handle);
           harness.crash(handle);
         }
-        await events.until(() => true);
+        await events.until(({ kind }) => kind === 'died');
         assert.deepEqual(await workload.find(target, activation), absent);
-        assert.deepEqual(events.all, [{ kind: 'died', target, activation }]);
+        assert.deepEqual(
+          events.all.filter(({ kind }) => kind !== 'pods-changed'),
+          [{ kind: 'died', target, activation }],
+        );
       }
     });
 

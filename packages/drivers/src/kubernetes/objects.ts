@@ -68,7 +68,7 @@ export interface KubeService extends KubeObject {
   readonly spec: {
     readonly clusterIP?: string;
     readonly selector?: KubeLabels;
-    readonly ports?: readonly { readonly name?: string; readonly port: number }[];
+    readonly ports?: readonly { readonly name?: string; readonly port: number; readonly appProtocol?: string }[];
   };
 }
 

@@ -27,10 +27,10 @@ export function contractsThrough(transport: CarriedBy): Suites {
   return {
     workloadPortContract: <Handle extends DriverHandle>(
       name: string,
-      make: (t: TestContext) => direct.WorkloadHarness<Handle>,
+      make: (t: TestContext) => direct.WorkloadHarness<Handle> | Promise<direct.WorkloadHarness<Handle>>,
     ) =>
-      direct.workloadPortContract<Handle>(named(name), (t) => {
-        const harness = make(t);
+      direct.workloadPortContract<Handle>(named(name), async (t) => {
+        const harness = await make(t);
         const daemon = () => carry(t, { workload: harness.daemon() as unknown as WorkloadPort }, transport).workload;
         return { ...harness, daemon: () => daemon() as unknown as WorkloadPort<Handle> };
       }),

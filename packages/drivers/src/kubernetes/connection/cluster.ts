@@ -149,7 +149,7 @@ export class Cluster implements MachineLink {
       const because = messageOf(session.signal.reason);
       const before = this.#standing.kind === 'silent' ? this.#standing : null;
       if (because !== before?.because) {
-        log(`${this.name} does not answer: ${because}`);
+        if (!this.#closed.signal.aborted) log(`${this.name} does not answer: ${because}`);
         this.#become({ kind: 'silent', sinceMs: before?.sinceMs ?? clock.monotonicMs(), because });
       }
       const hasLasted = clock.monotonicMs() - begunMs > HEARTBEAT_MS;

@@ -1,6 +1,5 @@
 import type { RouteMember, RouteObservation, RoutePort, RouteState, SharePort } from '@idunn/authority';
 import { absent, type Evidence, type Ids, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
-import { keepNewest } from '../../system/keep-newest.ts';
 import type { Cluster } from '../connection/cluster.ts';
 import { LABEL, labelOf, MAIN, ROUTER, serviceName } from '../names.ts';
 import type { KubeService } from '../objects.ts';
@@ -12,7 +11,6 @@ import { nextGeneration, publishedIn, routeStateOf, type ServiceOrder, serviceOf
 
 /** How long one observation waits for the endpoints, and then for its request. The engine repeats it. */
 const OBSERVE_MS = 3_000;
-const KEPT_STAGES = 1_024;
 const SHOWN_CHARACTERS = 200;
 
 export interface ServiceRouting {
@@ -27,7 +25,8 @@ export interface ServiceRouting {
 export function createServiceRoutes(routing: ServiceRouting): RoutePort {
   const { cluster, ids, shares } = routing;
   const { api, fleet } = cluster;
-  const stages = new Map<string, ServiceOrder | 'published'>();
+  /** The newest stage of each Service. */
+  const stages = new Map<string, ServiceOrder & { readonly stage: string; isPublished?: true }>();
   const stale = (why: string) => refused(refusal('route-stage-unknown', why));
   return {
     capabilities: {
@@ -52,12 +51,12 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
         return refused(refusal('route-owned-by-another-target', reason));
       }
       const stage = ids.fresh('stage');
-      keepNewest(stages, stage, { fleet, target, contract, member, before }, KEPT_STAGES);
+      stages.set(name, { stage, fleet, target, contract, member, before });
       return ok({ stage, generation: nextGeneration(before) });
     },
     async publish({ stage }) {
-      const order = stages.get(stage);
-      if (order === 'published') return ok(order);
+      const order = [...stages.values()].find((one) => one.stage === stage);
+      if (order?.isPublished) return ok('published');
       if (order === undefined) return stale(`The stage ${stage} is not known.`);
       const { contract, member, before } = order;
       const name = serviceName(contract.name);
@@ -72,7 +71,7 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
       const written = await (before ? api.patch('services', name, service) : api.create('services', service));
       if (!written.ok) return written;
       if (typeof written.value === 'string') return stale(`The Service ${name} has changed since it was read.`);
-      stages.set(stage, 'published');
+      order.isPublished = true;
       await cluster.caughtUp('services', written.value);
       // If this fails, the routers of a rollout still end with their incumbent.
       await shares?.share(contract.name, null);
@@ -82,6 +81,7 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
     observe: (route, path, host) => observe(routing, serviceName(route), path, host),
     async remove(route) {
       const name = serviceName(route);
+      stages.delete(name);
       const isGone = (): boolean => {
         const service = cluster.cached('services').get(name);
         return service === undefined || isDeleted(service);
@@ -145,13 +145,15 @@ async function observe(
   if (served === null || member === undefined) return absent;
   if (!(await cluster.until(() => leadsTo(cluster, served.service, member), OBSERVE_MS))) return absent;
   const { incarnation, activation, backend } = member;
-  // The API server passes on only HTTP/1.1. For anything else, the endpoints are the evidence.
+  // The API server passes on only HTTP/1.1. For a stream, the endpoints are the evidence.
   if (path === null) return seen({ incarnation, status: null, body: null });
   const host = asked ?? served.state.names[0]?.replace('*', 'idunn');
   const headers = probeHeaders(host === undefined ? {} : { headers: { host } }, backend.port);
   const reply = await askThrough(cluster, ['services', `${name}:${MAIN}`], { path, headers }, OBSERVE_MS);
-  if (typeof reply === 'string') return unknown(reply);
-  const { status, text } = reply;
+  // A program that speaks only HTTP/2 cannot answer. As with any proxy, its 502 is enough if no path must pass.
+  const isHttp2 = served.service.spec.ports?.some(({ appProtocol }) => appProtocol !== undefined);
+  if (typeof reply === 'string' && !isHttp2) return unknown(reply);
+  const { status, text } = typeof reply === 'string' ? { status: 502, text: reply } : reply;
   const body = status < 300 ? null : (await redact(activation, text)).slice(0, SHOWN_CHARACTERS).toWellFormed();
   return seen({ incarnation, status, body });
 }

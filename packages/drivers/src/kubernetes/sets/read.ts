@@ -1,5 +1,5 @@
 import type { DriverHandle, PodSetReport } from '@idunn/authority';
-import { type Digest, digestJson, type Json } from '@idunn/kernel';
+import { type Digest, digestJson, isDigest, type Json } from '@idunn/kernel';
 import type { OpaqueIdentity } from '@idunn/readiness';
 import type { Cluster } from '../connection/cluster.ts';
 import { labelOf, MAIN, objectName } from '../names.ts';
@@ -21,7 +21,7 @@ export const ANNOTATION = {
   leastReady: 'idunn/least-ready',
 } as const;
 
-export const annotationOf = ({ metadata }: KubeSet, name: keyof typeof ANNOTATION): string | undefined =>
+export const annotationOf = ({ metadata }: KubeObject, name: keyof typeof ANNOTATION): string | undefined =>
   metadata.annotations?.[ANNOTATION[name]];
 
 /** A gated set has no pod until its grant raises the count, which is the first change of its `spec` (I1). */
@@ -35,13 +35,20 @@ const isStranded = (pod: KubePod): boolean =>
   !hasEnded(pod) &&
   (isOnLostNode(pod) || conditionOf(pod, 'DisruptionTarget')?.reason === 'DeletionByTaintManager');
 
-export const handleOf = ({ target, activation }: SetOwner, instance: string): SetHandle => ({
-  version: 1,
-  driver: 'opaque',
-  target,
-  activation,
-  identity: { kind: 'opaque', instance },
-});
+/** `found` is the set, or a pod that has outlived it and still names it as its owner. The template stands for argv. */
+export function handleOf({ target, activation }: SetOwner, found: KubeObject): SetHandle {
+  const { uid, ownerReferences = [] } = found.metadata;
+  const instance = ownerReferences.find(({ kind }) => kind.endsWith('Set'))?.uid ?? uid;
+  const argv = annotationOf(found, 'template') ?? '';
+  return {
+    version: 1,
+    driver: 'opaque',
+    target,
+    activation,
+    identity: { kind: 'opaque', instance },
+    ...(isDigest(argv) && { argv }),
+  };
+}
 
 /** The set of the service's own process, unless it is gone or being deleted. */
 export function setOf(cluster: Cluster, owner: SetOwner): (KubeSet & { readonly kind: SetKind }) | null {

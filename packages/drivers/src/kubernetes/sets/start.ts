@@ -20,7 +20,7 @@ export async function startSet(context: ClusterContext, request: StartRequest): 
   const { activation } = request.activation;
   const owner = { fleet: cluster.fleet, target, activation };
   const earlier = setOf(cluster, owner);
-  if (earlier !== null) return ok(handleOf(owner, earlier.metadata.uid));
+  if (earlier !== null) return ok(handleOf(owner, earlier));
   const note = notes.of(activation);
   if (note === null || note.isSpent) return refused(refusal('activation-spent', `The set of ${activation} is gone.`));
   const image = await context.imageOf(release, launch);
@@ -40,7 +40,7 @@ export async function startSet(context: ClusterContext, request: StartRequest): 
   const set = await createSet(cluster, isAlone ? 'statefulsets' : 'replicasets', owner, spec, annotations);
   if (!set.ok) return set;
   const noted = await notes.add(activation, { isSpent: true });
-  return noted.ok ? ok(handleOf(owner, set.value.metadata.uid)) : noted;
+  return noted.ok ? ok(handleOf(owner, set.value)) : noted;
 }
 
 /** Replaces a Secret that an interrupted start has left, because its values may be older. */

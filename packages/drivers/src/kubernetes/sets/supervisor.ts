@@ -59,11 +59,10 @@ export function createSetSupervisor(context: ClusterContext): Supervisor<SetHand
     },
     async find(target, activation) {
       const because = await turns.take(activation, () => elsewhere({ target, activation }));
-      const found = livingOf(cluster, target).find((one) => labelOf(one, 'activation') === activation)?.metadata;
+      const found = livingOf(cluster, target).find((one) => labelOf(one, 'activation') === activation);
       if (because !== null) return unknown(because);
       if (found === undefined) return absent;
-      // A pod that has outlived its set still names it as its owner.
-      return seen(handleOf({ target, activation }, found.ownerReferences?.[0]?.uid ?? found.uid));
+      return seen(handleOf({ target, activation }, found));
     },
     running: async (target) =>
       seen(ownersOf(livingOf(cluster, target)).map(({ activation }) => ({ activation, pid: null }))),
@@ -74,7 +73,7 @@ export function createSetSupervisor(context: ClusterContext): Supervisor<SetHand
       const [started, executable = ''] = [annotationOf(set.value, 'release'), annotationOf(set.value, 'executable')];
       if (started !== release || !isDigest(executable)) return unknown(`it was started from release ${started}`);
       const changed = changeOf(set.value, podsOf(cluster, handle));
-      const argv = templateDigest(set.value);
+      const argv = (changed === null && handleOf(handle, set.value).argv) || templateDigest(set.value);
       const gate = isAtGate(set.value) && { gate: 'waiting' as const };
       return seen({ identity: handle.identity, executable, argv, entry: null, ...gate, ...(changed && { changed }) });
     },
