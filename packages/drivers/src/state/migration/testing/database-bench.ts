@@ -107,7 +107,7 @@ export async function databaseBench(
     const change = { ...grantOf(build), ...(incumbent && { incumbent: grantOf(incumbent) }) };
     return must(await port.rehearse(change, signal)).database ?? assert.fail('no findings');
   }
-  return { bench, lease, state, url, sql, port, daemon, grantOf, findings };
+  return { bench, lease, databases, state, url, sql, port, daemon, grantOf, findings };
 }
 
 /** A statement that fails unless the condition holds. */
