@@ -57,7 +57,7 @@ const edited = (
   [part]: JSON.parse(JSON.stringify(evidence[part]), change) as unknown,
 });
 
-/** What the simulator leaves out: a late observer, a late pod, a late receipt, an unasked variable, and a slow effect. */
+/** What the simulator leaves out: a late observer, pod or receipt, an unasked variable, and a slow effect. */
 const variants = (evidence: DeployEvidence, decision: Decision): DeployEvidence[] => [
   { ...evidence, observer: absent },
   { ...evidence, pods: seen({ wanted: 1, pods: [] }) },

@@ -81,7 +81,7 @@ export const destroyedWarning = ({ name, state, silentSince, targets }: LostMach
 ];
 
 export function renderMachineRemoval({ name, destroyed, targets }: MachineRemoval): string[] {
-  const head = `${name} is removed${destroyed ? ' as destroyed' : ''}, and its agent has no rights any more.`;
+  const head = `${name} is removed${destroyed ? ' as destroyed' : ', and its agent has no rights any more'}.`;
   if (targets.length === 0) return [head];
   if (destroyed) {
     return [

@@ -131,7 +131,7 @@ export function machineParts(
       await fleet.read();
       const isCluster = Boolean(clusters?.at(name));
       if (isCluster && (clusters?.names().includes(name) || !wish.destroyed)) {
-        const remedy = `Take [cluster.${name}] out of fleet.toml. If it is gone for good, repeat this with --destroyed.`;
+        const remedy = `Take [cluster.${name}] out of fleet.toml. If it is gone for good, repeat with --destroyed.`;
         return not('machine-name-unknown', `${name} is a cluster, and has no agent.`, remedy);
       }
       // A cluster gets a record only to keep the word that it is destroyed.

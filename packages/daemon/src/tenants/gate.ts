@@ -36,7 +36,9 @@ export function tenantGate({ api, parts, fleet, store }: TenantContext, socket: 
   const isListed = (): boolean =>
     fleet.last.faults.every(({ file }) => file !== join(fleet.directory, 'fleet.toml')) &&
     (fleet.last.fleet.sockets ?? []).some((one) => isDeepStrictEqual(one, socket));
-  const isOwn = (target: string): boolean => fleet.last.fleet.bindings.get(target)?.binding.tenant === tenant;
+  // Planning refuses a tenant in a cluster, but a binding can get its tenant after the deployment.
+  const isOwn = (target: string): boolean =>
+    fleet.last.fleet.bindings.get(target)?.binding.tenant === tenant && !parts.machines?.of(target)?.cluster;
   const scope: TenantScope = {
     tenant,
     targets: () => fleet.last.targets.filter(isOwn),
