@@ -26,7 +26,8 @@ test('an app with PostgreSQL moves from the machine to a cluster, and migrates t
   const fleet = await clusterFleet(t);
   const { namespace } = fleet;
   const authority = join(fleet.work, 'server.crt');
-  const request = `req -x509 -nodes -subj /CN=db -addext subjectAltName=IP:${HOST},DNS:localhost -keyout - -out ${authority}`;
+  const names = `subjectAltName=IP:${HOST},DNS:localhost`;
+  const request = `req -x509 -nodes -subj /CN=db -addext ${names} -keyout - -out ${authority}`;
   const key = execFileSync('openssl', request.split(' '), { encoding: 'utf8', stdio: 'pipe' });
   const files = { 'server.key': key, 'server.crt': readFileSync(authority, 'utf8') };
   const server = await clusterPostgres(t, { files, settings: { ssl: 'on' } });

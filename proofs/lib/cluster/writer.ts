@@ -25,7 +25,8 @@ interface WriterCounts {
 /** How often the old writer tries while its successor serves. */
 const TRIES = 50;
 /** The transaction of the grant creates the successor's role (P3), so the server knows when both committed. */
-const COUNT = `SELECT count(*) FILTER (WHERE role = $1)::int AS kept, count(*) FILTER (WHERE role = $2)::int AS "ofNext",
+const COUNT = `SELECT count(*) FILTER (WHERE role = $1)::int AS kept,
+    count(*) FILTER (WHERE role = $2)::int AS "ofNext",
     count(*) FILTER (WHERE role = $1 AND (pg_xact_commit_timestamp(writes.xmin) <
       (SELECT pg_xact_commit_timestamp(xmin) FROM pg_authid WHERE rolname = $2)) IS NOT TRUE)::int AS late
   FROM writes`;

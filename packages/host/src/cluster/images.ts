@@ -31,8 +31,6 @@ export const artifactInImage = (artifact: string, path: string): string => posix
 export interface ClusterImage extends PushedImage {
   readonly schema: typeof SCHEMA;
   readonly target: string;
-  /** The release's `executableDigest`, for which this image stands. */
-  readonly executableDigest: Digest;
 }
 
 export interface ClusterImagesOptions {
@@ -70,7 +68,7 @@ export class ClusterImages {
       if (before !== null && !(await this.#isLost(before))) return ok(before);
       const sealed = await this.#options.releases.installed(release);
       if (!sealed.ok) return sealed;
-      const { target, artifacts, executableDigest } = sealed.value;
+      const { target, artifacts } = sealed.value;
       const root = releaseDirectory(this.#options.host.directories.releases, release);
       const base = typeof program.image === 'string' ? program.image : { archive: join(root, program.image.artifact) };
       const added = artifacts.filter(({ id }) => id !== packagedOf(program)?.artifact);
@@ -78,7 +76,7 @@ export class ClusterImages {
       const known = typeof base === 'string' ? {} : await this.#layersOf(target);
       const pushed = await this.push({ name: target, base, files, known, signal, say });
       if (!pushed.ok) return pushed;
-      const image: ClusterImage = { schema: SCHEMA, target, executableDigest, ...pushed.value };
+      const image: ClusterImage = { schema: SCHEMA, target, ...pushed.value };
       await mkdir(this.#records, { recursive: true, mode: 0o700 });
       await writeDurably(releaseDirectory(this.#records, release), JSON.stringify(image), 0o600);
       return ok(image);

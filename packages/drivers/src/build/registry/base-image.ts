@@ -34,7 +34,7 @@ export function documentOf(json: unknown, name: string): ImageParts['document'] 
   return data;
 }
 
-/** Reads `NAME@sha256:…`. Of an index it takes the image of this machine's architecture, or else the first for Linux. */
+/** Reads `NAME@sha256:…`. Of an index it takes the Linux image of this machine's architecture, or the first. */
 export async function readBase(
   registry: RegistryPort,
   reference: string,

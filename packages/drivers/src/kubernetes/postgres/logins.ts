@@ -10,7 +10,7 @@ export const loginsForPods = (logins: DatabaseLogins): DatabaseLogins => ({
     const server = (url.ok && parseUrl(url.value)) || {};
     const { host = '' } = server;
     if (!isLoopback(host) && !host.startsWith('/')) return url;
-    const reason = `Pods cannot reach PostgreSQL at ${addressOf(server)}, because that address is local to Idunn’s machine.`;
+    const reason = `Pods cannot reach PostgreSQL at ${addressOf(server)}: that address is local to Idunn’s machine.`;
     const isPooler = login.kind !== 'migration' && state.postgres?.pooler !== undefined;
     const remedy = 'Set state.postgres.pooler in the binding to an address that the cluster’s nodes reach.';
     return refused(refusal('postgres-local-only', reason, isPooler ? { remedy } : {}));

@@ -156,3 +156,11 @@ test('retiring removes the named files, and a program’s own file keeps its pla
   await bench.driver.retire('game', activation.activation);
   assert.deepEqual(readdirSync(files.directory), ['notes']);
 });
+
+test('the mint of a remote program leaves the local path of its directory alone', async (t) => {
+  const parent = join(new Bench(t).root, 'remote');
+  const bench = new Bench(t, { remoteDirectory: join(parent, 'idunn') });
+  const identity = { users: [{ name: 'irc', uid: 39 }], group: { name: 'irc', gid: 39 } } as const;
+  await bench.mint(bench.launch('polite', { identity }));
+  assert.equal(existsSync(parent), false);
+});
