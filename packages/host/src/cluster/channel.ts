@@ -138,7 +138,9 @@ export function openSetChannel(context: ClusterContext, driver: SetDriver, host:
       return ok('delivered');
     },
     async lastReading(activation) {
-      const reading = sets.get(activation)?.prober.view().reading;
+      const { state, reading } = sets.get(activation)?.prober.view() ?? {};
+      // The refusal of a failed set has the same sentence.
+      if (state === 'failed') return null;
       return reading ? { good: reading.good, said: reading.said, status: reading.status, body: reading.body } : null;
     },
     subscribe: (listener) => void listeners.push(listener),

@@ -355,8 +355,9 @@ async function autopsy(
 function lastPresence(channel: ChannelPort, activation: string): Json {
   const read = channel.presence(activation);
   if (read.kind !== 'seen') return null;
-  const { state, epoch, detail, pid } = read.value.presence;
-  return { state, epoch, detail, pid };
+  const { state, epoch, detail, pid, instance } = read.value.presence;
+  // For a set, the pid is the signer's, and the detail repeats the refusal or the probe.
+  return instance === undefined ? { state, epoch, detail, pid } : { state, epoch };
 }
 
 const relayed = (word: EffectOf<'autopsy'>['word']): Json =>

@@ -27,6 +27,10 @@ test('an exit counts until the pod is ready again', () => {
 });
 
 test('K4: a silent node is not blamed on the program', () => {
-  const found = judged({ state: running }, { type: 'Ready', status: 'False' }, { type: 'ContainersReady', status: 'True' });
+  const found = judged(
+    { state: running },
+    { type: 'Ready', status: 'False' },
+    { type: 'ContainersReady', status: 'True' },
+  );
   assert.deepEqual(found, [null, 'its node n1 does not answer']);
 });
