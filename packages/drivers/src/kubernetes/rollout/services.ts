@@ -3,6 +3,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Cluster } from '../connection/cluster.ts';
 import { LABEL, labelOf, labelsOf, MAIN, ROUTER } from '../names.ts';
 import type { KubeObject, KubeService } from '../objects.ts';
+import type { SetKind } from '../sets/read.ts';
 
 /** The engine shows the reason, stops the window's clock, and asks again. */
 export const notYet = (reason: string): Outcome<never> => refused(refusal('router-unreachable', reason));
@@ -26,15 +27,16 @@ export const behind = ({ spec }: KubeService, member: RouteMember): RouteMember 
 /** Returns the member with the address of its own Service. That goes with the incumbent's set at the latest. */
 export async function keepSide(
   cluster: Cluster,
-  incumbent: KubeObject,
+  incumbent: KubeObject & { readonly kind: SetKind },
   member: RouteMember,
 ): Promise<Outcome<RouteMember>> {
   const owner = { fleet: cluster.fleet, target: labelOf(incumbent, 'target'), activation: member.activation };
   const [known] = sidesOf(cluster, owner.target, owner.activation);
   if (known !== undefined) return ok(behind(known, member));
   const labels = labelsOf({ ...owner, process: ROUTER });
+  const kind = incumbent.kind === 'statefulsets' ? 'StatefulSet' : 'ReplicaSet';
   const made = await cluster.api.create('services', {
-    metadata: { generateName: 'idunn-rollout-', labels, ...ownedBy('apps/v1', 'ReplicaSet', [incumbent]) },
+    metadata: { generateName: 'idunn-rollout-', labels, ...ownedBy('apps/v1', kind, [incumbent]) },
     spec: { selector: labelsOf(owner), ports: [{ port: member.backend.port, targetPort: MAIN }] },
   });
   if (!made.ok) return made;
