@@ -4,8 +4,15 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, type TestContext } from 'node:test';
-import type { MintRequest, RouteMember } from '@idunn/authority';
-import { minted, must, routePortContract, workloadPortContract } from '@idunn/authority/testing';
+import type { LeasePort, MintRequest, RouteMember } from '@idunn/authority';
+import {
+  type JoinHarness,
+  jobPortContract,
+  minted,
+  must,
+  routePortContract,
+  workloadPortContract,
+} from '@idunn/authority/testing';
 import {
   Cluster,
   type ClusterContext,
@@ -15,14 +22,15 @@ import {
   LABEL,
   POD_DIRECTORY,
   podsOf,
+  podTaskPorts,
   type SetDriver,
   type SetHandle,
   SetNotes,
   setOf,
 } from '@idunn/drivers/kubernetes';
-import { ok, randomIds, systemClock, systemTimers } from '@idunn/kernel';
+import { ok, randomIds, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
 import { authorityKey, expected, key, signerKey } from '@idunn/readiness/testing';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract, StateContract } from '@idunn/release';
 import { eventually } from './lib/admin.ts';
 import { enterCluster } from './lib/enter.ts';
 import { baseImage } from './lib/images.ts';
@@ -31,6 +39,7 @@ import { makeNamespace } from './lib/namespace.ts';
 import { sampleProgram } from './lib/sample.ts';
 
 const skip = await enterCluster();
+const KILL_SLEEP = 'cd /proc; for p in [0-9]*; do [ "$(cat $p/cmdline)" = sleep8080 ] && kill -KILL $p && exit; done';
 const backend = { host: '0.0.0.0', port: 8080 };
 
 const requestIn = (namespace: string, image: string): MintRequest => ({
@@ -110,6 +119,9 @@ async function harnessOf(t: TestContext) {
     execFileSync(clusterFile('bin/kubectl'), ['-n', namespace, ...words], { env, stdio: 'pipe' });
   return {
     cluster,
+    options,
+    imageOf,
+    kubectl,
     daemon() {
       driver?.close();
       driver = createSetDriver({ cluster, options, notes: new SetNotes(options), imageOf });
@@ -129,8 +141,49 @@ async function harnessOf(t: TestContext) {
   };
 }
 
+/** The pods are real. The lease is one variable, because postgres.test.ts runs jobs against a server. */
+async function jobHarnessOf(t: TestContext): Promise<JoinHarness> {
+  const harness = await harnessOf(t);
+  const { cluster, imageOf } = harness;
+  const driver = harness.daemon();
+  const launched = await minted(driver, harness.request());
+  const handle = must(await driver.start(launched));
+  const state = { fence: 'sessions-ended', postgres: { variables: {} } } as StateContract;
+  let holds = true;
+  const swap = async () => {
+    holds = false;
+    return { kind: 'swapped' };
+  };
+  const urlOf = async () => (holds ? ok('postgres://holder:password@db/web') : refused(refusal('join-closed')));
+  const options = { ...harness.options, logins: { urlOf } };
+  const jobPod = (job: string) => cluster.cached('pods').of('web', handle.activation, job).find(isReady);
+  const program = { ...launched.launch.program, entrypoint: ['sleep'] };
+  const [launch, sealed] = [
+    { ...launched.launch, program },
+    { executable: null, entry: null },
+  ];
+  return {
+    handle,
+    keepsExits: true,
+    request: { ...launched, launch, state, name: 'worker', run: 1, sealed },
+    daemon() {
+      const context = { cluster, options, imageOf, notes: new SetNotes(options) };
+      const ports = podTaskPorts(context, harness.daemon(), { swap } as unknown as LeasePort);
+      // The suite expects exits, and a Pod that is deleted before its start has none.
+      const start: typeof ports.jobs.start = async (request) => {
+        const started = await ports.jobs.start(request);
+        if (started.ok) await eventually(() => jobPod(request.job), Boolean);
+        return started;
+      };
+      return { ...ports, jobs: { ...ports.jobs, start } };
+    },
+    kill: async (job) => void harness.kubectl('exec', `${jobPod(job)?.metadata.name}`, '--', 'sh', '-c', KILL_SLEEP),
+  };
+}
+
 describe('the drivers of a cluster', { skip }, () => {
   workloadPortContract('kubernetes', harnessOf);
+  jobPortContract('kubernetes', jobHarnessOf);
   routePortContract(
     'kubernetes',
     async (t) => {
