@@ -41,12 +41,14 @@ test('a candidate that cannot run says why, and the Service never selects it', {
     const limits = `[limits]\nmemory_bytes = ${2 ** 44}\n`;
     await web.commit('large');
     await web.bind((text) => text + limits);
-    await fails(/candidate-failed/, /Insufficient memory/).finally(() => web.bind((text) => text.replace(limits, '')));
+    await fails(/candidate-failed/, /Insufficient memory/);
+    await web.bind((text) => text.replace(limits, ''));
   });
 
   await t.test('the quota allows no pod', async () => {
     await namespace.api('POST', 'resourcequotas', { metadata: { name: 'few' }, spec: { hard: { pods: '1' } } });
-    await fails(/candidate-failed/, /quota: few/).finally(() => namespace.api('DELETE', 'resourcequotas/few'));
+    await fails(/candidate-failed/, /quota: few/);
+    await namespace.api('DELETE', 'resourcequotas/few');
   });
 
   await t.test('the nodes cannot pull its image', async () => {
@@ -62,7 +64,8 @@ test('a candidate that cannot run says why, and the Service never selects it', {
       text.replace(`images = "${REGISTRY}`, `images = "${near}`).replace('plain_http = [', `$&"${near}", `),
     );
     await web.commit('far');
-    await fails(/candidate-failed/, /ErrImagePull|ImagePullBackOff/).finally(() => writeFile(file, text));
+    await fails(/candidate-failed/, /ErrImagePull|ImagePullBackOff/);
+    await writeFile(file, text);
   });
 
   await t.test('doctor names a missing right, and prints the Role', async () => {

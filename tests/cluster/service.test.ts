@@ -34,7 +34,7 @@ test('a service in a cluster keeps its commands', { skip }, async (t) => {
         () => names('replicasets'),
         (all) => all.length === 1,
       )
-    )[0];
+    ).join();
   const verifies = () =>
     eventually(
       () => fleet.idunn('verify', 'web'),
@@ -126,7 +126,7 @@ test('a service in a cluster keeps its commands', { skip }, async (t) => {
     await namespace.api('DELETE', `replicasets/${set}`);
     await eventually(
       () => get('/'),
-      (body) => body.startsWith('one ') && !body.includes(`${set}`),
+      (body) => body.startsWith('one ') && !body.includes(set),
     );
     await eventually(
       () => names('secrets'),

@@ -56,7 +56,7 @@ export class ApiTransport {
       headers: {
         'user-agent': 'idunn',
         ...(body !== '' && { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) }),
-        ...(!call.isAnonymous && (headers as http.OutgoingHttpHeaders)),
+        ...Object.fromEntries(call.isAnonymous ? [] : Object.entries(headers ?? {})),
         ...call.headers,
       },
       signal,

@@ -106,7 +106,7 @@ export class PodLogs {
     return found.filter(({ toMs }) => toMs >= sinceMs).sort((one, other) => one.toMs - other.toMs);
   }
 
-  /** Six pods crash alike, and their mixed lines would hide why. So a failed candidate shows one pod that has exited. */
+  /** Pods crash alike, and their mixed lines would hide why. So a failed candidate shows one pod that has exited. */
   async tail(owner: SetOwner, lines: number, process: string = MAIN): Promise<readonly string[]> {
     const { cluster, notes } = this.#context;
     const all = await this.read(owner, process, { lines, sinceMs: null });

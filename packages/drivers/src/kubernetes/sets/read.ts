@@ -1,5 +1,5 @@
 import type { DriverHandle, PodSetReport } from '@idunn/authority';
-import { type Digest, digestJson, isDigest, type Json } from '@idunn/kernel';
+import { type Digest, digestJson, isDigest } from '@idunn/kernel';
 import type { OpaqueIdentity } from '@idunn/readiness';
 import type { Cluster } from '../connection/cluster.ts';
 import { labelOf, MAIN, objectName } from '../names.ts';
@@ -90,7 +90,7 @@ export function setReportOf(cluster: Cluster, owner: SetOwner): PodSetReport | n
 }
 
 /** Only of the pod's `spec`, because versions of Kubernetes write a template's metadata differently. */
-export const templateDigest = ({ spec }: KubeSet): Digest => digestJson(spec.template.spec as unknown as Json);
+export const templateDigest = ({ spec }: KubeSet): Digest => digestJson(spec.template.spec);
 
 const imageOf = ({ spec }: Pick<KubePod, 'spec'>): string =>
   spec.containers.find(({ name }) => name === MAIN)?.image ?? 'no image';

@@ -11,7 +11,7 @@ import { SET_KINDS, type SetOwner } from './read.ts';
 /** How long after a pod's grace period its kubelet may take to report the end. */
 export const REPORT_MS = 5_000;
 
-/** Deletes the fleet's sets, pods and Secrets that have these labels. The sets go first, or they would make new pods. */
+/** Deletes the fleet's sets, pods and Secrets that have these labels. Sets go first, or they would make new pods. */
 export async function deleteAll(
   { api, fleet }: Cluster,
   labels: KubeLabels,
