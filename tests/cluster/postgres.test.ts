@@ -119,7 +119,7 @@ test('an app with PostgreSQL moves from the machine to a cluster, and migrates t
     await migrations(COMPATIBLE, onlyLive('PERFORM pg_sleep(600)'));
     const sleeping = () => sql("SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'");
     const up = ['up', 'orders', '--operation-id', 'op-interrupted'];
-    await succeeds(...up, '--detach');
+    await fleet.idunn(...up, '--detach');
     await eventually(sleeping, ({ length }) => length === 1);
     process.kill(orders.daemon, 'SIGKILL');
     await fleet.daemon();
