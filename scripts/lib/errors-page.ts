@@ -31,6 +31,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   page: 'The web page',
   remote: 'Servers over ssh, and restricted keys',
   machines: 'Other machines and their agents',
+  clusters: 'Kubernetes clusters',
   region: 'Regions',
   ladder: 'The ladder',
 };
