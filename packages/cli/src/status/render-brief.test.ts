@@ -31,7 +31,8 @@ const shop = service('shop', { url: 'http://0.0.0.0:8100', commitSubject: 'Show 
 async function shown(t: TestContext, targets: TargetStatus[], how: { columns?: number; words?: string[] } = {}) {
   const daemon = { version: '0.1.0', pid: 7, startedAt: AT };
   const fleet = { fleet: 'main', machine: 'web1', directory: '/f', separation: 'same-user', faults: [], incidents: [] };
-  const { environment, out } = await stage(t, { 'GET /v1/status': { ...fleet, daemon, targets } });
+  const answer = { ...fleet, daemon, targets };
+  const { environment, out } = await stage(t, { 'GET /v1/status': answer, 'GET /v1/status?target=web': answer });
   const { columns = 120, words = [] } = how;
   const base = environment(['status', ...words], { variable: (name) => ({ LANG: 'C.UTF-8', NO_COLOR: '1' })[name] });
   await run({ ...base, out: { ...base.out, terminal: columns > 0, columns } });
