@@ -13,14 +13,15 @@ await pool.query('CREATE TABLE IF NOT EXISTS writes (role text DEFAULT session_u
 const held = (await pool.connect()).on('error', () => {});
 await held.query(`BEGIN; ${INSERT}`);
 
-createServer(async (request, response) => {
+async function answer(request, response) {
   if (request.url === '/commit')
     counts.held = await held.query('COMMIT').then(
       () => 'committed',
       () => 'failed',
     );
   response.end(JSON.stringify(counts));
-}).listen(Number(port));
+}
+createServer((request, response) => void answer(request, response)).listen(Number(port));
 
 for (;;) {
   try {

@@ -159,7 +159,7 @@ export const withClusterImages = <Port extends ReleasePort>(images: ClusterImage
   async seal(plan, signal, progress) {
     const sealed = await port.seal(plan, signal, progress);
     if (!sealed.ok || plan.launch === undefined) return sealed;
-    const say = (text: string): void => progress({ step: 'image', text });
+    const say = (text: string): void => progress({ step: 'registry', text });
     const image = await images.ensure(sealed.value.release, plan.launch, signal, say);
     if (!image.ok) return image;
     say(image.value.reference);
