@@ -154,7 +154,8 @@ async function jobHarnessOf(t: TestContext): Promise<JoinHarness> {
     holds = false;
     return { kind: 'swapped' };
   };
-  const urlOf = async () => (holds ? ok('postgres://holder:password@db/web') : refused(refusal('join-closed')));
+  const urlOf = async () =>
+    holds ? ok('postgres://holder:password@db/web') : refused(refusal('join-closed', 'The lease has moved.'));
   const options = { ...harness.options, logins: { urlOf } };
   const jobPod = (job: string) => cluster.cached('pods').of('web', handle.activation, job).find(isReady);
   const program = { ...launched.launch.program, entrypoint: ['sleep'] };

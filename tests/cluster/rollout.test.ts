@@ -45,9 +45,10 @@ test('I14: a rollout in a cluster shares the clients of an ingress', { skip }, a
     (_, at) => new Agent({ keepAlive: true, localAddress: `127.0.1.${at + 1}` }),
   );
   const failed: string[] = [];
-  let [sent, isOver] = [0, false];
+  const over = new AbortController();
+  let sent = 0;
   async function send(url: string): Promise<void> {
-    for (; !isOver; await setTimeout(PACE_MS)) {
+    for (; !over.signal.aborted; await setTimeout(PACE_MS)) {
       const agent = agents[sent++ % CLIENTS];
       const { status, body } = await visit(url, { host, ...(url === ingress && agent && { agent }) });
       if (status !== 200) failed.push(`${url}: ${status} ${body}`);
@@ -111,7 +112,7 @@ test('I14: a rollout in a cluster shares the clients of an ingress', { skip }, a
     await leavesOnly('two');
   });
 
-  isOver = true;
+  over.abort();
   await load;
   t.diagnostic(`${sent} requests`);
 });

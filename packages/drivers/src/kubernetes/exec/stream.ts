@@ -47,7 +47,7 @@ export async function runInPod(
   const query = new URLSearchParams({ container: MAIN, stdin: 'true', stdout: 'true' });
   query.set(hasTerminal ? 'tty' : 'stderr', 'true');
   for (const word of argv) query.append('command', word);
-  const url = `${access.server.replace(/\/$/, '')}${cluster.api.path('pods', pod, 'exec')}?${query}`;
+  const url = `${access.server.replace(/\/$/, '')}${cluster.api.path('pods', pod, 'exec')}?${query.toString()}`;
   // The typings of ws lack some of the TLS options that it passes on.
   const options: object = await access.requestOptions();
   const socket = new WebSocket(url, PROTOCOL, { ...options, handshakeTimeout: ANSWER_MS, perMessageDeflate: false });

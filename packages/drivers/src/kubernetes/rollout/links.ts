@@ -80,7 +80,10 @@ export class RouterLinks {
     if (said !== 'ready') return said || `no command starts in ${pod}`;
     const socket = new Duplex({
       read() {},
-      write: (bytes: Buffer, _encoding, done) => void relay.write(bytes).then(() => done()),
+      write(bytes: Buffer, _encoding, done) {
+        void relay.write(bytes);
+        done();
+      },
     });
     relay.stdout
       .on('data', (bytes) => socket.push(bytes))
