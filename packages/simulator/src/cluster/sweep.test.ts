@@ -57,7 +57,7 @@ for (const [name, [shape, served, ...deeds]] of Object.entries(COURSES)) {
     return { from, to };
   }
 
-  test(`K1 to K6 hold in ${name}, wherever the engine dies, the API server falls silent or a node is lost`, async () => {
+  test(`K1 to K6 hold in ${name}, wherever the engine dies, the link fails or a node is lost`, async () => {
     const { from, to } = await course({});
     for (const crashAt of pointsTried(from.crash + 1, to.crash, STRIDE)) await course({ crashAt });
     for (const point of pointsTried(from.cut + 1, to.cut, STRIDE)) {
