@@ -92,6 +92,7 @@ export const VERSIONS: readonly Version[] = [
   },
   {
     change: 'longer varchar',
+    breaks: true,
     migration: {
       sql: 'ALTER TABLE note ALTER author TYPE varchar(80)',
       django: "AlterField('Note', 'author', CharField(max_length=80))",

@@ -63,6 +63,9 @@ for (const version of [14, 18]) {
         [{ migrate: ['DELETE FROM orders WHERE id = 0'] }, false, []],
         [{ migrate: ['DELETE FROM orders WHERE id = 0'], copyLimitBytes: 1e6 }, true, ['orders']],
         [{ start: ['ALTER TABLE orders ADD x int'] }, true, []],
+        [{ start: ["INSERT INTO migrations VALUES ('second')"] }, true, []],
+        [{ start: ['TABLE orders', lock(1), lock(0)] }, false, ['orders']],
+        [{ migrate: NOTHING_TO_DO, start: ['INSERT INTO orders DEFAULT VALUES'] }, false, ['orders']],
         [{ start: [demand('EXISTS (TABLE orders)')] }, false, []],
       ] as const;
       for (const [build, ...expected] of cases) {
@@ -121,6 +124,15 @@ for (const version of [14, 18]) {
       const build = { migrate: ["INSERT INTO migrations VALUES ('second')"] };
       assert.deepEqual((await findings(build, {})).breaksOld, []);
       assert.match((await findings(build, { start: NOTHING_TO_DO })).breaksOld.join(), /old build does not start/);
+    });
+
+    test('a wider column stops the old process, but does not forbid a rollback', async (t) => {
+      const { findings, sql } = await databaseBench(t, server, SMALL);
+      const wider = 'ALTER TABLE orders ALTER id TYPE bigint';
+      await findings({});
+      assert.match((await findings({ migrate: [wider] }, {})).breaksOld.join(), /orders.id fails its prepared/);
+      await sql(wider);
+      assert.deepEqual((await findings({})).breaksNew, []);
     });
 
     test('a release is compared with the schema of its first rehearsal, unless it serves', async (t) => {

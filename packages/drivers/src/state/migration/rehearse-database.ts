@@ -71,17 +71,20 @@ async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<Migr
   const { migrationMs, changesDatabase, changesFiles } = migrated.value;
   if (changesDatabase && hasLarger) return ok(null);
 
+  const hasMigrated = await watchStart(trial);
   const beganMs = deps.clock.monotonicMs();
   const started = await start(trial, change);
   if (!started.ok) return started;
   const startMs = deps.clock.monotonicMs() - beganMs;
   await endCopySessions(database, databasesOf(deps).timers);
   const after = await inSession(database.url, readCatalog);
-  const { changes, breaks } = compareCatalogs(before, after);
-  if (changes.length > 0 && hasLarger) return ok(null);
+  const { changes, breaks, breaksRunning } = compareCatalogs(before, after);
+  const isChanged = changes.length > 0 || (await hasMigrated());
+  if (isChanged && hasLarger) return ok(null);
 
-  const changesState = changesDatabase || changesFiles || changes.length > 0;
-  const breaksOld = changesState && breaks.length === 0 ? await tryIncumbent(trial) : breaks;
+  const changesState = changesDatabase || changesFiles || isChanged;
+  const known = [...breaks, ...breaksRunning];
+  const breaksOld = changesState && known.length === 0 ? await tryIncumbent(trial) : known;
   signal.throwIfAborted();
   const { schema, postgres } = stateOf(change.plan);
   const stopsService = breaksOld.length > 0 || postgres?.overlap !== true || change.from !== schema;
@@ -127,6 +130,16 @@ async function migrate(
   if (!tookMs.ok) return tookMs;
   const changesFiles = stateOf(change.plan).stores.length > 0 && fingerprint !== (await fingerprintOf(files));
   return ok({ migrationMs: Math.round(tookMs.value), changesDatabase: await wasActive(), changesFiles });
+}
+
+/**
+ * Without a release command, a write at the start may be a migration of rows. Reads do not count, because every service
+ * reads its large tables, and a migration tool records its work in a small one.
+ */
+async function watchStart({ deps, change, database }: Trial): Promise<() => Promise<boolean>> {
+  const { migrations = [], everyRelease = -1 } = change.plan.transition ?? {};
+  if (migrations[everyRelease]?.run) return async () => false;
+  return watchActivity(database, databasesOf(deps).timers, new Set());
 }
 
 function start(

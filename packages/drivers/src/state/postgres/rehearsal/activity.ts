@@ -49,12 +49,15 @@ async function marksOf(session: Session): Promise<Marks> {
 
 /**
  * Begins to watch a copy. The returned function tells whether the programs since then may change the live database:
- * they wrote, or they read a table that lacks its rows here. Call it once, since version 14 caches its statistics.
+ * they wrote, or they read an `incomplete` table. Call it once, since version 14 caches its statistics.
  */
-export async function watchActivity(copy: DatabaseCopy, timers: Timers): Promise<() => Promise<boolean>> {
+export async function watchActivity(
+  copy: DatabaseCopy,
+  timers: Timers,
+  incomplete: ReadonlySet<string> = incompleteIn(copy),
+): Promise<() => Promise<boolean>> {
   const before = await inSession(copy.url, marksOf);
   await endCopySessions(copy, timers, 'SELECT pg_stat_reset()');
-  const incomplete = incompleteIn(copy);
   return async () => {
     await endCopySessions(copy, timers);
     return inSession(copy.url, async (session) => {

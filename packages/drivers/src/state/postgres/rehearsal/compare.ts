@@ -6,9 +6,11 @@ export interface CatalogComparison {
   readonly changes: readonly string[];
   /** Why a build for the earlier schema may fail on the later one, such as `shop_order.note is gone`. */
   readonly breaks: readonly string[];
+  /** Why a process that already runs may fail, although its build would work after a restart. */
+  readonly breaksRunning: readonly string[];
 }
 
-type Difference = readonly [change: string, breaks?: string | false];
+type Difference = readonly [change: string, breaks?: string | false, breaksRunning?: string];
 
 /** Compares two schemas. A renamed table or column counts as dropped and added. */
 export function compareCatalogs(before: Catalog, after: Catalog): CatalogComparison {
@@ -34,7 +36,11 @@ export function compareCatalogs(before: Catalog, after: Catalog): CatalogCompari
       kept: (old, { name, digest }) => (old.digest === digest ? [] : [[`changes the ${name}`]]),
     }),
   ];
-  return { changes: [...new Set(found.map(([change]) => change))], breaks: found.flatMap(([, why]) => why || []) };
+  return {
+    changes: [...new Set(found.map(([change]) => change))],
+    breaks: found.flatMap(([, why]) => why || []),
+    breaksRunning: found.flatMap(([, , why]) => why ?? []),
+  };
 }
 
 const quoted = (value: string): { readonly name: string } => ({ name: `'${value}'` });
@@ -77,7 +83,10 @@ function compareColumns(before: Table, after: Table): Iterable<Difference> {
 function* compareColumn(name: string, old: Column, next: Column): Iterable<Difference> {
   if (old.type !== next.type) {
     const how = `from ${old.type} to ${next.type}`;
-    yield [`changes ${name} ${how}`, !widens(old.type, next.type) && `${name} has changed ${how}`];
+    // Even a longer varchar fails a prepared statement that returns it: "cached plan must not change result type".
+    yield widens(old.type, next.type)
+      ? [`changes ${name} ${how}`, false, `the new type of ${name} fails its prepared statements`]
+      : [`changes ${name} ${how}`, `${name} has changed ${how}`];
   }
   if (old.notNull !== next.notNull) {
     yield next.notNull ? [`makes ${name} NOT NULL`, `${name} no longer allows NULL`] : [`allows NULL in ${name}`];
