@@ -35,7 +35,7 @@ const SLOWEST_SHOWN = 10;
 const BUDGETS_S = { verify: 12 * 60, ci: 30 * 60, all: 60 * 60 };
 /** CI starts no job of its slice after this time, except for the first few. The slowest takes nine minutes. */
 const SLICE = { untilS: 21 * 60, leastJobs: 6 };
-/** After its slice CI runs one job with Kubernetes nodes, unless it is later than this. One takes up to four minutes. */
+/** After its slice CI runs one job with Kubernetes nodes, unless it is later than this. It takes up to 4 minutes. */
 const CLUSTER_UNTIL_S = 24 * 60;
 const PROGRESS_FILE = join(ROOT, 'node_modules/.cache/verify-progress.json');
 

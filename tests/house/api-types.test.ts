@@ -7,7 +7,7 @@ import { ROOT } from './lib/repository.ts';
 
 /** What is cut from a file of schemas, and the error that the compiler owes for it. */
 const CUTS: readonly (readonly [file: string, cut: string, error: RegExp])[] = [
-  ['rollout.ts', "'promoted', ", /'TargetView' does not satisfy/],
+  ['rollout.ts', "'promoted', ", /'Omit<TargetView, "pods">' does not satisfy/],
   ['history.ts', 'tenant: z.string(),', /^Type '"\.tenant"' does not satisfy/],
   ['plan.ts', 'notAfter: z.string(),', /^Type '"\.source\.authorization\.notAfter"' does not satisfy/],
   ['event.ts', ', ahead: z.int()', /^Type '"\.ahead"' does not satisfy/],

@@ -31,6 +31,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'drivers/runtime/channel/driver.ts': 2,
     'drivers/traffic/proxies/dispatch.ts': 1,
     'release/binding/static.ts': 1,
+    'release/plan/managers/kubernetes.ts': 1,
   },
   'reads or checks a setting of that driver': {
     'agent/grants.ts': 1,
@@ -41,18 +42,18 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'drivers/runtime/process/database-relay/addresses.ts': 1,
     'drivers/runtime/process/gate/launcher-birth.ts': 1,
     'drivers/runtime/process/rehearsal/outside-stores.ts': 1,
+    'release/binding/in-cluster.ts': 1,
     'release/fleet/region.ts': 1,
     'release/model/own-user.ts': 1,
     'release/plan/check-grants.ts': 1,
   },
   'asks whether an address or a file belongs to the daemon’s machine': {
     'client/fleet/toml.ts': 1,
-    'daemon/backups/fleet-restore.ts': 1,
+    'daemon/maintenance/records.ts': 1,
     'daemon/maintenance/recover.ts': 1,
     'release/binding/checks.ts': 1,
     'release/model/graph.ts': 1,
   },
-  'chooses a default': { 'daemon/offsite/settings.ts': 1 },
   'words a message': {
     'cli/deploy/render-plan.ts': 1,
     'release/fleet/fleet.ts': 1,

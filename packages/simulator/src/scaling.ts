@@ -12,7 +12,7 @@ const COMMAND_LIMIT_MS = 400_000;
 /** Within this time, continuity has restarted whatever died. */
 const SETTLE_MS = 30_000;
 
-export type OperatorCommand<C = Command> = C extends Command
+export type ScalingCommand<C = Command> = C extends Command
   ? Omit<C, 'operationId' | 'target' | 'actor' | 'tenant'>
   : never;
 
@@ -29,7 +29,7 @@ export class Scaling {
   }
 
   /** Submits a command, again if the engine dies meanwhile, and returns its transaction. */
-  async give(asked: OperatorCommand): Promise<string> {
+  async give(asked: ScalingCommand): Promise<string> {
     const operationId = `op-${String((this.#commands += 1)).padStart(4, '0')}`;
     const command = { ...asked, operationId, target: TARGET, actor: 'ada', tenant: 'local' };
     return this.#until(async () => {
@@ -43,7 +43,7 @@ export class Scaling {
   }
 
   /** Runs a command to its end, and checks the world against its guarantees. */
-  async run(asked: OperatorCommand, atLeast: number, refs: Promised['refs']): Promise<TransactionResult> {
+  async run(asked: ScalingCommand, atLeast: number, refs: Promised['refs']): Promise<TransactionResult> {
     const { simulation } = this;
     const { world } = simulation;
     const promised = { from: world.ledger.entries.length, atLeast, refs };

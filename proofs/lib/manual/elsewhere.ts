@@ -32,6 +32,7 @@ export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
 
 /** Blocks that no test runs. Keep them few. */
 export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
+  { page: 'docs/contributing/testing.md', begins: 'npm run cluster', because: 'it runs until it is interrupted' },
   { page: 'docs/contributing/benchmarks.md', begins: 'npm run bench', because: 'a benchmark needs an idle machine' },
   { page: 'docs/contributing/benchmarks.md', begins: 'apt-get install', because: 'a benchmark needs an idle machine' },
 ];

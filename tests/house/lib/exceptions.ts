@@ -41,6 +41,12 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${release}/package/store.ts`, rule: 'write', because: 'keeps packages' },
   { path: `${drivers}/build/git/subjects.ts`, rule: 'write', because: 'keeps the subjects of commits' },
   { path: `${drivers}/traffic/router/settings-files.ts`, rule: 'write', because: 'keeps the settings of routes' },
+  { path: `${drivers}/build/registry/image.ts`, rule: 'write', because: 'assembles an image in a scratch directory' },
+  { path: `${drivers}/build/registry/image.ts`, rule: 'recursive-delete', because: 'clears that scratch directory' },
+  { path: `${drivers}/build/registry/layer.ts`, rule: 'write', because: 'writes a layer before its upload' },
+  { path: `${drivers}/kubernetes/logs/pod-logs.ts`, rule: 'write', because: 'saves the last lines of a pod' },
+  { path: 'packages/host/src/cluster/images.ts', rule: 'write', because: 'records the image of each release' },
+  { path: 'packages/router/src/given-route.ts', rule: 'write', because: 'writes the route of a router pod' },
   { path: 'packages/router/src/access/access-log.ts', rule: 'write', because: 'keeps the access logs' },
   {
     path: `${drivers}/build/registry/blobs.ts`,

@@ -1,10 +1,11 @@
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 
 /** The limit on a line of a control connection, and on the data buffered for a peer that does not read. */
 const LINE_LIMIT_BYTES = 1_048_576;
 
 /** Calls `take` with each line of JSON. An invalid or overlong line closes the connection. */
-export function readLines(socket: Duplex, take: (message: unknown) => void): void {
+export function readLines(socket: Socket | Duplex, take: (message: unknown) => void): void {
   let rest = '';
   socket.setEncoding('utf8');
   socket.on('data', (text: string) => {
@@ -25,7 +26,7 @@ export function readLines(socket: Duplex, take: (message: unknown) => void): voi
   });
 }
 
-export function writeLine(socket: Duplex, message: object): void {
+export function writeLine(socket: Socket | Duplex, message: object): void {
   // A peer that does not read is cut off, rather than queued for without limit.
   if (socket.writableLength > LINE_LIMIT_BYTES) socket.destroy();
   else if (socket.writable) socket.write(`${JSON.stringify(message)}\n`);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { OperatorCommand } from '../scaling.ts';
+import type { ScalingCommand } from '../scaling.ts';
 import type { Scenario } from '../scenario.ts';
 import { TWO_STAGES } from '../staging.ts';
 import { pointsTried } from '../sweep.ts';
@@ -8,7 +8,7 @@ import { EVERY_POINT } from '../testing/stride.ts';
 import type { TargetShape } from '../world/sources.ts';
 import { type ClusterRun, EXCLUSIVE, SHARED, SINGLE, serving, WEB, WITH_WORKER } from './testing/cluster-run.ts';
 
-type Deed = OperatorCommand | ((at: ClusterRun) => void);
+type Deed = ScalingCommand | ((at: ClusterRun) => void);
 
 const up = (ref = 'good/2'): Deed => ({ kind: 'up', ref });
 const lose: Deed = ({ cluster }) => cluster.loseNode();

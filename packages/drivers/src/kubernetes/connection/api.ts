@@ -1,7 +1,7 @@
 import { type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
 import { selectorOf } from '../names.ts';
 import { API_GROUPS, type KubeKind, type KubeKinds, type KubeLabels } from '../objects.ts';
-import type { ApiCall, ApiReply } from './transport.ts';
+import type { ClusterCall, ClusterReply } from './transport.ts';
 
 const PAGE_OBJECTS = 250;
 
@@ -17,10 +17,10 @@ interface Page<T> {
 }
 
 /** The sentence of a `Status` object. A gateway may answer with something else. */
-export const messageIn = ({ status, text }: Pick<ApiReply, 'status' | 'text'>): string =>
+export const messageIn = ({ status, text }: Pick<ClusterReply, 'status' | 'text'>): string =>
   (parseJsonOrNull(text) as { readonly message?: string } | null)?.message ?? `status ${status}`;
 
-function bodyOf<T>(reply: ApiReply): Outcome<T> {
+function bodyOf<T>(reply: ClusterReply): Outcome<T> {
   if (reply.status < 300) return ok(JSON.parse(reply.text) as T);
   const reason = `The API server answered: ${messageIn(reply).replace(/\.?$/, '.')}`;
   return refused(refusal(reply.status === 409 ? 'cluster-conflict' : 'cluster-request-refused', reason));
@@ -29,7 +29,7 @@ function bodyOf<T>(reply: ApiReply): Outcome<T> {
 /** The objects of one namespace. A call that gets no answer throws, as `send` does. */
 export class ClusterApi {
   readonly namespace: string;
-  readonly send: (call: ApiCall) => Promise<ApiReply>;
+  readonly send: (call: ClusterCall) => Promise<ClusterReply>;
 
   constructor(namespace: string, send: ClusterApi['send']) {
     this.namespace = namespace;

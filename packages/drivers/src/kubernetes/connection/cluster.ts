@@ -6,7 +6,7 @@ import type { KubeKinds, KubeObject } from '../objects.ts';
 import { ClusterApi, messageIn } from './api.ts';
 import { ObjectCache } from './cache.ts';
 import { readKubeconfig } from './kubeconfig.ts';
-import { ANSWER_MS, type ApiCall, type ApiReply, ApiTransport } from './transport.ts';
+import { ANSWER_MS, ApiTransport, type ClusterCall, type ClusterReply } from './transport.ts';
 import { listKind, watchKind } from './watch.ts';
 
 const WATCHED = ['pods', 'replicasets', 'statefulsets', 'services', 'endpointslices'] as const;
@@ -130,7 +130,7 @@ export class Cluster implements MachineLink {
     this.#session.abort(new Error('The connection was closed.'));
   }
 
-  async #send(call: ApiCall): Promise<ApiReply> {
+  async #send(call: ClusterCall): Promise<ClusterReply> {
     const [session, transport] = [this.#session, this.transport];
     const reply = await transport.send(call).catch(messageOf);
     if (typeof reply !== 'string' && !UNAVAILABLE.has(reply.status)) return reply;

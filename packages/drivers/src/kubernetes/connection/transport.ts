@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { isErrno, type Timers, unless } from '@idunn/kernel';
 import type { ClusterAccess } from '@idunn/ladder/kubernetes';
 
-export interface ApiCall {
+export interface ClusterCall {
   readonly method?: string;
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
@@ -14,7 +14,7 @@ export interface ApiCall {
   readonly isAnonymous?: true;
 }
 
-export interface ApiReply {
+export interface ClusterReply {
   readonly status: number;
   readonly headers: IncomingMessage['headers'];
   readonly text: string;
@@ -41,7 +41,7 @@ export class ApiTransport {
   }
 
   /** Resolves once the headers are there. `signal` also ends the body. */
-  async open(call: ApiCall, signal: AbortSignal): Promise<IncomingMessage> {
+  async open(call: ClusterCall, signal: AbortSignal): Promise<IncomingMessage> {
     const url = new URL(this.access.server.replace(/\/$/, '') + call.path);
     for (const [name, value] of Object.entries(call.query ?? {})) url.searchParams.set(name, value);
     const { headers, auth, ...given } = await unless(signal, this.access.requestOptions());
@@ -78,7 +78,11 @@ export class ApiTransport {
   }
 
   /** Reads the whole answer, or about `limitBytes` of it. */
-  async send(call: ApiCall, withinMs: number = ANSWER_MS, limitBytes: number = ANSWER_LIMIT_BYTES): Promise<ApiReply> {
+  async send(
+    call: ClusterCall,
+    withinMs: number = ANSWER_MS,
+    limitBytes: number = ANSWER_LIMIT_BYTES,
+  ): Promise<ClusterReply> {
     const late = new AbortController();
     const withdraw = this.#timers.after(withinMs, () => late.abort());
     try {

@@ -1,7 +1,7 @@
 import { messageOf } from '@idunn/kernel';
 import { messageIn } from '../connection/api.ts';
 import type { Cluster } from '../connection/cluster.ts';
-import type { ApiCall, ApiReply, ApiTransport } from '../connection/transport.ts';
+import type { ApiTransport, ClusterCall, ClusterReply } from '../connection/transport.ts';
 
 /** Longer than any secret, so that none is cut before it is redacted. */
 const BODY_BYTES = 262_144;
@@ -23,9 +23,9 @@ async function passesHost(transport: ApiTransport): Promise<boolean> {
 export async function askThrough(
   { api, transport }: Cluster,
   [kind, address]: readonly ['pods' | 'services', string],
-  call: ApiCall,
+  call: ClusterCall,
   withinMs: number,
-): Promise<ApiReply | string> {
+): Promise<ClusterReply | string> {
   // Resolved by itself first, so that no `..` in a recipe's path reaches another part of the API (I11).
   const { pathname, search } = new URL(`http://pod/${call.path.replace(/^\//, '')}`);
   const path = api.path(kind, address, 'proxy') + pathname + search;

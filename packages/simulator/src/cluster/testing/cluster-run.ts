@@ -3,7 +3,7 @@ import type { TransactionResult, WorkloadPort } from '@idunn/authority';
 import { ownFaults } from '../../checkers/check.ts';
 import type { Violation } from '../../checkers/judged.ts';
 import { RAVEN, RavenNetwork } from '../../machines/testing/link.ts';
-import { type OperatorCommand, Scaling } from '../../scaling.ts';
+import { Scaling, type ScalingCommand } from '../../scaling.ts';
 import { OVERLAPPING, POSTGRES, type Scenario } from '../../scenario.ts';
 import type { Broken } from '../../simulation.ts';
 import type { TargetShape } from '../../world/sources.ts';
@@ -38,7 +38,7 @@ export async function serving(shape: TargetShape, scenario: Partial<Scenario> = 
   const { simulation: sim } = operator;
   const at = made ?? assert.fail();
   const { cluster, world } = at;
-  async function run(command: OperatorCommand): Promise<TransactionResult> {
+  async function run(command: ScalingCommand): Promise<TransactionResult> {
     cluster.isCommanded = true;
     const result = await operator.resultOf(await operator.give(command));
     cluster.isCommanded = false;
