@@ -135,7 +135,9 @@ function namespaceNamed(name: string): TestNamespace {
 }
 
 async function describe({ kubectl, list, calls }: TestNamespace): Promise<string> {
-  const warnings = await list<TestObject & { message: string }>('events?fieldSelector=type=Warning');
+  const warnings = await list<TestObject & { message: string }>(
+    'events?fieldSelector=type=Warning,reason!=MissingClusterDNS',
+  );
   const forbidden = (await calls()).filter(({ responseStatus }) => responseStatus?.code === 403);
   return [
     await kubectl('get', 'pods', '--output=wide'),
