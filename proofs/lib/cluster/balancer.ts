@@ -22,7 +22,8 @@ export async function addBalancer(scope: Scope, fleet: ClusterFleet): Promise<Ap
   let [expired, held] = [0, Promise.resolve()];
   function pass(asked: IncomingMessage, answer: ServerResponse): void {
     const { url = '', method, headers } = asked;
-    const onward = request(API_SERVER + url, { method, headers, ca: cert, agent: false }, (said) => {
+    // Without `servername`, Node checks the certificate against the Host header of a probe.
+    const onward = request(API_SERVER + url, { method, headers, ca: cert, servername: '', agent: false }, (said) => {
       answer.writeHead(said.statusCode ?? 502, said.headers).flushHeaders();
       said.on('error', () => answer.destroy()).pipe(answer);
       if (!url.includes('watch=')) return;

@@ -23,6 +23,8 @@ type Stage = () => Promise<ClusterFindings>;
 const PER_SECOND = 20;
 /** Kubernetes marks a lost node's pods one by one, and kube-proxy follows once a second. */
 const SAME_TIME_S = 5;
+/** Above the ports that the kernel hands out. */
+const SOURCE_PORTS = { first: 61_000, count: 4_500 };
 
 const secondsSince = (begunMs: number): number => round((performance.now() - begunMs) / 1_000);
 const lastFailureS = (answers: readonly SampleAnswer[]): number =>
@@ -63,12 +65,18 @@ export async function loseWithoutDaemon(setting: Setting): Promise<{ afterCut: S
   return {
     async afterCut() {
       const cutMs = performance.now();
-      const [own, plain] = [sendRequests(scope, url, PER_SECOND), sendRequests(scope, plainUrl, PER_SECOND)];
+      // For two minutes conntrack sends the source port of an unanswered connection to the same pod again.
+      let sent = 0;
+      const from = { nextPort: () => SOURCE_PORTS.first + (sent++ % SOURCE_PORTS.count) };
+      const [own, plain] = [
+        sendRequests(scope, url, PER_SECOND, from),
+        sendRequests(scope, plainUrl, PER_SECOND, from),
+      ];
       await whenNoticed();
       const noticedS = secondsSince(cutMs);
-      const from = own.answers.length;
+      const earlier = own.answers.length;
       await eventually(
-        () => podsHeard(own.answers.slice(from), 'one'),
+        () => podsHeard(own.answers.slice(earlier), 'one'),
         (pods) => pods === replicas,
       );
       const allServeS = secondsSince(cutMs);

@@ -22,7 +22,7 @@ export async function searchSecrets(scope: Scope, { note }: ProofRun): Promise<C
   const { namespace } = fleet;
   const web = await addSample(fleet, {
     service: 'required_environment = ["TOKEN", "KEY_FILE"]\nsecrets = ["key"]',
-    binding: '[environment]\nTOKEN = { secret = "token" }\nKEY_FILE = "{secret-file:key}"\n[secret.key]',
+    binding: '[environment]\nTOKEN = { secret = "token" }\nKEY_FILE = "{secret-file:key}"\n[secret.key]\nstored = true',
   });
   const { users } = JSON.parse(readFileSync(namespace.kubeconfig, 'utf8')) as { users: [{ user: { token: string } }] };
   hunt.add(users[0].user.token);

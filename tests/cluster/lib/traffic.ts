@@ -13,6 +13,8 @@ export interface VisitOptions {
   readonly host?: string;
   /** Without one, the request has a connection of its own. */
   readonly agent?: Agent;
+  /** Chooses the source port of a new connection. */
+  readonly nextPort?: () => number;
   readonly timeoutMs?: number;
 }
 
@@ -23,7 +25,12 @@ export function visit(url: string, options: VisitOptions = {}): Promise<{ status
     const fail = (error: unknown): void => resolve({ status: 0, body: String(error) });
     get(
       url,
-      { agent, headers: host === undefined ? {} : { host }, signal: AbortSignal.timeout(timeoutMs) },
+      {
+        agent,
+        localPort: options.nextPort?.(),
+        headers: host === undefined ? {} : { host },
+        signal: AbortSignal.timeout(timeoutMs),
+      },
       (answer) => {
         text(answer).then((body) => resolve({ status: answer.statusCode ?? 0, body }), fail);
       },
