@@ -14,6 +14,8 @@ import { type ClusterFindings, straysOf } from './stage.ts';
 
 const KINDS = ['replicasets', 'pods', 'services', 'endpointslices', 'configmaps', 'events'];
 const COMMANDS = ['status web --json', 'inspect web', 'plan web --json', 'history --json', 'doctor'];
+/** As on one machine, the runtime directory has an activation's values until it is retired. */
+const GIVEN = /^run\/k\/(?:a|own)\/\w+\/secrets\/[^/]+$/;
 const GZIP = 0x1f8b;
 
 /** A pod gets one secret as a variable and one as a file, and prints both. Then they are replaced. */
@@ -34,8 +36,10 @@ export async function searchSecrets(scope: Scope, { note }: ProofRun): Promise<C
   }
   await fleet.daemon();
   const delivered: boolean[] = [];
+  let newest: readonly string[] = [];
   for (const verb of ['up', 'restart']) {
     const [token, key] = [hunt.add(freshValue()), hunt.add(freshValue())];
+    newest = [token, key];
     await run('secret set web token', token);
     await run('secret set web key', key);
     await run(`${verb} web`);
@@ -53,7 +57,10 @@ export async function searchSecrets(scope: Scope, { note }: ProofRun): Promise<C
   hunt.answer('the audit log', JSON.stringify(await namespace.calls()));
   const blobs = blobsOf(fleet);
   for (const blob of blobs) hunt.answer('an image', blob);
-  for (const file of hunt.files(fleet.work).keys()) if (file !== 'fleet/prod.kubeconfig') hunt.leaks.add(file);
+  for (const [file, values] of hunt.files(fleet.work)) {
+    const isGiven = GIVEN.test(file) && values.every((value) => newest.includes(value));
+    if (!isGiven && file !== 'fleet/prod.kubeconfig') hunt.leaks.add(file);
+  }
   await fleet.end();
   note('searched for secrets');
   return {
@@ -68,7 +75,7 @@ export async function searchSecrets(scope: Scope, { note }: ProofRun): Promise<C
         'both logs show where the values stood',
         logs.every((log) => log.includes('[secret ')),
       ),
-      claim('no value is in another object, an image, an answer or a file of the fleet', hunt.leaks.size === 0),
+      claim('no value is in another object, an image, an answer, a record or a log', hunt.leaks.size === 0),
     ],
   };
 }

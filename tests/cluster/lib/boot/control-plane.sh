@@ -1,5 +1,5 @@
-# The first process of the cluster's pid namespace. It starts the network, the registry, the control plane and the nodes,
-# and ends when one of them ends.
+# The first process of the cluster's pid namespace. It starts the network, the registry, the control plane and
+# the nodes, and ends when one of them ends.
 set -euo pipefail
 source ./groups.sh
 trap 'touch ended' EXIT
