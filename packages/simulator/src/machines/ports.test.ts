@@ -10,7 +10,7 @@ for (const [behaviour, outcome] of [
   test(`a target on another machine is ${outcome} through the ports of that machine alone`, async () => {
     const askedHere = new Set<string | symbol>();
     const idle = <Port extends object>(port: Port): Port =>
-      new Proxy(port, { get: (_, name) => () => void askedHere.add(name) });
+      new Proxy(port, { get: (_, name) => (name === 'scale' ? undefined : () => void askedHere.add(name)) });
     const { results, violations } = await run(twoDeploys(behaviour), {
       ports({ release, workload, channel, lease, route, ...shared }) {
         const raven = { release, workload, channel, lease, route };
