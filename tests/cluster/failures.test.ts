@@ -38,17 +38,20 @@ test('a candidate that cannot run says why, and the Service never selects it', {
   });
 
   await t.test('no node has room', async () => {
-    const limits = `[limits]\nmemory_bytes = ${2 ** 44}\n`;
+    const limits = `[limits]\nmemory_bytes = ${2 ** 44}\n[deadlines]\nwarming_ms = 10_000\n`;
     await web.commit('large');
     await web.bind((text) => text + limits);
-    await fails(/candidate-failed/, /Insufficient memory/);
+    await fails(/warming_ms/, /Insufficient memory/);
     await web.bind((text) => text.replace(limits, ''));
   });
 
   await t.test('the quota allows no pod', async () => {
+    const deadline = '[deadlines]\nwarming_ms = 10_000\n';
+    await web.bind((text) => text + deadline);
     await namespace.api('POST', 'resourcequotas', { metadata: { name: 'few' }, spec: { hard: { pods: '1' } } });
-    await fails(/candidate-failed/, /quota: few/);
+    await fails(/warming_ms/, /quota: few/);
     await namespace.api('DELETE', 'resourcequotas/few');
+    await web.bind((text) => text.replace(deadline, ''));
   });
 
   await t.test('the nodes cannot pull its image', async () => {

@@ -50,7 +50,7 @@ export { type ContractChange, contractChanges, pairOf } from './contracts/docume
 export { createWorkbench } from './contracts/workbench.ts';
 export { type AgentFile, type AgentPower, parseAgentFile } from './fleet/agent-file.ts';
 export type { BucketAccess } from './fleet/bucket.ts';
-export type { ClusterSettings } from './fleet/clusters.ts';
+export { type ClusterSettings, hasCertificateIssuer } from './fleet/clusters.ts';
 export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';
 export { type AcmeAuthority, type Fleet, fleetOn, routeName } from './fleet/fleet.ts';
 export { type MachinesSettings, machineName } from './fleet/machines.ts';

@@ -276,10 +276,11 @@ function startedBy(program: PlanAnswer['launch']['program']): string {
 const packaged = ({ artifact, path }: { artifact: string; path: string }): string =>
   path === '' ? `artifact ${artifact}` : `${path} of artifact ${artifact}`;
 
-function serviceOf({ listen, names, prefixes = [] }: NonNullable<PlanAnswer['route']>): string {
+function serviceOf({ listen, names, prefixes = [], tls }: NonNullable<PlanAnswer['route']>): string {
   const matched = [...names, ...prefixes].join(', ');
   const ingress = matched === '' ? 'only inside the cluster; route.names adds an Ingress' : `an Ingress for ${matched}`;
-  return `the Service ${listen.host}:${listen.port}, ${ingress}`;
+  const https = tls === null ? '' : ', certificates by cert-manager; only the ingress controller redirects to https';
+  return `the Service ${listen.host}:${listen.port}, ${ingress}${https}`;
 }
 
 function routeOf(route: NonNullable<PlanAnswer['route']>, holdMs = route.holdMs): string {

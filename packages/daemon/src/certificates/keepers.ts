@@ -1,6 +1,6 @@
 import { type EngineApi, MachineSilent, servedSite } from '@idunn/authority';
 import type { CertificatePort } from '@idunn/host';
-import type { RouteContract } from '@idunn/release';
+import { podContractOf, type RouteContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import { readRecord, readStaticPlan } from '../records.ts';
@@ -17,7 +17,8 @@ export function certificateKeepers({ fleet, machine, store, log }: DaemonContext
     const record = await readRecord(store, 'target', target);
     const flip = record && servedSite(record);
     const plan = flip ? await readStaticPlan(store, flip.plan) : (await admittedDossier(store, target))?.plan;
-    if (plan) return plan.machine === on ? plan.route : null;
+    // In a cluster, cert-manager orders the certificates.
+    if (plan) return plan.machine === on && podContractOf(plan.launch) === null ? plan.route : null;
     // Records from a backup may not know a site that is still served.
     return on === machine.name ? hosts.local.routeOfSite(target) : null;
   }

@@ -7,9 +7,8 @@ import {
   isKubeletProbe,
   isReady,
   type KubePod,
-  labelOf,
-  livingOf,
   obstacleOf,
+  obstacleOfSet,
   type PodHealth,
   podsOf,
   probeHeaders,
@@ -20,8 +19,15 @@ import {
   setReportOf,
 } from '@idunn/drivers/kubernetes';
 
-/** How long an obstacle may last before the candidate fails. The kubelet repeats a failed pull after 10 s. */
-const PATIENCE_MS: Readonly<Record<StartObstacle, number>> = { exit: 0, container: 15_000, room: 10_000 };
+/**
+ * How long an obstacle may last before the candidate fails. The kubelet repeats a failed pull after 10 s. Only the
+ * deployment's deadline ends a wait for room, because an autoscaler may add a node, and old pods may still be ending.
+ */
+const PATIENCE_MS: Readonly<Record<StartObstacle, number>> = {
+  exit: 0,
+  container: 15_000,
+  room: Number.POSITIVE_INFINITY,
+};
 /** The pause between the probes of a starting set. A change of a pod ends it. */
 const STARTING_MS = 500;
 
@@ -97,17 +103,14 @@ export class SetHealth {
     const { cluster, options } = this.#context;
     const report = setReportOf(cluster, this.#handle);
     if (report === null) return null;
-    // Beside incumbent and candidate, a third activation is draining, and is about to make room.
-    const isRoomComing =
-      new Set(livingOf(cluster, this.#handle.target).map((one) => labelOf(one, 'activation'))).size > 2;
-    const found = [...pods.map(obstacleOf), report.reason === undefined ? null : ('room' as const)];
-    const counted = found.filter((one) => one !== null).filter((one) => one !== 'room' || !isRoomComing);
+    const ofSet = obstacleOfSet(report);
+    const found = [...pods.map(obstacleOf), ofSet].filter((one) => one !== null);
     const nowMs = options.clock.monotonicMs();
-    this.#obstacles = new Map(counted.map((one) => [one, this.#obstacles.get(one) ?? nowMs]));
+    this.#obstacles = new Map(found.map((one) => [one, this.#obstacles.get(one) ?? nowMs]));
     const lasts = (one: StartObstacle | null): boolean =>
       one !== null && nowMs - (this.#obstacles.get(one) ?? nowMs) >= PATIENCE_MS[one];
     const stuck = pods.filter((pod) => lasts(obstacleOf(pod)));
-    const possible = report.reason !== undefined && lasts('room') ? pods.length : Math.max(report.wanted, least);
+    const possible = lasts(ofSet) ? pods.length : Math.max(report.wanted, least);
     return possible - stuck.length < least ? this.#notReady(stuck[0]) : null;
   }
 

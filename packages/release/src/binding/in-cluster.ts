@@ -5,6 +5,8 @@ import type { Binding } from './schema.ts';
 
 /** A Service counts no open requests, so the whole drain is waited, and the old pods take up room until then. */
 const DRAIN_MS = 5_000;
+/** The ingress ends TLS, so the Service speaks plain HTTP. Traefik would speak TLS to a Service on port 443. */
+const PORT_BEHIND_TLS = 80;
 
 export const isClusterBinding = ({ workload }: Binding): boolean => workload.driver === 'kubernetes';
 
@@ -31,7 +33,7 @@ export function placedIn(
     workload: { ...users, driver: 'kubernetes', single_process: false, mount: [], devices: [] },
     endpoint: endpoint && { host: '0.0.0.0' },
     rollout: saysDrain ? rollout : { ...rollout, drain_ms: DRAIN_MS },
-    route: route && { ...route, listen: { host, port: route.listen.port } },
+    route: route && { ...route, listen: { host, port: route.tls === undefined ? route.listen.port : PORT_BEHIND_TLS } },
   };
   return { ...bound, binding };
 }

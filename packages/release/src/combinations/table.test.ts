@@ -30,7 +30,15 @@ import { PLACES, placesOfAgent, type TargetPlace } from './places.ts';
 
 const features = Object.keys(FEATURES) as readonly Feature[];
 const clusters: Fleet['clusters'] = new Map([
-  ['prod', { kubeconfig: '/k', namespace: 'shop', images: 'example.org/a' }],
+  [
+    'prod',
+    {
+      kubeconfig: '/k',
+      namespace: 'shop',
+      images: 'example.org/a',
+      ingressAnnotations: { 'cert-manager.io/issuer': 'a' },
+    },
+  ],
 ]);
 const isTable = (value: unknown): value is object => typeof value === 'object' && !Array.isArray(value);
 

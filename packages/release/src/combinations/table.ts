@@ -8,7 +8,6 @@ const NO_REGION = 'Take [region] out of the binding, so that the target stays on
 const LINUX = 'Run the target on a machine with Linux.';
 const MIGRATE_AT_START = 'Let the program migrate its state when it starts.';
 const START_SCRIPT = 'Run the command in the start script, before the server.';
-const INGRESS_TLS = 'Take [route.tls] and route.redirect out of the binding: the cluster’s ingress ends TLS.';
 const INGRESS = 'Take it out of [route], and configure it in the cluster’s ingress.';
 const NO_DRIVER = 'Take route.driver out of the binding: a Service carries the route.';
 
@@ -55,8 +54,8 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     socket: 'Let the program listen on a port.',
     static: 'Serve the files from an image, or keep the site on a machine.',
     // No router of Idunn's is in the path of a request
-    acme: INGRESS_TLS,
-    'certificate-files': INGRESS_TLS,
+    'certificate-files':
+      'Use acme = true. Or take out [route.tls] and route.redirect, and add tls to the Ingress yourself.',
     haproxy: NO_DRIVER,
     nginx: NO_DRIVER,
     firewall: 'Take route.firewall out of the binding.',

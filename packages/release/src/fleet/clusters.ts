@@ -17,6 +17,12 @@ export interface ClusterSettings {
   readonly ingressAnnotations?: Readonly<Record<string, string>>;
 }
 
+/** Whether the annotations make cert-manager order a certificate for each Ingress. */
+export const hasCertificateIssuer = ({
+  ingressAnnotations = {},
+}: Pick<ClusterSettings, 'ingressAnnotations'>): boolean =>
+  Boolean(ingressAnnotations['cert-manager.io/cluster-issuer'] ?? ingressAnnotations['cert-manager.io/issuer']);
+
 const cluster = z.strictObject({
   kubeconfig: word.min(1).max(4_096),
   context: word.min(1).max(253).optional(),

@@ -235,7 +235,7 @@ function placesOf(binding: BindingDocument['binding']): readonly Claimed[] {
   const hasIngress = isClusterBinding(binding) && (route.names.length > 0 || route.prefixes !== undefined);
   const address = hasIngress ? `the ingress of ${node}` : `${listen.host}:${listen.port}`;
   const through = route.driver === 'router' ? '' : ` through ${route.driver}`;
-  const kind = (tls === undefined ? protocol : `${protocol} over TLS`) + through;
+  const kind = (tls === undefined || hasIngress ? protocol : `${protocol} over TLS`) + through;
   const names = route.names.length === 0 ? [''] : route.names;
   const claimed: Claimed[] = names
     .flatMap((name) => (route.prefixes ?? ['']).map((prefix) => name + prefix))

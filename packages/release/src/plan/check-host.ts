@@ -9,6 +9,7 @@ import { checkDevices, checkMounts } from './check-grants.ts';
 import { checkPorts } from './check-holding.ts';
 import { checkSitePlaces } from './check-site-places.ts';
 import { checkSteward } from './check-steward.ts';
+import { checkIssuer } from './cluster.ts';
 import { type HostFacts, hostProgramsOf } from './host-facts.ts';
 import { checkIdentity } from './identity.ts';
 import { overlap, problem } from './lineages.ts';
@@ -48,7 +49,10 @@ export function checkHost(
 }
 
 function checkAuthority(fleet: Fleet, { binding, document }: BindingDocument): ConfigFault[] {
-  if (binding.route?.tls?.acme !== true || fleet.acme !== undefined) return [];
+  if (binding.route?.tls?.acme !== true) return [];
+  const cluster = fleet.clusters?.get(binding.node);
+  if (cluster !== undefined) return checkIssuer(cluster, document, binding.node);
+  if (fleet.acme !== undefined) return [];
   const message = 'route.tls.acme: fleet.toml has no [acme] that names the certificate authority';
   return [faultAt(document, ['route', 'tls', 'acme'], 'acme-not-configured', message)];
 }

@@ -54,6 +54,20 @@ test('what describes only a machine is ignored, and a rollback stays in its name
   assert.match(withdrawnGrants(plan, moved.fleet, moved.bound, hostFacts())[0]?.message ?? '', /namespace shop/);
 });
 
+test('acme = true needs the cluster’s issuer, and shares the ingress with plain routes', () => {
+  const route = 'names = ["example.org"]\nredirect = { host = "0.0.0.0", port = 80 }\ntls = { acme = true }';
+  const bindings = [bindingOf('web', route).replace('port = 80', 'port = 443'), bindingOf('api', 'names = ["a.test"]')];
+  function planned(text: string) {
+    const { fleet, bound, faults } = assemble(text, ...bindings);
+    assert.deepEqual(faults, []);
+    const inputs = { fleet, machine: 'prod', binding: bound, recipe: RECIPE, facts: factsFor(RECIPE) };
+    return compilePlan({ ...inputs, hostFacts: hostFacts() });
+  }
+  assert.match(faultLines(planned(FLEET)).join(), /no certificate issuer/);
+  const plan = valueOf(planned(`${FLEET}\ningress_annotations = { "cert-manager.io/issuer" = "a" }`));
+  assert.deepEqual([plan.route?.listen.port, plan.route?.tls?.acme], [80, true]);
+});
+
 test('the paths of a cluster and of its bindings are on the daemon’s machine', () => {
   const { fleet } = assemble(FLEET, bindingOf('web'));
   assert.equal(fleet.clusters?.get('prod')?.kubeconfig, '/fleet/prod.kubeconfig');

@@ -4,6 +4,7 @@ import { FEATURES, type Feature } from '../combinations/features.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { isNot, type Unsupported, unsupportedFaults } from '../configuration/features.ts';
+import { type ClusterSettings, hasCertificateIssuer } from '../fleet/clusters.ts';
 import { routeName } from '../fleet/fleet.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { IN_BINDING, IN_RECIPE, IN_ROUTE, is } from './other-machine.ts';
@@ -53,6 +54,16 @@ export function checkBindingForCluster(bound: BindingDocument): readonly ConfigF
   if (!/^\d/.test(routeName(bound) ?? '')) return faults;
   const fault = faultAt(document, ['route'], 'not-in-cluster', 'the name of a Service must begin with a letter');
   return [...faults, { ...fault, remedy: 'Set name in [route] of the binding.' }];
+}
+
+/** In a cluster, cert-manager orders the certificates of `acme = true`. Without it, the route would lose its TLS. */
+export function checkIssuer(cluster: ClusterSettings, document: Document, node: string): ConfigFault[] {
+  if (hasCertificateIssuer(cluster)) return [];
+  const message = `route.tls.acme: [cluster.${node}] in fleet.toml names no certificate issuer`;
+  const remedy =
+    `Add ingress_annotations = { "cert-manager.io/cluster-issuer" = "ISSUER" } to [cluster.${node}]. ` +
+    'If the ingress gets certificates without cert-manager, take [route.tls] and route.redirect out of the binding.';
+  return [{ ...faultAt(document, ['route', 'tls', 'acme'], 'acme-not-configured', message), remedy }];
 }
 
 export function checkRecipeForCluster({ recipe, document }: RecipeDocument, node: string): readonly ConfigFault[] {

@@ -1,4 +1,4 @@
-import type { PodReport } from '@idunn/authority';
+import type { PodReport, PodSetReport } from '@idunn/authority';
 import { MAIN } from '../names.ts';
 import type {
   KubeCondition,
@@ -58,6 +58,12 @@ export const reportOf = (pod: KubePod): PodReport => ({
 
 /** What keeps a new pod from starting: its program ended, its container cannot be made, or no node has room. */
 export type StartObstacle = 'exit' | 'container' | 'room';
+
+/** Why the API server refuses a set's pods. A full quota is a lack of room. */
+export function obstacleOfSet({ reason }: Pick<PodSetReport, 'reason'>): StartObstacle | null {
+  if (reason === undefined) return null;
+  return reason.includes('exceeded quota') ? 'room' : 'container';
+}
 
 export function obstacleOf(pod: KubePod): StartObstacle | null {
   if (isReady(pod)) return null;

@@ -7,7 +7,7 @@ import { askThrough } from '../pods/proxy.ts';
 import { probeHeaders } from '../pods/serving.ts';
 import { isDeleted } from '../pods/status.ts';
 import { type IngressSettings, keepIngress, needsIngress, notOurs, removeIngress } from './ingress.ts';
-import { nextGeneration, publishedIn, routeStateOf, type ServiceOrder, serviceOf } from './service.ts';
+import { contractIn, nextGeneration, publishedIn, routeStateOf, type ServiceOrder, serviceOf } from './service.ts';
 
 /** How long one observation waits for the endpoints, and then for its request. The engine repeats it. */
 const OBSERVE_MS = 3_000;
@@ -148,7 +148,9 @@ async function observe(
   // The API server passes on only HTTP/1.1. For a stream, the endpoints are the evidence.
   if (path === null) return seen({ incarnation, status: null, body: null });
   const host = asked ?? served.state.names[0]?.replace('*', 'idunn');
-  const headers = probeHeaders(host === undefined ? {} : { headers: { host } }, backend.port);
+  // Without the ingress's header, a framework would redirect to https.
+  const forwarded = contractIn(served.service)?.tls && { 'x-forwarded-proto': 'https' };
+  const headers = probeHeaders({ headers: { ...(host !== undefined && { host }), ...forwarded } }, backend.port);
   const reply = await askThrough(cluster, ['services', `${name}:${MAIN}`], { path, headers }, OBSERVE_MS);
   // A program that speaks only HTTP/2 cannot answer. As with any proxy, its 502 is enough if no path must pass.
   const isHttp2 = served.service.spec.ports?.some(({ appProtocol }) => appProtocol !== undefined);

@@ -1,5 +1,5 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ClusterSettings, RouteContract } from '@idunn/release';
+import { type ClusterSettings, hasCertificateIssuer, type RouteContract } from '@idunn/release';
 import type { Cluster } from '../connection/cluster.ts';
 import { LABEL, labelOf, MAIN, serviceName } from '../names.ts';
 import type { KubeObject } from '../objects.ts';
@@ -10,11 +10,7 @@ const GIVEN = 'idunn/annotations';
 
 export type IngressSettings = Pick<ClusterSettings, 'ingressClass' | 'ingressAnnotations'>;
 
-export const needsIngress = ({
-  protocol,
-  names,
-  prefixes,
-}: Pick<RouteContract, 'protocol' | 'names' | 'prefixes'>): boolean =>
+export const needsIngress = ({ protocol, names, prefixes }: RouteContract): boolean =>
   protocol === 'http' && (names.length > 0 || prefixes !== undefined);
 
 /** Idunn takes no traffic from an object that somebody else made. */
@@ -27,8 +23,8 @@ export function notOurs({ api, fleet }: Cluster, kind: 'Service' | 'Ingress', na
 }
 
 /** A new Ingress, or the merge patch of the one before. A `tls` section that the user added stays. */
-export function ingressOf(
-  { fleet, target, contract }: Pick<ServiceOrder, 'fleet' | 'target' | 'contract'>,
+function ingressOf(
+  { fleet, target, contract }: ServiceOrder,
   { ingressClass, ingressAnnotations = {} }: IngressSettings,
   before: KubeObject | null,
 ): object {
@@ -39,7 +35,7 @@ export function ingressOf(
   const given = Object.keys(ingressAnnotations);
   const earlier = before?.metadata.annotations?.[GIVEN]?.split(',').filter(Boolean) ?? [];
   // cert-manager orders a certificate only for the hosts of a `tls` section.
-  const hasIssuer = names.length > 0 && given.some((key) => /^cert-manager\.io\/(?:cluster-)?issuer$/.test(key));
+  const hasTls = names.length > 0 && (contract.tls !== null || hasCertificateIssuer({ ingressAnnotations }));
   return {
     metadata: {
       name,
@@ -52,7 +48,7 @@ export function ingressOf(
     },
     spec: {
       ...(ingressClass !== undefined && { ingressClassName: ingressClass }),
-      ...(hasIssuer && { tls: [{ hosts: names, secretName: `${name}-tls` }] }),
+      ...(hasTls && { tls: [{ hosts: names, secretName: `${name}-tls` }] }),
       rules: names.length === 0 ? [{ http }] : names.map((host) => ({ host, http })),
     },
   };
