@@ -203,7 +203,7 @@ describe('the drivers of a cluster', { skip }, () => {
           redact: (...asked) => driver.redact(...asked),
           ids: randomIds,
         }),
-        contracts: [routeNamed('web'), routeNamed('2nd')],
+        contracts: [routeNamed('web'), routeNamed('second')],
         members: await Promise.all([member(), member()]),
         sendHeld: () => assert.fail('a Service holds no request'),
         sendEndless: () => assert.fail('a Service counts no request'),

@@ -37,11 +37,19 @@ test('a candidate that cannot run says why, and the Service never selects it', {
     await fails(/candidate-failed/, /exited with code/, /crash cannot start/);
   });
 
+  await t.test('its Ingress is somebody else’s', async () => {
+    const names = 'names = ["web.test"]\n';
+    await namespace.api('POST', 'ingresses', { metadata: { name: 'web' }, spec: { rules: [{ host: 'web.test' }] } });
+    await web.bind((text) => text.replace('[route]\n', `$&${names}`));
+    await fails(/cluster-request-refused: The Ingress web exists/);
+    await web.bind((text) => text.replace(names, ''));
+  });
+
   await t.test('no node has room', async () => {
     const limits = `[limits]\nmemory_bytes = ${2 ** 44}\n[deadlines]\nwarming_ms = 10_000\n`;
     await web.commit('large');
     await web.bind((text) => text + limits);
-    await fails(/warming_ms/, /Insufficient memory/);
+    await fails(/Make room.*warming_ms/, /Insufficient memory/);
     await web.bind((text) => text.replace(limits, ''));
   });
 

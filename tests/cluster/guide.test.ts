@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
 import { fleetText } from '@idunn/init';
 import { freePort } from '@idunn/router/testing';
+import { IDUNN } from '../e2e/lib/fleet.ts';
 import { followGuide, readerHomes } from '../e2e/lib/guide.ts';
 import { NO_PODMAN, startPodman } from '../e2e/lib/podman.ts';
 import { removeCreatedUsers } from '../e2e/lib/users.ts';
@@ -42,6 +44,15 @@ test('the guide moves a Dockerfile’s service to a cluster by one line, and bac
   await writeFile(join(fleet, 'fleet.toml'), fleetText(namespace.name, 'run') + ofTest);
   await copyFile(namespace.kubeconfig, join(fleet, 'prod.kubeconfig'));
 
+  async function refusesWrongKubeconfig(): Promise<void> {
+    await writeFile(join(fleet, 'prod.kubeconfig'), '{}');
+    const planned = promisify(execFile)(process.execPath, [IDUNN, '--fleet', fleet, 'plan', 'web'], {
+      env: { ...process.env, HOME: home },
+    });
+    await assert.rejects(planned, /web cannot move to prod/);
+    await copyFile(namespace.kubeconfig, join(fleet, 'prod.kubeconfig'));
+  }
+
   const places: string[] = [];
   await followGuide('cluster', reader, {
     isPatient: true,
@@ -52,6 +63,7 @@ test('the guide moves a Dockerfile’s service to a cluster by one line, and bac
       'http://www.example.org': `--header "host: www.example.org" ${ingress}`,
     },
     async after([, command]) {
+      if (command === 'plan') await refusesWrongKubeconfig();
       if (command !== 'up') return;
       const local = await visit(`http://127.0.0.1:${port}`, { host: 'www.example.org' });
       places.push(local.body.startsWith('one ') ? 'server' : 'cluster');

@@ -32,6 +32,7 @@ import {
   stagesDirectory,
 } from '@idunn/release';
 import { admitDrivers } from './admit-drivers.ts';
+import { checkPlanInCluster } from './clusters/check-plan.ts';
 import { Clusters } from './clusters/clusters.ts';
 import { type DaemonContext, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
@@ -173,6 +174,9 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     const { plan } = planned.value;
     const pinned = clusters.whyPinned(plan.machine);
     if (pinned !== null) return refused(pinned);
+    const cluster = request.retained === undefined ? clusters.at(plan.machine) : null;
+    const checked = cluster && (await checkPlanInCluster(context.store, cluster, plan));
+    if (checked?.ok === false) return checked;
     const usable = await admitDrivers(context, hosts.on(plan.machine), plan, request.retained === undefined);
     if (!usable.ok) return usable;
     // An agent has checked its secrets when it accepted the plan.

@@ -24,7 +24,7 @@ export async function clusterChecks(context: DaemonContext, clusters: Clusters):
   const tried = written.map(async (name): Promise<readonly DoctorCheck[]> => {
     const [host, pinned] = [clusters.at(name), clusters.whyPinned(name)];
     if (host === null || context.machines.entry(name) !== null) {
-      return bad(name, 'idunn machine list has this name too', `Give [cluster.${name}] in fleet.toml another name.`);
+      return bad(name, 'a machine has the same name', `Give [cluster.${name}] in fleet.toml another name.`);
     }
     return pinned === null ? host.checks() : bad(name, pinned.reason, pinned.remedy);
   });

@@ -17,6 +17,7 @@ export { createPodMigrations } from './postgres/migrations.ts';
 export { clusterRole, ROLE_RULES } from './rights.ts';
 export { PodShares } from './rollout/shares.ts';
 export { createServiceRoutes } from './route/driver.ts';
+export { checkRouteName } from './route/ingress.ts';
 export type { ClusterContext } from './sets/context.ts';
 export { createSetDriver, type SetDriver } from './sets/driver.ts';
 export { type SetNote, SetNotes } from './sets/notes.ts';

@@ -41,7 +41,3 @@ export function objectName({ target, activation, process = MAIN }: Omit<PodOwner
   const readable = (process === MAIN ? target : `${target}-${process}`).toLowerCase().replaceAll(/[^a-z0-9]/g, '-');
   return `${readable.slice(0, 39)}-${digestBytes(`${activation}/${process}`).slice(-12)}`;
 }
-
-/** The name of a route's Service and Ingress. A Service's name must begin with a letter. */
-export const serviceName = (route: string): string =>
-  /^[a-z]/.test(route) ? route : `s-${route.slice(0, 52)}-${digestBytes(route).slice(-8)}`;

@@ -1,17 +1,17 @@
 import { API_GROUPS, type KubeKind } from './objects.ts';
 
-const KEEP = ['get', 'list', 'watch', 'create', 'patch', 'delete'] as const;
+const MANAGE = ['get', 'list', 'watch', 'create', 'patch', 'delete'] as const;
 
 /** Everything that Idunn does in its namespace. */
 const VERBS: Readonly<Record<string, readonly string[]>> = {
-  replicasets: [...KEEP, 'deletecollection'],
-  statefulsets: [...KEEP, 'deletecollection'],
-  pods: [...KEEP, 'deletecollection'],
+  replicasets: [...MANAGE, 'deletecollection'],
+  statefulsets: [...MANAGE, 'deletecollection'],
+  pods: [...MANAGE, 'deletecollection'],
   'pods/log': ['get'],
   'pods/exec': ['get', 'create'],
   'pods/proxy': ['get', 'create'],
   secrets: ['create', 'delete', 'deletecollection'],
-  services: KEEP,
+  services: MANAGE,
   'services/proxy': ['get'],
   endpointslices: ['list', 'watch'],
   ingresses: ['get', 'create', 'patch', 'delete'],

@@ -3,6 +3,7 @@ import { removeActivations } from '@idunn/drivers';
 import {
   Cluster,
   type ClusterContext,
+  checkRouteName,
   clusterLogReader,
   createPodMigrations,
   createServiceRoutes,
@@ -85,6 +86,7 @@ export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost)
       },
     },
     checks: async () => Promise.all([checkCluster(name, settings(), timers), images.check()]),
+    checkRoute: (contract) => checkRouteName(cluster, contract),
     close() {
       channel.closeAll();
       shares.close();

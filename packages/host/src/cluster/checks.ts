@@ -24,7 +24,9 @@ export async function checkCluster(name: string, settings: ClusterSettings, time
     if (Number.parseInt(minor, 10) < LEAST_MINOR) return bad(found, `Upgrade it to 1.${LEAST_MINOR} or later.`);
     const missing = await missingRights(transport, namespace);
     if (missing.length > 0) {
-      const remedy = `Apply this Role with kubectl, and bind it to the kubeconfig’s user:\n${clusterRole(namespace)}`;
+      const remedy =
+        `Check namespace under [cluster.${name}] in fleet.toml. ` +
+        `If it is right, apply this Role with kubectl, and bind it to the kubeconfig’s user:\n${clusterRole(namespace)}`;
       return bad(`in the namespace ${namespace}, Idunn may not ${missing.join('; ')}`, remedy);
     }
     const trial = { metadata: { generateName: 'idunn-' } };
@@ -53,8 +55,8 @@ async function missingRights(transport: ApiTransport, namespace: string): Promis
     const denied: string[] = [];
     for (const verb of verbs) {
       const spec = { resourceAttributes: { namespace, group, resource, subresource, verb } };
-      if (!(await ask<{ status: { allowed: boolean } }>(transport, REVIEWS, { spec })).status.allowed)
-        denied.push(verb);
+      const { status } = await ask<{ status: { allowed: boolean } }>(transport, REVIEWS, { spec });
+      if (!status.allowed) denied.push(verb);
     }
     if (denied.length > 0) missing.push(`${denied.length === verbs.length ? 'use' : denied.join(', ')} ${whole}`);
   });

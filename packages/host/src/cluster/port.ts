@@ -1,5 +1,6 @@
 import type { MachineLink } from '@idunn/authority';
-import type { ClusterSettings } from '@idunn/release';
+import type { Outcome } from '@idunn/kernel';
+import type { ClusterSettings, RouteContract } from '@idunn/release';
 import type { HostCheck } from '../doctor/checks.ts';
 import type { Host } from '../host.ts';
 import type { HostOptions } from '../options.ts';
@@ -17,6 +18,8 @@ export interface ClusterHost extends Host {
   readonly link: MachineLink;
   /** The lines of `idunn doctor` about the cluster and its registry. */
   checks(): Promise<readonly HostCheck[]>;
+  /** Refuses a route whose Service or Ingress belongs to somebody else. */
+  checkRoute(route: RouteContract): Promise<Outcome<unknown>>;
   /** Closes the connection. The pods keep running. */
   close(): void;
 }

@@ -39,7 +39,7 @@ export class SetHealth {
   readonly #port: number;
   /** The newest probe of each pod while the set starts. */
   readonly #probed = new Map<string, ProbeResult>();
-  #obstacles = new Map<StartObstacle, number>();
+  #obstacleSinceMs = new Map<StartObstacle, number>();
   #turn = 0;
 
   constructor(context: ClusterContext, handle: SetHandle, health: PodHealth, port: number) {
@@ -79,9 +79,9 @@ export class SetHealth {
   async #starting(pods: readonly KubePod[], least: number): Promise<SetFinding> {
     const keyOf = (pod: KubePod): string => `${pod.metadata.uid}/${containerOf(pod)?.restartCount}`;
     const resultOf = (pod: KubePod): ProbeResult | undefined => this.#probed.get(keyOf(pod));
-    const open = pods.filter((pod) => containerOf(pod)?.state?.running && resultOf(pod)?.good !== true);
+    const unproven = pods.filter((pod) => containerOf(pod)?.state?.running && resultOf(pod)?.good !== true);
     // One pod that is not ready is asked too, because the kubelet does not say what its probe saw.
-    const asked = [...open.filter(isReady), ...(pods.some(isReady) ? [] : open.slice(0, 1))];
+    const asked = [...unproven.filter(isReady), ...(pods.some(isReady) ? [] : unproven.slice(0, 1))];
     await Promise.all(asked.map(async (pod) => this.#probed.set(keyOf(pod), await this.#probe(pod))));
     const waiting = pods.filter((pod) => !isReady(pod) || resultOf(pod)?.good !== true);
     const passed = pods.length - waiting.length;
@@ -106,9 +106,9 @@ export class SetHealth {
     const ofSet = obstacleOfSet(report);
     const found = [...pods.map(obstacleOf), ofSet].filter((one) => one !== null);
     const nowMs = options.clock.monotonicMs();
-    this.#obstacles = new Map(found.map((one) => [one, this.#obstacles.get(one) ?? nowMs]));
+    this.#obstacleSinceMs = new Map(found.map((one) => [one, this.#obstacleSinceMs.get(one) ?? nowMs]));
     const lasts = (one: StartObstacle | null): boolean =>
-      one !== null && nowMs - (this.#obstacles.get(one) ?? nowMs) >= PATIENCE_MS[one];
+      one !== null && nowMs - (this.#obstacleSinceMs.get(one) ?? nowMs) >= PATIENCE_MS[one];
     const stuck = pods.filter((pod) => lasts(obstacleOf(pod)));
     const possible = lasts(ofSet) ? pods.length : Math.max(report.wanted, least);
     return possible - stuck.length < least ? this.#notReady(stuck[0]) : null;

@@ -165,6 +165,11 @@ function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): Fallible<Laun
 export function neverWarmed(e: DeployEvidence, { plan }: Deployable, id: string): Refusal {
   const { word, presence } = slotOf(e, id);
   const spoke = presence.kind === 'seen' || (word.kind === 'seen' && word.value.present !== null);
+  const set = e.pods?.kind === 'seen' ? e.pods.value : null;
+  if (!spoke && set !== null && (set.reason !== undefined || set.pods.some(({ node }) => node === null))) {
+    const remedy = 'Make room in the cluster, lower [limits] or the replicas, or give an autoscaler more time.';
+    return refusal('candidate-never-healthy', 'The cluster did not place its pods in time.', { remedy });
+  }
   if (!spoke && planOf(e, plan).health.kind === 'attended') {
     return refusal('candidate-never-healthy', 'Its health probe did not pass in time.');
   }

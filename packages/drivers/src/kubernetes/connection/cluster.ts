@@ -2,7 +2,7 @@ import { type MachineLink, MachineSilent, type MachineStanding } from '@idunn/au
 import { type Clock, messageOf, pause, type Timers } from '@idunn/kernel';
 import type { ClusterSettings } from '@idunn/release';
 import { LABEL } from '../names.ts';
-import type { KubeKinds, KubeObject } from '../objects.ts';
+import type { KubeKinds, KubeObject, KubePod } from '../objects.ts';
 import { ClusterApi, messageIn } from './api.ts';
 import { ObjectCache } from './cache.ts';
 import { readKubeconfig } from './kubeconfig.ts';
@@ -19,7 +19,7 @@ const HEARTBEAT_MS = 10_000;
 /** These say nothing about the call: the credential has expired, or the server is overloaded or starting. */
 const UNAVAILABLE: ReadonlySet<number> = new Set([401, 429, 502, 503, 504]);
 
-export interface ClusterConnecting {
+export interface ClusterLinkOptions {
   readonly name: string;
   readonly fleet: string;
   /** The kubeconfig is read at each attempt to connect, so that a renewed one needs no restart. */
@@ -37,7 +37,7 @@ export class Cluster implements MachineLink {
   readonly name: string;
   readonly fleet: string;
   readonly api: ClusterApi;
-  readonly #options: ClusterConnecting;
+  readonly #options: ClusterLinkOptions;
   readonly #caches = new Map<WatchedKind, ObjectCache<KubeObject>>();
   readonly #listeners = new Set<Listener>();
   readonly #standingListeners = new Set<() => void>();
@@ -46,7 +46,7 @@ export class Cluster implements MachineLink {
   #transport: ApiTransport | null = null;
   #standing: MachineStanding;
 
-  constructor(options: ClusterConnecting) {
+  constructor(options: ClusterLinkOptions) {
     this.#options = options;
     this.name = options.name;
     this.fleet = options.fleet;
@@ -81,6 +81,11 @@ export class Cluster implements MachineLink {
   cached<K extends WatchedKind>(kind: K): ObjectCache<KubeKinds[K]> {
     if (!this.isAttached) throw new MachineSilent(this.name, 'cluster');
     return this.#caches.get(kind) as unknown as ObjectCache<KubeKinds[K]>;
+  }
+
+  /** Includes the pods that are being deleted or have ended. */
+  pods(target: string, activation?: string, process?: string): readonly KubePod[] {
+    return this.cached('pods').of(target, activation, process);
   }
 
   /** Reports each changed or deleted object, but none that changed during a silence. Returns how to stop that. */
@@ -150,7 +155,7 @@ export class Cluster implements MachineLink {
       const before = this.#standing.kind === 'silent' ? this.#standing : null;
       if (because !== before?.because) {
         if (!this.#closed.signal.aborted) log(`${this.name} does not answer: ${because}`);
-        this.#become({ kind: 'silent', sinceMs: before?.sinceMs ?? clock.monotonicMs(), because });
+        this.#setStanding({ kind: 'silent', sinceMs: before?.sinceMs ?? clock.monotonicMs(), because });
       }
       const hasLasted = clock.monotonicMs() - begunMs > HEARTBEAT_MS;
       retryMs = hasLasted ? RETRY_MS.first : Math.min(2 * retryMs, RETRY_MS.longest);
@@ -169,11 +174,11 @@ export class Cluster implements MachineLink {
     const shared = { api: this.api, transport, labels: { [LABEL.fleet]: this.fleet }, timers, signal };
     const feeds = [...this.#caches].map(([kind, cache]) => ({ ...shared, kind, cache }));
     for (const feed of feeds) await listKind(feed);
-    this.#become({ kind: 'attached', bootId: 'cluster' });
-    await Promise.race([...feeds.map(watchKind), this.#beat(signal)]);
+    this.#setStanding({ kind: 'attached', bootId: 'cluster' });
+    await Promise.race([...feeds.map(watchKind), this.#heartbeat(signal)]);
   }
 
-  async #beat(signal: AbortSignal): Promise<void> {
+  async #heartbeat(signal: AbortSignal): Promise<void> {
     for (;;) {
       await pause(this.#options.timers, HEARTBEAT_MS, signal);
       if (signal.aborted) return;
@@ -181,7 +186,7 @@ export class Cluster implements MachineLink {
     }
   }
 
-  #become(standing: MachineStanding): void {
+  #setStanding(standing: MachineStanding): void {
     this.#standing = standing;
     for (const listener of this.#standingListeners) listener();
   }

@@ -41,10 +41,7 @@ export function createPodCompanions(context: JoinedPodContext): PodCompanions {
   cluster.onChange((_kind, object) => void (isDeleted(object) && begun.delete(object.metadata.uid)));
 
   const podsOf = ({ target, activation, process }: Owner): readonly KubePod[] =>
-    cluster
-      .cached('pods')
-      .of(target, activation, process)
-      .filter((pod) => !hasEnded(pod));
+    cluster.pods(target, activation, process).filter((pod) => !hasEnded(pod));
   const podOf = (owner: Owner): KubePod | undefined => podsOf(owner).find((pod) => !isDeleted(pod));
 
   /** The current run, or the end of run `asked` if the kubelet has already started another. */

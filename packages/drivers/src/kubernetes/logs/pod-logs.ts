@@ -52,7 +52,7 @@ export class PodLogs {
     // A migration has its secrets, but no note.
     const { keptSecrets } = activationFiles(this.#context.options.roots.runtime, activation);
     if ((await notes.load(activation)) === null && !isDirectory(keptSecrets)) return;
-    const isOneOfMany = cluster.cached('pods').of(labelOf(pod, 'target'), activation, process).length > 1;
+    const isOneOfMany = cluster.pods(labelOf(pod, 'target'), activation, process).length > 1;
     const prefix = isOneOfMany ? `[${name.slice(name.lastIndexOf('-') + 1)}] ` : '';
     const redact = (text: string): string =>
       Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString();
@@ -80,9 +80,13 @@ export class PodLogs {
     const { cluster, options } = this.#context;
     const sinceMs = Math.max(start.sinceMs ?? 0, (notedSpans(this.#file(owner, process)).at(-1)?.toMs ?? 0) + 1);
     const query = { tailLines: String(start.lines ?? LINES.read), sinceTime: new Date(sinceMs).toISOString() };
-    const pods = cluster.cached('pods').of(owner.target, owner.activation, process).filter(hasLog);
+    const pods = cluster.pods(owner.target, owner.activation, process);
     const found: PodLine[] = [];
-    await sideBySide(pods, PODS_AT_ONCE, async (pod) => {
+    const remark = (text: string): void => {
+      const [line, atMs] = [`[${text}]`, options.clock.wallMs()];
+      found.push({ activation: owner.activation, process, line, fromMs: atMs, toMs: atMs, pod: '', stamp: '' });
+    };
+    await sideBySide(pods.filter(hasLog), PODS_AT_ONCE, async (pod) => {
       const { state, lastState } = containerOf(pod) ?? {};
       // While a container waits for its restart, its last run is the current one.
       const runs = lastState?.terminated && !state?.waiting ? ['true', 'false'] : ['false'];
@@ -92,16 +96,14 @@ export class PodLogs {
           for await (const lines of this.stream(pod, { ...query, previous }, signal)) found.push(...lines);
         }
       } catch (fault) {
-        const [atMs, why] = [options.clock.wallMs(), signal.aborted ? 'its node does not answer' : String(fault)];
-        const line = `[the log of ${pod.metadata.name} cannot be read: ${why}]`;
-        found.push({ activation: owner.activation, process, line, fromMs: atMs, toMs: atMs, pod: '', stamp: '' });
+        const why = signal.aborted ? 'its node does not answer' : String(fault);
+        remark(`the log of ${pod.metadata.name} cannot be read: ${why}`);
       }
     });
     // `status` lists only the service's own pods, so the log says why another could not run.
-    for (const pod of process === MAIN ? [] : cluster.cached('pods').of(owner.target, owner.activation, process)) {
+    for (const pod of process === MAIN ? [] : pods) {
       if (obstacleOf(pod) === null || ['Completed', 'Error'].includes(lastEndOf(pod)?.reason ?? '')) continue;
-      const [atMs, line] = [options.clock.wallMs(), `[${pod.metadata.name}: ${reasonOf(pod)}]`];
-      found.push({ activation: owner.activation, process, line, fromMs: atMs, toMs: atMs, pod: '', stamp: '' });
+      remark(`${pod.metadata.name}: ${reasonOf(pod)}`);
     }
     return found.filter(({ toMs }) => toMs >= sinceMs).sort((one, other) => one.toMs - other.toMs);
   }
@@ -110,9 +112,7 @@ export class PodLogs {
   async tail(owner: SetOwner, lines: number, process: string = MAIN): Promise<readonly string[]> {
     const { cluster, notes } = this.#context;
     const all = await this.read(owner, process, { lines, sinceMs: null });
-    const pods = notes.of(owner.activation)?.hasPassed
-      ? []
-      : cluster.cached('pods').of(owner.target, owner.activation, process);
+    const pods = notes.of(owner.activation)?.hasPassed ? [] : cluster.pods(owner.target, owner.activation, process);
     const crashed = pods.find(lastEndOf)?.metadata.uid;
     const own = all.filter(({ pod }) => pod === crashed);
     return (own.length > 0 ? own : all).map(({ line }) => line.slice(0, SHOWN_CHARACTERS).toWellFormed());
@@ -120,7 +120,7 @@ export class PodLogs {
 
   /** Adds the pods' last lines to the log files, because a deleted pod takes its log with it. */
   async save(owner: SetOwner, only?: string): Promise<void> {
-    const pods = this.#context.cluster.cached('pods').of(owner.target, owner.activation, only);
+    const pods = this.#context.cluster.pods(owner.target, owner.activation, only);
     const processes = new Set(pods.filter((pod) => !isDeleted(pod)).map((pod) => labelOf(pod, 'process')));
     processes.delete(ROUTER);
     // A full disk must not keep a build from being stopped (I13).

@@ -27,17 +27,12 @@ export function clusterLogReader(context: ClusterContext, driver: SetDriver): Lo
     tail: (...asked) => files.tail(...asked),
     async list(target) {
       const saved = await files.list(target);
-      const pods = cluster
-        .cached('pods')
-        .of(target)
-        .filter((pod) => labelOf(pod, 'process') !== ROUTER);
+      const pods = cluster.pods(target).filter((pod) => labelOf(pod, 'process') !== ROUTER);
+      // A creation time has only whole seconds. The end of that second sorts a pod after the logs that began in it.
       const begunMs = ({ activation }: LogName): number =>
         Math.min(
           notedSpans(logPathIn(options.roots.logs, target, activation))[0]?.fromMs ?? Number.MAX_SAFE_INTEGER,
-          ...cluster
-            .cached('pods')
-            .of(target, activation)
-            .map(({ metadata }) => Date.parse(metadata.creationTimestamp) + 999),
+          ...cluster.pods(target, activation).map(({ metadata }) => Date.parse(metadata.creationTimestamp) + 999),
         );
       const names = new Map(
         [...saved, ...pods.map(nameOf)].map((name) => [`${name.activation}@${name.process}`, name]),
@@ -93,11 +88,8 @@ async function* follow(
         if (pod?.metadata.uid !== uid) return;
         // `sinceTime` counts whole seconds, so a stream begins with lines that were shown already.
         const [after, fromMs] = [last, last === '' ? sinceMs : Date.parse(last)];
-        for await (const lines of logs.stream(
-          pod,
-          { follow: 'true', sinceTime: new Date(fromMs).toISOString() },
-          signal,
-        )) {
+        const query = { follow: 'true', sinceTime: new Date(fromMs).toISOString() };
+        for await (const lines of logs.stream(pod, query, signal)) {
           const fresh = lines.filter(({ stamp, toMs }) => stamp > after && toMs >= fromMs);
           last = fresh.at(-1)?.stamp ?? last;
           await new Promise((resolve) => merged.write(fresh, resolve));
@@ -111,7 +103,7 @@ async function* follow(
 
   async function discover(): Promise<void> {
     const fresh = () =>
-      (cluster.isAttached ? cluster.cached('pods').of(target) : []).filter(
+      (cluster.isAttached ? cluster.pods(target) : []).filter(
         (pod) => !followed.has(pod.metadata.uid) && hasLog(pod) && follows(nameOf(pod)),
       );
     while (!signal.aborted) {

@@ -6,6 +6,7 @@ import type { ApiTransport, ClusterCall, ClusterReply } from '../connection/tran
 /** Longer than any secret, so that none is cut before it is redacted. */
 const BODY_BYTES = 262_144;
 
+/** The connections that are known to pass the Host header on. */
 const direct = new WeakSet<ApiTransport>();
 
 /**

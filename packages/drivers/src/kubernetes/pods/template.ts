@@ -13,7 +13,7 @@ export const POD_DIRECTORY = '/run/idunn';
 export const NOBODY = 65_534;
 /** How long a pod stays on a node that does not answer. Kubernetes' default is 300. */
 const LOST_NODE_SECONDS = 10;
-/** Where the Secret has the certificate of the PostgreSQL server's authority. */
+/** Where the Secret has the CA certificate of the PostgreSQL server. */
 const AUTHORITY = { key: 'postgres-authority', path: '.postgres-authority' } as const;
 
 export interface PodImage {
@@ -83,7 +83,7 @@ export function podTemplate(
   const scratch = [
     ...new Set([...(contract.writable ? ['/tmp'] : SCRATCH), ...contract.scratch, POD_DIRECTORY]),
   ].sort();
-  // Without any item, the volume would show every key. Even an empty pod thus needs its Secret (K6).
+  // A volume without items would show every key, so `activation` is always one. No pod starts without it (K6).
   const files = launch.secrets.map(({ name }) => ({ key: `file.${name}`, path: name }));
   const authority = authorityFileOf(program.login);
   const items = [{ key: 'activation', path: '.activation' }, ...files, ...(authority === null ? [] : [AUTHORITY])];

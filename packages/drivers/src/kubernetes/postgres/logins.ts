@@ -23,7 +23,7 @@ export async function checkAddresses(logins: DatabaseLogins, state: StateContrac
   return direct.ok ? logins.urlOf(state, { kind: 'service', activation: '' }) : direct;
 }
 
-/** The file of the server's authority that a login names. A pod gets a copy at the same path. */
+/** The CA certificate file that a login names. A pod gets a copy at the same path. */
 export function authorityFileOf(login: { readonly url: string } | undefined): string | null {
   const file = login && parseUrl(login.url)?.['sslrootcert'];
   return file?.startsWith('/') ? file : null;

@@ -19,20 +19,20 @@ export const sidesOf = (cluster: Cluster, target: string, activation?: string): 
     .of(target, activation, ROUTER)
     .filter(({ metadata }) => metadata.ownerReferences?.[0]?.kind !== 'Pod');
 
-export const behind = ({ spec }: KubeService, member: RouteMember): RouteMember => ({
+export const throughService = ({ spec }: KubeService, member: RouteMember): RouteMember => ({
   ...member,
   backend: { host: spec.clusterIP ?? '', port: member.backend.port },
 });
 
-/** Returns the member with the address of its own Service. That goes with the incumbent's set at the latest. */
-export async function keepSide(
+/** Returns the member with the address of its own Service. The incumbent's set owns that Service. */
+export async function ensureSide(
   cluster: Cluster,
   incumbent: KubeObject & { readonly kind: SetKind },
   member: RouteMember,
 ): Promise<Outcome<RouteMember>> {
   const owner = { fleet: cluster.fleet, target: labelOf(incumbent, 'target'), activation: member.activation };
   const [known] = sidesOf(cluster, owner.target, owner.activation);
-  if (known !== undefined) return ok(behind(known, member));
+  if (known !== undefined) return ok(throughService(known, member));
   const labels = labelsOf({ ...owner, process: ROUTER });
   const kind = incumbent.kind === 'statefulsets' ? 'StatefulSet' : 'ReplicaSet';
   const made = await cluster.api.create('services', {
@@ -42,12 +42,12 @@ export async function keepSide(
   if (!made.ok) return made;
   if (made.value === 'exists') return notYet('the name of a Service was taken');
   await cluster.caughtUp('services', made.value);
-  return ok(behind(made.value, member));
+  return ok(throughService(made.value, member));
 }
 
 /** Stopping routers still need these Services. So the pods become their owners, and Kubernetes deletes them later. */
 export async function releaseSides(cluster: Cluster, target: string): Promise<Outcome<unknown>> {
-  const pods = cluster.cached('pods').of(target, undefined, ROUTER);
+  const pods = cluster.pods(target, undefined, ROUTER);
   for (const { metadata } of sidesOf(cluster, target)) {
     const released = await (pods.length === 0
       ? cluster.api.delete('services', metadata.name)

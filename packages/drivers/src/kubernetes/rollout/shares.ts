@@ -1,7 +1,7 @@
 import type { RouteMember, ShareOrder, SharePort, Tally } from '@idunn/authority';
 import { absent, type Evidence, type Outcome, ok, seen, Turns, unknown } from '@idunn/kernel';
 import type { Cluster } from '../connection/cluster.ts';
-import { labelOf, MAIN, ROUTER, serviceName } from '../names.ts';
+import { labelOf, MAIN, ROUTER } from '../names.ts';
 import type { KubePod, KubeService, KubeSet } from '../objects.ts';
 import { conditionOf, isDeleted, isReady, reasonOf } from '../pods/status.ts';
 import { contractIn, routeStateOf } from '../route/service.ts';
@@ -11,7 +11,7 @@ import { createSet } from '../sets/start.ts';
 import { type PushRouter, RouterImage } from './image.ts';
 import { RouterLinks } from './links.ts';
 import { routeInPod, routerTemplate } from './pod.ts';
-import { behind, keepSide, notYet, releaseSides, select, selectsRouters, sidesOf } from './services.ts';
+import { ensureSide, notYet, releaseSides, select, selectsRouters, sidesOf, throughService } from './services.ts';
 import { addTallies } from './tally.ts';
 
 const ROUTERS = 2;
@@ -34,14 +34,14 @@ export class PodShares implements SharePort {
 
   share(route: string, order: ShareOrder | null): Promise<Outcome<'shared'>> {
     return this.#turns.take(route, async () => {
-      const service = this.#cluster.cached('services').get(serviceName(route));
+      const service = this.#cluster.cached('services').get(route);
       if (service === undefined) return order === null ? ok('shared') : notYet(`the Service of ${route} is gone`);
-      return order === null ? this.#end(route, service) : this.#give(route, service, order);
+      return order === null ? this.#end(route, service) : this.#split(route, service, order);
     });
   }
 
   async tally(route: string): Promise<Evidence<Tally>> {
-    const service = this.#cluster.cached('services').get(serviceName(route));
+    const service = this.#cluster.cached('services').get(route);
     if (service === undefined || !selectsRouters(service)) return absent;
     const tallies: Tally[] = [];
     for (const pod of this.#routers(service).filter(isReady)) {
@@ -58,7 +58,7 @@ export class PodShares implements SharePort {
     this.#image.close();
   }
 
-  async #give(route: string, service: KubeService, order: ShareOrder): Promise<Outcome<'shared'>> {
+  async #split(route: string, service: KubeService, order: ShareOrder): Promise<Outcome<'shared'>> {
     const [cluster, member] = [this.#cluster, routeStateOf(service)?.members[0]];
     if (member?.incarnation === order.candidate.incarnation) return ok('shared');
     const own = member && setOf(cluster, { target: labelOf(service, 'target'), activation: member.activation });
@@ -70,30 +70,26 @@ export class PodShares implements SharePort {
     }
     const ready = this.#routers(service).filter(isReady);
     if (ready.length === 0 && selectsRouters(service)) await select(cluster, service, MAIN);
-    const [incumbent, candidate] = [
-      await keepSide(cluster, own, member),
-      await keepSide(cluster, own, order.candidate),
-    ];
+    const incumbent = await ensureSide(cluster, own, member);
     if (!incumbent.ok) return incumbent;
+    const candidate = await ensureSide(cluster, own, order.candidate);
     if (!candidate.ok) return candidate;
-    const set = await this.#keepRouters(service, incumbent.value);
+    const set = await this.#ensureRouters(service, incumbent.value);
     if (!set.ok) return set;
     if (ready.length < (selectsRouters(service) ? 1 : ROUTERS)) {
       const why =
         conditionOf(set.value, 'ReplicaFailure')?.message ?? this.#routers(service).map(reasonOf).find(Boolean);
       return notYet(`${ready.length} of its ${ROUTERS} pods are ready${why ? `: ${why}` : ''}`);
     }
-    const [ask, sides] = [
-      { route, order: { ...order, candidate: candidate.value } },
-      [incumbent.value, candidate.value],
-    ];
+    const ask = { route, order: { ...order, candidate: candidate.value } };
+    const sides = [incumbent.value, candidate.value];
     const answers = await Promise.all(ready.map((pod) => this.#links.call(pod, 'share', ask, sides)));
     return (
       answers.find((one) => !one.ok) ?? (selectsRouters(service) ? ok('shared') : select(cluster, service, ROUTER))
     );
   }
 
-  async #keepRouters(service: KubeService, incumbent: RouteMember): Promise<Outcome<KubeSet>> {
+  async #ensureRouters(service: KubeService, incumbent: RouteMember): Promise<Outcome<KubeSet>> {
     const [[known], contract] = [this.#sets(service), contractIn(service)];
     if (known !== undefined) return ok(known);
     if (contract === null) return notYet(`an annotation of the Service ${service.metadata.name} was removed`);
@@ -109,11 +105,8 @@ export class PodShares implements SharePort {
     const [cluster, sets] = [this.#cluster, this.#sets(service)];
     const selected = sets.length > 0 || selectsRouters(service) ? await select(cluster, service, MAIN) : ok(null);
     if (!selected.ok) return selected;
-    await Promise.all(
-      this.#routers(service)
-        .filter(isReady)
-        .map((pod) => this.#follow(route, service, pod)),
-    );
+    const ready = this.#routers(service).filter(isReady);
+    await Promise.all(ready.map((pod) => this.#redirect(route, service, pod)));
     const released = await releaseSides(cluster, labelOf(service, 'target'));
     if (!released.ok) return released;
     for (const { metadata } of sets) {
@@ -125,13 +118,13 @@ export class PodShares implements SharePort {
   }
 
   /** Sends a router's open connections to the route's member. If it does not answer, they end with its pod. */
-  async #follow(route: string, service: KubeService, pod: KubePod): Promise<void> {
+  async #redirect(route: string, service: KubeService, pod: KubePod): Promise<void> {
     const [target, contract] = [labelOf(service, 'target'), contractIn(service)];
     const member = routeStateOf(service)?.members[0];
     const isPromoted = member !== undefined && member.activation !== labelOf(pod, 'activation');
     const [side] = isPromoted ? sidesOf(this.#cluster, target, member.activation) : [];
     if (!member || !side || !contract) return void (await this.#links.call(pod, 'share', { route, order: null }));
-    const staged = await this.#links.call(pod, 'stage', routeInPod(target, contract, behind(side, member)));
+    const staged = await this.#links.call(pod, 'stage', routeInPod(target, contract, throughService(side, member)));
     if (staged.ok) await this.#links.call(pod, 'publish', staged.value);
   }
 
@@ -145,7 +138,7 @@ export class PodShares implements SharePort {
   /** Without the pods of a deleted set, which Kubernetes marks only a moment later. */
   #routers(service: KubeService): readonly KubePod[] {
     const sets = this.#sets(service).map(({ metadata }) => metadata.uid);
-    const pods = this.#cluster.cached('pods').of(labelOf(service, 'target'), undefined, ROUTER);
+    const pods = this.#cluster.pods(labelOf(service, 'target'), undefined, ROUTER);
     return pods.filter((pod) => !isDeleted(pod) && sets.includes(pod.metadata.ownerReferences?.[0]?.uid ?? ''));
   }
 }

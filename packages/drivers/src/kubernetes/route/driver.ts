@@ -1,12 +1,13 @@
 import type { RouteMember, RouteObservation, RoutePort, RouteState, SharePort } from '@idunn/authority';
 import { absent, type Evidence, type Ids, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import type { Cluster } from '../connection/cluster.ts';
-import { LABEL, labelOf, MAIN, ROUTER, serviceName } from '../names.ts';
+import { LABEL, labelOf, MAIN, ROUTER } from '../names.ts';
 import type { KubeService } from '../objects.ts';
 import { askThrough } from '../pods/proxy.ts';
 import { probeHeaders } from '../pods/serving.ts';
 import { isDeleted } from '../pods/status.ts';
-import { type IngressSettings, keepIngress, needsIngress, notOurs, removeIngress } from './ingress.ts';
+import { ensureIngress, type IngressSettings, needsIngress, removeIngress } from './ingress.ts';
+import { readOwn } from './own.ts';
 import { contractIn, nextGeneration, publishedIn, routeStateOf, type ServiceOrder, serviceOf } from './service.ts';
 
 /** How long one observation waits for the endpoints, and then for its request. The engine repeats it. */
@@ -36,16 +37,15 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
       protectsOpenRequests: false,
     },
     async read(route) {
-      const state = servedBy(cluster, serviceName(route))?.state;
+      const state = servedBy(cluster, route)?.state;
       return state === undefined ? absent : seen(state);
     },
     async stage(target, contract, [member, ...others]) {
       if (others.length > 0) throw new TypeError('a Service selects one activation');
-      const name = serviceName(contract.name);
-      const found = await api.get('services', name);
+      const { name } = contract;
+      const found = await readOwn(cluster, 'services', name);
       if (!found.ok) return found;
       const before = found.value;
-      if (before && labelOf(before, 'fleet') !== fleet) return notOurs(cluster, 'Service', name);
       if (before && labelOf(before, 'target') !== target && publishedIn(before)?.members.length) {
         const reason = `The Service ${name} serves ${labelOf(before, 'target')}.`;
         return refused(refusal('route-owned-by-another-target', reason));
@@ -59,13 +59,13 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
       if (order?.isPublished) return ok('published');
       if (order === undefined) return stale(`The stage ${stage} is not known.`);
       const { contract, member, before } = order;
-      const name = serviceName(contract.name);
+      const { name } = contract;
       // The Ingress goes first, because nothing is published again once the selector has moved (I6).
       if (member !== undefined) {
-        const kept = await (needsIngress(contract)
-          ? keepIngress(cluster, order, routing.ingress())
+        const ingress = await (needsIngress(contract)
+          ? ensureIngress(cluster, order, routing.ingress())
           : removeIngress(cluster, name));
-        if (!kept.ok) return kept;
+        if (!ingress.ok) return ingress;
       }
       const service = serviceOf(order);
       const written = await (before ? api.patch('services', name, service) : api.create('services', service));
@@ -78,9 +78,8 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
       return ok('published');
     },
     ...(shares && { share: shares.share.bind(shares), tally: shares.tally.bind(shares) }),
-    observe: (route, path, host) => observe(routing, serviceName(route), path, host),
-    async remove(route) {
-      const name = serviceName(route);
+    observe: (route, path, host) => observe(routing, route, path, host),
+    async remove(name) {
       stages.delete(name);
       const isGone = (): boolean => {
         const service = cluster.cached('services').get(name);
@@ -119,12 +118,7 @@ function servedBy(
 /** Whether the Service has ready endpoints, and all of them are pods of the member. */
 function leadsTo(cluster: Cluster, service: KubeService, { activation }: RouteMember): boolean {
   const target = labelOf(service, 'target');
-  const own = new Set(
-    cluster
-      .cached('pods')
-      .of(target, activation)
-      .map(({ metadata }) => metadata.name),
-  );
+  const own = new Set(cluster.pods(target, activation).map(({ metadata }) => metadata.name));
   const ready = cluster
     .cached('endpointslices')
     .of(target)

@@ -1,25 +1,23 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type ClusterSettings, hasCertificateIssuer, type RouteContract } from '@idunn/release';
 import type { Cluster } from '../connection/cluster.ts';
-import { LABEL, labelOf, MAIN, serviceName } from '../names.ts';
+import { LABEL, labelOf, MAIN } from '../names.ts';
 import type { KubeObject } from '../objects.ts';
+import { readOwn } from './own.ts';
 import type { ServiceOrder } from './service.ts';
 
 /** Lists the annotations that came from fleet.toml, so that one which leaves the file also leaves the Ingress. */
-const GIVEN = 'idunn/annotations';
+const FLEET_ANNOTATIONS = 'idunn/annotations';
 
 export type IngressSettings = Pick<ClusterSettings, 'ingressClass' | 'ingressAnnotations'>;
 
 export const needsIngress = ({ protocol, names, prefixes }: RouteContract): boolean =>
   protocol === 'http' && (names.length > 0 || prefixes !== undefined);
 
-/** Idunn takes no traffic from an object that somebody else made. */
-export function notOurs({ api, fleet }: Cluster, kind: 'Service' | 'Ingress', name: string): Outcome<never> {
-  const label = `kubectl -n ${api.namespace} label ${kind.toLowerCase()} ${name} ${LABEL.fleet}=${fleet}`;
-  const remedy = `Choose another route.name in the binding, or hand it over: ${label}.`;
-  return refused(
-    refusal('cluster-request-refused', `The ${kind} ${name} exists, and is not this fleet’s.`, { remedy }),
-  );
+/** Refuses a route whose Service or Ingress belongs to somebody else. */
+export async function checkRouteName(cluster: Cluster, route: RouteContract): Promise<Outcome<unknown>> {
+  const service = await readOwn(cluster, 'services', route.name);
+  return service.ok && needsIngress(route) ? readOwn(cluster, 'ingresses', route.name) : service;
 }
 
 /** A new Ingress, or the merge patch of the one before. A `tls` section that the user added stays. */
@@ -28,12 +26,11 @@ function ingressOf(
   { ingressClass, ingressAnnotations = {} }: IngressSettings,
   before: KubeObject | null,
 ): object {
-  const { names, prefixes = ['/'] } = contract;
-  const name = serviceName(contract.name);
+  const { name, names, prefixes = ['/'] } = contract;
   const backend = { service: { name, port: { name: MAIN } } };
   const http = { paths: prefixes.map((path) => ({ path, pathType: 'Prefix', backend })) };
   const given = Object.keys(ingressAnnotations);
-  const earlier = before?.metadata.annotations?.[GIVEN]?.split(',').filter(Boolean) ?? [];
+  const earlier = before?.metadata.annotations?.[FLEET_ANNOTATIONS]?.split(',').filter(Boolean) ?? [];
   // cert-manager orders a certificate only for the hosts of a `tls` section.
   const hasTls = names.length > 0 && (contract.tls !== null || hasCertificateIssuer({ ingressAnnotations }));
   return {
@@ -43,7 +40,7 @@ function ingressOf(
       annotations: {
         ...Object.fromEntries(earlier.map((key) => [key, null])),
         ...ingressAnnotations,
-        [GIVEN]: given.join(),
+        [FLEET_ANNOTATIONS]: given.join(),
       },
     },
     spec: {
@@ -54,20 +51,19 @@ function ingressOf(
   };
 }
 
-export async function keepIngress(
+export async function ensureIngress(
   cluster: Cluster,
   order: ServiceOrder,
   settings: IngressSettings,
 ): Promise<Outcome<unknown>> {
-  const name = serviceName(order.contract.name);
-  const before = await cluster.api.get('ingresses', name);
+  const { name } = order.contract;
+  const before = await readOwn(cluster, 'ingresses', name);
   if (!before.ok) return before;
-  if (before.value && labelOf(before.value, 'fleet') !== cluster.fleet) return notOurs(cluster, 'Ingress', name);
   const ingress = ingressOf(order, settings, before.value);
-  const kept = await (before.value
+  const written = await (before.value
     ? cluster.api.patch('ingresses', name, ingress)
     : cluster.api.create('ingresses', ingress));
-  if (!kept.ok || typeof kept.value !== 'string') return kept;
+  if (!written.ok || typeof written.value !== 'string') return written;
   return refused(refusal('cluster-conflict', `The Ingress ${name} changed meanwhile.`));
 }
 

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { RouteMember, RouteState } from '@idunn/authority';
 import { parseJsonOrNull } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
-import { LABEL, labelOf, labelsOf, MAIN, ROUTER, serviceName } from '../names.ts';
+import { LABEL, labelOf, labelsOf, MAIN, ROUTER } from '../names.ts';
 import type { KubeLabels, KubeService } from '../objects.ts';
 
 /** Holds the published `RouteState`. Its generation rises with each publication, so no patch is without effect. */
@@ -48,7 +48,7 @@ export function serviceOf({ fleet, target, contract, member, before }: ServiceOr
   const http2 = serviceProtocol === 'h2c' && { appProtocol: 'kubernetes.io/h2c' };
   return {
     metadata: {
-      name: serviceName(name),
+      name,
       ...(before && { resourceVersion: before.metadata.resourceVersion }),
       labels: { [LABEL.fleet]: fleet, [LABEL.target]: target },
       annotations: { [PUBLISHED]: JSON.stringify(state), [CONTRACT]: JSON.stringify(contract) },

@@ -13,7 +13,7 @@ export interface SetNote {
   readonly target: string;
   readonly namespace: string;
   readonly health: PodHealth;
-  /** The sealed digest for which the image stands. */
+  /** The executable's digest in the sealed release. A pod cannot be asked for it. */
   readonly executable: Digest;
   readonly logLimits: LogLimits;
   /** The companions whose exit restarts the target. */

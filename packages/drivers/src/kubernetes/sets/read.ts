@@ -35,7 +35,7 @@ const isStranded = (pod: KubePod): boolean =>
   !hasEnded(pod) &&
   (isOnLostNode(pod) || conditionOf(pod, 'DisruptionTarget')?.reason === 'DeletionByTaintManager');
 
-/** `found` is the set, or a pod that has outlived it and still names it as its owner. The template stands for argv. */
+/** `found` is the set, or a pod that has outlived it. The handle's `argv` is the digest of the pod template. */
 export function handleOf({ target, activation }: SetOwner, found: KubeObject): SetHandle {
   const { uid, ownerReferences = [] } = found.metadata;
   const instance = ownerReferences.find(({ kind }) => kind.endsWith('Set'))?.uid ?? uid;
@@ -63,8 +63,7 @@ export function setOf(cluster: Cluster, owner: SetOwner): (KubeSet & { readonly 
 /** The pods that count towards the set's size. */
 export const podsOf = (cluster: Cluster, { target, activation }: SetOwner): readonly KubePod[] =>
   cluster
-    .cached('pods')
-    .of(target, activation, MAIN)
+    .pods(target, activation, MAIN)
     .filter((pod) => !isDeleted(pod) && !hasEnded(pod))
     .toSorted((one, other) => one.metadata.name.localeCompare(other.metadata.name));
 
@@ -80,7 +79,7 @@ export function setReportOf(cluster: Cluster, owner: SetOwner): PodSetReport | n
   const set = setOf(cluster, owner);
   if (set === null) return null;
   const reason = conditionOf(set, 'ReplicaFailure')?.message;
-  const lost = cluster.cached('pods').of(owner.target, owner.activation).find(isStranded)?.spec.nodeName;
+  const lost = cluster.pods(owner.target, owner.activation).find(isStranded)?.spec.nodeName;
   return {
     wanted: set.spec.replicas,
     pods: podsOf(cluster, owner).map(reportOf),

@@ -17,12 +17,9 @@ export async function deleteAll(
   labels: KubeLabels,
   graceSeconds?: number,
 ): Promise<Outcome<'deleted'>> {
+  const selector = { ...labels, [LABEL.fleet]: fleet };
   for (const kind of [...SET_KINDS, 'pods', 'secrets'] as const) {
-    const deleted = await api.delete(
-      kind,
-      { ...labels, [LABEL.fleet]: fleet },
-      kind === 'pods' ? graceSeconds : undefined,
-    );
+    const deleted = await api.delete(kind, selector, kind === 'pods' ? graceSeconds : undefined);
     if (!deleted.ok) return deleted;
   }
   return ok('deleted');
@@ -33,11 +30,7 @@ export async function stopSet(context: ClusterContext, owner: SetOwner, graceMs:
   const { cluster, notes, options } = context;
   const { target, activation } = owner;
   const labels = { [LABEL.fleet]: cluster.fleet, [LABEL.activation]: activation };
-  const left = (): KubePod[] =>
-    cluster
-      .cached('pods')
-      .of(target, activation)
-      .filter((pod) => !hasEnded(pod));
+  const left = (): KubePod[] => cluster.pods(target, activation).filter((pod) => !hasEnded(pod));
   const note = notes.of(activation);
   if (!note?.isSpent) await notes.add(activation, { isSpent: true });
   // A candidate that never passed has no requests to finish. One with a grant may have writes.

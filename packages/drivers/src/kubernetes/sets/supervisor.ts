@@ -34,15 +34,15 @@ export function createSetSupervisor(context: ClusterContext): Supervisor<SetHand
   const turns = new Turns();
 
   /** Why nothing can be said about an activation from this namespace (I10); `null` if it belongs here. */
-  async function elsewhere({ target, activation }: SetOwner): Promise<string | null> {
+  async function whyElsewhere({ target, activation }: SetOwner): Promise<string | null> {
     const note = await notes.load(activation);
     if (note !== null && note.target !== target) return `${activation} belongs to ${note.target}`;
     if (note === null || note.namespace === cluster.api.namespace) return null;
     return `it was started in the namespace ${note.namespace}; name that under [cluster.${cluster.name}] again`;
   }
 
-  async function exactly(handle: SetHandle): Promise<Evidence<KubeSet>> {
-    const because = await elsewhere(handle);
+  async function setOfHandle(handle: SetHandle): Promise<Evidence<KubeSet>> {
+    const because = await whyElsewhere(handle);
     const set = setOf(cluster, handle);
     if (because !== null) return unknown(because);
     return set?.metadata.uid === handle.identity.instance ? seen(set) : absent;
@@ -52,13 +52,13 @@ export function createSetSupervisor(context: ClusterContext): Supervisor<SetHand
     capabilities: { provesAllProcessesGone: false, canGate: true, survivesReboot: true },
     start: (request) => turns.take(request.activation.activation, () => startSet(context, request)),
     async stop(handle, graceMs) {
-      const because = await elsewhere(handle);
+      const because = await whyElsewhere(handle);
       if (because !== null) return { kind: 'unknown', because };
       await turns.take(handle.activation, async () => null);
       return stopSet(context, handle, graceMs);
     },
     async find(target, activation) {
-      const because = await turns.take(activation, () => elsewhere({ target, activation }));
+      const because = await turns.take(activation, () => whyElsewhere({ target, activation }));
       const found = livingOf(cluster, target).find((one) => labelOf(one, 'activation') === activation);
       if (because !== null) return unknown(because);
       if (found === undefined) return absent;
@@ -68,7 +68,7 @@ export function createSetSupervisor(context: ClusterContext): Supervisor<SetHand
       seen(ownersOf(livingOf(cluster, target)).map(({ activation }) => ({ activation, pid: null }))),
     launched: async () => seen(ownersOf(livingOf(cluster))),
     async observe(handle, release) {
-      const set = await exactly(handle);
+      const set = await setOfHandle(handle);
       if (set.kind !== 'seen') return set;
       const [started, executable = ''] = [annotationOf(set.value, 'release'), annotationOf(set.value, 'executable')];
       if (started !== release || !isDigest(executable)) return unknown(`it was started from release ${started}`);
@@ -78,7 +78,7 @@ export function createSetSupervisor(context: ClusterContext): Supervisor<SetHand
       return seen({ identity: handle.identity, executable, argv, entry: null, ...gate, ...(changed && { changed }) });
     },
     async disagreement(handle) {
-      const set = await exactly(handle);
+      const set = await setOfHandle(handle);
       if (set.kind !== 'seen') return set;
       const changed = changeOf(set.value, podsOf(cluster, handle));
       return changed === null ? absent : seen(changed);
