@@ -26,7 +26,7 @@ export async function checkCluster(name: string, settings: ClusterSettings, time
     if (missing.length > 0) {
       const remedy =
         `Check namespace under [cluster.${name}] in fleet.toml. ` +
-        `If it is right, apply this Role with kubectl, and bind it to the kubeconfig’s user:\n${clusterRole(namespace)}`;
+        `If it is right, apply this Role, and bind it to the kubeconfig’s user:\n${clusterRole(namespace)}`;
       return bad(`in the namespace ${namespace}, Idunn may not ${missing.join('; ')}`, remedy);
     }
     const trial = { metadata: { generateName: 'idunn-' } };
