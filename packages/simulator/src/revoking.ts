@@ -46,19 +46,20 @@ export class Revoker {
   async #ask(engine: EngineApi, order: LifeOrder): Promise<void> {
     this.#asking = engine;
     const isAnswered = await this.#give(engine, order);
-    if (engine !== this.#engine()) return;
-    this.#asking = null;
+    if (this.#asking === engine) this.#asking = null;
     if (isAnswered) this.#due.shift();
   }
 
   async #give(engine: EngineApi, order: LifeOrder): Promise<boolean> {
     const build = buildOf(order.target, order.ref);
     const note = (said: LifeDeed['said'], code: string | null = null, unseen: readonly string[] = []): void => {
-      if (engine === this.#engine()) this.#world.ledger.note({ kind: 'life', build, said, code, unseen });
+      this.#world.ledger.note({ kind: 'life', build, said, code, unseen });
     };
     if (order.kind === 'admit') note('admitting');
     try {
       const answer = await ask(engine, order, build);
+      // An answer counts if the engine lived to give it, even if the engine dies right afterwards.
+      if (engine !== this.#engine()) return false;
       if (!answer.ok) note('refused', answer.refusal.code);
       else if (answer.value.state !== 'admitted') {
         const { state, failure, unseen } = answer.value;
