@@ -49,7 +49,6 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   },
   'asks whether an address or a file belongs to the daemon’s machine': {
     'client/fleet/toml.ts': 1,
-    'daemon/maintenance/records.ts': 1,
     'daemon/maintenance/recover.ts': 1,
     'release/binding/checks.ts': 1,
     'release/model/graph.ts': 1,

@@ -55,6 +55,7 @@ test('F13: retention deletes only scheduled backups of this fleet that have the 
 test('a cut that opens while a backup looks at its state stops that backup', async (t) => {
   let record = {};
   const context = {
+    fleet,
     store: { get: async () => ({ value: record }) },
     machines,
     machine: { clock: { wallMs: () => 0 } },

@@ -13,9 +13,10 @@ import {
   saveCopy,
   undoReturn,
 } from '@idunn/kernel';
+import type { Fleet } from '@idunn/release';
 import { OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
-import { MACHINE } from '../machine.ts';
+import { MachineRecords } from '../machines/records.ts';
 import { listRecords } from '../records.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 
@@ -37,17 +38,21 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
     stores: [{ id: 'records', kind: 'sqlite', path: RECORDS }],
   });
   if (!copied.ok) return copied;
-  const read = await withCopy(context, join(to, RECORDS), targetsElsewhere).catch((error: unknown) => {
-    // A full disk says nothing about the records.
-    if (!(error instanceof StoreFault) || !/unreadable|version-unknown/.test(error.code)) throw error;
-    return { unreadable: error.message.replaceAll(to, state) };
-  });
+  const read = await withCopy(context, join(to, RECORDS), (store) => targetsElsewhere(store, fleet)).catch(
+    (error: unknown) => {
+      // A full disk says nothing about the records.
+      if (!(error instanceof StoreFault) || !/unreadable|version-unknown/.test(error.code)) throw error;
+      return { unreadable: error.message.replaceAll(to, state) };
+    },
+  );
   return ok({ ...check, ...read });
 }
 
-async function targetsElsewhere(store: RecordStore): Promise<Pick<FleetCheck, 'elsewhere'>> {
+async function targetsElsewhere(store: RecordStore, { clusters }: Fleet): Promise<Pick<FleetCheck, 'elsewhere'>> {
+  const machines = await MachineRecords.open(store, () => 0);
   const targets = await listRecords(store, 'target', null);
-  return { elsewhere: targets.flatMap(({ target, machine }) => (machine === MACHINE ? [] : target)) };
+  const isElsewhere = (machine: string): boolean => machines.entry(machine) !== null || clusters?.has(machine) === true;
+  return { elsewhere: targets.flatMap(({ target, machine }) => (isElsewhere(machine) ? target : [])) };
 }
 
 /** Works on the store, and on the copy of it that a build has left. */
