@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { inSession } from '@idunn/drivers';
@@ -12,6 +12,7 @@ import { eventually } from './lib/admin.ts';
 import { enterCluster } from './lib/enter.ts';
 import { clusterFleet } from './lib/fleet.ts';
 import { HOST } from './lib/layout.ts';
+import type { TestPod } from './lib/namespace.ts';
 import { addOrdersImage, dropDockerfile } from './lib/orders.ts';
 import { clusterPostgres } from './lib/postgres.ts';
 import { visit } from './lib/traffic.ts';
@@ -30,6 +31,7 @@ test('an app with PostgreSQL moves from the machine to a cluster, and migrates t
   const request = `req -x509 -nodes -subj /CN=db -addext ${names} -keyout - -out ${authority}`;
   const key = execFileSync('openssl', request.split(' '), { encoding: 'utf8', stdio: 'pipe' });
   const files = { 'server.key': key, 'server.crt': readFileSync(authority, 'utf8') };
+  appendFileSync(authority, key);
   const server = await clusterPostgres(t, { files, settings: { ssl: 'on' } });
   const orders = await addOrdersImage(t, fleet, server.url.replace(HOST, '127.0.0.1'));
   const { ask, succeeds } = ordersClient(inFleet(fleet, orders));
@@ -90,7 +92,23 @@ test('an app with PostgreSQL moves from the machine to a cluster, and migrates t
     await succeeds('up', 'orders');
     await servesAnew();
     assert.equal(await ordered(), 2);
+  });
+
+  await step('P1: a companion, a job and a command write under the lease’s role', async () => {
     await succeeds('job', 'run', 'orders', 'nightly');
+    assert.match(await fails('exec', 'orders', '--', 'true'), /--with-lease/);
+    await succeeds('exec', 'orders', '--with-lease', '--', 'node', 'app.mjs', 'job');
+    const lastRole = (part: string) => `(SELECT role FROM orders WHERE part = '${part}' ORDER BY id DESC LIMIT 1)`;
+    const leased = `SELECT part FROM orders WHERE role = ${lastRole('worker')} ORDER BY part`;
+    assert.deepEqual(await sql(leased), [{ part: 'job' }, { part: 'job' }, { part: 'worker' }]);
+    assert.equal(await count('statefulsets', 'worker'), 1);
+  });
+
+  await step('a pod and psql get only the certificates of the file that sslrootcert names', async () => {
+    const print = ['node', '-p', `fs.readFileSync('${authority}', 'utf8')`];
+    const inPod = await succeeds('exec', 'orders', '--with-lease', '--', ...print);
+    const inPsql = await succeeds('postgres', 'shell', 'orders', '--', '-c', `\\! cat $PGSSLROOTCERT ${authority}; :`);
+    for (const shown of [inPod, inPsql]) assert.deepEqual(shown.match(/BEGIN [A-Z ]+/g), ['BEGIN CERTIFICATE']);
   });
 
   await step('a compatible migration overlaps, and runs once under a role of its own', async () => {
@@ -150,6 +168,16 @@ test('an app with PostgreSQL moves from the machine to a cluster, and migrates t
     await succeeds('restore', 'orders', '--from', file);
     await servesAnew();
     assert.equal(await ordered(), 6);
+  });
+
+  await step('K4: a revocation says so if a companion’s pod is left', async () => {
+    const [worker] = await namespace.list<TestPod>('pods?labelSelector=idunn/process=worker');
+    const { build } = JSON.parse(await succeeds('status', 'orders', '--json')).targets[0].admitted;
     await succeeds('down', 'orders');
+    // No kubelet reports on this pod, as on a lost node.
+    const spec = { ...worker?.spec, nodeName: undefined, schedulerName: 'none' };
+    await namespace.api('POST', 'pods', { metadata: { name: 'left', labels: worker?.metadata.labels }, spec });
+    const { out, err } = await fleet.idunn('release', 'revoke', build, '--reason', 'test');
+    assert.match((out + err).replaceAll(/\s+/g, ' '), /may still run/);
   });
 });

@@ -207,8 +207,8 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     stage: async (target, contract, members) =>
       host.route.stage(target, (await (await packaged())?.route(target, contract)) ?? contract, members),
   };
-  const clusters: Clusters = new Clusters(context, (name, settings) =>
-    openClusterHost({ host: options, name, settings }, hosts.local),
+  const clusters: Clusters = new Clusters(context, (name, settings, isInUse) =>
+    openClusterHost({ host: options, name, settings, isInUse }, hosts.local),
   );
   const hosts: Hosts = createHosts(
     context,

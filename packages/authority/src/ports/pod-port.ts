@@ -22,12 +22,14 @@ export interface PodSetReport {
 }
 
 /**
- * What a workload driver adds if one activation is a set of pods. It has both methods or neither. The cluster restarts
- * and replaces the pods, so the engine starts a new activation only when the set is gone (K3).
+ * What a workload driver adds if one activation is a set of pods. It has `scale` and `pods`, or neither. The cluster
+ * restarts and replaces the pods, so the engine starts a new activation only when the set is gone (K3).
  */
 export interface PodPort<Handle> {
   /** Sets the count, and does not wait for the pods. Safe to repeat. */
   scale(handle: Handle, count: number): Promise<Outcome<'scaled'>>;
   /** `absent` if the activation has no set. A `pods-changed` event follows each change of the answer. */
   pods(target: string, activation: string): Promise<Evidence<PodSetReport>>;
+  /** The activations with a pod that may still run. Unlike `running`, it counts companions and jobs. */
+  podOwners?(target: string): Promise<Evidence<readonly { readonly activation: string }[]>>;
 }

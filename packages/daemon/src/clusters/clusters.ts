@@ -5,7 +5,11 @@ import { type ClusterSettings, createLanes, type Fleet } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { type ClusterUse, clusterUses } from './uses.ts';
 
-export type ClusterOpener = (name: string, settings: () => ClusterSettings) => Promise<ClusterHost>;
+export type ClusterOpener = (
+  name: string,
+  settings: () => ClusterSettings,
+  isInUse: () => Promise<boolean>,
+) => Promise<ClusterHost>;
 
 interface Connection {
   readonly host: ClusterHost;
@@ -111,7 +115,8 @@ export class Clusters {
 
   async #connect(name: string, settings: ClusterSettings): Promise<Connection> {
     const state = { settings, isOpen: true };
-    const opened = await this.#open(name, () => state.settings);
+    const isInUse = async (): Promise<boolean> => Boolean((await clusterUses(this.#context)).get(name)?.running.length);
+    const opened = await this.#open(name, () => state.settings, isInUse);
     const listeners: (() => void)[] = [];
     const announce = (): void => {
       for (const listener of [...listeners, ...this.#listeners]) listener();

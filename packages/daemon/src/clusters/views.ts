@@ -26,7 +26,11 @@ export async function clusterChecks(context: DaemonContext, clusters: Clusters):
     if (host === null || context.machines.entry(name) !== null) {
       return bad(name, 'a machine has the same name', `Give [cluster.${name}] in fleet.toml another name.`);
     }
-    return pinned === null ? host.checks() : bad(name, pinned.reason, pinned.remedy);
+    if (pinned !== null) return bad(name, pinned.reason, pinned.remedy);
+    const [found, standing] = [await host.checks(), host.link.standing()];
+    const because = standing.kind === 'silent' ? standing.because : undefined;
+    if (because === undefined || found.some(({ verdict }) => verdict === 'bad')) return found;
+    return [...found, ...bad(name, because, 'Idunn tries to connect every few seconds. Run idunn doctor again.')];
   });
   const checks = (await Promise.all(tried)).flat();
   for (const [name, { running }] of await clusterUses(context)) {

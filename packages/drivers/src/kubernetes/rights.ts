@@ -4,6 +4,8 @@ const MANAGE = ['get', 'list', 'watch', 'create', 'patch', 'delete'] as const;
 
 /** Everything that Idunn does in its namespace. */
 const VERBS: Readonly<Record<string, readonly string[]>> = {
+  // In a Role, this covers only the Role's own namespace.
+  namespaces: ['get'],
   replicasets: [...MANAGE, 'deletecollection'],
   statefulsets: [...MANAGE, 'deletecollection'],
   pods: [...MANAGE, 'deletecollection'],
@@ -24,7 +26,7 @@ export interface RoleRule {
 }
 
 export const ROLE_RULES: readonly RoleRule[] = Object.entries(VERBS).map(([resource, verbs]) => ({
-  apiGroups: [API_GROUPS[resource.replace(/\/.*/, '') as KubeKind]],
+  apiGroups: [resource === 'namespaces' ? '' : API_GROUPS[resource.replace(/\/.*/, '') as KubeKind]],
   resources: [resource],
   verbs,
 }));

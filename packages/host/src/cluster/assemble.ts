@@ -23,13 +23,16 @@ import { checkCluster } from './checks.ts';
 import { artifactInImage, ClusterImages, withClusterImages } from './images.ts';
 import type { ClusterHost, ClusterHostOptions } from './port.ts';
 import { withDatabases } from './postgres.ts';
+import { requireSameNamespace } from './same-namespace.ts';
 
 /** Programs, routes and logs are the cluster's. Builds, keys, leases, backups and rehearsals stay with `local`. */
 export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost): ClusterHost {
   const { host, name, settings } = given;
   const { fleet, directories, clock, timers, ids } = host;
   const log = (text: string): void => host.log('cluster', text);
-  const cluster = new Cluster({ name, fleet, settings: settings(), clock, timers, log });
+  const recognize = (uid: string): Promise<void> =>
+    requireSameNamespace(join(directories.state, 'cluster-namespaces', name), uid, given.isInUse);
+  const cluster = new Cluster({ name, fleet, settings: settings(), recognize, clock, timers, log });
   const images = new ClusterImages({
     host,
     cluster: name,

@@ -11,6 +11,8 @@ export interface ClusterHostOptions {
   readonly name: string;
   /** Called at each use. Another kubeconfig, context or namespace needs a new host. */
   readonly settings: () => ClusterSettings;
+  /** Whether the records have a service that may run there. */
+  readonly isInUse?: () => Promise<boolean>;
 }
 
 /** One namespace of a Kubernetes cluster. */

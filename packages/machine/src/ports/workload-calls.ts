@@ -15,7 +15,8 @@ import { type CallRows, type CallSubject, ofTarget } from './row.ts';
 import * as is from './words.ts';
 import { count, done, evidence, handle, list, name, nothing, object, outcome, text } from './words.ts';
 
-export interface CarriedWorkload extends Omit<WorkloadPort, 'capabilities' | 'subscribe' | 'watch' | 'scale' | 'pods'> {
+export interface CarriedWorkload
+  extends Omit<WorkloadPort, 'capabilities' | 'subscribe' | 'watch' | 'scale' | 'pods' | 'podOwners'> {
   watch(handle: WorkloadHandle): Promise<void>;
 }
 export type CarriedChannel = Omit<ChannelPort, 'presence' | 'listened' | 'subscribe'>;

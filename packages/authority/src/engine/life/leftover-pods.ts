@@ -17,7 +17,9 @@ export async function withLeftoverPods<T extends ReleaseView>(core: EngineCore, 
 
 async function mayRun(core: EngineCore, target: string, build: Digest): Promise<boolean> {
   const { workload } = machineFor(core.ports, target);
-  const running = await readOn(core, target, () => workload.running(target)).catch(() => null);
+  const running = await readOn(core, target, () => workload.podOwners?.(target) ?? workload.running(target)).catch(
+    () => null,
+  );
   if (running?.kind !== 'seen') return true;
   for (const { activation } of running.value) {
     const issued = await core.journal.read('activation', activation);

@@ -1,6 +1,6 @@
 import { type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
 import { selectorOf } from '../names.ts';
-import { API_GROUPS, type KubeKind, type KubeKinds, type KubeLabels } from '../objects.ts';
+import { API_GROUPS, type KubeKind, type KubeKinds, type KubeLabels, type KubeObject } from '../objects.ts';
 import type { ClusterCall, ClusterReply } from './transport.ts';
 
 const PAGE_OBJECTS = 250;
@@ -40,6 +40,10 @@ export class ClusterApi {
   path(kind: KubeKind, ...rest: readonly string[]): string {
     const group = API_GROUPS[kind] === '' ? '/api' : `/apis/${API_GROUPS[kind]}`;
     return [group, 'v1/namespaces', this.namespace, kind, ...rest].join('/');
+  }
+
+  async getNamespace(): Promise<Outcome<KubeObject>> {
+    return bodyOf(await this.send({ path: `/api/v1/namespaces/${this.namespace}` }));
   }
 
   async get<K extends KubeKind>(kind: K, name: string): Promise<Outcome<KubeKinds[K] | null>> {

@@ -24,6 +24,8 @@ export interface ClusterLinkOptions {
   readonly fleet: string;
   /** The kubeconfig is read at each attempt to connect, so that a renewed one needs no restart. */
   readonly settings: Pick<ClusterSettings, 'kubeconfig' | 'context' | 'namespace'>;
+  /** Gets the namespace's uid at each attempt to connect. If it rejects, the cluster stays silent. */
+  readonly recognize?: (uid: string) => Promise<void>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: (text: string) => void;
@@ -148,7 +150,6 @@ export class Cluster implements MachineLink {
     for (let retryMs: number = RETRY_MS.first; !this.#closed.signal.aborted; ) {
       const [session, begunMs] = [new AbortController(), clock.monotonicMs()];
       this.#session = session;
-      session.signal.addEventListener('abort', () => this.#transport?.close());
       await this.#serve(session.signal).catch((fault: unknown) => session.abort(fault));
       this.#transport = null;
       const because = messageOf(session.signal.reason);
@@ -170,12 +171,24 @@ export class Cluster implements MachineLink {
     signal.throwIfAborted();
     if (!access.ok) throw new Error(access.refusal.reason);
     const transport = new ApiTransport(access.value, timers);
+    signal.addEventListener('abort', () => transport.close());
+    await this.#recognize(transport, signal);
     this.#transport = transport;
     const shared = { api: this.api, transport, labels: { [LABEL.fleet]: this.fleet }, timers, signal };
     const feeds = [...this.#caches].map(([kind, cache]) => ({ ...shared, kind, cache }));
     for (const feed of feeds) await listKind(feed);
     this.#setStanding({ kind: 'attached', bootId: 'cluster' });
     await Promise.race([...feeds.map(watchKind), this.#heartbeat(signal)]);
+  }
+
+  /** No other call may use the transport before this, because it may lead to another cluster. */
+  async #recognize(transport: ApiTransport, signal: AbortSignal): Promise<void> {
+    const api = new ClusterApi(this.api.namespace, (call) => transport.send(call));
+    const found = await api.getNamespace().catch(messageOf);
+    if (typeof found === 'string') throw new Error(`${transport.access.server}: ${found}`);
+    if (!found.ok) throw new Error(found.refusal.reason);
+    await this.#options.recognize?.(found.value.metadata.uid);
+    signal.throwIfAborted();
   }
 
   async #heartbeat(signal: AbortSignal): Promise<void> {

@@ -1,4 +1,6 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { loginVariables } from '@idunn/release';
+import { holderLogin } from '../../runtime/activations/logins.ts';
 import type { ExecCause, ExecEnd, ExecOrders, RunningExec } from '../../runtime/supervisor/executing.ts';
 import type { KubePod } from '../objects.ts';
 import { containerOf, isDeleted, isOnLostNode, isReady } from '../pods/status.ts';
@@ -30,7 +32,11 @@ export class PodExecs {
     // An operator needs a shell most when no pod passes its probe.
     const pod = pods.find(isReady) ?? pods.find((one) => containerOf(one)?.state?.running && !isOnLostNode(one));
     if (pod === undefined) return refused(refusal('exec-not-serving', `No pod of ${target} runs.`));
-    const command = await startKept(this.#context, pod.metadata.name, orders);
+    // With overlap, the pod's own login outlasts the lease (P1).
+    const login = await holderLogin({ ...orders, requestId: orders.run }, this.#context.options);
+    if (!login.ok) return login;
+    const variables = state?.postgres && login.value && loginVariables(state.postgres, login.value.url);
+    const command = await startKept(this.#context, pod.metadata.name, orders, variables);
     if (typeof command !== 'string') return ok(this.#follow(command, pod, orders));
     return refused(refusal('exec-not-started', `The command did not start in ${pod.metadata.name}: ${command}.`));
   }

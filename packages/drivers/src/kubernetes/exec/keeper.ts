@@ -7,6 +7,24 @@ import { firstLine, type PodCommand, runInPod } from './stream.ts';
 const KEEPER = 'echo ready; read group || exit; while read name; do kill -$name -$group; done; kill -KILL -$group';
 /** The runtime makes each command the leader of a process group. The operator's words are only arguments here. */
 const ANNOUNCER = 'echo $$; export IDUNN_ACTIVATION="$1"; [ -z "$2" ] || export TERM="$2"; shift 2; exec "$@"';
+// A login cannot be an argument, which the API server logs, or input, which a terminal echoes. So it passes through a
+// file in the pod's memory.
+const WRITER = 'umask 077; while IFS= read -r line; do printf "%s\\n" "$line" || exit; done >"/dev/shm/$1"';
+const READER = '. "/dev/shm/$1" || exit; rm "/dev/shm/$1" 2>/dev/null || : >"/dev/shm/$1"; ';
+
+type Variables = Readonly<Record<string, string>>;
+
+async function placeLogin(context: ClusterContext, pod: string, run: string, login: Variables): Promise<string | null> {
+  const writer = await runInPod(context, pod, ['sh', '-c', `${WRITER} && echo placed`, 'sh', run]);
+  if (typeof writer === 'string') return writer;
+  writer.stderr?.resume();
+  const lines = Object.entries(login).map((pair) => `export '${pair.join('=').replaceAll("'", "'\\''")}'\n`);
+  await writer.write(Buffer.from(lines.join('')));
+  writer.endInput();
+  const isPlaced = (await firstLine(context, writer)) === 'placed';
+  writer.disconnect();
+  return isPlaced ? null : 'its database login needs sh in the image. Add sh, or run the command as a job';
+}
 
 export type KeptCommand = PodCommand & Pick<RunningExec, 'signal'>;
 
@@ -15,12 +33,15 @@ export async function startKept(
   context: ClusterContext,
   pod: string,
   { run, command: words, terminal }: ExecOrders,
+  login?: Variables,
 ): Promise<KeptCommand | string> {
+  const unplaced = login && (await placeLogin(context, pod, run, login));
+  if (typeof unplaced === 'string') return unplaced;
   const keeper = await runInPod(context, pod, ['sh', '-c', KEEPER]);
   if (typeof keeper === 'string') return keeper;
   keeper.stderr?.resume();
-  const hasShell = (await firstLine(context, keeper)) === 'ready';
-  const wrapper = hasShell ? ['sh', '-c', ANNOUNCER, 'sh', run, terminal?.type ?? ''] : [];
+  const hasShell = (await firstLine(context, keeper)) === 'ready' || login !== undefined;
+  const wrapper = hasShell ? ['sh', '-c', (login ? READER : '') + ANNOUNCER, 'sh', run, terminal?.type ?? ''] : [];
   const command = await runInPod(
     context,
     pod,

@@ -5,11 +5,12 @@ import { podContractOf } from '@idunn/release';
 import { createWorkloadDriver, type WorkloadDriver } from '../../runtime/activations/driver.ts';
 import { fillWords } from '../../runtime/activations/launch-words.ts';
 import { PodLogs } from '../logs/pod-logs.ts';
-import { LABEL } from '../names.ts';
+import { LABEL, labelOf, ROUTER } from '../names.ts';
 import type { PodHealth } from '../pods/serving.ts';
+import { hasEnded } from '../pods/status.ts';
 import { POD_DIRECTORY } from '../pods/template.ts';
 import type { ClusterContext } from './context.ts';
-import { type SetHandle, setOf, setReportOf } from './read.ts';
+import { livingOf, type SetHandle, setOf, setReportOf } from './read.ts';
 import { deleteAll } from './stop.ts';
 import { createSetSupervisor } from './supervisor.ts';
 
@@ -74,6 +75,13 @@ export function createSetDriver(context: ClusterContext): SetDriver {
     async pods(target, activation) {
       const report = setReportOf(cluster, { target, activation });
       return report === null ? absent : seen(report);
+    },
+    async podOwners(target) {
+      const pods = cluster.pods(target);
+      const living = [...livingOf(cluster, target), ...pods.filter((pod) => !hasEnded(pod))];
+      return seen(
+        living.flatMap((one) => (labelOf(one, 'process') === ROUTER ? [] : { activation: labelOf(one, 'activation') })),
+      );
     },
     async scale(handle, replicas) {
       const set = setOf(cluster, handle);

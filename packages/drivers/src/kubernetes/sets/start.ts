@@ -1,9 +1,9 @@
-import { readFile } from 'node:fs/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { podContractOf } from '@idunn/release';
 import { activationFiles } from '../../runtime/activations/activation-directory.ts';
 import { keptValues } from '../../runtime/activations/secrets.ts';
 import type { StartRequest } from '../../runtime/supervisor/start-request.ts';
+import { readRootCertificates } from '../../state/postgres/certificates.ts';
 import type { Cluster } from '../connection/cluster.ts';
 import { labelsOf, objectName, type PodOwner } from '../names.ts';
 import type { KubeLabels, KubeSet } from '../objects.ts';
@@ -52,7 +52,13 @@ export async function createSecret(
 ): Promise<Outcome<unknown>> {
   const kept = await keptValues(activationFiles(options.roots.runtime, owner.activation).keptSecrets);
   const authority = authorityFileOf(program.login);
-  const secret = secretOf(owner, program, kept, name, authority === null ? null : await readFile(authority));
+  const secret = secretOf(
+    owner,
+    program,
+    kept,
+    name,
+    authority === null ? null : await readRootCertificates(authority),
+  );
   const created = await api.create('secrets', secret);
   if (!created.ok || created.value !== 'exists') return created;
   const deleted = await api.delete('secrets', name);

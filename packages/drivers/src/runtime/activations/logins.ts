@@ -55,8 +55,17 @@ export async function withHolderLogin(
   request: StartRequest,
   options: WorkloadDriverOptions,
 ): Promise<Outcome<StartRequest>> {
+  const login = await holderLogin(request, options);
+  return login.ok ? ok(withLogin(request, login.value)) : login;
+}
+
+/** The lease's login, which the activation's logs hide from now on. There is none without PostgreSQL. */
+export async function holderLogin(
+  request: Omit<LaunchRequest, 'start'>,
+  options: WorkloadDriverOptions,
+): Promise<Outcome<StartRequest['login']>> {
   const { state, requestId } = request;
-  if (state?.postgres === undefined) return ok(request);
+  if (state?.postgres === undefined) return ok(undefined);
   const { activation } = request.activation;
   const url = await urlOf(state, 'holder', activation, options);
   if (!url.ok) {
@@ -65,7 +74,7 @@ export async function withHolderLogin(
   // An activation that gets the lease again has another role, and its logs may show both.
   const role = digestBytes(new URL(url.value).username).slice(-8);
   const kept = await keep(request, [secretOf(`${LOGIN}.${role}`, url.value)], options);
-  return kept.ok ? ok(withLogin(request, { url: url.value })) : kept;
+  return kept.ok ? ok({ url: url.value }) : kept;
 }
 
 /** Whether a new start would get another URL. A new password of Idunn's own role changes nothing for the program. */
@@ -91,7 +100,7 @@ function urlOf(
 }
 
 function keep(
-  { target, activation: { activation } }: LaunchRequest,
+  { target, activation: { activation } }: Pick<LaunchRequest, 'target' | 'activation'>,
   values: readonly SecretValue[],
   options: WorkloadDriverOptions,
 ): Promise<Outcome<'kept'>> {

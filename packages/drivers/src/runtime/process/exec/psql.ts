@@ -1,6 +1,9 @@
 import { existsSync } from 'node:fs';
+import { chmod, lstat, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { readRootCertificates } from '../../../state/postgres/certificates.ts';
 import { libpqVariables } from '../../../state/postgres/dump.ts';
 import { installedPrograms } from '../../../state/postgres/programs.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
@@ -30,6 +33,7 @@ export async function preparePsql(
   { run, state, activation: { activation }, command, withLease, terminal }: ExecOrders,
   serviceRuns: RunsAs | null,
   { logins, bubblewrap: configured = findBubblewrap }: ProcessDriverOptions,
+  undo: (() => unknown)[],
 ): Promise<Outcome<PsqlStart>> {
   if (state?.postgres === undefined || logins === undefined) throw new TypeError('psql needs a PostgreSQL store');
   const [bubblewrap, programs] = [pathOf(configured), (await installedPrograms('client')).at(-1)];
@@ -42,7 +46,12 @@ export async function preparePsql(
   if (!url.ok) return url;
   const login = libpqVariables(url.value);
   const installation = ['bin', 'lib', 'share'].map((name) => join(programs.directory, '..', name));
-  const shown = [...SYSTEM, ...installation, login['PGHOST'] ?? '', login['PGSSLROOTCERT'] ?? ''];
+  // The URL may name any path, so psql gets only a socket and a copy of certificates.
+  const { PGHOST: host, PGPORT: port, PGSSLROOTCERT: authority = '' } = login;
+  const socket = `${host}/.s.PGSQL.${port}`;
+  const isSocket = (await lstat(socket).catch(() => null))?.isSocket();
+  const certificates = isAbsolute(authority) ? await copyCertificates(authority, undo) : '';
+  const shown = [...SYSTEM, ...installation, isSocket ? socket : '', certificates];
   const runs = process.getuid?.() === 0 && !serviceRuns?.uid ? NOBODY : serviceRuns;
   const sandbox = [
     [bubblewrap, '--unshare-pid', '--unshare-ipc', '--die-with-parent', '--proc', '/proc', '--dev', '/dev'],
@@ -55,6 +64,7 @@ export async function preparePsql(
   ].flat();
   const environment = {
     ...login,
+    ...(certificates !== '' && { PGSSLROOTCERT: certificates }),
     ...(terminal && { TERM: terminal.type }),
     PATH: '/usr/bin:/bin',
     HOME: '/tmp',
@@ -64,4 +74,13 @@ export async function preparePsql(
   // By default, psql goes on after an error in a script, and then exits with 0.
   const argv = [join(programs.directory, 'psql'), '--no-password', '--set=ON_ERROR_STOP=1', ...command] as const;
   return ok({ words: { argv, environment, entry: null, cwd: '/' }, sandbox, runs });
+}
+
+async function copyCertificates(file: string, undo: (() => unknown)[]): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'idunn-psql-'));
+  undo.push(() => rm(directory, { recursive: true, force: true }));
+  const copy = join(directory, 'root.crt');
+  await writeFile(copy, await readRootCertificates(file));
+  await Promise.all([chmod(copy, 0o644), chmod(directory, 0o711)]);
+  return copy;
 }

@@ -134,7 +134,7 @@ async function startPsql(
   undo: (() => unknown)[],
 ): Promise<Outcome<StartedExec>> {
   const { run, launch, terminal, withLease } = request;
-  const psql = await preparePsql(request, serviceRuns, context.options);
+  const psql = await preparePsql(request, serviceRuns, context.options, undo);
   if (!psql.ok) return psql;
   const { runs } = psql.value;
   const streams = (terminal && openTerminal(terminal, runs, context.options.timers)) ?? openPipes(runs);
