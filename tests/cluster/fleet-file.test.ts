@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { copyFile, glob, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { TargetStatus } from '@idunn/client';
@@ -45,9 +45,7 @@ test('no edit of [cluster.prod] starts a running service a second time', { skip 
   await says(fleet, 'status web', /unknown[^]*renewed\.kubeconfig.*Run idunn doctor/);
   await says(fleet, 'remove web --confirm web', /cannot reach the cluster prod/);
   // With another uid on record, the renewed kubeconfig looks like that of another cluster.
-  const [known = assert.fail('no uid is recorded')] = await Array.fromAsync(
-    glob(`${fleet.work}/**/cluster-namespaces/prod`),
-  );
+  const known = join(fleet.directory, 'state/cluster-namespaces/prod');
   await writeFile(known, 'another');
   await copyFile(fleet.namespace.kubeconfig, join(fleet.directory, 'renewed.kubeconfig'));
   await eventually(status, (one) => /another cluster/.test(one?.machine?.cluster?.problem ?? ''));
