@@ -16,7 +16,7 @@ import { parsePolicy } from './policy.ts';
 import { checkStages, shareOf } from './share.ts';
 
 const FILE = '/fleet/policies/web.toml';
-const DOCUMENTED = docsExample('rollouts');
+const DOCUMENTED = docsExample('rollouts', 'guides');
 
 test('the documented policy is read with its defaults, also with CRLF and a BOM', () => {
   for (const text of [DOCUMENTED, `\uFEFF${DOCUMENTED.replaceAll('\n', '\r\n')}`]) {

@@ -12,10 +12,10 @@ import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
 import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
 
 /** The TOML blocks of a docs page, in order. */
-export function docsExample(page: string): string {
-  const text = readFileSync(new URL(`../../../../docs/reference/${page}.md`, import.meta.url), 'utf8');
+export function docsExample(page: string, folder = 'reference'): string {
+  const text = readFileSync(new URL(`../../../../docs/${folder}/${page}.md`, import.meta.url), 'utf8');
   const block = /```toml\n([\s\S]*?)```/.exec(text)?.[1];
-  if (block === undefined) throw new Error(`docs/reference/${page}.md has no example`);
+  if (block === undefined) throw new Error(`docs/${folder}/${page}.md has no example`);
   return block;
 }
 
