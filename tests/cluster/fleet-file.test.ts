@@ -45,7 +45,7 @@ test('no edit of [cluster.prod] starts a running service a second time', { skip 
   await says(fleet, 'status web', /unknown[^]*renewed\.kubeconfig.*Run idunn doctor/);
   await says(fleet, 'remove web --confirm web', /cannot reach the cluster prod/);
   // With another uid on record, the renewed kubeconfig looks like that of another cluster.
-  const known = join(fleet.directory, 'state/cluster-namespaces/prod');
+  const known = join(fleet.work, 'state/cluster-namespaces/prod');
   await writeFile(known, 'another');
   await copyFile(fleet.namespace.kubeconfig, join(fleet.directory, 'renewed.kubeconfig'));
   await eventually(status, (one) => /another cluster/.test(one?.machine?.cluster?.problem ?? ''));
