@@ -22,7 +22,7 @@ export function adoptCommand(idunn: Command, environment: Environment, finish: F
     .argument('<unit>', 'a running service', unitName)
     .argument('[command...]', 'after --: the command that starts the program, if the unit’s own is not understood')
     .option('--user', 'the unit is one of your own user')
-    .option('--target <name>', 'the target’s name in the fleet (default: the unit’s)', targetName)
+    .option('--target <name>', 'the service’s name in the fleet (default: the unit’s)', targetName)
     .option('--repository <directory>', 'the program’s directory in its Git work tree (default: where it runs)')
     .option('--port <port>', 'the port to take over, if it listens on several', portNumber)
     .option('--store <id=path>', 'the database or directory that holds a store now; may be repeated', originals)

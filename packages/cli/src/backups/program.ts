@@ -4,7 +4,7 @@ import { backupPath, momentName, targetName } from '../program/arguments.ts';
 import { type Finish, reason, withCommandOptions } from '../program/options.ts';
 import { noPreconditions } from '../program/preconditions.ts';
 
-const WHAT = 'a target; use --fleet instead for Idunn’s own records, keys and configuration';
+const WHAT = 'a service; use --fleet instead for Idunn’s own records, keys and configuration';
 
 /**
  * True if `--fleet` follows the command, with or without a directory, and no target is given. Any mixture is a usage
@@ -35,15 +35,15 @@ function isOfFleet(
 export function backupCommands(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('backup')
-    .description('write a verified copy of a target’s state, or with --fleet of Idunn’s own records and keys')
+    .description('write a verified copy of a service’s data, or with --fleet of Idunn’s own records and keys')
     .argument('[target]', WHAT, targetName)
     .addOption(new Option('--whole-fleet').hideHelp())
     .option(
       '--to <file>',
-      'a new .tar.gz file, or a directory for it (default: the target’s backup directory)',
+      'a new .tar.gz file, or a directory for it (default: the service’s backup directory)',
       backupPath,
     )
-    .addOption(new Option('--list', 'list the backups in the target’s backup directory').conflicts(['to', 'reason']))
+    .addOption(new Option('--list', 'list the backups in the service’s backup directory').conflicts(['to', 'reason']))
     .addOption(
       new Option('--verify <file>', 'check a backup as a restore would, and change nothing').conflicts([
         'to',
@@ -63,7 +63,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
   withCommandOptions(
     idunn
       .command('restore')
-      .description('stop a target, replace its state by a backup, and start it again; the old state is kept')
+      .description('stop a service, replace its data by a backup, and start it again; the old data is kept')
       .argument('[target]', WHAT, targetName)
       .addOption(new Option('--whole-fleet').hideHelp())
       .option('--confirm <name>', 'with --fleet: the fleet’s id, to replace records and keys that are here')

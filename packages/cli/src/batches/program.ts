@@ -5,10 +5,10 @@ export const PARALLEL_LIMIT = 64;
 
 export const parallel = new Option(
   '--parallel <targets>',
-  'of several targets, work on at most this many at once (default: the fleet’s, else 4)',
+  'of several services, work on at most this many at once (default: the fleet’s, else 4)',
 ).argParser(wholeNumberTo(PARALLEL_LIMIT));
 
-export const more = new Argument('[more...]', 'further targets or profiles').argParser(
+export const more = new Argument('[more...]', 'further services or profiles').argParser(
   (text, before: readonly string[] | undefined) => [...(before ?? []), subjectName(text)],
 );
 

@@ -9,8 +9,8 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
   withCommandOptions(
     idunn
       .command('scale')
-      .description('run a target without state as so many replicas behind its route')
-      .argument('<target>', 'a target', targetName)
+      .description('run a service without stores as so many replicas behind its route')
+      .argument('<target>', 'a service', targetName)
       .argument(
         '<replicas>',
         'how many; it holds until a deployment finds the binding’s replicas changed',
@@ -23,8 +23,8 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
   withCommandOptions(
     idunn
       .command('down')
-      .description('drain and stop a target until the next up; its state is kept')
-      .argument('<target-or-profile>', 'a target, or profile:NAME; dependents go first', subjectName)
+      .description('drain and stop a service until the next up; its data is kept')
+      .argument('<target-or-profile>', 'a service, or profile:NAME; dependents go first', subjectName)
       .addArgument(more)
       .addOption(parallel),
   ).action(async (first: string, others: string[], _options, command: Command) => {
@@ -39,11 +39,11 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
   withCommandOptions(
     idunn
       .command('remove')
-      .description('stop a target and delete what Idunn keeps of it; its state stays unless you ask')
-      .argument('<target>', 'a target', targetName)
-      .option('--confirm <name>', 'the target’s name, instead of typing it')
-      .option('--delete-state', 'also delete the stores of its state')
-      .option('--backup', 'take it down and back up its state first')
+      .description('stop a service and delete what Idunn keeps of it; its data stays unless you ask')
+      .argument('<target>', 'a service', targetName)
+      .option('--confirm <name>', 'the service’s name, instead of typing it')
+      .option('--delete-state', 'also delete its stores')
+      .option('--backup', 'take it down and back up its data first')
       .option('--no-backup', 'do not offer a backup')
       .addOption(
         new Option('--backup-to <file>', 'like --backup, to this file or directory')
@@ -56,8 +56,8 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
   });
   const fleet = idunn.command('fleet').description('end the whole fleet, with its daemon and helpers');
   for (const [verb, what] of [
-    ['down', 'take every target down, then end the observer, the helpers and the daemon'],
-    ['remove', 'remove every target, end the fleet and delete Idunn’s files; states and backups stay'],
+    ['down', 'take every service down, then end the observer, the helpers and the daemon'],
+    ['remove', 'remove every service, end the fleet and delete Idunn’s files; data and backups stay'],
   ] as const) {
     const ending = fleet
       .command(verb)

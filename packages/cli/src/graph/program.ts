@@ -6,8 +6,8 @@ import type { Finish } from '../program/options.ts';
 export function graphCommand(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('graph')
-    .description('show which target needs which, and what blocks what')
-    .argument('[target-or-profile]', 'a target, or profile:NAME (default: every target)', subjectName)
+    .description('show which service needs which, and what blocks what')
+    .argument('[target-or-profile]', 'a service, or profile:NAME (default: every service)', subjectName)
     .option('--dot', 'print it for Graphviz')
     .action(async (subject: string | undefined, _options, command: Command) => {
       const options = command.optsWithGlobals<{ dot?: boolean; json?: boolean }>();

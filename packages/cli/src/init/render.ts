@@ -48,9 +48,9 @@ export function renderInit(report: InitReport, style: Style): string[] {
     '',
     ...(faults.length === 0
       ? [`${style.good(signs.yes)} both files are valid on this machine${startText(report)}`]
-      : [`${style.bad(signs.no)} ${plural(faults.length, 'fault')} to correct before the first plan`]),
+      : [`${style.bad(signs.no)} ${plural(faults.length, 'mistake')} to correct before the first plan`]),
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
-    ...(state === null ? [] : [`  its state is kept in ${state}`]),
+    ...(state === null ? [] : [`  its data is kept in ${state}`]),
     '',
     style.bold('Next'),
     ...next.map((words) => `  ${words}`),
@@ -87,7 +87,7 @@ function startText({ start, postgres }: InitReport): string {
       if (postgres !== undefined) return '; the old build serves on, unless a migration would break it';
       return '; old and new build run side by side, so a deployment loses no request';
     case 'gated':
-      return '; a new build is tested on a copy of the state, and starts after the old one exits';
+      return '; a new build is tested on a copy of the data, and starts after the old one exits';
     case null:
       return '';
   }

@@ -4,11 +4,11 @@ import { processName, targetName } from '../program/arguments.ts';
 import { detach, type Finish, reason, timeout } from '../program/options.ts';
 
 export function jobCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  const job = idunn.command('job').description('list and run the scheduled jobs of a target');
+  const job = idunn.command('job').description('list and run the scheduled jobs of a service');
   job
     .command('list')
     .description('show each job with its next time and its last outcome')
-    .argument('<target>', 'a target', targetName)
+    .argument('<target>', 'a service', targetName)
     .action(async (target: string, _options, command: Command) => {
       const { jobList } = await import('./job.ts');
       finish(await jobList(environment, target, command.optsWithGlobals()));
@@ -16,7 +16,7 @@ export function jobCommands(idunn: Command, environment: Environment, finish: Fi
   job
     .command('run')
     .description('run a job now, and wait for its outcome')
-    .argument('<target>', 'a target', targetName)
+    .argument('<target>', 'a service', targetName)
     .argument('<job>', 'the id of a [[job]] in its recipe', processName)
     .addOption(reason)
     .addOption(detach)

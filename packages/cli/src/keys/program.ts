@@ -6,8 +6,8 @@ import { type Finish, withTransactionOptions } from '../program/options.ts';
 export function authorizeCommand(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('authorize')
-    .description('sign an authorization to deploy a commit to a target')
-    .argument('<target>', 'a target', targetName)
+    .description('sign an authorization to deploy a commit to a service')
+    .argument('<target>', 'a service', targetName)
     .option('--commit <id>', 'the full id of the commit', commitName)
     .option('--build <digest>', 'authorize only the build with this digest', digestName)
     .option('--key <file>', 'the authorizer’s key file; by default ~/.config/idunn/authorizer')
@@ -42,8 +42,8 @@ export function keyCommands(idunn: Command, environment: Environment, finish: Fi
     });
   key
     .command('create')
-    .description('create a target’s service signer before its first deployment')
-    .argument('<target>', 'a target', targetName)
+    .description('create a service’s signing key before its first deployment')
+    .argument('<target>', 'a service', targetName)
     .action(async (target: string, _options, command: Command) => {
       const { createKey } = await import('./key.ts');
       finish(await createKey(environment, target, command.optsWithGlobals()));
@@ -65,8 +65,8 @@ export function keyCommands(idunn: Command, environment: Environment, finish: Fi
   withTransactionOptions(
     key
       .command('rotate')
-      .description('replace a target’s service signer and redeploy the running commit')
-      .argument('<target>', 'a target', targetName),
+      .description('replace a service’s signing key and redeploy the running commit')
+      .argument('<target>', 'a service', targetName),
   ).action(async (target: string, _options, command: Command) => {
     const { rotateKey } = await import('./key.ts');
     finish(await rotateKey(environment, target, command.optsWithGlobals()));

@@ -4,7 +4,7 @@ import { portNumber, slotName, wholeNumberTo } from '../program/arguments.ts';
 
 type Finish = (code: number) => void;
 
-const workload = () => new Option('--workload <name>', 'KIND/NAME, or a fleet’s target').makeOptionMandatory();
+const workload = () => new Option('--workload <name>', 'KIND/NAME, or a fleet’s service').makeOptionMandatory();
 const deadline = () =>
   new Option('--deadline <seconds>', 'time limit for each step').argParser(wholeNumberTo(86_400)).default(600);
 const allowSkip = () => new Option('--allow-skip', 'allow skipping rungs, and list those skipped');
@@ -89,7 +89,7 @@ function movingCommands(ladder: Command, environment: Environment, finish: Finis
       finish(await promote(environment, from, to, command.optsWithGlobals()));
     });
   changing(ladder.command('rollout'))
-    .description('deploy a release to one workload of a slot, and roll back on failure')
+    .description('deploy a release to one app of an environment, and roll back on failure')
     .argument('<slot>', 'the slot that changes', slotName)
     .addOption(workload())
     .requiredOption('--release <release>', 'an image, or a build')
@@ -152,7 +152,7 @@ function generationCommands(ladder: Command, environment: Environment, finish: F
 }
 
 function bundleCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  const bundle = idunn.command('bundle').description('manage bundles: data sealed in one file, with a manifest');
+  const bundle = idunn.command('bundle').description('manage bundles: data packed in one file, with a manifest');
   reading(bundle.command('seal'))
     .description('create a bundle from the data of a running slot')
     .argument('<slot>', 'the slot', slotName)

@@ -11,7 +11,7 @@ For services that move between machines, see idunn region. To command a server f
 export function machineCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const machine = idunn
     .command('machine')
-    .description('run targets on another machine, through an agent that dials in')
+    .description('run services on another machine, through an agent that dials in')
     .addHelpText('after', HELP);
   machine
     .command('add')
@@ -32,7 +32,7 @@ export function machineCommands(idunn: Command, environment: Environment, finish
     });
   machine
     .command('list')
-    .description('show each machine with its state, system, agent and targets')
+    .description('show each machine with its state, system, agent and services')
     .action(async (_options, command: Command) => {
       const { machineList } = await import('./machine.ts');
       finish(await machineList(environment, command.optsWithGlobals()));
@@ -41,7 +41,7 @@ export function machineCommands(idunn: Command, environment: Environment, finish
     .command('remove')
     .description('end the rights of a machine’s agent at once; the programs there run on')
     .argument('<machine>', 'a machine', machineName)
-    .option('--destroyed', 'state that nothing runs there any more, so that its targets may start elsewhere')
+    .option('--destroyed', 'state that nothing runs there any more, so that its services may start elsewhere')
     .option('--confirm <name>', 'with --destroyed: the machine’s name, instead of typing it')
     .addOption(reason)
     .action(async (name: string, _options, command: Command) => {

@@ -35,7 +35,7 @@ export function offsiteCommands(idunn: Command, environment: Environment, finish
     });
   offsite
     .command('backup')
-    .description('back up every target and the fleet now, and wait until all is in the bucket')
+    .description('back up every service and the fleet now, and wait until all is in the bucket')
     .addOption(reason)
     .action(async (_options, command: Command) => {
       const { offsiteBackup } = await import('./commands.ts');
@@ -44,7 +44,7 @@ export function offsiteCommands(idunn: Command, environment: Environment, finish
   offsite
     .command('fetch')
     .description('download and decrypt one backup, for idunn restore')
-    .argument('<backup>', 'a target for its newest backup, or a name that idunn offsite list shows')
+    .argument('<backup>', 'a service for its newest backup, or a name that idunn offsite list shows')
     .requiredOption('--key <file>', KEY)
     .option('--to <directory>', 'where the file goes (default: the current directory)')
     .action(async (name: string, _options, command: Command) => {

@@ -6,8 +6,8 @@ import type { Finish } from '../program/options.ts';
 export function packageCommands(release: Command, environment: Environment, finish: Finish): void {
   release
     .command('push')
-    .description('push the build that a target serves to an OCI registry, as a signed package')
-    .argument('<target>', 'a target', targetName)
+    .description('push the build that a service serves to an OCI registry, as a signed package')
+    .argument('<target>', 'a service', targetName)
     .argument('<repository>', 'HOST/NAME, or HOST/NAME:TAG')
     .option('--sign-with <file>', 'also sign it with this publisher’s key, which stays on this machine')
     .option('--sbom <file>', 'sign and attach this CycloneDX JSON file')
@@ -18,7 +18,7 @@ export function packageCommands(release: Command, environment: Environment, fini
     });
   release
     .command('pull')
-    .description('fetch a package ahead of its deployment; it admits nothing')
+    .description('fetch a package ahead of its deployment; it deploys nothing')
     .argument('<package>', 'HOST/NAME@DIGEST, or HOST/NAME:TAG')
     .action(async (name: string, _options, command: Command) => {
       const { pullRelease } = await import('./transfer.ts');

@@ -26,8 +26,8 @@ function sessionEnd(text: string, nowMs: number): string {
 export function pageCommands(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('open')
-    .description('open the page in a browser, by a link that logs in once')
-    .argument('[target]', 'open it at this target', targetName)
+    .description('open the dashboard in a browser, by a link that logs in once')
+    .argument('[target]', 'open it at this service', targetName)
     .option('--role <role>', 'view, operate or steward:TARGET; may be repeated (default: operate)', roles)
     .option('--for <name>', 'whom the link is for; the history shows it, and no browser opens', personName)
     .option('--expires <when>', 'how long the session lasts, such as 8h or 30d (default: 12h)', (text) =>
@@ -40,7 +40,7 @@ export function pageCommands(idunn: Command, environment: Environment, finish: F
       const { open } = await import('./open.ts');
       finish(await open(environment, target, command.optsWithGlobals()));
     });
-  const session = idunn.command('session').description('list and end the logins to the page');
+  const session = idunn.command('session').description('list and end the logins to the dashboard');
   session
     .command('list')
     .description('list the sessions, and the links that are not used yet')

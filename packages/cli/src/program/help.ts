@@ -16,7 +16,7 @@ export const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
     'remove',
     'adopt',
   ],
-  'Finding a fault:': ['doctor', 'incidents', 'inspect', 'verify', 'graph', 'takeover'],
+  'Troubleshooting:': ['doctor', 'incidents', 'inspect', 'verify', 'graph', 'takeover'],
   'The server:': ['setup', 'daemon', 'upgrade', 'update', 'relocate', 'fleet'],
   'Access:': ['access', 'session', 'key', 'authorize'],
   'Several machines:': ['machine', 'region', 'drain', 'move', 'rebalance'],
@@ -33,6 +33,7 @@ First steps:
   idunn status            show each service with its health and its URL
 
 idunn COMMAND --help shows a command's arguments and options.
+In arguments, flags, files and JSON, a service is called a target.
 The fleet is --fleet, else IDUNN_FLEET, else what .idunn.toml here or above
 names, else ~/.config/idunn, else /etc/idunn.
 Exit codes: 0 done, 1 failed, 2 usage error, 3 refused, 4 in progress,

@@ -61,12 +61,12 @@ export function program(environment: Environment, finish: Finish): Command {
     .description('write a recipe and a binding for a repository, and explain each guess')
     .argument('[command...]', 'after --: the command that starts the program; Idunn fills in {port} and {state}')
     .option('--repository <directory>', 'the program’s directory in its Git work tree (default: this directory)')
-    .option('--target <name>', 'the target’s name in the fleet', targetName)
+    .option('--target <name>', 'the service’s name in the fleet', targetName)
     .option('--port <port>', 'the port that clients connect to', portNumber)
     .option('--prefix <path>', 'take only the paths under this prefix, on a port that others share', pathPrefixes)
     .option('--strip-prefix', 'the program gets the path without the prefix')
     .option('--domain <name>', 'serve this host name on 443, with a certificate by ACME; may be repeated', hostNames)
-    .option('--state <store>', 'a store of persistent state: [ID=]sqlite:FILE or [ID=]files:DIRECTORY', stores)
+    .option('--state <store>', 'a store of persistent data: [ID=]sqlite:FILE or [ID=]files:DIRECTORY', stores)
     .option('--postgres', 'Idunn manages a PostgreSQL database for it (default: if the repository uses one)')
     .option('--no-postgres', 'you manage its database, and give the address with idunn env set')
     .option('--health <path>', 'a path that answers 200 while the program is healthy', urlPath)
@@ -84,8 +84,8 @@ export function program(environment: Environment, finish: Finish): Command {
         'stack',
       ]),
     )
-    .option('--embedded', 'the program embeds @idunn/workload')
-    .option('--push', 'name no origin: commits are pushed from a clone with up --from')
+    .option('--embedded', 'the program uses the SDK, @idunn/workload')
+    .option('--push', 'name no repository: commits are pushed from a clone with up --from')
     .option('--print', 'print the files instead of writing them')
     .addOption(new Option('--overwrite', 'replace a recipe and a binding that differ').conflicts('print'))
     .action(async (words: string[], _options, command: Command) => {
@@ -104,10 +104,10 @@ export function program(environment: Environment, finish: Finish): Command {
   withCommandOptions(
     idunn
       .command('up')
-      .description('deploy the newest commit that the binding admits, for targets or profiles')
+      .description('deploy the newest commit that the binding allows, for services or profiles')
       .argument(
         '[target-or-profile]',
-        `a target, or profile:NAME; providers that they lack come first ${OR_HERE}`,
+        `a service, or profile:NAME; missing dependencies come first ${OR_HERE}`,
         subjectName,
       )
       .addArgument(more)
@@ -116,7 +116,7 @@ export function program(environment: Environment, finish: Finish): Command {
       .option('--no-cache', 'run cached steps again, and replace their results')
       .addOption(allowBreakingOption().conflicts('at'))
       .addOption(
-        new Option('--new-state', 'give up a state that is gone: start empty, or on what is there now').conflicts('at'),
+        new Option('--new-state', 'give up data that is gone: start empty, or on what is there now').conflicts('at'),
       )
       .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref')
       .addOption(parallel)
@@ -146,7 +146,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .description('print what up or rollback would do and how it differs from what runs; change nothing')
     .argument(
       '[target-or-profile]',
-      `a target; of several, or of profile:NAME, the order is printed ${OR_HERE}`,
+      `a service; of several, or of profile:NAME, the order is printed ${OR_HERE}`,
       subjectName,
     )
     .addArgument(more)
@@ -175,9 +175,9 @@ export function program(environment: Environment, finish: Finish): Command {
   idunn
     .command('status')
     .description('show the health, commit and URL of each service, and any trouble')
-    .argument('[target]', 'a target, or batch:ID', targetOrBatch)
+    .argument('[target]', 'a service, or batch:ID', targetOrBatch)
     .option('-w, --watch', 'update the display on every change')
-    .option('--verbose', 'on a terminal, also show processes, lease, route, probes and Idunn’s own observer')
+    .option('--verbose', 'on a terminal, also show processes, lease, route, health checks and Idunn’s own observer')
     .action(async (target: string | undefined, { watch }: { watch?: boolean }, command: Command) => {
       if (isBatchId(target)) {
         const { aboutBatch } = await import('../batches/batch.ts');
@@ -188,8 +188,8 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('history')
-    .description('show what happened to the fleet, a target or a transaction: who asked, why, and the outcome')
-    .argument('[subject]', 'a target or a transaction id')
+    .description('show what happened to the fleet, a service or an operation: who asked, why, and the outcome')
+    .argument('[subject]', 'a service or an operation’s id')
     .option('-n, --limit <entries>', 'show only the newest N lines', wholeNumber)
     .option('--full', 'show every entry, not one line for each thing that happened')
     .action(async (subject: string | undefined, _options, command: Command) => {
@@ -198,11 +198,11 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('logs')
-    .description('show the logs of a target’s most recent launch')
-    .argument('[target]', `a target ${OR_HERE}`, targetName)
+    .description('show the logs of a service’s most recent start')
+    .argument('[target]', `a service ${OR_HERE}`, targetName)
     .option('-f, --follow', 'keep printing new lines')
     .option('-n, --lines <lines>', 'show only the last N lines', wholeNumber)
-    .option('--since <when>', 'show every launch from then on: 30s, 10m, 2h, 7d, or a date and time', momentName)
+    .option('--since <when>', 'show every start from then on: 30s, 10m, 2h, 7d, or a date and time', momentName)
     .option('--grep <pattern>', 'show only lines that match a regular expression', regularExpression)
     .option(
       '--process <name>',
@@ -210,7 +210,7 @@ export function program(environment: Environment, finish: Finish): Command {
       processName,
     )
     .option('--replica <number>', 'show only one replica', wholeNumber)
-    .option('--previous', 'show the launch before the most recent, such as one that crashed')
+    .option('--previous', 'show the start before the most recent, such as one that crashed')
     .option('--raw', 'keep colours and other control characters')
     .addOption(
       new Option('--access', 'show the requests of its route instead').conflicts(['process', 'replica', 'previous']),
@@ -226,10 +226,10 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('exec')
-    .description('run a command, or a shell, as a target’s process runs; its state is read-only')
-    .argument('<target>', 'a target', targetName)
+    .description('run a command, or a shell, as a service’s process runs; its data is read-only')
+    .argument('<target>', 'a service', targetName)
     .argument('[command...]', 'after --: the command; a shell without one')
-    .option('--with-lease', 'let it write the state, as one of the serving processes; a fence ends it')
+    .option('--with-lease', 'let it write the data, as one of the serving processes; fencing ends it')
     .addOption(reason)
     .action(async (target: string, words: string[], _options, command: Command) => {
       const { execute } = await import('../exec/exec.ts');
@@ -237,8 +237,8 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('inspect')
-    .description('show the details of a target, transaction, release or incarnation')
-    .argument('<id>', 'a target, a transaction id, batch:ID, sha256:…, TARGET@sha256:…, or a short id from status')
+    .description('show the details of a service, operation or release')
+    .argument('<id>', 'a service, an operation’s id, batch:ID, sha256:…, TARGET@sha256:…, or a short id from status')
     .action(async (id: string, _options, command: Command) => {
       if (isBatchId(id)) {
         const { aboutBatch } = await import('../batches/batch.ts');
@@ -249,9 +249,9 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('verify')
-    .description('verify the admitted release, from its files to the running process')
-    .argument('<target>', 'a target', targetName)
-    .option('--source', 'also check the tree and recipe against the origin’s commit')
+    .description('verify the live release, from its files to the running process')
+    .argument('<target>', 'a service', targetName)
+    .option('--source', 'also check the tree and recipe against the repository’s commit')
     .action(async (target: string, _options, command: Command) => {
       const { verify } = await import('../verify/verify.ts');
       finish(await verify(environment, target, command.optsWithGlobals()));
@@ -259,11 +259,11 @@ export function program(environment: Environment, finish: Finish): Command {
   withCommandOptions(
     idunn
       .command('takeover')
-      .description('take a target’s state over from another owner or an unrecorded activation')
-      .argument('<target>', 'a target', targetName)
+      .description('take a service’s data over from another owner or an unrecorded process')
+      .argument('<target>', 'a service', targetName)
       .option(
         '--confirm <name>',
-        'the owner (FLEET/TARGET) to replace, or the activation (act-…) to stop',
+        'the owner (FLEET/TARGET) to replace, or the process (act-…) to stop',
         standingName,
       ),
   ).action(async (target: string, _options, command: Command) => {
@@ -274,7 +274,7 @@ export function program(environment: Environment, finish: Finish): Command {
     idunn
       .command('restart')
       .description('start a new process of the running release and switch to it')
-      .argument('[target-or-profile]', `a target, or profile:NAME; providers go first ${OR_HERE}`, subjectName)
+      .argument('[target-or-profile]', `a service, or profile:NAME; dependencies go first ${OR_HERE}`, subjectName)
       .addArgument(more)
       .addOption(parallel)
       .addOption(verbose),
@@ -289,7 +289,7 @@ export function program(environment: Environment, finish: Finish): Command {
     finish(await restart(environment, first, command.optsWithGlobals()));
   });
   for (const [kind, what] of [
-    ['cancel', 'cancel a transaction that has not yet fenced the incumbent, or a batch'],
+    ['cancel', 'cancel an operation before it has fenced the old version, or a batch'],
     ['expire', 'time out the current phase now (from warming to route-observed)'],
   ] as const) {
     withCommandOptions(
@@ -310,7 +310,7 @@ export function program(environment: Environment, finish: Finish): Command {
   idunn
     .command('incidents')
     .description('list the open incidents')
-    .argument('[target]', 'show only this target')
+    .argument('[target]', 'show only this service')
     .option('--all', 'include closed incidents')
     .action(async (target: string | undefined, _options, command: Command) => {
       const { incidents } = await import('../incidents/incidents.ts');
@@ -358,10 +358,10 @@ function stopCommands(idunn: Command, environment: Environment, finish: Finish, 
     const command = stop
       .command(verb)
       .description(what)
-      .argument('[target]', 'a target; use --fleet instead for all targets', targetName)
+      .argument('[target]', 'a service; use --fleet instead for all services', targetName)
       .addOption(new Option('--whole-fleet').hideHelp())
       .option('--store <file>', 'use this record file directly, without a fleet or a daemon')
-      .option('--target-id <id>', 'with --store: the record’s target', targetName)
+      .option('--target-id <id>', 'with --store: the record’s service', targetName)
       .option('--owner-user <login>', 'with --store: who owns the record, if not you')
       .action(async (target: string | undefined, _options, self: Command) => {
         const { changeStop } = await import('../stops/stop.ts');
@@ -383,14 +383,14 @@ function completionCommands(idunn: Command, environment: Environment, finish: Fi
     });
   idunn
     .command('__targets', { hidden: true })
-    .description('the targets of the fleet, one a line, for completion scripts')
+    .description('the services of the fleet, one a line, for completion scripts')
     .action(async (_options, command: Command) => {
       const { listTargets } = await import('../completion/completion.ts');
       finish(await listTargets(environment, command.optsWithGlobals(), false));
     });
   idunn
     .command('__subjects', { hidden: true })
-    .description('the profiles and targets of the fleet, one a line, for completion scripts')
+    .description('the profiles and services of the fleet, one a line, for completion scripts')
     .action(async (_options, command: Command) => {
       const { listTargets } = await import('../completion/completion.ts');
       finish(await listTargets(environment, command.optsWithGlobals(), true));

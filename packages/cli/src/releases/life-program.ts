@@ -9,25 +9,25 @@ export function lifeCommands(release: Command, environment: Environment, finish:
   const life = () => import('./life.ts');
   const about = (verb: string, description: string): Command =>
     release.command(verb).description(description).argument('<build>', 'a build, or its first digits', buildName);
-  const why = ['--reason <text>', 'why; idunn history and every refusal show it', reasonText] as const;
+  const why = ['--reason <text>', 'why; idunn history and every error about the build show it', reasonText] as const;
   const action =
     (name: 'showLife' | 'revoke' | 'retire' | 'admit') => async (build: string, _options: unknown, command: Command) =>
       finish(await (await life())[name](environment, build, command.optsWithGlobals()));
 
   release
     .command('list')
-    .description('list the builds of the fleet, or the releases that a target can roll back to')
-    .argument('[target]', 'a target', targetName)
+    .description('list the builds of the fleet, or the releases that a service can roll back to')
+    .argument('[target]', 'a service', targetName)
     .action(async (target: string | undefined, _options, command: Command) => {
       if (target === undefined) return finish(await (await life()).listLives(environment, command.optsWithGlobals()));
       const { listReleases } = await import('../deploy/rollback.ts');
       finish(await listReleases(environment, target, command.optsWithGlobals()));
     });
-  about('show', 'show the state of a build, and which targets use it').action(action('showLife'));
-  withPreconditions(about('revoke', 'end a build on every target, and keep it from coming back'))
+  about('show', 'show the state of a build, and which services use it').action(action('showLife'));
+  withPreconditions(about('revoke', 'end a build on every service, and keep it from coming back'))
     .requiredOption(...why)
-    .addOption(new Option('--stop', 'take down each target that serves it').conflicts('replace'))
-    .option('--replace', 'first promote another retained build on each target that serves it')
+    .addOption(new Option('--stop', 'take down each service that serves it').conflicts('replace'))
+    .option('--replace', 'first promote another retained build on each service that serves it')
     .addOption(detach)
     .option('--timeout <seconds>', 'stop following after this many seconds (default: 300)', wholeNumber)
     .action(action('revoke'));

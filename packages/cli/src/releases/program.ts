@@ -11,7 +11,7 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
     idunn
       .command('rollback')
       .description('go back to an earlier release and its settings, without a build')
-      .argument('[target]', `a target ${OR_HERE}`, targetName)
+      .argument('[target]', `a service ${OR_HERE}`, targetName)
       .option(
         '--to <build>',
         'a build, commit or release from idunn release list (default: the previous release)',
@@ -26,7 +26,7 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
   });
   const release = idunn
     .command('release')
-    .description('show builds, revoke, retire or admit them, and push or pull them');
+    .description('show builds, revoke, retire or allow them, and push or pull them');
   lifeCommands(release, environment, finish);
   packageCommands(release, environment, finish);
 }

@@ -60,14 +60,14 @@ export const ANSWERED = 'idunn.answered';
 
 /** The server-side commands: restricted keys, and the bridge that ssh starts. */
 export function accessCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  const access = idunn.command('access').description('manage ssh keys that may only deploy one target');
+  const access = idunn.command('access').description('manage ssh keys that may only deploy one service');
   const subcommand = (name: string, description: string): Command =>
     access
       .command(name)
       .description(description)
       .option('--file <file>', 'the authorized_keys file (default: ~/.ssh/authorized_keys)');
-  subcommand('add', 'let a key run up for one target, and nothing else')
-    .argument('<target>', 'a target', targetName)
+  subcommand('add', 'let a key run up for one service, and nothing else')
+    .argument('<target>', 'a service', targetName)
     .argument('<name>', 'the key’s name, which idunn history shows', accessName)
     .argument('[public-key]', 'the file of the public key; - is standard input', '-')
     .option('--print', 'print the line instead of adding it')
@@ -89,7 +89,7 @@ export function accessCommands(idunn: Command, environment: Environment, finish:
     .command('bridge', { hidden: true })
     .description('carry the daemon’s API over the standard streams; ssh starts it for --host')
     .option('--key <name>', 'the name of the restricted key that logged in', accessName)
-    .option('--target <target>', 'the target that the key may deploy', targetName)
+    .option('--target <target>', 'the service that the key may deploy', targetName)
     .action(async (_options, command: Command) => {
       const { bridge } = await import('./bridge.ts');
       finish(await bridge(environment, command.optsWithGlobals()));

@@ -15,7 +15,7 @@ const VERBS = [
   ['pause', 'keep the share, and move no further; a broken rule still aborts'],
   ['resume', 'go on after a pause, with a new window'],
   ['advance', 'move to the next stage without evidence; the history names you'],
-  ['abort', 'send all traffic back to the incumbent, and end the candidate'],
+  ['abort', 'send all traffic back to the old version, and end the new one'],
 ] as const;
 
 export function rolloutCommands(idunn: Command, environment: Environment, finish: Finish): void {
@@ -23,7 +23,7 @@ export function rolloutCommands(idunn: Command, environment: Environment, finish
     .command('rollout')
     .description('see and steer the stages of a deployment; idunn up begins them');
   const add = (name: string, what: string): Command =>
-    rollout.command(name).description(what).argument('<target>', 'a target', targetName);
+    rollout.command(name).description(what).argument('<target>', 'a service', targetName);
   add('status', 'show the newest rollout: its stages, the counts of both sides, and each decision').action(
     async (target: string, _options, command: Command) => {
       const { rolloutStatus } = await import('./rollout.ts');

@@ -15,7 +15,7 @@ export function maintenanceCommands(idunn: Command, environment: Environment, fi
     maintenance
       .command(verb)
       .description(what)
-      .argument('[target]', `a target ${OR_HERE}`, targetName)
+      .argument('[target]', `a service ${OR_HERE}`, targetName)
       .addOption(reason)
       .action(async (named: string | undefined, _options, command: Command) => {
         const target = named ?? (await targetHere(environment, command));

@@ -30,12 +30,12 @@ function checkName(command: Command, name: string): void {
 export function secretCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const secret = idunn
     .command('secret')
-    .description('manage the stored secrets of targets; values are never printed')
+    .description('manage the stored secrets of services; values are never printed')
     .addHelpText('after', EXAMPLES);
   secret
     .command('set')
     .description('store a value from standard input or a hidden prompt')
-    .argument('<target>', 'a target', targetName)
+    .argument('<target>', 'a service', targetName)
     .argument('<name>', 'the name of the secret')
     .allowExcessArguments()
     .addOption(generate)
@@ -47,8 +47,8 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
     });
   secret
     .command('keygen')
-    .description('store a new deploy key for an ssh origin, and print its public half')
-    .argument('<target>', 'a target', targetName)
+    .description('store a new deploy key for an ssh repository, and print its public half')
+    .argument('<target>', 'a service', targetName)
     .argument('[name]', 'the name of the secret', 'deploy-key')
     .option('--replace', 'replace a stored secret of this name')
     .addOption(reason)
@@ -59,7 +59,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
   secret
     .command('import')
     .description('store every variable of an env file')
-    .argument('<target>', 'a target', targetName)
+    .argument('<target>', 'a service', targetName)
     .argument('[file]', 'the env file; - is standard input', '-')
     .addOption(new Option('--format <tool>', 'read the file as this tool does').choices(ENV_FORMATS))
     .option('--allow-empty', 'let an empty value replace a stored one')
@@ -71,7 +71,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
   secret
     .command('list')
     .description('list the secrets, their sources, and who changed them when')
-    .argument('[target]', 'show only this target', targetName)
+    .argument('[target]', 'show only this service', targetName)
     .action(async (target: string | undefined, _options, command: Command) => {
       finish(await (await commands()).listSecrets(environment, target, command.optsWithGlobals()));
     });
@@ -79,7 +79,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
     secret
       .command('rotate')
       .description('replace a value and hand over to a process that has it, or replace the machine’s key')
-      .argument('[target]', 'a target', targetName)
+      .argument('[target]', 'a service', targetName)
       .argument('[name]', 'the name of the secret')
       .allowExcessArguments()
       // A repeat with the same operation id would store another value without restarting again.
@@ -99,7 +99,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
   secret
     .command('remove')
     .description('delete a stored value')
-    .argument('<target>', 'a target', targetName)
+    .argument('<target>', 'a service', targetName)
     .argument('<name>', 'the name of the secret')
     .addOption(reason)
     .action(async (target: string, name: string, _options, command: Command) => {

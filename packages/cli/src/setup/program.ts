@@ -9,7 +9,7 @@ export function setupCommand(idunn: Command, environment: Environment, finish: F
     .description('have systemd run the daemon, also after a reboot; creates the fleet and its users if needed')
     .option('--yes', 'do not ask before making the changes')
     .addOption(new Option('--print', 'print the plan with the text of each file; change nothing').conflicts('yes'))
-    .option('--remove', 'undo what setup made; state and records stay')
+    .option('--remove', 'undo what setup made; data and records stay')
     .addOption(
       new Option('--allow-port <port>', 'without root: allow this port below 1024 before a binding names it')
         .argParser(portNumber)

@@ -46,13 +46,13 @@ async function targetAndWords(environment: Environment, command: Command): Promi
 export function envCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const env = idunn
     .command('env')
-    .description('show and change the environment variables of a target')
+    .description('show and change the environment variables of a service')
     .addHelpText('after', EXAMPLES);
   withChangeOptions(
     env
       .command('set')
       .description('set variables, and deploy the commit that serves with them')
-      .argument('[target]', `a target ${OR_HERE}`)
+      .argument('[target]', `a service ${OR_HERE}`)
       .argument('[variables...]', 'NAME=VALUE; with --secret, a single NAME reads its value from standard input')
       .option('--secret', 'store the values encrypted, and never show them'),
   ).action(async (_target, _words, { secret }: { secret?: boolean }, command: Command) => {
@@ -75,7 +75,7 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
     env
       .command('unset')
       .description('remove variables, and deploy the commit that serves without them')
-      .argument('[target]', `a target ${OR_HERE}`)
+      .argument('[target]', `a service ${OR_HERE}`)
       .argument('[names...]', 'names of variables'),
   ).action(async (_target, _names, _options, command: Command) => {
     const [target, names] = await targetAndWords(environment, command);
@@ -86,7 +86,7 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
   env
     .command('list')
     .description('list the variables, and which are not deployed yet; a secret shows only its name')
-    .argument('[target]', `a target ${OR_HERE}`, targetName)
+    .argument('[target]', `a service ${OR_HERE}`, targetName)
     .action(async (named: string | undefined, _options, command: Command) => {
       const target = named ?? (await targetHere(environment, command));
       finish(await (await commands()).listVariables(environment, target, command.optsWithGlobals()));
