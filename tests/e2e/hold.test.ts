@@ -99,7 +99,7 @@ routed = true`,
 
   await t.test('but a hold_ms of the binding stays, and the deployment warns and has no tick', async () => {
     await bind('[route]', '[route]\nhold_ms = 2000');
-    assert.match((await fleet.idunn('plan', 'slow')).out, /holds at most 2.00 s/);
+    assert.match((await fleet.idunn('plan', 'slow')).out, /requests wait at most 2.00 s/);
     const [{ code, out }, failed] = await underLoad(url, () => fleet.idunn('up', 'slow'));
     assert.deepEqual([code, failed.includes(503)], [0, true]);
     assert.match(out, /so requests will fail[^]*! admitted[^]*failed: .*route.hold_ms in bindings\/slow.toml/);

@@ -102,7 +102,7 @@ test('a service goes back to a retained release, and its settings are shown and 
     await fleet.bind((text) => text.replace('"wild"', '"mild"'));
     await said(0, 'restart');
     assert.equal((await running())[1], 'mild');
-    assert.match(await said(0, 'plan'), /no difference from the admitted release/);
+    assert.match(await said(0, 'plan'), /no difference from the live release/);
     assert.equal((await fleet.up('ghostlight')).outcome.outcome, 'unchanged');
   });
 });

@@ -33,7 +33,7 @@ test('built in a sandbox, run by a sealed interpreter: from the command line to 
     assert.equal(printed.runners['build']?.kind, 'bubblewrap');
     assert.ok(printed.launch.program.kind === 'interpreter' && printed.launch.program.origin === 'input');
     assert.equal(printed.launch.program.digest, `sha256:${digest}`);
-    assert.match((await fleet.idunn('plan', 'ghostlight')).out, /the sealed interpreter runs/);
+    assert.match((await fleet.idunn('plan', 'ghostlight')).out, /the release’s interpreter runs/);
   });
 
   await t.test('it is admitted and serves, and its executable is the sealed one', async () => {

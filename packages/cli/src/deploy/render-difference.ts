@@ -14,7 +14,7 @@ export function renderDifference({ difference }: AnyPlanAnswer, style: Style): s
     ...changes.map((change) => [`  ${printable(change.setting)}`, changeOf(change, style)]),
     ...changedSecrets.map((name) => [`  secret.${name}`, 'has a new value']),
   ];
-  const running = `${down ? 'the release that served last' : 'the admitted release'} (commit ${short(commit)})`;
+  const running = `${down ? 'the release that served last' : 'the live release'} (commit ${short(commit)})`;
   return rows.length === 0
     ? ['', `no difference from ${running}`]
     : ['', `${style.bold('difference')} from ${running}`, ...table(rows)];

@@ -76,7 +76,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ...(plan.contracts ?? []).map((one): [string, string] => ['contract', `${one.id}: ${one.kind} ${packaged(one)}`]),
     ...launch.secrets.map((secret): [string, string] => ['secret', secretOf(secret)]),
     ...grantRows(plan),
-    ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}`],
+    ['data', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}`],
     ...(state?.stores ?? []).map((store): [string, string] => ['store', `${store.id}: ${store.kind} ${store.path}`]),
     ...postgresRows(plan),
     ...(launch.writable?.mounts ?? []).map(({ store, path }): [string, string] => ['mount', `${store} at ${path}`]),
@@ -88,7 +88,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ['start', startOf(plan)],
     ['health', healthOf(plan)],
     ...(plan.rehearsal === null ? [] : [['rehearsal', rehearsalOf(plan.rehearsal, plan)] satisfies [string, string]]),
-    ['rollout', `${rolloutOf(plan)}, handover within ${duration(deadlines.handoverMs)}, ${openRequestsOf(plan)}`],
+    ['rollout', `${rolloutOf(plan)}, switch within ${duration(deadlines.handoverMs)}, ${openRequestsOf(plan)}`],
   ];
 }
 
@@ -103,7 +103,7 @@ function siteRows(plan: StaticPlanAnswer): [string, string][] {
     dotfiles.length === 0 ? null : ['dotfiles', `${dotfiles.join(', ')} served`],
     ...headers.map(({ path, values }): [string, string] => ['headers', `${path}: ${Object.keys(values).join(', ')}`]),
     ['route', plan.route === null ? `none; point your web server at ${served}` : routeOf(plan.route)],
-    plan.route === null ? null : ['old assets', `served for ${longTime(keepAssetsMs)} after a flip`],
+    plan.route === null ? null : ['old assets', `served for ${longTime(keepAssetsMs)} after a switch`],
   ];
   return [...grantRows(plan), ...rows.filter((row) => row !== null)];
 }
@@ -138,30 +138,30 @@ const rolloutOf = ({ rollout }: PlanAnswer): string =>
 type Interpreter = Extract<PlanAnswer['launch']['program'], { kind: 'interpreter' }>;
 
 const interpreterOf = (program: Interpreter): string =>
-  program.origin === 'host' ? `${program.path} (host)` : 'the sealed interpreter';
+  program.origin === 'host' ? `${program.path} (host)` : 'the release’s interpreter';
 
 /** How the program uses its lease. This determines what a deployment costs. */
 export function startOf({ health, state }: PlanAnswer): string {
-  if (health.kind === 'idunn') return 'embedded: it compares its lease with every write';
+  if (health.kind === 'idunn') return 'uses the SDK: it checks its lease at every write';
   if (state?.postgres !== undefined) {
     const overlap = state.postgres.overlap === true;
-    return `${overlap ? 'overlapping' : 'gated'}: ${writersText({ overlap, hasFiles: state.stores.length > 0 })}`;
+    return `${overlap ? 'overlapping' : 'one at a time'}: ${writersText({ overlap, hasFiles: state.stores.length > 0 })}`;
   }
   return state === null
     ? 'overlapping: old and new run side by side'
-    : 'gated: it starts after the old process has exited';
+    : 'one at a time: it starts after the old process has exited';
 }
 
 function healthOf({ health }: PlanAnswer): string {
-  if (health.kind === 'idunn') return `its own signed presence${health.path === null ? '' : `, and ${health.path}`}`;
+  if (health.kind === 'idunn') return `its own signed heartbeat${health.path === null ? '' : `, and ${health.path}`}`;
   const { probe, intervalMs, timeoutMs, successes, failures } = health;
   const asked = {
     http: () => (probe.kind === 'http' ? `${probe.method} ${probe.path} answers ${probe.statuses.join(' or ')}` : ''),
     tcp: () => 'a connection is accepted',
-    command: () => 'a probe command exits with 0',
+    command: () => 'a command exits with 0',
   }[probe.kind]();
   return (
-    `${asked}, probed every ${duration(intervalMs)} for at most ${duration(timeoutMs)}; healthy after ${successes} ` +
+    `${asked}, checked every ${duration(intervalMs)} for at most ${duration(timeoutMs)}; healthy after ${successes} ` +
     `in a row, unhealthy after ${failures}`
   );
 }
@@ -170,7 +170,7 @@ const rehearsalOf = (
   { timeoutMs, copyLimitBytes, network }: NonNullable<PlanAnswer['rehearsal']>,
   { waits }: PlanAnswer,
 ): string =>
-  `on a copy of the state of at most ${bytes(copyLimitBytes)}, ` +
+  `on a copy of the data of at most ${bytes(copyLimitBytes)}, ` +
   `healthy within ${duration(waits?.rehearsalMs ?? timeoutMs)}` +
   (network ? ', with the network' : '');
 
@@ -244,7 +244,7 @@ export function stateChangeRows(
 function companionOf(companion: NonNullable<PlanAnswer['launch']['companions']>[number]): string {
   const { name, args, settleMs, onExit } = companion;
   const words = args.length === 0 ? '' : ` with ${args.map(wordOf).join(' ')}`;
-  const restarted = onExit === 'restart-target' ? 'the target' : 'it alone';
+  const restarted = onExit === 'restart-target' ? 'the service' : 'it alone';
   return `${name}: ${programOf(companion)}${words}; must run ${duration(settleMs)}; if it ends, ${restarted} restarts`;
 }
 
@@ -289,7 +289,7 @@ function routeOf(route: NonNullable<PlanAnswer['route']>, holdMs = route.holdMs)
     `${name} on ${listen.host}:${listen.port}`,
     ...(prefixes === undefined ? [] : [`under ${prefixes.join(' and ')}${stripPrefix ? ' (stripped)' : ''}`]),
     ...(sticky === undefined ? [] : [`sticky by ${sticky}`]),
-    `holds at most ${duration(holdMs)}`,
+    `requests wait at most ${duration(holdMs)}`,
     ...(tls?.acme === true ? ['certificates by ACME'] : []),
     ...(serviceProtocol === undefined ? [] : ['HTTP/2 to the service']),
     ...(limits.bodyBytes === undefined ? [] : [`bodies up to ${bytes(limits.bodyBytes)}`]),

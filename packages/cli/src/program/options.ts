@@ -26,6 +26,4 @@ export const withTransactionOptions = (command: Command): Command =>
 export const withCommandOptions = (command: Command): Command => withPreconditions(withTransactionOptions(command));
 
 export const allowBreakingOption = (): Option =>
-  new Option('--allow-breaking <pair>', 'accept the one change of contracts that an error named').argParser(
-    digestName,
-  );
+  new Option('--allow-breaking <pair>', 'accept the one change of contracts that an error named').argParser(digestName);

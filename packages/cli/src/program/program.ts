@@ -261,11 +261,7 @@ export function program(environment: Environment, finish: Finish): Command {
       .command('takeover')
       .description('take a service’s data over from another owner or an unrecorded process')
       .argument('<target>', 'a service', targetName)
-      .option(
-        '--confirm <name>',
-        'the owner (FLEET/TARGET) to replace, or the process (act-…) to stop',
-        standingName,
-      ),
+      .option('--confirm <name>', 'the owner (FLEET/TARGET) to replace, or the process (act-…) to stop', standingName),
   ).action(async (target: string, _options, command: Command) => {
     const { takeover } = await import('../deploy/takeover.ts');
     finish(await takeover(environment, target, command.optsWithGlobals()));
