@@ -98,6 +98,12 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
   const isTroubleFirst = shown.slice(0, 4).join(' ').replaceAll(/\s+/g, ' ') === 'payments unhealthy orders waiting';
   const namesTheWait = /waited .* on the freeze .*Stocktaking/.test(await rowOf(page, 'orders').innerText());
   const title = await page.title();
+  await shop.ask('ledger');
+  const cells = { URL: /^http:/, Commit: /^[0-9a-f]{8} \S/, Age: /^\d/, Requests: /^[1-9]/ };
+  for (const [label, hasText] of Object.entries(cells)) {
+    const cell = rowOf(page, 'ledger').locator(`[data-label="${label}"]`, { hasText });
+    await cell.waitFor({ timeout: 30_000 }).catch(() => complaints.push(`the fleet's table lacks ${label}`));
+  }
 
   note('every view, in both themes');
   const report: AxeReport = {};
@@ -158,7 +164,10 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
   });
 
   // The browser itself reports each try to reach a daemon that is away.
-  const errors = [...beforeLoss, ...complaints.filter((one) => !/^Failed to load resource.*\/v1\/live\)$/.test(one))];
+  const errors = [
+    ...beforeLoss,
+    ...complaints.filter((one) => !/^Failed to load resource.*\/v1\/(?:live|traffic)\)$/.test(one)),
+  ];
   const violations = Object.entries(report).flatMap(([name, found]) =>
     found.violations.map((one) => `${name}: ${one}`),
   );

@@ -55,6 +55,7 @@ import { packageTransfers } from './registry/transfers.ts';
 import { releaseParts } from './releases.ts';
 import { proxyChecks, trafficChecks } from './routes/checks.ts';
 import { routeParts } from './routes/parts.ts';
+import { requestCounts } from './routes/request-counts.ts';
 import { secretParts } from './secrets.ts';
 import { stopChanger } from './stops.ts';
 import type { Telemetry } from './telemetry/compose.ts';
@@ -260,6 +261,7 @@ export function apiParts(
     ...buildParts(context, drivers),
     transferPackage: packageTransfers(context, drivers, engine.releases),
     ...releases,
+    requestCounts: () => requestCounts(local.router),
     metrics: telemetry.text,
     noteRefusal: telemetry.noteRefusal,
   };

@@ -41,7 +41,7 @@ export async function silenceAnAgent(page: Page, fleet: Fleet, scope: Scope, loo
   await tab('Fleet');
   said.push(await rowOf(page, TARGET).innerText());
   await look('fleet-silent');
-  await rowOf(page, TARGET).getByRole('link', { name: TARGET }).click();
+  await rowOf(page, TARGET).getByRole('link', { name: TARGET, exact: true }).click();
   await page.getByRole('link', { name: 'on raven' }).waitFor();
   said.push(await page.locator('main').innerText());
   await look('service-silent');

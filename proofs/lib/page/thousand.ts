@@ -79,7 +79,12 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
       complete: to === SERVICES,
     });
   });
-  const server = await preview((_asked, answer) => {
+  const traffic = JSON.stringify({ requests: Object.fromEntries(targets.map(({ target }, index) => [target, index])) });
+  const server = await preview((asked, answer) => {
+    if (asked.url === '/v1/traffic') {
+      answer.end(traffic);
+      return;
+    }
     reader = answer.writeHead(200, { 'content-type': 'text/event-stream' });
     for (const text of whole) reader.write(text);
   });

@@ -66,7 +66,7 @@ export const rowOf = (page: Page, target: string) => page.locator(`[data-service
 /** Deploys a second version of `ledger` and rolls it back, by the page's buttons. Answers what served after each. */
 export async function deployAndGoBack(page: Page, fleet: Fleet, shop: Shop, look: (name: string) => Promise<void>) {
   await shop.release(2, ['ledger']);
-  await rowOf(page, 'ledger').getByRole('link').click();
+  await rowOf(page, 'ledger').getByRole('link', { name: 'ledger', exact: true }).click();
   const versions: number[] = [];
   for (const name of ['Deploy', 'Roll back']) {
     const before = page.url();

@@ -179,6 +179,8 @@ export interface ApiParts {
   /** Imports a build that was exported by a builder which the target's binding trusts. */
   takeBuild(target: string, directory: string): Promise<Outcome<BuildAnswer>>;
   readonly transferPackage: PackageTransfers;
+  /** The requests of each target, as this machine's router has counted them. Empty if it does not answer. */
+  requestCounts(): Promise<Record<string, number>>;
   /** Prometheus text. */
   metrics(): Promise<string>;
   /** Counts a request that was refused. */

@@ -148,6 +148,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   serve('getBuild', {}, ({ params }) => parts.build(params.build));
   serve('exportBuild', {}, ({ params }) => parts.exportBuild(params.build));
   serve('takeBuild', { knows }, ({ body }) => parts.takeBuild(body.target, body.directory));
+  serve('getTraffic', {}, async () => ok({ requests: await parts.requestCounts() }));
   serve('getMetrics', {}, async ({ reply }) => {
     void reply.type('text/plain; version=0.0.4');
     return ok(await parts.metrics());

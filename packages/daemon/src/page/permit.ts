@@ -29,6 +29,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'GET /v1/fleet': 'view',
   'GET /v1/status': 'view',
   'GET /v1/live': 'view',
+  'GET /v1/traffic': 'view',
   'GET /v1/events': 'view',
   'GET /v1/history': 'view',
   'GET /v1/incidents': 'view',

@@ -333,6 +333,7 @@ export function fakeParts(engine: EngineApi): ApiParts {
     exportBuild: (build) =>
       Promise.resolve(ok({ ...buildView(build), schema: 'idunn.exported-build/v1', directory: '/cache/exports/aa' })),
     takeBuild: () => Promise.resolve(refused(refusal('builder-unknown', 'nobody signed it'))),
+    requestCounts: () => Promise.resolve({}),
     metrics: () => Promise.resolve('# HELP idunn_up 1\n'),
   };
 }

@@ -18,6 +18,7 @@ const status = {
   verify: get('/v1/verify/:target', 'Check what is admitted, from its bytes', 'verify', { query: 'verifyQuery' }),
   getDoctor: get('/v1/doctor', 'Check the machine and the fleet', 'doctor'),
   getLadder: get('/v1/ladder', 'Observe the ladder that fleet.toml names', 'ladderAnswer'),
+  getTraffic: get('/v1/traffic', 'Requests of each service since this machine’s router started', 'requestCounts'),
   getMetrics: get('/metrics', 'Metrics for Prometheus', 'metricsText', { as: 'text/plain' }),
   getOpenApi: get('/v1/openapi.json', 'This document', 'openApi'),
 };

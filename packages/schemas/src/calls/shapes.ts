@@ -25,6 +25,7 @@ export const regionResult = z.union([
 export const eventMessage = z.union([s.engineEvent, s.regionEvent, s.transactionAnswer, z.array(s.engineEvent)]);
 export const logEntry = z.union([s.logLine, s.logEnd]);
 export const metricsText = z.string();
+export const requestCounts = z.object({ requests: z.record(z.string(), z.number()) });
 export const logText = z.string();
 export const openApi = z.looseObject({});
 export const inputTaken = z.object({ taken: z.boolean() });

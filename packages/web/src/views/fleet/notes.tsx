@@ -55,6 +55,8 @@ export function StopNote(props: {
   );
 }
 
+const KIND_WORDS: Readonly<Record<string, string>> = { deploy: 'deployment', continuity: 'automatic restart' };
+
 const timed = (before: string, at: string, after = '', bare = false) => (
   <>
     {before} <Ago at={at} bare={bare} />
@@ -87,7 +89,7 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
     );
   }
   const wait = transaction?.waitingOn;
-  const kind = transaction?.kind === 'deploy' ? 'deployment' : transaction?.kind;
+  const kind = transaction && (KIND_WORDS[transaction.kind] ?? transaction.kind);
   const queued = status.queued.length > 0 ? ` (${status.queued.length} more in the queue)` : '';
   const incidents = besideSilence(status).map((one) => ({ ...one, remedy: remedyOf(one, hold) }));
   for (const { code, since, detail, remedy } of incidents) {
@@ -98,7 +100,7 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
     const title = timed(`Its ${kind} has waited`, wait.since, ' on', true);
     add({ tone: 'wait', title, text: wait.what + queued, remedy: wait.remedy });
   } else if (transaction !== null) {
-    const title = timed(`Its ${kind} is in the phase ${transaction.phase} for`, transaction.since, '', true);
+    const title = timed(`Its ${kind} is in progress; its current step began`, transaction.since);
     add({ tone: 'info', title, text: queued });
   }
   if (continuity.nextAttemptAt !== null) {
@@ -145,9 +147,9 @@ function symptomsOf({ incarnations, attended, dependencies = [], route, admitted
   const ended = admitted?.companions?.filter(({ state }) => state !== 'running') ?? [];
   return [
     ...incarnations.flatMap((one) => one.disagreements.map(({ code, detail }) => [`${code}:`, detail] as const)),
-    ...failed.map(({ reading }) => ['Its probe fails:', reading?.said] as const),
+    ...failed.map(({ reading }) => ['Its health check fails:', reading?.said] as const),
     ...lacking.map((one) => [`Needs ${one.provider ?? one.capability}, which is not ready:`, one.because] as const),
-    ...ended.map(({ name, state, detail }) => [`Its process ${name} is ${state}`, detail] as const),
+    ...ended.map(({ name, state, detail }) => [`Its worker ${name} is ${state}`, detail] as const),
     ...(route?.absent ?? []).map(({ backend, because }) => [`${backend} gets no requests:`, because] as const),
   ];
 }
