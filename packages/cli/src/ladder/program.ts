@@ -7,7 +7,7 @@ type Finish = (code: number) => void;
 const workload = () => new Option('--workload <name>', 'KIND/NAME, or a fleet’s service').makeOptionMandatory();
 const deadline = () =>
   new Option('--deadline <seconds>', 'time limit for each step').argParser(wholeNumberTo(86_400)).default(600);
-const allowSkip = () => new Option('--allow-skip', 'allow skipping rungs, and list those skipped');
+const allowSkip = () => new Option('--allow-skip', 'allow skipping environments, and list those skipped');
 const scratch = () => new Option('--scratch <directory>', 'directory for the temporary copy (default: the system’s)');
 
 const FILES = `
@@ -21,12 +21,12 @@ beside it. A guarded slot asks for two keys: --allow-guarded, and IDUNN_ALLOW_GU
 const reading = (command: Command): Command =>
   command
     .option('--ladder <file>', 'the ladder file')
-    .option('--places <file>', 'the places file: each slot’s platform and data location')
+    .option('--places <file>', 'the places file: each environment’s platform and data location')
     .addHelpText('after', FILES);
 const changing = (command: Command): Command =>
   reading(command)
     .option('--dry-run', 'print the plan and change nothing')
-    .option('--allow-guarded', 'allow changes to a guarded slot (also needs IDUNN_ALLOW_GUARDED=1)');
+    .option('--allow-guarded', 'allow changes to a protected environment (also needs IDUNN_ALLOW_GUARDED=1)');
 
 /** `idunn ladder …` and `idunn bundle …`. A command's code is loaded when it runs. */
 export function ladderCommands(idunn: Command, environment: Environment, finish: Finish): void {
@@ -45,30 +45,30 @@ function lookingCommands(ladder: Command, environment: Environment, finish: Fini
       finish(await check(environment, command.optsWithGlobals()));
     });
   reading(ladder.command('show'))
-    .description('list the slots and their settings')
+    .description('list the environments and their settings')
     .action(async (_options, command: Command) => {
       const { show } = await import('./read.ts');
       finish(await show(environment, command.optsWithGlobals()));
     });
   reading(ladder.command('graph'))
-    .description('print the ladder, lowest rung first; use --json for a viewer')
-    .option('--observe', 'also show the workloads running in each slot')
+    .description('print the ladder, lowest environment first; use --json for a viewer')
+    .option('--observe', 'also show the apps running in each environment')
     .option('--trusted-only', 'refuse files that another user can change, and write nothing')
     .action(async (_options, command: Command) => {
       const { graph } = await import('./read.ts');
       finish(await graph(environment, command.optsWithGlobals()));
     });
   reading(ladder.command('compare'))
-    .description('compare two slots: workloads, charts, and the data that a copy would lose')
-    .argument('<from>', 'the slot whose data would be copied', slotName)
-    .argument('<to>', 'the slot that would get it', slotName)
+    .description('compare two environments: apps, charts, and the data that a copy would lose')
+    .argument('<from>', 'the environment whose data would be copied', slotName)
+    .argument('<to>', 'the environment that would get it', slotName)
     .action(async (from: string, to: string, _options, command: Command) => {
       const { compare } = await import('./compare.ts');
       finish(await compare(environment, from, to, command.optsWithGlobals()));
     });
   reading(ladder.command('generations'))
-    .description('list the generations of a slot, newest first')
-    .argument('<slot>', 'a slot', slotName)
+    .description('list the generations of an environment, newest first')
+    .argument('<slot>', 'an environment', slotName)
     .action(async (slot: string, _options, command: Command) => {
       const { generations } = await import('./read.ts');
       finish(await generations(environment, slot, command.optsWithGlobals()));
@@ -77,11 +77,11 @@ function lookingCommands(ladder: Command, environment: Environment, finish: Fini
 
 function movingCommands(ladder: Command, environment: Environment, finish: Finish): void {
   changing(ladder.command('promote'))
-    .description('deploy the release of one slot to the next slot up')
-    .argument('<from>', 'the lower slot', slotName)
-    .argument('<to>', 'the slot that changes', slotName)
+    .description('deploy the release of one environment to the next environment up')
+    .argument('<from>', 'the lower environment', slotName)
+    .argument('<to>', 'the environment that changes', slotName)
     .addOption(workload())
-    .option('--release <release>', 'deploy this release instead of the lower slot’s')
+    .option('--release <release>', 'deploy this release instead of the lower environment’s')
     .addOption(allowSkip())
     .addOption(deadline())
     .action(async (from: string, to: string, _options, command: Command) => {
@@ -90,7 +90,7 @@ function movingCommands(ladder: Command, environment: Environment, finish: Finis
     });
   changing(ladder.command('rollout'))
     .description('deploy a release to one app of an environment, and roll back on failure')
-    .argument('<slot>', 'the slot that changes', slotName)
+    .argument('<slot>', 'the environment that changes', slotName)
     .addOption(workload())
     .requiredOption('--release <release>', 'an image, or a build')
     .addOption(deadline())
@@ -99,11 +99,11 @@ function movingCommands(ladder: Command, environment: Environment, finish: Finis
       finish(await rolloutTo(environment, slot, command.optsWithGlobals()));
     });
   changing(ladder.command('copy'))
-    .description('copy data to a lower slot, and neutralise it so that it cannot affect outside systems')
-    .argument('<from>', 'the slot whose data is copied', slotName)
-    .argument('<to>', 'the slot whose data is replaced', slotName)
+    .description('copy data to a lower environment, and neutralise it so that it cannot affect outside systems')
+    .argument('<from>', 'the environment whose data is copied', slotName)
+    .argument('<to>', 'the environment whose data is replaced', slotName)
     .addOption(allowSkip())
-    .option('--confirm <slot>', 'confirm that this slot’s newer data may be lost', slotName)
+    .option('--confirm <slot>', 'confirm that this environment’s newer data may be lost', slotName)
     .addOption(scratch())
     .action(async (from: string, to: string, _options, command: Command) => {
       const { copy } = await import('./copy.ts');
@@ -120,28 +120,28 @@ function generationCommands(ladder: Command, environment: Environment, finish: F
       .option('--tls <certificate>', 'the name of the host’s certificate')
       .addOption(deadline());
   routed(ladder.command('raise'))
-    .description('create a new generation of a slot, then switch the host to it')
-    .argument('<slot>', 'the slot', slotName)
+    .description('create a new generation of an environment, then switch the host to it')
+    .argument('<slot>', 'the environment', slotName)
     .requiredOption('--manifests <directory>', 'a file PHASE.yaml for each phase')
     .action(async (slot: string, _options, command: Command) => {
       const { raise } = await import('./generation.ts');
       finish(await raise(environment, slot, command.optsWithGlobals()));
     });
   routed(ladder.command('switch'))
-    .description('switch a host to another generation of its slot')
-    .argument('<slot>', 'the slot', slotName)
+    .description('switch a host to another generation of its environment')
+    .argument('<slot>', 'the environment', slotName)
     .argument('<to>', 'the generation')
     .action(async (slot: string, to: string, _options, command: Command) => {
       const { switchTo } = await import('./generation.ts');
       finish(await switchTo(environment, slot, to, command.optsWithGlobals()));
     });
   for (const [name, what] of [
-    ['sleep', 'scale a slot to zero; no host may route to it'],
-    ['wake', 'restore a slot’s replica counts and wait until it is ready'],
+    ['sleep', 'scale an environment to zero; no host may route to it'],
+    ['wake', 'restore an environment’s replica counts and wait until it is ready'],
   ] as const) {
     changing(ladder.command(name))
       .description(what)
-      .argument('<slot>', 'the slot', slotName)
+      .argument('<slot>', 'the environment', slotName)
       .option('--namespace <namespace>', 'one of its generations')
       .addOption(deadline())
       .action(async (slot: string, _options, command: Command) => {
@@ -154,8 +154,8 @@ function generationCommands(ladder: Command, environment: Environment, finish: F
 function bundleCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const bundle = idunn.command('bundle').description('manage bundles: data packed in one file, with a manifest');
   reading(bundle.command('seal'))
-    .description('create a bundle from the data of a running slot')
-    .argument('<slot>', 'the slot', slotName)
+    .description('create a bundle from the data of a running environment')
+    .argument('<slot>', 'the environment', slotName)
     .argument('<file>', 'the bundle to write; its manifest is FILE.json')
     .option('--dry-run', 'print the plan and change nothing')
     .addOption(scratch())

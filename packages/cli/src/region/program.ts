@@ -53,7 +53,7 @@ export function regionCommands(idunn: Command, environment: Environment, finish:
   region
     .command('ended')
     .description('say that a silent machine is off, so that the others take its services; needs a terminal')
-    .argument('<machine>', 'a member', machineName)
+    .argument('<machine>', 'a machine of the region', machineName)
     .addOption(reason)
     .action(async (machine: string, _options, command: Command) => {
       const { regionEnded } = await import('./members.ts');
@@ -62,7 +62,7 @@ export function regionCommands(idunn: Command, environment: Environment, finish:
   region
     .command('leave')
     .description('take a machine that has no service of the region out of it')
-    .argument('[machine]', 'a member that is gone for good (default: this machine)', machineName)
+    .argument('[machine]', 'a machine that is gone for good (default: this machine)', machineName)
     .addOption(reason)
     .action(async (machine: string | undefined, _options, command: Command) => {
       const { regionLeave } = await import('./members.ts');
@@ -70,7 +70,7 @@ export function regionCommands(idunn: Command, environment: Environment, finish:
     });
   region
     .command('rekey')
-    .description('give every member a new region key, after a machine has left or lost its key')
+    .description('give every machine a new region key, after a machine has left or lost its key')
     .addOption(reason)
     .action(async (_options, command: Command) => {
       const { regionRekey } = await import('./rekey.ts');
@@ -104,7 +104,7 @@ function moveCommands(idunn: Command, environment: Environment, finish: Finish):
     idunn
       .command('drain')
       .description('move every service of the region off a machine, and give it no new one')
-      .argument('<machine>', 'a member', machineName)
+      .argument('<machine>', 'a machine of the region', machineName)
       .option('--end', 'let the machine take services again'),
   ).action(async (machine: string, _options, command: Command) => {
     const { drain } = await import('./moves.ts');
@@ -115,7 +115,7 @@ function moveCommands(idunn: Command, environment: Environment, finish: Finish):
       .command('move')
       .description('move a service, with its data, to another machine of the region')
       .argument('<service>', 'a service of the region', targetName)
-      .argument('[machine]', 'a member (default: the best one)', machineName),
+      .argument('[machine]', 'a machine (default: the best one)', machineName),
   ).action(async (service: string, machine: string | undefined, _options, command: Command) => {
     const { move } = await import('./moves.ts');
     finish(await move(environment, service, machine ?? null, command.optsWithGlobals()));
