@@ -145,7 +145,8 @@ export function startOf({ health, state }: PlanAnswer): string {
   if (health.kind === 'idunn') return 'uses the SDK: it checks its lease at every write';
   if (state?.postgres !== undefined) {
     const overlap = state.postgres.overlap === true;
-    return `${overlap ? 'overlapping' : 'one at a time'}: ${writersText({ overlap, hasFiles: state.stores.length > 0 })}`;
+    const writers = writersText({ overlap, hasFiles: state.stores.length > 0 });
+    return `${overlap ? 'overlapping' : 'one at a time'}: ${writers}`;
   }
   return state === null
     ? 'overlapping: old and new run side by side'
