@@ -12,7 +12,6 @@ import { eventually } from './lib/admin.ts';
 import { enterCluster } from './lib/enter.ts';
 import { clusterFleet } from './lib/fleet.ts';
 import { HOST } from './lib/layout.ts';
-import type { TestPod } from './lib/namespace.ts';
 import { addOrdersImage, dropDockerfile } from './lib/orders.ts';
 import { clusterPostgres } from './lib/postgres.ts';
 import { visit } from './lib/traffic.ts';
@@ -168,16 +167,6 @@ test('an app with PostgreSQL moves from the machine to a cluster, and migrates t
     await succeeds('restore', 'orders', '--from', file);
     await servesAnew();
     assert.equal(await ordered(), 6);
-  });
-
-  await step('K4: a revocation says so if a companion’s pod is left', async () => {
-    const [worker] = await namespace.list<TestPod>('pods?labelSelector=idunn/process=worker');
-    const { build } = JSON.parse(await succeeds('status', 'orders', '--json')).targets[0].admitted;
     await succeeds('down', 'orders');
-    // No kubelet reports on this pod, as on a lost node.
-    const spec = { ...worker?.spec, nodeName: undefined, schedulerName: 'none' };
-    await namespace.api('POST', 'pods', { metadata: { name: 'left', labels: worker?.metadata.labels }, spec });
-    const { out, err } = await fleet.idunn('release', 'revoke', build, '--reason', 'test');
-    assert.match((out + err).replaceAll(/\s+/g, ' '), /may still run/);
   });
 });

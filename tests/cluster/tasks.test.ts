@@ -114,6 +114,9 @@ test('companions, jobs and commands run in a cluster', { skip }, async (t) => {
     assert.deepEqual([perl.code, perl.out, shell.code], [6, '42', 127]);
   });
 
+  const { build, activation } = JSON.parse(await said('status', 'web', '--json')).targets[0].admitted;
+  const [worker] = await podsOf(`worker,idunn/activation=${activation}`);
+
   await t.test('down leaves nothing', async () => {
     assert.equal((await fleet.idunn('down', 'web')).code, 0);
     for (const kind of ['pods', 'replicasets', 'secrets'])
@@ -121,5 +124,15 @@ test('companions, jobs and commands run in a cluster', { skip }, async (t) => {
         () => namespace.list(kind),
         ({ length }) => length === 0,
       );
+  });
+
+  await t.test('K4: a revocation says so if a companion’s pod is left', async () => {
+    // As on a lost node, no kubelet reports on this pod, and a deletion does not remove it.
+    const metadata = { name: 'left', labels: worker?.metadata.labels, finalizers: ['example.org/lost'] };
+    const spec = { ...worker?.spec, nodeName: 'lost' };
+    await namespace.api('POST', 'pods', { metadata, spec });
+    const answer = await said('release', 'revoke', build, '--reason', 'test');
+    await namespace.kubectl('patch', 'pod/left', '--type=merge', '-p', '{"metadata":{"finalizers":null}}');
+    assert.match(answer.replaceAll(/\s+/g, ' '), /may still run/);
   });
 });

@@ -51,6 +51,8 @@ test('I13: revoke names a build that may still run on a lost node, and the next 
   const build = (await at.sim.ask((engine) => engine.target('app')))?.admitted?.build ?? '';
   const unseen = async (): Promise<string> => {
     const shown = await at.sim.ask(({ releases }) => releases.show(build, 30_000));
+    const listed = await at.sim.ask(({ releases }) => releases.list());
+    assert.deepEqual(listed.find((one) => one.build === build)?.unseen, shown.ok && shown.value.unseen);
     return shown.ok ? shown.value.unseen.map(({ waitsOn }) => waitsOn).join() : assert.fail();
   };
   at.cluster.loseNode();

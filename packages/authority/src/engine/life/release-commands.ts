@@ -81,10 +81,11 @@ export class ReleaseCommands implements ReleasesApi {
   async list(): Promise<readonly ReleaseView[]> {
     await this.#work;
     const holdings = holdingsOf(this.#at.actors);
-    return [...new Set([...holdings.keys(), ...(Object.keys(this.barred ?? {}) as Digest[])])]
+    const views = [...new Set([...holdings.keys(), ...(Object.keys(this.barred ?? {}) as Digest[])])]
       .flatMap((build) => this.registry.get(build) ?? [])
       .sort((a, b) => b.generation - a.generation)
       .map((held) => releaseView({ ...this.#at, barred: this.barred }, held, holdings.get(held.value.build) ?? []));
+    return Promise.all(views.map((view) => withLeftoverPods(this.#at.core, view)));
   }
 
   async show(named: string, withinMs = 0): Promise<Outcome<ReleaseView>> {
