@@ -85,7 +85,7 @@ export interface KubeKinds {
   readonly services: KubeService;
   readonly endpointslices: KubeEndpointSlice;
   readonly secrets: KubeObject;
-  readonly ingresses: KubeObject;
+  readonly ingresses: KubeObject & { readonly spec?: { readonly tls?: readonly { readonly secretName?: string }[] } };
 }
 
 export type KubeKind = keyof KubeKinds;

@@ -51,7 +51,8 @@ export class PodLogs {
     const redactor = await this.#redactors.of(activation);
     // A migration has its secrets, but no note.
     const { keptSecrets } = activationFiles(this.#context.options.roots.runtime, activation);
-    if ((await notes.load(activation)) === null && !isDirectory(keptSecrets)) return;
+    const note = await notes.load(activation);
+    if (note === null ? !isDirectory(keptSecrets) : note.isRetiring) return;
     const isOneOfMany = cluster.pods(labelOf(pod, 'target'), activation, process).length > 1;
     const prefix = isOneOfMany ? `[${name.slice(name.lastIndexOf('-') + 1)}] ` : '';
     const redact = (text: string): string =>

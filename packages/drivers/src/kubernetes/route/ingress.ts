@@ -2,7 +2,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type ClusterSettings, hasCertificateIssuer, type RouteContract } from '@idunn/release';
 import type { Cluster } from '../connection/cluster.ts';
 import { LABEL, labelOf, MAIN } from '../names.ts';
-import type { KubeObject } from '../objects.ts';
+import type { KubeKinds } from '../objects.ts';
 import { readOwn } from './own.ts';
 import type { ServiceOrder } from './service.ts';
 
@@ -20,19 +20,22 @@ export async function checkRouteName(cluster: Cluster, route: RouteContract): Pr
   return service.ok && needsIngress(route) ? readOwn(cluster, 'ingresses', route.name) : service;
 }
 
-/** A new Ingress, or the merge patch of the one before. A `tls` section that the user added stays. */
-function ingressOf(
+/** A new Ingress, or the merge patch of the one before. The user's `tls` section stays, unless the route has TLS. */
+export function ingressOf(
   { fleet, target, contract }: ServiceOrder,
   { ingressClass, ingressAnnotations = {} }: IngressSettings,
-  before: KubeObject | null,
+  before: KubeKinds['ingresses'] | null,
 ): object {
   const { name, names, prefixes = ['/'] } = contract;
   const backend = { service: { name, port: { name: MAIN } } };
   const http = { paths: prefixes.map((path) => ({ path, pathType: 'Prefix', backend })) };
   const given = Object.keys(ingressAnnotations);
   const earlier = before?.metadata.annotations?.[FLEET_ANNOTATIONS]?.split(',').filter(Boolean) ?? [];
+  const secretName = `${name}-tls`;
+  const hasUserTls = before?.spec?.tls?.some((one) => one.secretName !== secretName) === true;
   // cert-manager orders a certificate only for the hosts of a `tls` section.
-  const hasTls = names.length > 0 && (contract.tls !== null || hasCertificateIssuer({ ingressAnnotations }));
+  const hasTls =
+    names.length > 0 && (contract.tls !== null || (hasCertificateIssuer({ ingressAnnotations }) && !hasUserTls));
   return {
     metadata: {
       name,
@@ -45,7 +48,7 @@ function ingressOf(
     },
     spec: {
       ...(ingressClass !== undefined && { ingressClassName: ingressClass }),
-      ...(hasTls && { tls: [{ hosts: names, secretName: `${name}-tls` }] }),
+      ...(hasTls && { tls: [{ hosts: names, secretName }] }),
       rules: names.length === 0 ? [{ http }] : names.map((host) => ({ host, http })),
     },
   };

@@ -66,6 +66,7 @@ export function createSetDriver(context: ClusterContext): SetDriver {
       if (setOf(cluster, { target, activation })) throw new Error(`activation ${activation} is retired while it lives`);
       const deleted = await deleteAll(cluster, { [LABEL.activation]: activation });
       if (!deleted.ok) throw new Error(deleted.refusal.reason);
+      await notes.add(activation, { isRetiring: true });
       await driver.retire(target, activation);
     },
     async logTail(target, activation, lines, process) {

@@ -20,6 +20,8 @@ export interface SetNote {
   readonly restartTarget?: readonly string[];
   /** Its set has been created or stopped, so it never gets another (K6). */
   readonly isSpent?: true;
+  /** Its secrets may be deleted already, so the logs of its pods can no longer be redacted. */
+  readonly isRetiring?: true;
   /** Enough pods have passed the probe once. */
   readonly hasPassed?: true;
   readonly epoch?: number;
