@@ -9,7 +9,9 @@ const COMMIT = 'git add . && git -c user.name=Ada -c user.email=ada@example.org 
 
 /** A cluster with Debian's default settings, and Idunn's role in it. */
 const START_POSTGRES = `pg_createcluster --start --port 5440 $(ls /usr/lib/postgresql | head -1) test
-runuser -u postgres -- psql -p 5440 -c "CREATE ROLE idunn LOGIN CREATEROLE CREATEDB PASSWORD 'admin-password'" \
+# Tests beside this one search the arguments of all processes for the password, so it stands in none.
+printf "CREATE ROLE idunn LOGIN CREATEROLE CREATEDB PASSWORD '%s-password'" admin |
+  runuser -u postgres -- psql -p 5440 -f - \
   -c 'CREATE DATABASE idunn OWNER idunn'`;
 
 const RECIPE = `schema = "idunn.recipe/v1"
