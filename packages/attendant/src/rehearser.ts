@@ -65,6 +65,7 @@ let isHealthy = false;
 
 // The orders file was just written. Use its time, because a file's time compares exactly only with another file's.
 const begunMs = statSync(ordersFile).mtimeMs;
+const startedMs = machine.monotonicMs();
 const program = begin(orders);
 const withdrawTimeout = machine.after(orders.timeoutMs, () =>
   end(false, {
@@ -131,10 +132,11 @@ function end(passed: boolean, last: ProbeResult): void {
 }
 
 async function report(passed: boolean, { said, status, body }: ProbeResult): Promise<void> {
+  const programMs = machine.monotonicMs() - startedMs;
   const draft = `${orders.result}.draft`;
   const databases =
     orders.search === undefined ? [] : await strayDatabases(orders.search, { pids: descendants(), sinceMs: begunMs });
-  const result = { schema: 'idunn.rehearsal-result/v1', passed, said, status, body, databases };
+  const result = { schema: 'idunn.rehearsal-result/v1', passed, said, status, body, databases, programMs };
   writeFileSync(draft, `${JSON.stringify(result)}\n`, { mode: 0o600 });
   renameSync(draft, orders.result);
   process.exit(0);

@@ -49,6 +49,8 @@ export interface MigrationBackup {
 export interface MigrationEnd {
   readonly outcome: 'succeeded' | 'failed' | 'interrupted';
   readonly tookMs: number;
+  /** The part of `tookMs` in which the migration's programs ran. An older agent does not say it. */
+  readonly programMs?: number;
   /** How the migration ended, with the last lines of its output. */
   readonly detail: string;
   /** Warnings about the databases after a successful run. */
@@ -57,6 +59,8 @@ export interface MigrationEnd {
 
 export interface MigrationRehearsal {
   readonly expectedGapMs: number;
+  /** The time in which the migration's programs and the builds ran on the copy. An older agent does not say it. */
+  readonly programMs?: number;
   /** Set for a state in PostgreSQL. */
   readonly database?: DatabaseFindings;
   /** Warnings from the start on the migrated copy. */

@@ -61,6 +61,8 @@ export interface RehearsalRequest {
   readonly copyOf?: string;
   /** The copy of a PostgreSQL store. A rehearsal never gets a login of the live server (P5). */
   readonly database?: DatabaseAccess;
+  /** Asks for `programMs` in the result. An older driver or agent ignores it. */
+  readonly timed?: true;
 }
 
 /** How a rehearsal or a migration reaches its PostgreSQL database. It holds a password, so it enters no record. */
@@ -158,5 +160,6 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
 
 /**
  * A result with `warnings` is also a pass. It reports findings for the operator, such as a database outside the stores.
+ * `programMs` runs from the program's start to its verdict, without the copy and the sandbox.
  */
-export type RehearsalPass = 'passed' | { readonly warnings: readonly string[] };
+export type RehearsalPass = 'passed' | { readonly warnings: readonly string[]; readonly programMs?: number };

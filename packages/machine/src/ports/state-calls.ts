@@ -37,9 +37,11 @@ const grant = z.tuple([
     revision: text.exactOptional(),
   }),
 ]);
+const programMs = z.number().exactOptional();
 const end = object({
   outcome: z.enum(['succeeded', 'failed', 'interrupted']),
   tookMs: z.number(),
+  programMs,
   detail: text,
   warnings,
 });
@@ -58,7 +60,9 @@ const ofChange = (asked: StateChange): CallSubject => ({
 export const migration: CallRows<MigrationPort> = {
   rehearse: {
     args: z.tuple([object(change)]),
-    answer: outcome(object({ expectedGapMs: z.number(), warnings, database: databaseFindingsSchema.exactOptional() })),
+    answer: outcome(
+      object({ expectedGapMs: z.number(), programMs, warnings, database: databaseFindingsSchema.exactOptional() }),
+    ),
     about: (asked) => ({ ...ofChange(asked), ...(asked.incumbent && { incumbent: asked.incumbent.plan }) }),
     long: 'shared',
   },

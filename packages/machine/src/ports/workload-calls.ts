@@ -97,9 +97,12 @@ export const workload: CallRows<CarriedWorkload> = {
         health,
         rehearsal: is.rehearsal,
         copyOf: text.exactOptional(),
+        timed: z.literal(true).exactOptional(),
       }),
     ]),
-    answer: outcome(z.union([z.literal('passed'), object({ warnings: warningsSchema })])),
+    answer: outcome(
+      z.union([z.literal('passed'), object({ warnings: warningsSchema, programMs: z.number().exactOptional() })]),
+    ),
     about: (asked) => ({
       target: asked.target,
       ...partsOf(asked),

@@ -14,6 +14,7 @@ export type ReleaseProgress = (note: { readonly step: string; readonly text: str
  */
 export interface Planned<P extends AnyPlan = Plan> {
   readonly plan: P;
+  /** The time spent on the network. */
   readonly fetchMs: number;
   /** See `explicitWaits`. Omitted if there are none. */
   readonly explicitWaits?: readonly string[];

@@ -60,7 +60,7 @@ export function planRecord(tx: TransactionRecord, plan: AnyPlan): { digest: Dige
 /** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
 export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
   yield* failOn(whyNotMoved(e));
-  const { plan, fetchMs, explicitWaits } = yield* checkedPlan(tx, e, { ref, ...choicesOf(tx) });
+  const { plan, explicitWaits } = yield* checkedPlan(tx, e, { ref, ...choicesOf(tx) });
   yield* failOn(whySourceRevoked(e, plan));
   if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
   yield* beginNewState(tx, e, plan);
@@ -68,7 +68,7 @@ export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: s
   const waits = (explicitWaits ?? e.target.explicitWaits) && { explicitWaits: explicitWaits ?? [] };
   const target = waits && { target: { ...moved(e, plan).target, ...waits } };
   const change = { ...moved(e, plan), ...target, ...(yield* planMigration(tx, e, plan, digest)) };
-  return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), ...change, foreignMs: fetchMs, extra });
+  return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), ...change, extra });
 }
 
 function choicesOf({ id, request, actor }: TransactionRecord): { readonly choices?: BuildChoices } {
@@ -176,8 +176,8 @@ export function* materialize(
     yield fail(outOfTime('The source and its inputs were not fetched in time.', planOf(e, plan), 'materializeMs'));
   }
   const what = 'the exact tree and its pinned inputs';
-  const { fetchMs } = yield* attempt(e, { kind: 'materialize', plan }, { what, untilMs, failFast: true });
-  return enter({ phase: 'sealed', plan, subject: null }, { foreignMs: fetchMs });
+  yield* attempt(e, { kind: 'materialize', plan }, { what, untilMs, failFast: true });
+  return enter({ phase: 'sealed', plan, subject: null });
 }
 
 /**
@@ -263,7 +263,7 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
 
 /**
  * Tries a gated program on a copy of its state, so that no incumbent is stopped for a build that cannot start (I7).
- * Returns the milliseconds that it took.
+ * Returns the milliseconds that the program took to start.
  */
 function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Fallible<number> {
   const explicit = e.target.explicitWaits;

@@ -64,7 +64,8 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
   // The driver consumes the grant before the program starts, so a retry never runs the program again (I6).
   const end = yield* attempt(e, { kind: 'migrate', ...grantOf(h, migration) }, { what, remedy, untilMs });
   const ran = { ...migration, tookMs: end.tookMs };
-  const changes = { clock: 'restart', foreignMs: end.tookMs, ...(end.warnings && { warnings: end.warnings }) } as const;
+  const foreignMs = end.programMs ?? end.tookMs;
+  const changes = { clock: 'restart', foreignMs, ...(end.warnings && { warnings: end.warnings }) } as const;
   if (end.outcome === 'succeeded') return persist(h.state, { ...changes, migration: { ...ran, step: 'ran' } });
   return persist(h.state, { ...changes, migration: { ...ran, failure: failedRun(migration, end) } });
 }

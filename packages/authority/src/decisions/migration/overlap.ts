@@ -59,9 +59,9 @@ function* backUp(at: CandidateContext, migration: Migration): Fallible<Persist> 
 function* run(at: CandidateContext, migration: Migration): Fallible<Persist> {
   const end = yield* underGrant(at, migration, 'migrate', named(migration));
   if (end.outcome !== 'succeeded') yield fail(failedRun(migration, end));
-  const { tookMs, warnings } = end;
+  const { tookMs, programMs = tookMs, warnings } = end;
   const next = { ...migration, step: 'migrated', tookMs } as const;
-  return persist(at.tx.state, { migration: next, foreignMs: tookMs, ...(warnings && { warnings }) });
+  return persist(at.tx.state, { migration: next, foreignMs: programMs, ...(warnings && { warnings }) });
 }
 
 /** A restart of the incumbent raises the epoch. A call that was refused under an earlier one is repeated. */

@@ -5,8 +5,8 @@ import type { LeaseRows } from '../../ports/lease-port.ts';
 import { answered, evidence, NEW, NOW, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
 import { checkedPlan } from '../candidate/preparing.ts';
 import { decideBy } from '../steps/steps.ts';
-import { CUT, planWith, stepOf, withDatabase } from '../testing/migration.ts';
-import { migrationFor, planMigration } from './preparing.ts';
+import { CUT, MIGRATION, planWith, stepOf, withDatabase } from '../testing/migration.ts';
+import { migrationFor, planMigration, rehearseMigration } from './preparing.ts';
 
 function planned(
   read: Evidence<LeaseRows>,
@@ -101,4 +101,18 @@ test('the build that runs repeats its release command only on a new state', () =
     return 'migration' in decideBy(planMigration(tx, evidence({ answers }), plan, OLD.subject.plan));
   };
   assert.deepEqual([migrates({}), migrates({ newState: true })], [false, true]);
+});
+
+test('of a rehearsal, only the time of the service’s programs is not Idunn’s own', () => {
+  const foreignMs = (time: { tookMs: number; programMs?: number }) => {
+    const migration = { ...MIGRATION, step: 'planned' } as const;
+    const { from, migrations } = migration;
+    const effect = { kind: 'rehearse-migration', subject: NEW.subject, from, migrations } as const;
+    const e = evidence({ answers: answered([effect, { expectedGapMs: 1, ...time }]) });
+    const tx = transaction({ phase: 'sealed', plan: NEW.subject.plan, subject: NEW.subject });
+    const next = decideBy(rehearseMigration(tx, e, NEW.subject, migration));
+    return next?.kind === 'persist' ? next.foreignMs : next;
+  };
+  assert.equal(foreignMs({ tookMs: 9_000, programMs: 400 }), 400);
+  assert.equal(foreignMs({ tookMs: 9_000 }), 9_000, 'an older agent times nothing');
 });

@@ -144,8 +144,8 @@ export function* rehearseMigration(
   const incumbent = incumbentOn(e, plan);
   const passed = yield* outcomeOf(e, { ...effect, ...(incumbent && { incumbent }) }, { what, untilMs, failFast: true });
   if (!passed.ok) return yield fail(suggestRollback(passed.refusal, e.target, subject, migration));
-  const { expectedGapMs, tookMs, warnings, database } = passed.value;
-  const changes = { foreignMs: tookMs, ...(warnings && { warnings }) };
+  const { expectedGapMs, tookMs, programMs = tookMs, warnings, database } = passed.value;
+  const changes = { foreignMs: programMs, ...(warnings && { warnings }) };
   const rehearsed = { ...migration, step: 'rehearsed', expectedGapMs } as const;
   if (database === undefined) return yield persist(tx.state, { migration: rehearsed, ...changes });
   yield persist(tx.state, { migration: withFindings(e, plan, rehearsed, database), clock: 'restart', ...changes });

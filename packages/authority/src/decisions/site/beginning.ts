@@ -17,7 +17,7 @@ import { CHECK, checkOf, linked, siteOf, sitePlan } from './site-steps.ts';
 export function* beginSiteUp(
   tx: TransactionRecord,
   e: DeployEvidence,
-  { plan, fetchMs }: { readonly plan: StaticPlan; readonly fetchMs: number },
+  { plan }: { readonly plan: StaticPlan },
 ): Fallible<Decision> {
   if (onDuty(e.target) !== null) yield fail(kindChanged(tx.target, 'a service', 'a static release'));
   yield* failOn(whyNotThere(e, plan));
@@ -29,7 +29,7 @@ export function* beginSiteUp(
   yield* failOn(whySourceRevoked(e, plan));
   if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
   const { digest, extra } = planRecord(tx, plan);
-  return enter({ phase: 'sealing', plan: digest, site: null }, { ...unasked(plan), foreignMs: fetchMs, extra });
+  return enter({ phase: 'sealing', plan: digest, site: null }, { ...unasked(plan), extra });
 }
 
 /** Ends the transaction only if the link, directory, site file and route are all confirmed unchanged since the flip. */

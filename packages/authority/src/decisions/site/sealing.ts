@@ -22,10 +22,10 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
   if (site === null) {
     yield* failOn(whySourceRevoked(e, plan));
     const asked = { plan: state.plan };
-    const { fetchMs } = yield* attempt(e, { kind: 'materialize', ...asked }, long('the exact tree and its inputs'));
+    yield* attempt(e, { kind: 'materialize', ...asked }, long('the exact tree and its inputs'));
     const { release, stepsMs } = yield* attempt(e, { kind: 'seal', ...asked }, long('the recipe’s steps and the seal'));
     // Retain the release, so that a second attempt needs no build.
-    const changes = { foreignMs: fetchMs + stepsMs, target: { retained: [release.release] } };
+    const changes = { foreignMs: stepsMs, target: { retained: [release.release] } };
     return persist({ ...state, site: siteOf(tx.id, { ...release, ...asked }) }, changes);
   }
   yield* passPermit({ tx, e, subject: site }, 'deploy');

@@ -12,13 +12,11 @@ export function sitePlan(e: DeployEvidence, digest: Digest): StaticPlan {
 }
 
 /** The plan that was just compiled, if it is that of a static release. */
-export function plannedSite(
-  answers: Readonly<Record<string, EffectAnswer>>,
-): { readonly plan: StaticPlan; readonly fetchMs: number } | null {
+export function plannedSite(answers: Readonly<Record<string, EffectAnswer>>): { readonly plan: StaticPlan } | null {
   const outcome = answers['plan']?.outcome;
   if (outcome?.ok !== true) return null;
-  const { plan, fetchMs } = outcome.value as { plan: AnyPlan; fetchMs: number };
-  return isStaticPlan(plan) ? { plan, fetchMs } : null;
+  const { plan } = outcome.value as { plan: AnyPlan };
+  return isStaticPlan(plan) ? { plan } : null;
 }
 
 /** The directory that the link was seen to name; `null` in every other case. */

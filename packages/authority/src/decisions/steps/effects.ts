@@ -93,7 +93,7 @@ export interface EffectShapes extends SiteEffectShapes {
     asks: { old: IncarnationKey; subject: Deployable; allowed: Digest | null };
     answers: ContractComparison;
   };
-  /** `tookMs` covers the copy, the start and the probe. It counts as the program's time. */
+  /** `tookMs` is the program's start on the copy, which predicts the pause. */
   rehearse: { asks: { subject: Deployable } & Explicit; answers: { tookMs: number; warnings?: readonly string[] } };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };
   'prepare-lease': { asks: { plan: Digest }; answers: LeaseRows };

@@ -282,7 +282,7 @@ async function performWorkload(
   }
 }
 
-/** Runs the program privately on a copy of the state. The whole duration is attributed to the program. */
+/** Runs the program privately on a copy of the state. If the driver does not time it, the whole duration counts. */
 async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Promise<Outcome<EffectResult<'rehearse'>>> {
   const { ports, machine, target, signal } = context;
   const { subject } = effect;
@@ -291,9 +291,10 @@ async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Prom
   const begunMs = ports.clock.monotonicMs();
   const { release } = subject;
   const request = { requestId: `rehearsal of ${release}`, target, release, launch, state, health, rehearsal };
-  const passed = await machine.workload.rehearse(request, signal);
+  const passed = await machine.workload.rehearse({ ...request, timed: true }, signal);
   if (!passed.ok) return passed;
-  return ok({ ...(passed.value === 'passed' ? {} : passed.value), tookMs: ports.clock.monotonicMs() - begunMs });
+  const { warnings = [], programMs } = passed.value === 'passed' ? {} : passed.value;
+  return ok({ ...(warnings.length > 0 && { warnings }), tookMs: programMs ?? ports.clock.monotonicMs() - begunMs });
 }
 
 async function restore(

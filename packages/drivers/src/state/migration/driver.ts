@@ -129,21 +129,26 @@ export class Migrations implements MigrationPort {
       const warnings = [...new Set([...(before ?? []), ...after])];
       return { ...end, ...(warnings.length > 0 && { warnings }) };
     };
+    let programMs = 0;
+    const runPrograms = (): Promise<TasksEnd> => {
+      const startedMs = clock.monotonicMs();
+      return steps.value.run(signal).finally(() => (programMs = Math.round(clock.monotonicMs() - startedMs)));
+    };
     const migrate = async (): Promise<TasksEnd> => {
       if (grant.migrations.length === 0) return failed((await setAside(this.#deps, grant, signal)) ?? '');
-      if (steps.value.count === 0 || !hasFiles(plan)) return warned(await steps.value.run(signal));
+      if (steps.value.count === 0 || !hasFiles(plan)) return warned(await runPrograms());
       // Close our connections: a migration may need exclusive access, for example to change the page size.
       await lease.release(state);
       const opened = runs === null ? null : await openState(state, runs);
       if (opened?.ok === false) return failed(opened.refusal.reason);
-      const account = await steps.value.run(signal);
+      const account = await runPrograms();
       if (account.outcome !== 'succeeded') return account;
       const found = await checkStores(lease, state, { epoch, runs, wasSound: before?.length === 0 }, context);
       if ('broken' in found) return failed(`the migration left the stores unusable: ${found.broken}`);
       return warned(account, found.warnings);
     };
     const account = await migrate().catch((error: unknown) => failed(messageOf(error)));
-    return this.#close(grant, { ...account, tookMs: Math.round(clock.monotonicMs() - beganMs) });
+    return this.#close(grant, { ...account, tookMs: Math.round(clock.monotonicMs() - beganMs), programMs });
   }
 
   /** Does all that can be refused without spending the grant. */

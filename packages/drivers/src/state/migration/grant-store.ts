@@ -15,6 +15,7 @@ const useSchema = z.object({
     .object({
       outcome: z.enum(['succeeded', 'failed', 'interrupted']),
       tookMs: z.number(),
+      programMs: z.number().exactOptional(),
       detail: z.string(),
       warnings: z.exactOptional(z.array(z.string())),
     })

@@ -20,12 +20,18 @@ export interface CopyRun extends TaskRun {
   readonly wasSound: boolean;
 }
 
-/** Runs a change's programs on a copy and checks its stores. Returns the time that this took, in milliseconds. */
+export interface CopyMigrated {
+  /** With the check of the stores. */
+  readonly tookMs: number;
+  readonly programMs: number;
+}
+
+/** Runs a change's programs on a copy and checks its stores. */
 export async function migrateCopy(
   { programs, backup: { scratch }, lease, clock }: MigrationDeps,
   run: CopyRun,
   signal: AbortSignal,
-): Promise<Outcome<number>> {
+): Promise<Outcome<CopyMigrated>> {
   const { id, change, copy, wasSound } = run;
   const { plan, from: stateSchema } = change;
   // Without `postgres`, the lease port reads the copy's own row, and not the live server's.
@@ -47,11 +53,14 @@ export async function migrateCopy(
   if (runs !== null) await giveTo(copy, runs);
   await letPass(scratch.pathOf(id));
   const beganMs = clock.monotonicMs();
-  const done = (): Outcome<number> => ok(clock.monotonicMs() - beganMs);
+  let programMs = 0;
+  const done = (): Outcome<CopyMigrated> => ok({ tookMs: clock.monotonicMs() - beganMs, programMs });
   try {
     const steps = await programs.prepare(run);
     if (!steps.ok || steps.value.count === 0) return steps.ok ? done() : steps;
+    const startedMs = clock.monotonicMs();
     const { outcome, detail } = await steps.value.run(signal);
+    programMs = clock.monotonicMs() - startedMs;
     if (outcome !== 'succeeded') return await failed(detail);
     if (!hasFiles(plan)) return done();
     const found = await checkStores(lease, state, { epoch: EPOCH, runs, wasSound }, context);

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import type { MigrationRehearsal, RehearsalPass, StateChange } from '@idunn/authority';
+import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { Plan, RehearsalContract } from '@idunn/release';
 import { stateOf } from '../backups/restore.ts';
@@ -18,6 +18,7 @@ import { databasesOf, type MigrationDeps } from './deps.ts';
 import { copyFiles, fingerprintOf } from './files-copy.ts';
 import { bounded } from './findings.ts';
 import { migrateCopy } from './migrate-copy.ts';
+import { type StartOnCopy, startOnCopy } from './start-on-copy.ts';
 import { programStepsOf } from './tasks.ts';
 
 /** A rough cost of a backup, which is dumped, compressed and read back. A rehearsal takes none that it could time. */
@@ -31,6 +32,8 @@ interface Trial {
   readonly database: DatabaseCopy;
   readonly files: string;
   readonly signal: AbortSignal;
+  /** The time of the service's own programs, in all tries so far. */
+  readonly spent: { programMs: number };
 }
 
 /** Migrates a copy of a PostgreSQL state, starts the new build on it, and finds out whether the old build survives. */
@@ -41,6 +44,7 @@ export function rehearseDatabase(
 ): Promise<Outcome<MigrationRehearsal>> {
   const { backup } = deps;
   const state = stateOf(change.plan);
+  const spent = { programMs: 0 };
   return inStages(
     databasesOf(deps),
     { state, rehearsal: rehearsalOf(change.plan) },
@@ -51,7 +55,7 @@ export function rehearseDatabase(
         // A turn begins after the scratch directory is swept. Under its own name it waits for no backup.
         await backup.inTurn(id, () => backup.scratch.begin(`${id}-files`));
         const files = join(await backup.scratch.begin(id), 'state');
-        return await tryChange({ deps, id, change, database, files, signal }, hasLarger);
+        return await tryChange({ deps, id, change, database, files, signal, spent }, hasLarger);
       } finally {
         for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
       }
@@ -72,10 +76,8 @@ async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<Migr
   if (changesDatabase && hasLarger) return ok(null);
 
   const hasMigrated = await watchStart(trial);
-  const beganMs = deps.clock.monotonicMs();
   const started = await start(trial, change);
   if (!started.ok) return started;
-  const startMs = deps.clock.monotonicMs() - beganMs;
   await endCopySessions(database, databasesOf(deps).timers);
   const after = await inSession(database.url, readCatalog);
   const { changes, breaks, breaksRunning } = compareCatalogs(before, after);
@@ -92,12 +94,10 @@ async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<Migr
   if (busy !== null) return refused(busy);
   const isBackedUp = changesState || postgres?.backupOnDeploy === true;
   const backupMs = BACKUP.fixedMs + (bytesOf(database.source.tables) + files.value.bytes) / BACKUP.bytesPerMs;
-  const warnings = [
-    ...(changesState ? database.warnings : []),
-    ...(started.value === 'passed' ? [] : started.value.warnings),
-  ];
+  const warnings = [...(changesState ? database.warnings : []), ...started.value.warnings];
   return ok({
-    expectedGapMs: Math.ceil((isBackedUp ? backupMs : 0) + migrationMs + startMs),
+    expectedGapMs: Math.ceil((isBackedUp ? backupMs : 0) + migrationMs + started.value.programMs),
+    programMs: trial.spent.programMs,
     database: {
       copiedBytes: database.selection.copiedBytes,
       copyMs: database.copyMs,
@@ -119,17 +119,18 @@ interface Migrated {
 }
 
 async function migrate(
-  { deps, id, change, database, files, signal }: Trial,
+  { deps, id, change, database, files, signal, spent }: Trial,
   wasSound: boolean,
 ): Promise<Outcome<Migrated>> {
   if (programStepsOf(change).length === 0) return ok({ migrationMs: 0, changesDatabase: false, changesFiles: false });
   const wasActive = await watchActivity(database, databasesOf(deps).timers);
   const fingerprint = await fingerprintOf(files);
   const log = join(deps.backup.scratch.pathOf(`${id}-files`), 'migration.log');
-  const tookMs = await migrateCopy(deps, { id, change, copy: files, log, wasSound, database: database.access }, signal);
-  if (!tookMs.ok) return tookMs;
+  const ran = await migrateCopy(deps, { id, change, copy: files, log, wasSound, database: database.access }, signal);
+  if (!ran.ok) return ran;
+  spent.programMs += ran.value.programMs;
   const changesFiles = stateOf(change.plan).stores.length > 0 && fingerprint !== (await fingerprintOf(files));
-  return ok({ migrationMs: Math.round(tookMs.value), changesDatabase: await wasActive(), changesFiles });
+  return ok({ migrationMs: Math.round(ran.value.tookMs), changesDatabase: await wasActive(), changesFiles });
 }
 
 /**
@@ -142,13 +143,16 @@ async function watchStart({ deps, change, database }: Trial): Promise<() => Prom
   return watchActivity(database, databasesOf(deps).timers, new Set());
 }
 
-function start(
-  { deps, id, database, files, signal }: Trial,
+async function start(
+  { deps, id, database, files, signal, spent }: Trial,
   { plan, release }: Pick<StateChange, 'plan' | 'release'>,
-): Promise<Outcome<RehearsalPass>> {
+): Promise<Outcome<StartOnCopy>> {
   const { target, launch, health } = plan;
   const build = { target, release, launch, health, state: stateOf(plan), rehearsal: rehearsalOf(plan) };
-  return deps.rehearse({ ...build, requestId: id, copyOf: files, database: database.access }, signal);
+  const request = { ...build, requestId: id, copyOf: files, database: database.access };
+  const started = await startOnCopy(deps, request, signal);
+  if (started.ok) spent.programMs += started.value.programMs;
+  return started;
 }
 
 /** Starts the old build on the migrated copy, if the two builds could overlap. Returns why it fails. */

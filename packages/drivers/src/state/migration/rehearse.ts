@@ -11,6 +11,7 @@ import { inspectRoot } from '../sqlite-lease/store-file.ts';
 import type { MigrationDeps } from './deps.ts';
 import { migrateCopy } from './migrate-copy.ts';
 import { rehearseDatabase } from './rehearse-database.ts';
+import { NO_START, startOnCopy } from './start-on-copy.ts';
 
 /**
  * Takes a backup, unpacks it as a restore would, migrates that copy, and starts a gated program on it. The expected gap
@@ -31,17 +32,14 @@ export async function rehearseChange(
   const closed = await access(directory, constants.W_OK).then(() => null, messageOf);
   if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
   if (state.postgres !== undefined) return rehearseDatabase(deps, change, signal);
-  let expectedGapMs = 0;
-  const timed = async <T>(work: () => Promise<T>): Promise<T> => {
-    const beganMs = clock.monotonicMs();
-    return work().finally(() => (expectedGapMs += clock.monotonicMs() - beganMs));
-  };
   const id = `rehearsal-${randomUUID()}`;
   const kept = await backup.inTurn(state.root, () => backup.scratch.begin(`${id}-files`));
   try {
     const order = { id, directory: kept, atMs: clock.wallMs(), revision: plan.source.commit };
-    const taken = await timed(() => backUpFor(backup, { plan, from, keepsSchema: false }, order, signal));
+    const beganMs = clock.monotonicMs();
+    const taken = await backUpFor(backup, { plan, from, keepsSchema: false }, order, signal);
     if (!taken.ok) return taken;
+    const backupMs = clock.monotonicMs() - beganMs;
     // Accept the backup's schema: the row of a never-written state may name an earlier candidate's.
     const accepting = { ...plan, state: { ...state, accepts: [taken.value.manifest.stateSchema] } };
     const unpacked = await backup.unpack({ id, plan: accepting, file: taken.value.file }, signal);
@@ -52,14 +50,15 @@ export async function rehearseChange(
     const run = { id, change, copy, log: join(kept, 'migration.log'), wasSound: unpacked.value.warnings === undefined };
     const migrated = await migrateCopy(deps, run, signal);
     if (!migrated.ok) return migrated;
-    expectedGapMs += migrated.value;
-    if (rehearsal !== null) {
-      const request = { requestId: id, target, release, launch, state, health, rehearsal, copyOf: copy };
-      const started = await timed(() => deps.rehearse(request, signal));
-      if (!started.ok) return started;
-      if (started.value !== 'passed') return ok({ ...started.value, expectedGapMs: Math.ceil(expectedGapMs) });
-    }
-    return ok({ expectedGapMs: Math.ceil(expectedGapMs) });
+    const request = { requestId: id, target, release, launch, state, health, copyOf: copy };
+    const started = rehearsal === null ? ok(NO_START) : await startOnCopy(deps, { ...request, rehearsal }, signal);
+    if (!started.ok) return started;
+    const { warnings, programMs } = started.value;
+    return ok({
+      expectedGapMs: Math.ceil(backupMs + migrated.value.tookMs + programMs),
+      programMs: migrated.value.programMs + programMs,
+      ...(warnings.length > 0 && { warnings }),
+    });
   } finally {
     for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
     backup.discard(id);

@@ -54,6 +54,15 @@ for (const controlGroups of ['when-available', 'never'] as const) {
   });
 }
 
+test('a timed rehearsal says how long the program took, which is less than the whole', async (t) => {
+  const bench = new RehearsalBench(t);
+  const launch = await bench.program('service');
+  const begunMs = performance.now();
+  const passed = await bench.rehearse(launch, attended({ kind: 'tcp' }), { timed: true });
+  const { programMs = 0 } = passed.ok && passed.value !== 'passed' ? passed.value : {};
+  assert.ok(programMs > 0 && programMs < performance.now() - begunMs, JSON.stringify(passed));
+});
+
 test('a program whose state is still empty is rehearsed as well, by TCP and by a command too', async (t) => {
   const bench = new RehearsalBench(t);
   assert.ok((await bench.rehearse(await bench.program('service'), attended({ kind: 'tcp' }))).ok);

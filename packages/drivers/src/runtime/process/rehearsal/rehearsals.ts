@@ -171,14 +171,16 @@ export class Rehearsals {
     staged: StagedRehearsal,
   ): Promise<Outcome<RehearsalPass>> {
     const result = await readResult(staged.result);
-    if (result?.passed === true && result.databases.length === 0) return ok('passed');
+    const time = request.timed && result && { programMs: result.programMs };
+    if (result?.passed === true && result.databases.length === 0)
+      return ok(time ? { warnings: [], ...time } : 'passed');
     if (result?.passed !== true) await closeOutput(place.files, this.#context.options.timers);
     const redactor = await redactorFor(place.files.keptSecrets);
     const lastLines = await tailOf(place.log, LAST_LINES, redactor);
     const clean = (text: string): string =>
       Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
     const warnings = (result?.databases ?? []).map((file) => clean(strayWarning(file, staged.seen)));
-    if (result?.passed === true) return ok({ warnings });
+    if (result?.passed === true) return ok({ warnings, ...time });
     const probe = result && {
       said: clean(result.said),
       status: result.status,

@@ -40,6 +40,8 @@ const resultSchema = z.strictObject({
   body: z.string().nullable(),
   /** SQLite files outside the stores. */
   databases: z.array(z.string().max(4_096)).max(5).default([]),
+  /** From the program's start to the verdict. */
+  programMs: z.number().nonnegative().default(0),
 });
 
 /** The result that the rehearser writes, unless it dies first. */
