@@ -1,16 +1,12 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import assert from 'node:assert/strict';
 import { withScope } from '../../proofs/lib/stage.ts';
 import { makeFleet, type Scope } from '../../tests/e2e/lib/fleet.ts';
+import { BASELINE, type Baseline, NO_BASELINE } from '../lib/baseline.ts';
 import type { Benchmark, Figure, Outcome, Run } from '../lib/benchmark.ts';
 import type { Contestant } from './contestant.ts';
 import { enter } from './idunn.ts';
 import { CLIENTS, underLoad, upMs } from './trials.ts';
 
-const BASELINE = process.env['IDUNN_BENCH_BASELINE'];
-/** The bundled command, as users run it. */
-const COMMAND = 'node_modules/.cache/command/idunn.js';
 const ROUNDS = 20;
 /** Where each route listens in the fleet's block of ports. The programs take theirs from the start of the block. */
 const PORT_OFFSETS = { embedded: 18, unmodified: 19 };
@@ -23,10 +19,10 @@ interface Series {
   readonly upMs: number[];
 }
 
-/** Starts a fleet of the checkout, and deploys each application twice: a first update reads programs from the disk. */
-async function start(scope: Scope, checkout: string, version: string): Promise<readonly Series[]> {
+/** Starts a fleet, and deploys each application twice: a first update reads programs from the disk. */
+async function start(scope: Scope, version: string, command?: string): Promise<readonly Series[]> {
   const fleet = await makeFleet(scope);
-  fleet.command = resolve(checkout, COMMAND);
+  fleet.command = command ?? fleet.command;
   await fleet.daemon();
   const series: Series[] = [];
   for (const kind of ['embedded', 'unmodified'] as const) {
@@ -37,12 +33,8 @@ async function start(scope: Scope, checkout: string, version: string): Promise<r
   return series;
 }
 
-async function compare(scope: Scope, baseline: string, { quick, note }: Run): Promise<Outcome> {
-  const commit = execFileSync('git', ['-C', baseline, 'rev-parse', '--short=8', 'HEAD'], { encoding: 'utf8' }).trim();
-  const all = [
-    ...(await start(scope, baseline, commit)),
-    ...(await start(scope, join(import.meta.dirname, '../..'), 'this version')),
-  ];
+async function compare(scope: Scope, { commit, command }: Baseline, { quick, note }: Run): Promise<Outcome> {
+  const all = [...(await start(scope, commit, command)), ...(await start(scope, 'this version'))];
   for (let round = 1; round <= (quick ? 1 : ROUNDS); round += 1) {
     for (const series of round % 2 === 0 ? all : all.toReversed()) {
       series.upMs.push(await upMs(series.contestant, 2 * round));
@@ -62,9 +54,6 @@ async function compare(scope: Scope, baseline: string, { quick, note }: Run): Pr
 export const benchmark: Benchmark = {
   about: 'The write gap and the time of `up`, beside another checkout of Idunn',
   onRequest: true,
-  prepare: () =>
-    BASELINE !== undefined && existsSync(join(BASELINE, COMMAND))
-      ? undefined
-      : 'set IDUNN_BENCH_BASELINE to another checkout, after npm run verify -- build there',
-  run: (run) => withScope((scope) => compare(scope, BASELINE ?? '', run)),
+  prepare: () => NO_BASELINE || undefined,
+  run: (run) => withScope((scope) => compare(scope, BASELINE ?? assert.fail(), run)),
 };

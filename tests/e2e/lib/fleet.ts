@@ -60,14 +60,14 @@ export interface Fleet {
 /** Short paths: a Unix socket's has 107 bytes. */
 const BASE = '/tmp';
 
-export async function makeFleet(t: Scope, name?: string): Promise<Fleet> {
-  const work = await mkdtemp(join(BASE, 'ie2e-'));
+export async function makeFleet(t: Scope, name?: string, base = BASE): Promise<Fleet> {
+  const work = await mkdtemp(join(base, 'ie2e-'));
   // A fleet is not kept where only root can go: its repositories are read by somebody else.
   await chmod(work, 0o755);
   const directory = join(work, 'fleet');
   const runtime = join(work, 'run');
   const repository = join(work, 'repo');
-  const id = name ?? work.slice(BASE.length + 1).toLowerCase();
+  const id = name ?? work.slice(base.length + 1).toLowerCase();
   const ports = await freePorts(randomInt(400));
   const minimumRevision = ghostlightRepository(repository);
   await withoutTestStep(repository);
