@@ -101,7 +101,11 @@ function figuresOf(name: string, service: Service, samples: Samples): readonly O
     { name: `up with ${name}`, unit: 'ms', samples: samples.upMs },
     { name: `Idunn's own time with ${name}`, unit: 'ms', samples: service.uploads ? samples.ownMs : [] },
     { name: `rollback with ${name}`, unit: 'ms', samples: hasFiles ? samples.rollbackMs : [] },
-    { name: `more disk with ${name}`, unit: 'MB', samples: hasFiles || service.hasReleaseCommand ? samples.diskMb : [] },
+    {
+      name: `more disk with ${name}`,
+      unit: 'MB',
+      samples: hasFiles || service.hasReleaseCommand ? samples.diskMb : [],
+    },
   ].filter((figure) => figure.samples.length > 0);
 }
 

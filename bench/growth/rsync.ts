@@ -1,4 +1,3 @@
-import type { ChildProcess } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -22,22 +21,23 @@ export async function enterRsync(scope: Scope, base: string, service: Service): 
   const work = mkdtempSync(join(base, 'rsync-'));
   const [tree, releases, stateRoot] = [join(work, 'tree'), join(work, 'releases'), join(work, 'state')];
   const { from: port } = await freePorts(randomInt(400));
-  let running: ChildProcess | undefined;
+  const started: ReturnType<typeof start>[] = [];
   let serves = 0;
   const stop = async (): Promise<void> => {
+    const running = started.at(-1);
     if (running?.kill('SIGTERM')) await once(running, 'exit');
   };
   scope.after(() => stop().then(() => rmSync(work, { recursive: true })));
   const restart = async (version: number): Promise<Deployed> => {
     await stop();
     const program = join(releases, String(version), 'app.py');
-    running = start([PYTHON, program, String(port), join(stateRoot, 'app.db'), join(stateRoot, 'uploads')]);
+    started.push(start([PYTHON, program, String(port), join(stateRoot, 'app.db'), join(stateRoot, 'uploads')]));
     await whenServing(port, version);
     serves = version;
     return {};
   };
   const deploy = async (version: number): Promise<Deployed> => {
-    const unchanged = running === undefined ? [] : [`--link-dest=${join(releases, String(serves))}`];
+    const unchanged = version === 0 ? [] : [`--link-dest=${join(releases, String(serves))}`];
     // Whole seconds cannot tell two versions of the changed file apart.
     await run(['rsync', '--archive', '--modify-window=-1', ...unchanged, `${tree}/`, join(releases, String(version))]);
     return restart(version);
