@@ -56,7 +56,12 @@ export const plan = z.object({
   launch,
   health,
   /** `null`: a process that hangs is an incident and is left alone. */
-  continuity: z.object({ failedAfterMs: z.number().nullable() }),
+  continuity: z.object({
+    failedAfterMs: z.number().nullable(),
+    immediateRestarts: z.exactOptional(z.int()),
+    backoffMs: z.exactOptional(z.number()),
+    maxBackoffMs: z.exactOptional(z.number()),
+  }),
   /** The steward whose separate freeze also holds this deployment. */
   steward: steward.nullable(),
   tenant: z.exactOptional(z.string()),

@@ -82,7 +82,8 @@ test('I6: a worker that exits while it settles rolls the build back, and the old
 });
 
 test('I9: a worker that ends is restarted alone: at once, then after a pause, from a death at every step', async () => {
-  const { world } = await run(once('worker-exits-twice'));
+  const twice = once('worker-exits-twice', { ...WITH_WORKER, backoff: { immediateRestarts: 1 } });
+  const { world } = await run(twice);
   const starts = world.ledger.of('forked').map(({ atMs }) => atMs);
   const pauses = world.ledger.of('emptied').map(({ atMs }, index) => (starts[index + 1] ?? 0) - atMs);
   assert.deepEqual(
@@ -91,7 +92,7 @@ test('I9: a worker that ends is restarted alone: at once, then after a pause, fr
   );
   assert.equal(world.ledger.of('started').length, 1);
   assert.ok(world.ledger.of('told-incident').some(({ code, open }) => code === 'process-down' && open));
-  assert.deepEqual(await outcomesOf(once('worker-exits-twice'), 20), ['admitted']);
+  assert.deepEqual(await outcomesOf(twice, 20), ['admitted']);
 });
 
 test('I9: where the binding says so, the end of the worker restarts the target', async () => {

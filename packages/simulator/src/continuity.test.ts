@@ -93,12 +93,22 @@ test('I9, F29: the wait doubles from 5 s to 300 s, six attempts in an hour page,
   const waits = started()
     .slice(2)
     .map((atMs, index) => Math.round((atMs - (started()[index + 1] ?? 0)) / 1_000));
-  assert.deepEqual(waits, [5, 10, 20, 40, 80, 160, 300, 300, 300]);
+  assert.deepEqual(waits, [0, 5, 10, 20, 40, 80, 160, 300, 300, 300]);
   const codes = (await view()).incidents.map(({ code }) => code);
   assert.deepEqual(codes.toSorted(), ['admitted-process-lost', 'restarted-too-often']);
   const { nextAttemptAt, lastFailure } = (await view()).continuity;
   assert.ok(nextAttemptAt);
   assert.equal(lastFailure?.code, 'incarnation-mismatch');
+});
+
+test('I9: the binding’s settings shape the backoff, and the restarts still never end', async () => {
+  const backoff = { immediateRestarts: 3, backoffMs: 1_000, maxBackoffMs: 3_000 };
+  const { simulation, started } = await admitted('lies-when-relaunched', { ...ROUTED, backoff });
+  simulation.kill('app');
+  await simulation.pass(14_000);
+  const restarts = started().slice(1);
+  const waits = restarts.slice(1).map((atMs, index) => Math.round((atMs - (restarts[index] ?? 0)) / 1_000));
+  assert.deepEqual(waits, [0, 0, 1, 2, 3, 3, 3]);
 });
 
 test('I9: a run of ten minutes forgives what was charged before it', async () => {

@@ -285,7 +285,19 @@ const deadlines = z.strictObject({
   stop_ms: deadline(10_000),
 });
 
-const continuity = z.strictObject({ failed_after_ms: durationMs(DAY_MS).optional() });
+/** The lower limits keep a program that always crashes from taking a core. */
+const backoffMs = z.int().min(100).max(HOUR_MS);
+const continuity = z
+  .strictObject({
+    failed_after_ms: durationMs(DAY_MS).optional(),
+    immediate_restarts: positive(10).optional(),
+    backoff_ms: backoffMs.optional(),
+    max_backoff_ms: backoffMs.optional(),
+  })
+  .refine(({ backoff_ms = 0, max_backoff_ms = HOUR_MS }) => backoff_ms <= max_backoff_ms, {
+    path: ['max_backoff_ms'],
+    error: 'at least continuity.backoff_ms',
+  });
 const companion = z.strictObject({ on_exit: z.enum(['restart-process', 'restart-target']) });
 const rehearsal = z.strictObject({
   timeout_ms: durationMs(HOUR_MS).default(DEFAULT_REHEARSAL_MS),

@@ -29,6 +29,7 @@ export const FEATURES = {
   jobs: 'scheduled jobs',
   'command-probe': 'command probes',
   'failed-after': 'restarts of a program that hangs',
+  backoff: 'settings for the delay between restarts',
   embedded: 'a program that embeds Idunn',
   'no-image': 'a program without an image',
   mounts: 'mounts, devices and container networks',

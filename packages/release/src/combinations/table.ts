@@ -21,6 +21,7 @@ const ON_WINDOWS: readonly Feature[] = [
   'signer',
   'file-store',
   'failed-after',
+  'backoff',
   'embedded',
   'no-image',
 ];
@@ -50,6 +51,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
       'That also rewrites the binding, so add your own variables again.',
     'file-store': 'Keep the data in PostgreSQL. With SQLite or files, use several servers as a region.',
     'failed-after': 'Take continuity.failed_after_ms out of the binding. A pod that fails its probe gets no requests.',
+    backoff: 'Take [continuity] out of the binding. Kubernetes restarts pods with its own backoff.',
     embedded: 'Use kind = "http" in [health] of the recipe.',
     socket: 'Let the program listen on a port.',
     static: 'Serve the files from an image, or keep the site on a machine.',

@@ -198,10 +198,16 @@ export interface WorkloadIdentity {
   readonly group: NamedGroup;
 }
 
-/** How long the admitted process may go without a fresh, healthy presence before it counts as failed. */
+/** When Idunn restarts the admitted process. A backoff setting is omitted if the binding leaves it out. */
 export interface ContinuityContract {
-  /** `null` means that a hung process opens an incident and is left running. */
+  /**
+   * How long it may go without a fresh, healthy presence before it counts as failed. `null` means that a hung process
+   * opens an incident and is left running.
+   */
   readonly failedAfterMs: number | null;
+  readonly immediateRestarts?: number;
+  readonly backoffMs?: number;
+  readonly maxBackoffMs?: number;
 }
 
 /**

@@ -26,6 +26,9 @@ const OF_BINDING: readonly Use[] = [
   ['mounts', { at: ['workload', 'devices', 0] }],
   ['mounts', { at: ['workload', 'network'], when: isNot('host', 'bridge') }],
   ['failed-after', { at: ['continuity', 'failed_after_ms'] }],
+  ['backoff', { at: ['continuity', 'immediate_restarts'] }],
+  ['backoff', { at: ['continuity', 'backoff_ms'] }],
+  ['backoff', { at: ['continuity', 'max_backoff_ms'] }],
   ['processes', { at: ['limits', 'processes'] }],
   ['open-files', { at: ['limits', 'open_files'] }],
 ];

@@ -126,7 +126,7 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
     ...common,
     launch,
     health,
-    continuity: { failedAfterMs: binding.continuity.failed_after_ms ?? null },
+    continuity: compileContinuity(binding),
     state,
     ...compileTransition(recipe, binding, hostFacts),
     rehearsal,
@@ -139,6 +139,16 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
   };
   const replicated = withReplicas(bound, plan);
   return replicated.ok ? withGraph(replicated.value, inputs) : replicated;
+}
+
+function compileContinuity({ continuity }: Binding): Plan['continuity'] {
+  const { failed_after_ms, immediate_restarts, backoff_ms, max_backoff_ms } = continuity;
+  return {
+    failedAfterMs: failed_after_ms ?? null,
+    ...(immediate_restarts !== undefined && { immediateRestarts: immediate_restarts }),
+    ...(backoff_ms !== undefined && { backoffMs: backoff_ms }),
+    ...(max_backoff_ms !== undefined && { maxBackoffMs: max_backoff_ms }),
+  };
 }
 
 /** The fields that service plans and static release plans share. */

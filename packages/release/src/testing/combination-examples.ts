@@ -115,6 +115,7 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   'command-probe': {
     recipe: { health: { kind: 'command', path: undefined, route_path: '/', argv: [{ slot: 'artifact:app' }] } },
   },
+  backoff: { binding: { continuity: { backoff_ms: 1_000 } } },
   'failed-after': { binding: { continuity: { failed_after_ms: 60_000 } } },
   embedded: { recipe: { health: { kind: 'idunn' } } },
   'no-image': { recipe: { service: { ...PLAIN.recipe.service, image: undefined } } },

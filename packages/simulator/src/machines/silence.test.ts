@@ -127,11 +127,11 @@ test('a command says what it waits for, can be cancelled, and holds up no other 
 });
 
 test('I9: a restart that is due without an agent is charged, pages, and is made on its return', async () => {
-  const kills = [2_000, 3_000].map((atMs) => ({ target: 'app', atMs }));
+  const kills = [1_500, 2_200, 3_000].map((atMs) => ({ target: 'app', atMs }));
   const cut = { atMs: 4_000, forMs: 330_000, noticedAfterMs: 0 };
   const report = await runApart({ ...courseOf('none'), kills, cuts: [cut] });
   const { ledger } = report.world;
-  assert.deepEqual([...new Set(streaks(report))], [0, 1, 2, 3, 4, 5, 6, 7, 8]);
+  assert.deepEqual([...new Set(streaks(report))], [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
   assert.ok(ledger.of('told-incident').some(({ code, open }) => code === 'restarted-too-often' && open));
   const lateMs = (ledger.of('started').at(-1)?.atMs ?? 0) - (ledger.of('link').at(-1)?.atMs ?? 0);
   assert.ok(lateMs > 0 && lateMs < 200, `${lateMs} ms`);

@@ -25,6 +25,7 @@ const plannedJob = ({ cron, overlap, timeoutMs }: SimulatedJob): PlannedJob => (
 export interface TargetShape {
   /** Its binding leaves `route.hold_ms` out. */
   readonly defaultHold?: true;
+  readonly backoff?: Omit<Plan['continuity'], 'failedAfterMs'>;
   readonly stores: number;
   readonly routed: boolean;
   /** The operator's own proxy serves the route. */
@@ -167,7 +168,7 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
       ...(shape.job === undefined ? {} : { jobs: [plannedJob(shape.job)] }),
     },
     health: healthOf(shape),
-    continuity: { failedAfterMs: null },
+    continuity: { failedAfterMs: null, ...shape.backoff },
     steward: null,
     rehearsal: shape.attended === true && shape.stores > 0 ? { timeoutMs: 1_000, copyLimitBytes: 1_000_000 } : null,
     state:

@@ -42,15 +42,16 @@ function decided(runs: readonly CompanionRun[], more: Partial<ContinuityEvidence
 test('I9: an end is recorded before the next run, and only a long run forgives the streak', () => {
   const runs = [ended(3), running('b')];
   assert.equal(decided(runs, { record: endedAt(2, 2), now: laterBy(6_000) }), 'streak 3');
-  assert.equal(decided(runs, { record: endedAt(2, 2), now: laterBy(5_000 + COMPANION_LONG_RUN_MS) }), 'streak 1');
+  assert.equal(decided(runs, { record: endedAt(2, 3), now: laterBy(5_000 + COMPANION_LONG_RUN_MS) }), 'streak 1');
   assert.equal(decided(runs, { record: endedAt(3, 4, 'act-earlier') }), 'streak 1');
   assert.equal(decided(runs, { record: endedAt(3, 1) }), 'start a 4');
 });
 
 test('I9: one companion’s back-off is an incident, and does not delay another', () => {
-  assert.equal(decided([ended(2), running('b')], { record: endedAt(2, 2) }), 'process-down');
-  assert.equal(decided([ended(2)], { record: endedAt(2, 2) }), 'start b 1');
-  assert.equal(decided([ended(2), running('b')], { record: endedAt(2, 2), now: laterBy(5_000) }), 'start a 3');
+  assert.equal(decided([ended(2), running('b')], { record: endedAt(2, 2) }), 'start a 3');
+  assert.equal(decided([ended(2), running('b')], { record: endedAt(2, 3) }), 'process-down');
+  assert.equal(decided([ended(2)], { record: endedAt(2, 3) }), 'start b 1');
+  assert.equal(decided([ended(2), running('b')], { record: endedAt(2, 3), now: laterBy(5_000) }), 'start a 3');
   assert.equal(decided([running('a', 3), running('b')], { record: endedAt(2, 2) }), 'process-down');
   assert.equal(decided([running('a', 2), running('b')], { record: endedAt(1, 1) }), '');
 });

@@ -7,7 +7,8 @@ import { nextLookMs } from '../steps/deadline.ts';
 import { act, earliest } from '../steps/decision.ts';
 import { answerTo, NOT_READ } from '../steps/evidence.ts';
 import { retryAtMs } from '../steps/steps.ts';
-import { restartDelayMs, restartReplica } from './restart-replica.ts';
+import { restartDelayMs } from './backoff.ts';
+import { restartReplica } from './restart-replica.ts';
 import { type ContinuityEvidence, lookAt, type Rest, type RestartSteps, saveRecord } from './restart-steps.ts';
 
 /** A companion that ran this long is restarted at once. Many workers exit on purpose every few minutes. */
@@ -69,15 +70,15 @@ function* keep(
     return yield restartReplica(e, replica, 'process-ended', `lost its process ${name}, which ${run.how}`);
   }
   if (last === undefined || last.run < run.run) {
-    const lasted = last === undefined || e.now.monotonicMs - dueMs(last) >= COMPANION_LONG_RUN_MS;
+    const lasted = last === undefined || e.now.monotonicMs - dueMs(e, last) >= COMPANION_LONG_RUN_MS;
     const end = { name, run: run.run, how: run.how, streak: lasted ? 1 : last.streak + 1, at: e.now };
     const others = ends.filter((other) => other.name !== name);
     const companions = { activation: replica.document.activation, ends: [...others, end] };
     return yield saveRecord({ ...e.record, companions });
   }
-  if (e.now.monotonicMs < dueMs(last)) {
-    const pause = `${restartDelayMs(last.streak - 1) / 1_000} s`;
-    return unhealthy(`${inARow(last)}; it starts again after ${pause}`, dueMs(last));
+  if (e.now.monotonicMs < dueMs(e, last)) {
+    const pause = `${restartDelayMs(e.plan.continuity, last.streak - 1) / 1_000} s`;
+    return unhealthy(`${inARow(last)}; it starts again after ${pause}`, dueMs(e, last));
   }
   yield* lookAt(e, 'hold');
   if (e.hold.kind !== 'absent') {
@@ -113,7 +114,8 @@ const endsOf = ({ record, now }: ContinuityEvidence, { document }: Replica): rea
     ? record.companions.ends.filter(({ at }) => at.bootId === now.bootId)
     : [];
 
-const dueMs = ({ at, streak }: CompanionEnd): number => at.monotonicMs + restartDelayMs(streak - 1);
+const dueMs = ({ plan }: ContinuityEvidence, { at, streak }: CompanionEnd): number =>
+  at.monotonicMs + restartDelayMs(plan.continuity, streak - 1);
 
 const inARow = ({ name, how, streak }: CompanionEnd): string =>
   `process ${name} has ended ${streak} times in a row, and last ${how}`;

@@ -7,7 +7,6 @@ import { type Effect, effectKey } from '../steps/effects.ts';
 import { NOT_READ } from '../steps/evidence.ts';
 import { dead, evidence } from '../testing/continuity.ts';
 import { decideContinuity } from './continuity.ts';
-import { restartDelayMs } from './restart-replica.ts';
 import type { ContinuityEvidence } from './restart-steps.ts';
 
 test('I9: what is dead is brought back by a transaction of its own, which takes the target', () => {
@@ -34,8 +33,7 @@ test('I9: that it was restarted too often stays told, whatever the next restart 
   assert.deepEqual(codes(evidence({ process: unknown('no answer') })).slice(0, 1), ['restarted-too-often']);
 });
 
-test('F29: the wait before an attempt doubles to its cap, and one of another boot begins anew', () => {
-  assert.deepEqual([0, 1, 2, 3, 7, 50].map(restartDelayMs), [0, 5_000, 10_000, 20_000, 300_000, 300_000]);
+test('F29: a wait of another boot begins anew', () => {
   const earlier = { ...NOW, bootId: 'boot-0' };
   const record = { ...noContinuity('app'), streak: 2, assessed: 'act-old', anchor: earlier };
   const admittedIn = (admittedAt: Moment) => {

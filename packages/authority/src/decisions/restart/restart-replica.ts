@@ -16,6 +16,7 @@ import { nextLookMs, sinceMs } from '../steps/deadline.ts';
 import { act } from '../steps/decision.ts';
 import { answerTo } from '../steps/evidence.ts';
 import { ask, BEST_EFFORT_ATTEMPTS, decideBy, retryAfter, retryAtMs } from '../steps/steps.ts';
+import { immediateRestarts, restartDelayMs } from './backoff.ts';
 import {
   type Begin,
   type Concern,
@@ -28,9 +29,8 @@ import {
 } from './restart-steps.ts';
 import { awaitLaunchedSpare, mintOf, spareBeside, spareFor } from './spare.ts';
 
-/** Delay before the second attempt. It doubles with each further attempt, up to the cap. */
-export const RESTART_BASE_MS = 5_000;
-export const RESTART_CAP_MS = 300_000;
+/** How often Idunn looks whether a foreign activation is still the current one. */
+const FOREIGN_LOOK_MS = 5_000;
 /** A run of this length resets the back-off. */
 export const LONG_RUN_MS = 600_000;
 /** `CHARGED_LIMIT` counted restarts within this span open an incident. */
@@ -95,9 +95,6 @@ const charge = ({ streak, charged }: ContinuityRecord, now: Moment): Pick<Contin
   charged: [...charged, now].slice(-CHARGED_LIMIT),
 });
 
-export const restartDelayMs = (streak: number): number =>
-  streak === 0 ? 0 : Math.min(RESTART_BASE_MS * 2 ** Math.min(streak - 1, 16), RESTART_CAP_MS);
-
 /** Six counted restarts within an hour open an incident. The restarts continue. */
 export function tooOften({ record, now, target }: ContinuityEvidence): {
   readonly concerns: readonly Concern[];
@@ -158,7 +155,7 @@ function* passHold(e: ContinuityEvidence, record: ContinuityRecord, lost: string
 }
 
 function* awaitBackOff(e: ContinuityEvidence, record: ContinuityRecord, lost: string): RestartSteps {
-  const delayMs = restartDelayMs(record.streak);
+  const delayMs = restartDelayMs(e.plan.continuity, record.streak);
   if (delayMs === 0) return;
   const waitedMs = record.anchor === null ? null : sinceMs(record.anchor, e.now);
   if (waitedMs === null) return yield saveRecord({ ...record, anchor: e.now });
@@ -227,7 +224,8 @@ function* demoteProjected(
   if (answered.outcome.ok || passes(answered.outcome.refusal, answered.attempts)) return;
   const why = answered.outcome.refusal;
   if (catalogue[why.code].retry !== 'final') yield retryAfter(e, effect, rest({ wakeAtMs: retryAtMs(answered) }));
-  yield saveRecord({ ...record, deferral: why, anchor: e.now, streak: Math.max(record.streak, 1) });
+  const streak = Math.max(record.streak, immediateRestarts(e.plan.continuity));
+  yield saveRecord({ ...record, deferral: why, anchor: e.now, streak });
 }
 
 function* checkIssued(e: ContinuityEvidence, projected: string, lost: string): RestartSteps {
@@ -237,7 +235,7 @@ function* checkIssued(e: ContinuityEvidence, projected: string, lost: string): R
   yield rest({
     concerns: [{ code: 'projection-foreign', detail: `${lost}; ${why}` }],
     wait: { what: `the projection: ${why}`, remedy: takeoverRemedy(e.target.target, projected) },
-    wakeAtMs: e.now.monotonicMs + RESTART_BASE_MS,
+    wakeAtMs: e.now.monotonicMs + FOREIGN_LOOK_MS,
   });
 }
 
