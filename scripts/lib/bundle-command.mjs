@@ -21,6 +21,11 @@ export async function bundleCommand() {
   writeFileSync(join(directory, 'licences.txt'), licencesOf([...new Set([...bundled, node])]));
 }
 
+/** `up` and `status` share the command's first file, because each further file delays their start. */
+const EVERYDAY = {
+  codeSplitting: { groups: [{ name: 'everyday', test: /\/cli\/dist\/(?:index|deploy\/up|status\/status)\.js$/ }] },
+};
+
 /**
  * Bundles the page, the command as `idunn.js`, and each program as one file at the path by which it is started: one
  * file loads in a third of the time that its hundreds of modules take. Answers the directories of the packages that
@@ -29,7 +34,7 @@ export async function bundleCommand() {
 export async function bundleAll(directory) {
   rmSync(directory, { recursive: true, force: true });
   writeManifests(directory, '@idunn/cli');
-  const command = { entryFileNames: 'idunn.js', chunkFileNames: '[name]-[hash].js', dir: directory };
+  const command = { entryFileNames: 'idunn.js', chunkFileNames: '[name]-[hash].js', dir: directory, ...EVERYDAY };
   const modules = await Promise.all([
     buildPage(join(directory, placeOf(PAGE))),
     bundle(join(ROOT, 'packages/cli/bin/idunn.mjs'), '.', command),

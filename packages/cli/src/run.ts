@@ -16,7 +16,7 @@ export async function run(environment: Environment): Promise<number> {
   const finish = (result: number): void => {
     code = result;
   };
-  const idunn = program(environment, finish);
+  const idunn = program(environment, finish, commandIn(environment.argv));
   socketOption(idunn, environment, finish);
   hostOption(idunn, environment, finish);
   const json = environment.argv.includes('--json');
@@ -48,6 +48,14 @@ export async function run(environment: Environment): Promise<number> {
     leaveServer(environment);
   }
 }
+
+const GLOBAL_WITH_VALUE: ReadonlySet<string | undefined> = new Set(['--fleet', '--host', '--socket']);
+
+/** The command's name, unless help is asked for: that may list every command. */
+const commandIn = (argv: readonly string[]): string | undefined =>
+  argv.includes('--help') || argv.includes('-h')
+    ? undefined
+    : argv.find((word, at) => !word.startsWith('-') && !GLOBAL_WITH_VALUE.has(argv[at - 1]));
 
 /** A file that the system refuses to read or write is not a bug in Idunn, so show a remedy instead of a stack trace. */
 const unusable = ({ message }: Error) => refusal('files-unusable', message);

@@ -44,8 +44,11 @@ import { OR_HERE, targetHere } from './here.ts';
 import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './options.ts';
 import { noPreconditions } from './preconditions.ts';
 
-/** The whole command tree. A command's code is loaded when it runs, so that `--help` and completion stay quick. */
-export function program(environment: Environment, finish: Finish): Command {
+/**
+ * The command tree. A command's code is loaded when it runs, so that `--help` and completion stay quick. If `wanted`
+ * is one of the most used commands, the tree ends after those, which saves a tenth of the start.
+ */
+export function program(environment: Environment, finish: Finish, wanted?: string): Command {
   const idunn = new Command('idunn')
     .description('Deploys exact builds of stateful services, and never allows two writers.')
     .option('--fleet <directory>', 'the directory that holds fleet.toml')
@@ -300,6 +303,7 @@ export function program(environment: Environment, finish: Finish): Command {
       finish(await withdraw(environment, kind, transaction, command.optsWithGlobals()));
     });
   }
+  if (idunn.commands.some((command) => command.name() === wanted)) return idunn;
   setupCommand(idunn, environment, finish);
   downCommands(idunn, environment, finish);
   for (const kind of ['freeze', 'hold'] as const) stopCommands(idunn, environment, finish, kind);
