@@ -45,7 +45,10 @@ test('a result replaces its own part of the page and its own plots, and nothing 
     machine: 'm',
     load: { before: 0, busyPercent: 0, stolenPercent: 0 },
     conditions: [],
-    figures: summaries([figure('Idunn', [0], figureName)]),
+    figures: summaries([
+      ...[1, 10, 100].map((size) => ({ ...figure('Idunn', [0], figureName), size })),
+      ...[1, 10].map((size) => ({ ...figure('Idunn', [0], 'two points'), size })),
+    ]),
   });
   assert.ok(publish(root, resultOf('own', 'first')) && publish(root, resultOf('own', 'second')));
   assert.equal(publish(root, resultOf('unmarked', 'third')), false);

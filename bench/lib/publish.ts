@@ -18,7 +18,9 @@ export function publish(root: string, result: Result): boolean {
   const [from, to] = [page.indexOf(opening), page.indexOf(closing)];
   if (from < 0 || to < from) return false;
   for (const old of globSync(`docs/contributing/plots/${name}/*.svg`, { cwd: root })) rmSync(join(root, old));
-  const images = curvesOf(result).map((curve) => {
+  // A line through two points shows nothing that the table does not.
+  const plotted = curvesOf(result).filter((curve) => new Set(curve.map(({ size }) => size)).size > 2);
+  const images = plotted.map((curve) => {
     const path = `plots/${name}/${curve[0]?.name.toLowerCase().match(/\w+/g)?.join('-')}.svg`;
     mkdirSync(join(root, 'docs/contributing/plots', name), { recursive: true });
     writeFileSync(join(root, 'docs/contributing', path), plotOf(curve, axis));
