@@ -104,7 +104,7 @@ routed = true`,
       ['active', 'GET /health answered 200'],
     );
     assert.match((await fleet.idunn('status', 'clock')).out, /probe {3}good, .*GET \/health answered 200/);
-    assert.match((await fleet.idunn('doctor')).out, /attendant.*speaks for 1 program/);
+    assert.match((await fleet.idunn('doctor')).out, /attendant.*checks the health of 1 program/);
     const metrics = await fleet.client.metrics();
     assert.match(metrics.ok ? metrics.value : '', /idunn_attendant_targets 1\n/);
   });

@@ -54,7 +54,7 @@ test('a build that takes its state away is held past its fence, says what to put
   const open = await incidentsOf(fleet);
   const lost = open.find((one) => one.code === 'lease-row-unreadable');
   assert.match(lost?.detail ?? '', new RegExp(`waits on the lease row in ${root}: `));
-  assert.match(lost?.remedy ?? '', /^Restore the missing or damaged files in the state root/);
+  assert.match(lost?.remedy ?? '', /^Restore the missing or damaged files in the data directory/);
 
   await rename(`${root}.taken`, root);
   assert.equal(await outcomeOf(fleet, outcome.transaction ?? ''), 'rolled-back');

@@ -67,7 +67,7 @@ routed = true`,
     await writeFile(binding, sealed.replace(`${port}`, `${taken}`).replace('good evening', 'good night'));
     const { code, out, err } = await fleet.idunn('restart', 'greeter');
     assert.equal(code, 0, out + err);
-    assert.match(err, /^greeter restarts as it was sealed\. port-taken: /);
+    assert.match(err, /^greeter restarts with the release that it had\. port-taken: /);
     assert.deepEqual(await json(`http://127.0.0.1:${port}`, '/'), ['good evening', 'three']);
     other.close();
     await writeFile(binding, sealed);

@@ -70,13 +70,13 @@ const program = begin(orders);
 const withdrawTimeout = machine.after(orders.timeoutMs, () =>
   end(false, {
     ...newest,
-    said: `${newest.said}; ${orders.timeoutMs} ms are over (rehearsal.timeout_ms in the binding)`,
+    said: `${newest.said}; it was not healthy within ${orders.timeoutMs} ms (rehearsal.timeout_ms in the binding)`,
   }),
 );
 program.on('error', (error) => end(false, bad(`it cannot be started: ${error.message}`)));
 program.on('exit', (code, signal) => {
   const when = isHealthy ? 'beside its further processes' : 'before it was healthy';
-  end(false, { ...newest, said: `the program ${howEnded(code, signal)} ${when}; last look: ${newest.said}` });
+  end(false, { ...newest, said: `the program ${howEnded(code, signal)} ${when}; last health check: ${newest.said}` });
 });
 await look();
 

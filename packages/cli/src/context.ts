@@ -143,7 +143,7 @@ export function withSuggestion<R extends DeepReadonly<RefusalAnswer>>(refusal: R
   if (refusal.code !== 'target-unknown' || typeof refusal.detail !== 'object' || refusal.detail === null)
     return refusal;
   const { targets } = refusal.detail as { targets?: readonly string[] };
-  const word = /target (\S+)$/.exec(refusal.reason)?.[1];
+  const word = /(?:service|target) (\S+)$/.exec(refusal.reason)?.[1];
   const meant = word === undefined || targets === undefined ? null : nearest(word, targets);
   return meant === null ? refusal : { ...refusal, remedy: `Did you mean ${meant}? ${refusal.remedy}` };
 }

@@ -58,7 +58,7 @@ test('faults are shown with file, line, column and a caret under the place', asy
 test('a mistyped target is refused with the one that was meant', async (t) => {
   const refusal = {
     code: 'target-unknown',
-    reason: 'the fleet test has no target ghostligth',
+    reason: 'the fleet test has no service ghostligth',
     remedy: 'Run idunn status.',
     detail: { targets: ['ghostlight'] },
   };

@@ -120,9 +120,9 @@ export function passRules({ minRequests, pass }: Rules, shareOf: StagedStatus['s
   return [
     `${minRequests} requests on each side`,
     ...rule(pass.success, (part) => `at least ${percent(part)} good`),
-    ...rule(pass.successDrop, (part) => `good at most ${percent(part)} below the incumbent`),
-    ...rule(pass.clientErrorsRise, (part) => `4xx at most ${percent(part)} above the incumbent`),
-    ...rule(pass.p95Ratio, (ratio) => `p95 at most ${ratio} times the incumbent’s`),
+    ...rule(pass.successDrop, (part) => `good at most ${percent(part)} below the old version`),
+    ...rule(pass.clientErrorsRise, (part) => `4xx at most ${percent(part)} above the old version`),
+    ...rule(pass.p95Ratio, (ratio) => `p95 at most ${ratio} times the old version’s`),
   ].join(', ');
 }
 

@@ -302,7 +302,7 @@ async function doctorChecks(
   const observing: DoctorCheck =
     peer === null
       ? { check: 'observer', verdict: 'bad', detail: 'no observer is linked', remedy: 'Run idunn status observer.' }
-      : good('observer', `${peer.incarnation} is linked`);
+      : good('observer', 'it is connected');
   return [
     history,
     clocks,
@@ -324,7 +324,7 @@ async function doctorChecks(
 function separationCheck({ name, user }: DaemonHost, { bindings }: Fleet): DoctorCheck {
   const check = 'user separation';
   const note = (detail: string, remedy: string): DoctorCheck => ({ check, verdict: 'note', detail, remedy });
-  const all = 'leases and seals protect against crashes and bugs, not against a hostile workload';
+  const all = 'Idunn protects against crashes and bugs, not against a hostile service';
   const without = [...bindings.values()]
     .map(({ binding }) => binding)
     .filter((binding) => !isClusterBinding(binding))
@@ -341,7 +341,7 @@ function separationCheck({ name, user }: DaemonHost, { bindings }: Fleet): Docto
     );
   }
   if (without.length === 0) {
-    return good(check, `each of ${bindings.size} targets runs as a user of its own; root runs none of them`);
+    return good(check, `each of ${bindings.size} services runs as a user of its own; root runs none of them`);
   }
   return note(runBy('root', true) + rest, 'Name workload.user in the binding: docs/guides/isolation.md.');
 }

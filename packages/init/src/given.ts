@@ -33,7 +33,7 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
     const why = `read in ${where}`;
     given.push({ name, value, why });
     guesses.push({
-      what: `${name} is ${typeof value === 'string' ? value : `filled with ${value.slot}`}`,
+      what: typeof value === 'string' ? `${name} is ${value}` : `${name} tells it ${meaningOf(value.slot)}`,
       because: why,
     });
   };
@@ -89,10 +89,15 @@ export function unreached(
   }
   if (stores.some(({ mount }) => mount === undefined) && !filled.includes('{state-')) {
     doubts.push({
-      what: 'nothing tells the program where its state is; a path of its own would be inside the sealed release',
+      what: 'nothing tells the program where its data is; a path of its own would be inside the read-only release',
       remedy:
         'Let it take the path from DATABASE_PATH (or DATA_DIR), or pass it: idunn init -- node server.js {state}.',
     });
   }
   return doubts;
+}
+
+function meaningOf(slot: string): string {
+  if (slot === 'endpoint-port') return 'the port to listen on';
+  return slot === 'endpoint-host' ? 'the address to listen on' : 'where its data is';
 }

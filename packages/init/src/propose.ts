@@ -201,9 +201,9 @@ function healthOf(facts: Facts, { health: known, serves }: MergedSettings, wishe
   const kind = embedded === null ? 'http' : 'idunn';
   const speaks: Guess =
     embedded === null
-      ? { what: 'Idunn probes it over HTTP', because: 'it does not embed @idunn/workload' }
+      ? { what: 'Idunn probes it over HTTP', because: 'it does not use Idunn’s SDK' }
       : {
-          what: 'it signs its own presence',
+          what: 'it reports its own health',
           because: wishes.embedded ? embedded : `${embedded} imports @idunn/workload`,
         };
   if (wishes.health !== null) return { value: { kind, path: wishes.health }, guesses: [speaks], doubts: [] };

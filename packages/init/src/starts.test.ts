@@ -146,10 +146,10 @@ test('what a program writes beside itself is doubted, because no store could hol
   const doubts = (text: string): string => JSON.stringify(proposed(factsOf({ 'server.js': text })).doubts);
   assert.match(
     doubts(`fs.appendFileSync('visits.txt', 'x')`),
-    /server\.js:1 writes visits\.txt into the sealed release/,
+    /server\.js:1 writes visits\.txt into the read-only release/,
   );
   assert.match(doubts('fs.writeFileSync(place, all)'), /writes a file, and it is not known whether that must be kept/);
-  assert.doesNotMatch(doubts(`fs.appendFileSync(process.env.DATA_DIR + '/visits.txt', 'x')`), /sealed release/);
+  assert.doesNotMatch(doubts(`fs.appendFileSync(process.env.DATA_DIR + '/visits.txt', 'x')`), /read-only release/);
 });
 
 test('what a build script writes is not doubted, unless the program runs that file too', () => {
@@ -158,8 +158,8 @@ test('what a build script writes is not doubted, unless the program runs that fi
     const files = { 'package.json': JSON.stringify({ scripts }), 'build.js': `fs.writeFileSync('out.txt', 'x')` };
     return JSON.stringify(proposed(factsOf({ ...files, 'server.js': '' })).doubts);
   };
-  assert.doesNotMatch(doubts('node server.js'), /sealed release/);
-  assert.match(doubts('node build.js'), /sealed release/);
+  assert.doesNotMatch(doubts('node server.js'), /read-only release/);
+  assert.match(doubts('node build.js'), /read-only release/);
 });
 
 test('a script that cannot be followed is doubted, and so is one that does not end in exec', () => {

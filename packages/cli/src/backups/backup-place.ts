@@ -17,7 +17,7 @@ export async function whyNoPlace(directory: string, to: string, removal: Removal
   if (place === null || !(await stat(place)).isDirectory()) return 'its directory does not exist';
   for (const { path: root } of removal.leaves.filter(({ what }) => what === 'state' || what === 'state-root')) {
     const real = await realpath(root).catch(() => root);
-    if (join(place, '/').startsWith(join(real, '/'))) return 'it would lie inside the state root';
+    if (join(place, '/').startsWith(join(real, '/'))) return 'it would lie inside the data directory';
   }
   return access(place, constants.W_OK | constants.X_OK).then(
     () => null,

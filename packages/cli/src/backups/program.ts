@@ -18,7 +18,7 @@ function isOfFleet(
 ): target is undefined {
   const options = command.opts();
   if (target !== undefined) {
-    if (options['wholeFleet'] === true) command.error('error: name a target or --fleet, not both');
+    if (options['wholeFleet'] === true) command.error('error: name a service or --fleet, not both');
     if (options['confirm'] !== undefined) command.error('error: --confirm goes only with --fleet');
     return false;
   }

@@ -50,8 +50,8 @@ export async function batchCommand(
   const names = await targetsOf(context.client, subjects);
   if (!names.ok) return refuse(environment, context.json, names.refusal);
   if (options.ifState !== undefined && names.value.length > 1) {
-    const reason = '--if-generation and --if-state are for one target, not for several';
-    refuse(environment, context.json, { code: 'words-invalid', reason, remedy: 'Run one command for each target.' });
+    const reason = '--if-generation and --if-state are for one service, not for several';
+    refuse(environment, context.json, { code: 'words-invalid', reason, remedy: 'Run one command for each service.' });
     return EXIT.usage;
   }
   const asked = await withRefs(context, names.value, options);

@@ -21,5 +21,5 @@ export const isBatchId = (word: string | undefined): word is string => word?.sta
 export function onlyForOne(command: Command, ...options: readonly string[]): void {
   const given = options.find((name) => name in command.opts());
   const flag = given?.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-  if (flag !== undefined) command.error(`error: --${flag} is for one target, not for a profile or several`);
+  if (flag !== undefined) command.error(`error: --${flag} is for one service, not for a profile or several`);
 }

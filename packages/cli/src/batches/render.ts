@@ -29,13 +29,13 @@ export const renderOrder = (
   ]).map((line) => line.trimEnd());
 
 export const renderBatchPlan = ({ targets, reused, parallel }: BatchPlan, style: Style): string[] => [
-  `${plural(targets.length, 'target')} in this order, at most ${parallel} at once:`,
+  `${plural(targets.length, 'service')} in this order, at most ${parallel} at once:`,
   ...renderOrder(
     targets.map(({ commit, ...one }) => ({ ...one, ref: commit })),
     reused,
     style,
   ),
-  'Nothing was changed. idunn plan TARGET shows the whole plan of one.',
+  'Nothing was changed. idunn plan SERVICE shows the whole plan of one.',
 ];
 
 function dueText({ dueAt, timeZone }: NonNullable<BatchAnswer['schedule']>, nowMs: number): string {
@@ -51,7 +51,7 @@ export const renderScheduled = (batch: BatchAnswer, nowMs: number, idunn: string
         `${style.bold(batch.title)} is scheduled for ${dueText(batch.schedule, nowMs)}.`,
         ...renderOrder(batch.targets, batch.reused, style),
         `No handover begins under a freeze, or after ${dateTimeOf(batch.schedule.latestAt)}.`,
-        'A target that is deployed, rolled back or taken down meanwhile is left as it is.',
+        'A service that is deployed, rolled back or taken down meanwhile is left as it is.',
         `  follow it:   ${idunn} status ${batch.id} --watch`,
         `  withdraw it: ${idunn} cancel ${batch.id}`,
       ];
@@ -59,7 +59,7 @@ export const renderScheduled = (batch: BatchAnswer, nowMs: number, idunn: string
 export function batchHead(batch: BatchAnswer, nowMs: number, style: Style): string {
   const { title, id, targets, parallel, schedule, cancelledBy } = batch;
   const facts = [
-    `${plural(targets.length, 'target')}${targets.length > parallel ? `, ${parallel} at once` : ''}`,
+    `${plural(targets.length, 'service')}${targets.length > parallel ? `, ${parallel} at once` : ''}`,
     ...(schedule === undefined ? [] : [`due ${dueText(schedule, nowMs)}`]),
     ...(cancelledBy === undefined ? [] : [`cancelled by ${cancelledBy}`]),
   ];

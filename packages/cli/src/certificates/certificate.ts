@@ -104,7 +104,11 @@ async function afterOrder(
     if (!listed.ok) return listed;
     const found = listed.value.certificates.find(({ name }) => name === first.name);
     if (found === undefined) {
-      return declined('certificate-unknown', `No running target asks for ${first.name} any more.`, 'Run idunn status.');
+      return declined(
+        'certificate-unknown',
+        `No running service asks for ${first.name} any more.`,
+        'Run idunn status.',
+      );
     }
     now = found;
   }

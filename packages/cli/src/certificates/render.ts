@@ -6,7 +6,7 @@ import { dateTimeOf, plural } from '../render/words.ts';
 
 export function renderCertificates({ certificates }: CertificateList, style: Style): string[] {
   if (certificates.length === 0) {
-    return ['No running target asks for a certificate; a binding does with acme = true under [route.tls].'];
+    return ['No running service asks for a certificate; a binding does with acme = true under [route.tls].'];
   }
   const head = ['name', 'targets', 'expires', 'challenge', 'next order'].map((word) => style.dim(word));
   const rows = certificates.map(({ name, targets, valid, issued, nextOrderAt }) => {

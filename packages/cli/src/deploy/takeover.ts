@@ -12,7 +12,7 @@ export interface TakeoverOptions extends CommonOptions, FollowOptions {
 
 /**
  * `idunn takeover TARGET`: sets aside whatever blocks the target, after the user types its name. That is either another
- * owner that claims the state, or an unrecorded activation that runs or holds the lease.
+ * owner that claims the state, or an unrecorded process (act-…) that runs or holds the lease.
  */
 export async function takeover(environment: Environment, target: string, options: TakeoverOptions): Promise<number> {
   const opened = await openContext(environment, options);
@@ -21,14 +21,14 @@ export async function takeover(environment: Environment, target: string, options
     options.confirm ??
     (await environment.ask(
       `A takeover sets aside what blocks ${target}, as named by idunn status or idunn up:\n- another owner that ` +
-        'claims the state: none of its programs may still use the state;\n- an unrecorded activation that runs or ' +
-        'holds the lease: Idunn stops its processes on this machine.\nType FLEET/TARGET or the activation: ',
+        'claims the state: none of its programs may still use the state;\n- an unrecorded process (act-…) that runs or ' +
+        'holds the lease: Idunn stops its processes on this machine.\nType FLEET/TARGET or the act-… id: ',
     ));
   if (confirm === null || confirm.trim() === '') {
     refuse(environment, options.json ?? false, {
       code: 'words-invalid',
       reason: 'there is no terminal to ask for confirmation',
-      remedy: `Run idunn takeover ${target} --confirm with the FLEET/TARGET or activation that idunn up named.`,
+      remedy: `Run idunn takeover ${target} --confirm with the FLEET/TARGET or act-… id that idunn up named.`,
     });
     return EXIT.usage;
   }

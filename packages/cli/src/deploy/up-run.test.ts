@@ -200,7 +200,7 @@ test('a restart that goes by what was sealed says why the settings of now are no
     'POST /v1/commands': { ...RECEIPT, kind: 'restart', asSealed },
   });
   assert.equal(await run(environment(['restart', 'ghostlight'])), 0);
-  assert.equal(err.join(''), `ghostlight restarts as it was sealed. ${asSealed}\n`);
+  assert.equal(err.join(''), `ghostlight restarts with the release that it had. ${asSealed}\n`);
 });
 
 test('looking away stops nothing: the answer is waiting, and says how to look again', async (t) => {
@@ -285,7 +285,7 @@ test('takeover says whom it sets aside and what ends, before it asks for the nam
     return ' act-4f9c0a ';
   };
   assert.equal(await run({ ...environment(['takeover', 'ghostlight']), ask }), 0);
-  assert.match(questions.join(''), /unrecorded activation .*: Idunn stops its processes on this machine/);
+  assert.match(questions.join(''), /unrecorded process .*: Idunn stops its processes on this machine/);
   assert.deepEqual(asked[0]?.body, {
     kind: 'takeover',
     operationId: 'op-1',

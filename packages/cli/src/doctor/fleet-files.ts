@@ -8,7 +8,7 @@ export function fleetFiles(answer: Answer<FleetAnswer>): DoctorCheck {
   const { directory, faults, targets } = answer.value;
   const [first] = faults;
   return first === undefined
-    ? good('fleet files', `${plural(targets.length, 'target')} bound in ${directory}`)
+    ? good('fleet files', `${plural(targets.length, 'service')} bound in ${directory}`)
     : bad(
         'fleet files',
         `${plural(faults.length, 'fault')}, the first at ${first.file}:${first.line}:${first.column}: ${first.message}`,

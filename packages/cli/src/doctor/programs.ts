@@ -64,5 +64,5 @@ const noGroups = (because: string): DoctorCheck =>
 export const separation = (): DoctorCheck =>
   note(
     'user separation',
-    'only the daemon can report the users; under a single user, leases and seals protect against crashes and bugs only',
+    'only the daemon can report the users; services that share a user are not protected from each other',
   );

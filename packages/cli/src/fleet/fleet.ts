@@ -50,7 +50,8 @@ function confirmRemoval(
   { confirm }: EndFleetOptions,
 ): Promise<number | null> {
   const warning = [
-    `This removes every target of ${name}, ends its daemon and helpers, and deletes its history, keys, stored secrets,`,
+    `This removes every service of ${name}, ends its daemon and helpers, and deletes its history, keys, stored ` +
+      'secrets,',
     'releases, caches and logs. States, backups, fleet.toml and the bindings stay.',
     ...details,
   ];
@@ -79,7 +80,7 @@ async function fleetDown(context: Context, status: Status, options: EndFleetOpti
   if (code !== EXIT.done) return code;
   const ended = await stopPrograms(context, false, options);
   if (typeof ended === 'number') return ended;
-  const back = 'idunn daemon --detach starts the daemon again, and idunn up TARGET each target.';
+  const back = 'idunn daemon --detach starts the daemon again, and idunn up SERVICE starts a service.';
   if (json) printJson(environment, { ...ended, schema: 'idunn.fleet-ended/v1', leaves: null });
   else printLines(environment.out, [`The fleet ${ended.fleet} is down: ${exited(ended)}.`, back]);
   return EXIT.done;

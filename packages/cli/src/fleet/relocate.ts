@@ -27,7 +27,7 @@ function render({ from, to, moved, linked, rewritten }: FleetRelocation): readon
     ...rewritten.map((file) => `  wrote the new path into ${file}`),
     'Next:',
     `  ${idunn} upgrade`,
-    `  ${idunn} up TARGET    for each target; until then one with a user of its own cannot restart`,
+    `  ${idunn} up SERVICE    for each service; until then one with a user of its own cannot restart`,
     'Then reboot, or end the router, which uses the link until it starts anew. Delete the link only after that.',
   ];
 }

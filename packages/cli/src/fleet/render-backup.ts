@@ -14,7 +14,10 @@ export function renderFleetBackup(what: 'backed up' | 'verified', backup: FleetB
     ...table([
       ['  file', `${printable(backup.file)} (${bytes(backup.bytes)})`],
       ['  holds', 'configuration, records, history, keys, stored secrets and certificates'],
-      ['  lacks', 'the services’ data (idunn backup TARGET), releases, logs, and files elsewhere that the fleet names'],
+      [
+        '  lacks',
+        'the services’ data (idunn backup SERVICE), releases, logs, and files elsewhere that the fleet names',
+      ],
       ...backup.flaws.map((flaw) => [`  ${style.note('note')}`, printable(flaw)]),
     ]),
     'Whoever reads this file has the fleet’s keys and secrets. It is written with mode 0600 and is not encrypted.',

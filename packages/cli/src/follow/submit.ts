@@ -35,7 +35,8 @@ export async function run(
     return onRefusal[why.code]?.(why) ?? reject(context, 'target' in request ? request.target : null, why);
   }
   const { transaction, target, asSealed } = receipt.value;
-  if (asSealed !== undefined) environment.err.write(`${target} restarts as it was sealed. ${printable(asSealed)}\n`);
+  if (asSealed !== undefined)
+    environment.err.write(`${target} restarts with the release that it had. ${printable(asSealed)}\n`);
   environment.err.write(behind(receipt.value) + (await left));
   const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
   const exit = exitOfOutcome(await followTransaction(context, { request: asked, target, transaction }, options));

@@ -37,7 +37,9 @@ export function waitLines(wait: WaitNoteAnswer | null, nowMs: number, style: Sty
   const ordinary = ordinaryText(wait);
   if (ordinary !== null) {
     const isWorthIt = ordinary !== '' && lastedMs >= NOTICED_AFTER_MS / 2;
-    return isWorthIt ? [style.dim(ordinary + (lastedMs >= LONG_MS ? limit : ''))] : [];
+    // A rehearsal's wait carries the build's deadline, and its own timeout ends it much sooner.
+    const showsLimit = lastedMs >= LONG_MS && !matchesAny(wait.what, [WAIT.rehearsal, WAIT.migrationRehearsal]);
+    return isWorthIt ? [style.dim(ordinary + (showsLimit ? limit : ''))] : [];
   }
   if (wait.until !== null && lastedMs < NOTICED_AFTER_MS) return [];
   return [

@@ -41,7 +41,7 @@ const truthsOf = ({ desired, expected, ready, phase }: Target): string[] => [
 ];
 
 export function renderGraph({ targets, refusal }: GraphAnswer, style: Style): string[] {
-  if (targets.length === 0) return ['No target yet: add a file under bindings in the fleet’s directory.'];
+  if (targets.length === 0) return ['No service yet: add a file under bindings in the fleet’s directory.'];
   const signs = signsOf(style);
   const refused = ({ code, reason, remedy }: RefusalAnswer): string =>
     `${style.bad(code)}  ${printable(reason)} ${printable(remedy)}`;

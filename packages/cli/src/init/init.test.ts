@@ -54,7 +54,7 @@ test('init makes the fleet, says what it guessed and from what, and names the ne
     /wrote \S+fleet\.toml\n.*wrote \S+deployment\/idunn\/recipe\.toml\n.*wrote \S+bindings\/notes\.toml/,
   );
   assert.match(out, /node runs server\.js\n +scripts\.start of package\.json is "node server\.js"/);
-  assert.match(out, /PORT is filled with endpoint-port\n +read in server\.js:1/);
+  assert.match(out, /PORT tells it the port to listen on\n +read in server\.js:1/);
   assert.match(
     out,
     /git add deployment\/idunn\/recipe\.toml\n.*git commit[^]*daemon --detach[^]*plan notes[^]*up notes/,
@@ -98,7 +98,7 @@ test('init can be run again: it shows the difference, and writes it only when as
   assert.doesNotMatch(await readFile(recipe, 'utf8'), /a note/);
 
   git(source, 'checkout', '--quiet', '-b', 'feature');
-  assert.match((await init('--overwrite')).err, /admits another origin or branch/);
+  assert.match((await init('--overwrite')).err, /names another origin or branch/);
   assert.equal(await readFile(binding, 'utf8'), first.replace('8123', '8124'));
 });
 
@@ -140,7 +140,7 @@ test('what cannot be handed over safely is doubted, never written', async (t) =>
   const { doubts, files } = await report();
   const text = JSON.stringify(doubts);
   assert.match(text, /STRIPE_API_KEY \(app\.py:2\) looks like a secret/);
-  assert.match(text, /nothing tells the program where its state is/);
+  assert.match(text, /nothing tells the program where its data is/);
   const binding = files.find(({ path }) => path.includes('bindings/'))?.text ?? '';
   assert.match(binding, /^# MODE = "" {2}\(app\.py:3\)$/m);
   assert.doesNotMatch(binding, /STRIPE/);

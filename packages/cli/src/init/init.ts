@@ -167,7 +167,7 @@ export async function writeProposal(
   if (!print && admitted !== admittedIn(binding)) {
     return declined(
       'init-exists',
-      `${bindingFile} admits another origin or branch (${admitted}); nothing was written`,
+      `${bindingFile} names another origin or branch (${admitted}); nothing was written`,
       'Run idunn init in that repository and on that branch, or edit the files by hand; --print shows the proposal.',
     );
   }

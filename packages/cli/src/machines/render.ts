@@ -10,11 +10,11 @@ export const renderInvitation = ({ name, url, code, expiresAt }: MachineInvitati
   '',
   `1. Write the agent’s folder, and copy it to ${name}, which needs Node 22.16 or newer:`,
   '     idunn machine agent idunn-agent',
-  `2. On ${name}, copy its agent.example.toml to agent.toml, and name the targets and programs that it may run.`,
+  `2. On ${name}, copy its agent.example.toml to agent.toml, and name the services and programs that it may run.`,
   '3. There, as the user in whose session the programs run:',
   `     ${shellLine(['node', 'idunn-agent', 'join', url, '--code', code])}`,
   '     node idunn-agent install',
-  `4. Write node = "${name}" in a target’s binding, and run idunn up.`,
+  `4. Write node = "${name}" in a service’s binding, and run idunn up.`,
 ];
 
 export function renderMachineList({ listener, machines }: MachineList, nowMs: number, style: Style): string[] {

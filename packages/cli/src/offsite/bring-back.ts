@@ -35,7 +35,7 @@ export async function bringBack(context: Context, targets: readonly TargetRecove
   }
   for (const { target } of waiting) {
     const { dataAsOf = null } = results.get(target) ?? {};
-    results.set(target, { target, outcome: 'failed', dataAsOf, note: 'A target that it needs does not serve.' });
+    results.set(target, { target, outcome: 'failed', dataAsOf, note: 'A service that it needs does not serve.' });
   }
   return [...results.values()];
 }
@@ -115,7 +115,7 @@ const makeStateRoot = (root: string): Promise<Answer<unknown>> =>
     ok: false,
     refusal: {
       code: 'files-unusable',
-      reason: `The state root ${root} cannot be made: ${error.code}.`,
+      reason: `The data directory ${root} cannot be made: ${error.code}.`,
       remedy: 'Make it yourself, or change state.root in the binding.',
     },
   }));

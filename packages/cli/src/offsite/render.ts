@@ -63,7 +63,7 @@ export function renderOffsite(offsite: Offsite, style: Style): string[] {
 
 export function renderUploaded(offsite: Offsite, style: Style): string[] {
   const own = offsite.backups.filter(({ source }) => source === offsite.source);
-  if (own.length === 0) return ['Nothing was uploaded: no target has served on this machine yet.'];
+  if (own.length === 0) return ['Nothing was uploaded: no service has served on this machine yet.'];
   const newest = [...Map.groupBy(own, ({ subject }) => subject).values()].flatMap((all) => all.slice(0, 1));
   return [
     `${done('uploaded', style)} to ${printable(offsite.bucket)}`,

@@ -33,7 +33,7 @@ const UNCONFIRMED = {
   remedy: 'Switch it off: each machine would write to its own copy of the data. Then answer y, or add --yes.',
 };
 const IS_IN_USE =
-  'For one target’s data, use idunn offsite fetch. If the fleet here has nothing to keep, run idunn fleet down, ' +
+  'For one service’s data, use idunn offsite fetch. If the fleet here has nothing to keep, run idunn fleet down, ' +
   'delete its fleet.toml, and add --confirm with its id.';
 
 /**

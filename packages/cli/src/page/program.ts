@@ -9,7 +9,7 @@ function roles(text: string, before: readonly string[] = []): readonly string[] 
   if (named.every((role) => /^(?:view|operate|steward:[a-z0-9][a-z0-9-]{0,62})$/.test(role))) {
     return [...before, ...named];
   }
-  throw new InvalidArgumentError('Expected view, operate or steward:TARGET.');
+  throw new InvalidArgumentError('Expected view, operate or steward:SERVICE.');
 }
 
 function personName(text: string): string {
@@ -28,7 +28,7 @@ export function pageCommands(idunn: Command, environment: Environment, finish: F
     .command('open')
     .description('open the dashboard in a browser, by a link that logs in once')
     .argument('[target]', 'open it at this service', targetName)
-    .option('--role <role>', 'view, operate or steward:TARGET; may be repeated (default: operate)', roles)
+    .option('--role <role>', 'view, operate or steward:SERVICE; may be repeated (default: operate)', roles)
     .option('--for <name>', 'whom the link is for; the history shows it, and no browser opens', personName)
     .option('--expires <when>', 'how long the session lasts, such as 8h or 30d (default: 12h)', (text) =>
       sessionEnd(text, environment.nowMs()),

@@ -19,14 +19,14 @@ const matching =
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
 export const isTargetName = (text: string): boolean => NAME.test(text);
-export const targetName = matching(NAME, 'A target name has up to 63 characters: a-z, 0-9 and -.');
+export const targetName = matching(NAME, 'A service name has up to 63 characters: a-z, 0-9 and -.');
 export const accessName = matching(NAME, 'A key’s name has up to 63 characters: a-z, 0-9 and -.');
 export const machineName = matching(NAME, 'A machine’s name has up to 63 characters: a-z, 0-9 and -.');
 export const regionName = matching(NAME, 'A region’s name has up to 63 characters: a-z, 0-9 and -.');
 export const slotName = matching(NAME, 'A slot name has up to 63 characters: a-z, 0-9 and -.');
 export const subjectName = matching(
   /^(?:profile:)?[a-z0-9][a-z0-9-]{0,62}$/,
-  'Expected a target or profile:NAME; a name has up to 63 characters: a-z, 0-9 and -.',
+  'Expected a service or profile:NAME; a name has up to 63 characters: a-z, 0-9 and -.',
 );
 export const targetOrBatch = (text: string): string => (text.startsWith('batch:') ? text : targetName(text));
 /** What a takeover sets aside: an owner or an activation. */

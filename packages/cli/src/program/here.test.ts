@@ -33,7 +33,7 @@ test('the everyday commands take their target from the recipe, also in a subdire
   }
   assert.match(await typed('.', 'env', 'set', 'other', 'A=b'), /targets\/other\//);
   assert.match(await typed('.', 'env', 'unset', 'other'), /^2 error: missing required argument 'names'/);
-  assert.match(await typed('.', 'stop'), /^2 error: unknown command 'stop'\n\(Did you mean idunn down TARGET\?\)/);
+  assert.match(await typed('.', 'stop'), /^2 error: unknown command 'stop'\n\(Did you mean idunn down SERVICE\?\)/);
   assert.match(await typed('.', 'up', 'other', '--detach'), /"target":"other"/);
   assert.match(await typed('..', 'up', '--from', 'my shop'), /targets\/shop\/pushes/);
 });

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 
 /** The suffix for the description of an argument that `targetHere` can supply. */
-export const OR_HERE = '(default: the target of the recipe in this repository)';
+export const OR_HERE = '(default: the service of the recipe in this repository)';
 
 export const fullName = (command: Command): string =>
   command.parent === null ? command.name() : `${fullName(command.parent)} ${command.name()}`;
@@ -15,12 +15,12 @@ export async function targetHere(environment: Environment, command: Command): Pr
   const { targets = [], unreadable = [] } = (await recipesHere(resolve(environment.directory, from))) ?? {};
   const [only, ...others] = targets;
   if (only !== undefined && others.length === 0 && unreadable.length === 0) return only;
-  const example = `${fullName(command)} ${only ?? 'TARGET'}`;
+  const example = `${fullName(command)} ${only ?? 'SERVICE'}`;
   const why =
     unreadable[0] !== undefined
-      ? `${unreadable[0]}. Correct it, or name the target: ${example}`
+      ? `${unreadable[0]}. Correct it, or name the service: ${example}`
       : only === undefined
-        ? `no recipe is in a Git repository here. Run idunn init in one, or name the target: ${example}`
+        ? `no recipe is in a Git repository here. Run idunn init in one, or name the service: ${example}`
         : `this repository has recipes for ${targets.join(', ')}. Name one: ${example}`;
   const { printable } = await import('../render/print.ts');
   const argument = command.registeredArguments[0]?.name();

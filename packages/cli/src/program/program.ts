@@ -241,7 +241,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   idunn
     .command('inspect')
     .description('show the details of a service, operation or release')
-    .argument('<id>', 'a service, an operation’s id, batch:ID, sha256:…, TARGET@sha256:…, or a short id from status')
+    .argument('<id>', 'a service, an operation’s id, batch:ID, sha256:…, SERVICE@sha256:…, or a short id from status')
     .action(async (id: string, _options, command: Command) => {
       if (isBatchId(id)) {
         const { aboutBatch } = await import('../batches/batch.ts');

@@ -39,7 +39,7 @@ export async function regionInit(
     code ?? '',
     '',
     `${SECRET_NOTE} idunn region code prints it again.`,
-    'To let a service move, add the line [region] to the end of its binding and run idunn up TARGET.',
+    'To let a service move, add the line [region] to the end of its binding and run idunn up SERVICE.',
     'For clients to reach it at any machine, its route listens on 0.0.0.0.',
   ]);
 }

@@ -41,7 +41,7 @@ export function renderRegion(region: RegionAnswer, told: readonly string[], nowM
       : []),
     '',
     ...(services.length === 0 && standing !== 'unknown'
-      ? ['  No service takes part yet: add [region] to a binding, and run idunn up TARGET.']
+      ? ['  No service takes part yet: add [region] to a binding, and run idunn up SERVICE.']
       : []),
     ...table(
       services.flatMap((one) => [

@@ -12,7 +12,7 @@ function stateOf({ state, replacing }: BuildLife, style: Style): string {
 const usesOf = ({ uses }: BuildLife): string => uses.map(({ target, role }) => `${target} (${role})`).join(', ');
 
 export function renderLives({ builds }: LifeList, style: Style): string[] {
-  if (builds.length === 0) return ['There is no build yet; idunn up TARGET makes the first.'];
+  if (builds.length === 0) return ['There is no build yet; idunn up SERVICE makes the first.'];
   const heads = ['BUILD', 'COMMIT', 'STATE', 'SINCE', 'BY', 'TARGETS', 'REASON'].map((head) => style.dim(head));
   const rows = builds.map((life) => [
     short(life.build),
@@ -62,7 +62,7 @@ export const unseenLines = ({ unseen }: BuildLife): string[] =>
 export function renderChange(life: LifeAnswer): string[] {
   const { state, uses, replacing, unseen, sameSource, changed } = life;
   const build = `Build ${short(life.build)}`;
-  if (replacing) return [`${build} is retired, and Idunn revokes it once no target serves it.`];
+  if (replacing) return [`${build} is retired, and Idunn revokes it once no service serves it.`];
   const head = `${build} ${changed === false ? 'was already' : 'is'} ${state}.`;
   if (state === 'admitted') return [`${head} Nothing was started; idunn up or idunn rollback --to deploys it.`];
   const serving = uses.filter(({ role }) => role === 'serves').map(({ target }) => target);

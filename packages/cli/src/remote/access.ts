@@ -36,7 +36,7 @@ export async function addAccess(
   const fleet = opened.value.located.directory;
   const targets = (await boundTargets(fleet)) ?? [];
   if (!targets.includes(target)) {
-    const unknown = refusal('target-unknown', `this fleet has no binding for the target ${target}`, {
+    const unknown = refusal('target-unknown', `this fleet has no binding for the service ${target}`, {
       detail: { targets },
     });
     return refuse(environment, json, withSuggestion(unknown));

@@ -22,7 +22,7 @@ test('a place that cannot take the backup is refused before the target is stoppe
     ['missing/last.tar.gz', /does not exist/],
     ['fleet.toml/last.tar.gz', /does not exist/],
     ['fleet.toml', /replaces nothing/],
-    ['bindings', /inside the state root/],
+    ['bindings', /inside the data directory/],
   ] as const) {
     assert.notEqual(await remove(to), 0);
     assert.match(err.splice(0).join(''), why);

@@ -104,7 +104,7 @@ async function backUpLast(context: Context, removal: Removal, options: RemoveOpt
   if (listed?.ok === false) return refuse(environment, context.json, listed.refusal);
   const why = backupTo === undefined ? null : await whyNoPlace(environment.directory, backupTo, removal);
   if (why !== null) {
-    const remedy = 'Give --backup-to a writable directory outside the state root, or a new file in one.';
+    const remedy = 'Give --backup-to a writable directory outside the data directory, or a new file in one.';
     const unwritable = refusal('backup-unwritable', `${backupTo} cannot be written: ${why}. Nothing changed.`, {
       remedy,
     });

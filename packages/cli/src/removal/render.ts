@@ -10,7 +10,7 @@ export interface Leftover {
 
 const WORDS: Readonly<Record<Leftover['what'], string>> = {
   state: 'the state',
-  'state-root': 'the state root, without its stores',
+  'state-root': 'the data directory, without its stores',
   backups: 'backups',
   binding: 'the binding; idunn up deploys it anew',
   'steward-freeze': 'the steward’s freeze record',

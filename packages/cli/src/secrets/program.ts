@@ -91,7 +91,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
       return finish(await (await commands()).rotateSecretKey(environment, command.optsWithGlobals()));
     }
     if (key === true || target === undefined || name === undefined) {
-      return command.error('error: give either a target and a name, or --key');
+      return command.error('error: give either a service and a name, or --key');
     }
     checkName(command, name);
     finish(await (await commands()).rotateSecret(environment, target, name, command.optsWithGlobals()));

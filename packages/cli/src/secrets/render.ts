@@ -24,7 +24,7 @@ export const renderDeployKey = ({ target, name, publicKey, bound }: DeployKey): 
 ];
 
 export function renderSecrets({ secrets }: SecretList, style: Style): string[] {
-  if (secrets.length === 0) return ['No secrets. idunn secret set TARGET NAME stores one.'];
+  if (secrets.length === 0) return ['No secrets. idunn secret set SERVICE NAME stores one.'];
   return table([
     ['TARGET', 'NAME', 'SOURCE', 'VERSION', 'CHANGED', 'BY', ''].map((title) => style.dim(title)),
     ...secrets.map(({ target, name, source, bound, version, changedAt, changedBy }) => [

@@ -65,7 +65,7 @@ function faultLines({ faults }: Status, style: Style): string[] {
   const sign = style.bad(signsOf(style).no);
   return [
     '',
-    `${sign} ${plural(faults.length, 'fault')} in the fleet’s files; idunn plan TARGET shows each with its line`,
+    `${sign} ${plural(faults.length, 'fault')} in the fleet’s files; idunn plan SERVICE shows each with its line`,
     ...faults.map(({ file, line, column, message }) => `  ${file}:${line}:${column}: ${message}`),
   ];
 }

@@ -53,8 +53,8 @@ async function narrowed(
     ok: false,
     refusal: {
       code: 'target-unknown',
-      reason: `the fleet ${found.fleet} has no target ${target}`,
-      remedy: 'Run idunn status to see the targets.',
+      reason: `the fleet ${found.fleet} has no service ${target}`,
+      remedy: 'Run idunn status to see the services.',
       detail: { targets: whole.value.targets.map((one) => one.target) },
     },
   };

@@ -29,9 +29,11 @@ export function renderStop(stop: StopDocument, style: Style): string[] {
     case 'engaged':
       return [`${style.note(`${signs.wait} engaged:`)} ${what} wait, by ${by} since ${since}${reason}`];
     case 'clear':
-      return [`${style.good(`${signs.yes} clear:`)} this ${kind} stops no ${what}, by ${by} since ${since}${reason}`];
+      return [
+        `${style.good(`${signs.yes} clear:`)} this ${kind} no longer blocks ${what}, by ${by} since ${since}${reason}`,
+      ];
     case 'absent':
-      return [`${style.good(`${signs.yes} absent:`)} this ${kind} stops no ${what}`];
+      return [`${style.good(`${signs.yes} absent:`)} this ${kind} does not block ${what}`];
     case 'unreadable':
       return [
         `${style.bad(`${signs.no} unreadable:`)} ${what} wait${reason}`,

@@ -25,7 +25,7 @@ test('a freeze is engaged, shown and cleared without a daemon, by who ran the co
   await idunn('freeze', 'clear', 'observer');
   assert.match(
     (await idunn('freeze', 'status', 'ghostlight')).out,
-    /absent: this freeze stops no deployments of ghostlight/,
+    /absent: this freeze does not block deployments of ghostlight/,
   );
   const engaged = await idunn('freeze', 'engage', 'ghostlight', '--reason', 'release day');
   assert.equal(engaged.code, EXIT.done);

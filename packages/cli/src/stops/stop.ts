@@ -122,7 +122,7 @@ async function placeOf(
     return wrong('--target-id and --owner-user belong to --store.');
   }
   const whole = options.wholeFleet === true;
-  if (whole === (target !== undefined)) return wrong('Give one target, or --fleet for all targets.');
+  if (whole === (target !== undefined)) return wrong('Give one service, or --fleet for all services.');
   const opened = await openContext(environment, options);
   if (!opened.ok) return opened.refusal;
   const name = target ?? WHOLE_FLEET;
@@ -160,7 +160,7 @@ async function unknownTarget(
   if (targets === null || target === OBSERVER || targets.includes(target)) return null;
   const traces = await Promise.allSettled([access(file), access(join(directories.logs, target))]);
   if (traces.some(({ status }) => status === 'fulfilled') || (await client.inspect(target)).ok) return null;
-  const reason = `this fleet has no binding for the target ${target}`;
+  const reason = `this fleet has no binding for the service ${target}`;
   return withSuggestion(refusal('target-unknown', reason, { detail: { targets } }));
 }
 
@@ -172,7 +172,7 @@ async function storeOf(
   file: string,
 ): Promise<Found | DeepReadonly<RefusalAnswer>> {
   if (target !== undefined || wholeFleet === true || targetId === undefined) {
-    return wrong('--store takes the target as --target-id ID, and no other.');
+    return wrong('--store takes the service as --target-id ID, and no other.');
   }
   const of = (ownerUid: number): Found => ({
     about: { file, kind, target: targetId, ownerUid },

@@ -58,7 +58,7 @@ export async function rehearseMove(
   const restored = (await new BackupKeeper(context, drivers).servedPlan(target))?.state;
   if (restored !== undefined && restored?.root !== state.root) {
     const remedy = `Run idunn remove ${target}, which keeps its state and its binding, and adopt again.`;
-    return refused(refusal('adopt-target-busy', `${target} has served from another state root.`, { remedy }));
+    return refused(refusal('adopt-target-busy', `${target} has served from another data directory.`, { remedy }));
   }
   const sealed = await drivers.release.seal(plan.value, signal, () => {});
   if (!sealed.ok) return sealed;
@@ -112,7 +112,7 @@ function whyUnfit(
 ): Refusal | null {
   if (join(original, '/').startsWith(join(root, '/')) || root.startsWith(join(original, '/'))) {
     const remedy = 'Give state.root in the binding a new, empty directory.';
-    return refusal('adopt-state-fixed', `The state root ${state.root} overlaps ${original}.`, { remedy });
+    return refusal('adopt-state-fixed', `The data directory ${state.root} overlaps ${original}.`, { remedy });
   }
   const names = namesPath(JSON.stringify(launch).replaceAll('"', ' '), original);
   const { identity: _, ...told } = launch;

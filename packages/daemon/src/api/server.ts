@@ -81,7 +81,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     const elsewhere = whereElse(parts, target);
     if (elsewhere !== null) return refused(elsewhere);
     return refused(
-      refusal('target-unknown', `the fleet ${fleet.value.fleet} has no target ${target}`, {
+      refusal('target-unknown', `the fleet ${fleet.value.fleet} has no service ${target}`, {
         detail: { targets: fleet.value.targets },
       }),
     );

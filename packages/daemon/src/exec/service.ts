@@ -51,7 +51,7 @@ export function createExecService(deps: ExecDeps): ExecService {
     }
     const dossier = await admitted(target);
     if (dossier === null || dossier.body === null) {
-      return refused(refusal('exec-not-serving', `Nothing of ${target} is admitted.`));
+      return refused(refusal('exec-not-serving', `${target} has no live release.`));
     }
     const barred = (await deps.whyNot?.(dossier.plan)) ?? null;
     if (barred !== null) return refused(barred);
@@ -61,7 +61,7 @@ export function createExecService(deps: ExecDeps): ExecService {
     const { activation } = document;
     const { launch, state, machine } = dossier.plan;
     if (psql && state?.postgres === undefined) {
-      return refused(refusal('postgres-not-used', `The admitted build of ${target} has no PostgreSQL store.`));
+      return refused(refusal('postgres-not-used', `The live release of ${target} has no PostgreSQL store.`));
     }
     const { exec, upkeep } = hosts.on(machine);
     if (exec === undefined) return refused(refusal('agent-too-old', `The agent of ${machine} cannot run commands.`));

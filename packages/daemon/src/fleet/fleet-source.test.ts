@@ -74,7 +74,7 @@ test('I10: a faulty binding that a profile names is no fault of fleet.toml, and 
   const whole = await opened.value.read();
   assert.deepEqual(
     whole.faults.map(({ message }) => message),
-    ['no binding of the fleet has the target "other"'],
+    ['no binding of the fleet has the service "other"'],
   );
 });
 

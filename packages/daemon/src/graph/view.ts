@@ -146,7 +146,7 @@ function rootsOf(
 ): readonly string[] | Refusal {
   const [, profile] = /^profile:(.*)$/.exec(subject) ?? [];
   if (profile === undefined) {
-    return all.includes(subject) ? [subject] : refusal('target-unknown', `The fleet has no target ${subject}.`);
+    return all.includes(subject) ? [subject] : refusal('target-unknown', `The fleet has no service ${subject}.`);
   }
   const known = Object.keys(profiles).join(', ') || 'none';
   const unknown = refusal('profile-unknown', `The fleet has no profile ${profile}; it has: ${known}.`);

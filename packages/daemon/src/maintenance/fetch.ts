@@ -27,7 +27,7 @@ export async function fetchBackup(
       stored.value.find((one) => one.name === name || `${one.name}.age` === name) ??
       backupsFor(stored.value, folders.source).find(({ subject }) => subject === name);
     if (backup === undefined) {
-      const remedy = 'Name a target or a backup as idunn offsite list shows it.';
+      const remedy = 'Name a service or a backup as idunn offsite list shows it.';
       return refused(refusal('offsite-backup-missing', `The bucket holds no backup ${name}.`, { remedy }));
     }
     const file = join(directory, backup.name);

@@ -29,7 +29,7 @@ export async function unpackFleet(
     const { code } = unpacked.refusal;
     if (code === 'backup-no-space') return unpacked;
     const reason =
-      code === 'backup-foreign' ? `${file} holds the state of a target, not a fleet.` : unpacked.refusal.reason;
+      code === 'backup-foreign' ? `${file} holds the state of a service, not a fleet.` : unpacked.refusal.reason;
     return refused(refusal(code, reason, { remedy: WANTED }));
   }
   const lacking = ['configuration/fleet.toml', `idunn/${RECORDS}`].find((path) => !existsSync(join(to, path)));

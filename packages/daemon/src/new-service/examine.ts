@@ -84,7 +84,7 @@ export function examine(asked: Examination): Answer<Examined> {
       recipe: users.length === 0 ? recipe : withoutMigrations(recipe),
       binding: bindingText(proposal, facts, { stateRoot, port }).text,
     },
-    guesses: proposal.guesses.map(({ what, because }) => ({ what: withoutSlots(what), because })),
+    guesses: proposal.guesses.map(({ what, because }) => ({ what, because })),
     doubts: [
       ...(postgres ? [needsServer(target)] : []),
       ...proposal.doubts.map(({ what, remedy }) => ({ what, remedy: onPage(remedy) })),
@@ -126,11 +126,6 @@ function fallbackText(recipe: string, path: string): string {
   const value = isLiteral ? `'''\n${recipe}'''` : quoted(recipe);
   return `\n# Used while the commit has no ${path}.\n[source.fallback]\nrecipe = ${value}\n`;
 }
-
-const withoutSlots = (guess: string): string =>
-  guess
-    .replace(/is filled with state-path:\S+/, 'tells it where its state lies')
-    .replace('is filled with endpoint-port', 'tells it the port to listen on');
 
 /** Rewrites a remedy that names a flag of `idunn init` to name the page's field. */
 const onPage = (remedy: string): string =>

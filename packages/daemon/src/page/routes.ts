@@ -57,7 +57,7 @@ export function pageRoutes(
     const stewarded = body.roles.flatMap((role) => /^steward:(.*)/.exec(role)?.[1] ?? []);
     for (const target of [body.target ?? [], stewarded].flat()) {
       if (!fleet.ok || fleet.value.targets.includes(target) || (await parts.engine.target(target)) !== null) continue;
-      const reason = `the fleet ${fleet.value.fleet} has no target ${target}`;
+      const reason = `the fleet ${fleet.value.fleet} has no service ${target}`;
       return refused(refusal('target-unknown', reason, { detail: { targets: fleet.value.targets } }));
     }
     return (await page()).link(body, await by());

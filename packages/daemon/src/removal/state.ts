@@ -41,7 +41,7 @@ export async function whyNotDeletable(
   const [own = '', ...theirs] = resolved.map((real, at) => asDirectory(real ?? roots[at] ?? ''));
   const shared = others[theirs.findIndex((one) => one.startsWith(own) || own.startsWith(one))];
   if (shared !== undefined) {
-    return refusal('state-not-deletable', `The binding of ${shared.other} names ${shared.root} as its state root.`);
+    return refusal('state-not-deletable', `The binding of ${shared.other} names ${shared.root} as its data directory.`);
   }
   const claim = await host.lease.readClaim(state);
   if (claim.kind === 'unknown') return refusal('claim-unreadable', `The owner claim: ${claim.because}.`);

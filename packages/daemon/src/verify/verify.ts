@@ -132,7 +132,7 @@ function machineCheck({ machines }: VerifierParts, { plan, record }: Dossier): A
 }
 
 const nothingToVerify = (target: string): Outcome<never> =>
-  refused(refusal('nothing-admitted', `Nothing of ${target} is admitted, so there is nothing to verify.`));
+  refused(refusal('nothing-admitted', `${target} has no live release, so there is nothing to verify.`));
 
 async function verifySite(
   { store, drivers }: VerifierParts,

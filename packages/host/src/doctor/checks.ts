@@ -27,7 +27,7 @@ async function attendantCheck(attendant: AttendantDriver): Promise<HostCheck> {
   const [status, attended] = [await attendant.status(), await attendant.attended()];
   switch (status.kind) {
     case 'absent':
-      return { check, verdict: 'good', detail: 'no program is attended', remedy: null };
+      return { check, verdict: 'good', detail: 'no program needs its health checks', remedy: null };
     case 'unknown':
       return {
         check,
@@ -38,7 +38,12 @@ async function attendantCheck(attendant: AttendantDriver): Promise<HostCheck> {
     case 'seen': {
       const count = attended.kind === 'seen' ? attended.value.length : 'an unknown number of';
       const programs = count === 1 ? '1 program' : `${count} programs`;
-      return { check, verdict: 'good', detail: `pid ${status.value.pid} speaks for ${programs}`, remedy: null };
+      return {
+        check,
+        verdict: 'good',
+        detail: `pid ${status.value.pid} checks the health of ${programs}`,
+        remedy: null,
+      };
     }
   }
 }

@@ -47,8 +47,8 @@ export function findDockerfile(facts: Facts): Findings {
 export function composeDoubts({ composeFile, others, doubts }: Findings, hasPostgres: boolean): readonly Doubt[] {
   const left = others.filter(({ image = '' }) => !hasPostgres || !/(?:^|\/)postgres(?:ql)?(?:[:@]|$)/.test(image));
   if (left.length === 0) return doubts;
-  const what = `${composeFile} also has ${namesOf(left)}, which this target does not run`;
-  const remedy = 'Run each by itself, or as a target of its own, and give its address to the program in the binding.';
+  const what = `${composeFile} also has ${namesOf(left)}, which this service does not run`;
+  const remedy = 'Run each by itself, or as a service of its own, and give its address to the program in the binding.';
   return [{ what, remedy }, ...doubts];
 }
 

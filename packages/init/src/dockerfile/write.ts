@@ -18,7 +18,7 @@ export function imageLines(image: ProposedImage, prefix: string): readonly strin
     ...(Object.keys(args).length === 0 ? [] : [`args = ${tableOf(fieldsOf(Object.entries(args)))}`]),
   ];
   return [
-    "# The machine's Podman or Docker builds it, and the image is sealed: docs/guides/containers.md.",
+    "# The machine's Podman or Docker builds it, and the image goes into the release: docs/guides/containers.md.",
     `image = ${tableOf(fields)}`,
     ...(entrypoint === undefined ? [] : [`entrypoint = ${listOf(entrypoint)}`]),
     '# Where it listens inside its container; it also gets this as PORT.',

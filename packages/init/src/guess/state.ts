@@ -154,7 +154,7 @@ export function isNotOfBuild(facts: Facts): (source: SourceText) => boolean {
 }
 
 const lost = ({ where, match }: NonNullable<ReturnType<typeof evidence>>): Doubt => ({
-  what: `${where} writes ${match[1] ?? match[2]} into the sealed release, where nothing can be kept`,
+  what: `${where} writes ${match[1] ?? match[2]} into the read-only release, where nothing can be kept`,
   remedy: 'Let it take the directory from a variable such as DATA_DIR, commit it, and run idunn init again.',
 });
 

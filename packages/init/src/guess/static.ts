@@ -53,7 +53,7 @@ const ALL_PUBLIC: Doubt = {
 };
 
 const SUBMODULES: Doubt = {
-  what: 'the repository has submodules, such as a theme, and the binding admits none',
+  what: 'the repository has submodules, such as a theme, and the binding allows none',
   remedy: 'Add a [[source.submodule]] with path, origin and ref for each: docs/guides/sources.md.',
 };
 

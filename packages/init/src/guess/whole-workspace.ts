@@ -31,7 +31,7 @@ export function withWholeWorkspace(facts: Facts, proposal: Proposal): Proposal {
     guesses: [
       ...proposal.guesses,
       {
-        what: `the whole workspace is installed and sealed, and the program runs in ${member}`,
+        what: `the whole workspace is installed into the release, and the program runs in ${member}`,
         because: `the workspace in ${root.path} lists it`,
       },
     ],

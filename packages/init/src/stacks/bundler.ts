@@ -16,7 +16,7 @@ const UNLOCKED: Doubt = {
   remedy: 'Run bundle lock, commit Gemfile.lock, and run idunn init again.',
 };
 const UNSEALED: Doubt = {
-  what: '.bundle/config chooses the gems of the machine, which are not sealed with the release',
+  what: '.bundle/config chooses the gems of the machine, which are not part of the release',
   remedy: 'Keep those gems installed, or remove path.system there and run idunn init again.',
 };
 

@@ -88,7 +88,7 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
     registries: isTracked(facts, 'go.sum') ? ['proxy.golang.org', 'sum.golang.org'] : [],
     guesses: [
       ...built.map((main) => ({ what: `go builds ${from(main)} to ${main.output}`, because: 'it is a main package' })),
-      ...(because === null ? [] : [{ what: 'the files beside it are sealed with it', because }]),
+      ...(because === null ? [] : [{ what: 'the files beside it are part of the release', because }]),
     ],
     doubts: [],
   };

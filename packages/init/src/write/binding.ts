@@ -86,14 +86,14 @@ export function bindingText(
     service?.image === undefined ? null : imageRunnerText(service.image, facts),
     ...interpreters.map((name) =>
       [
-        '# The file that runs the program. Its digest is sealed; after an upgrade of it, deploy again.',
+        '# The file that runs the program. The release records its hash, so deploy again after you upgrade it.',
         `[interpreter.${keyOf(name)}]`,
         `path = ${quoted(where(name))}`,
       ].join('\n'),
     ),
     stores.length === 0 && service?.postgres === undefined
       ? null
-      : `${comment('It belongs to the target: no deployment makes it anew.')}\n` +
+      : `${comment('The data directory. Deployments keep it.')}\n` +
         `[state]\nroot = ${quoted(place.stateRoot)}${postgresText(service) ?? migrationsText(proposal)}`,
     variables.length + open.length === 0
       ? null

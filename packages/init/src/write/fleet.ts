@@ -4,7 +4,7 @@ import { comment, paragraphs, quoted } from './toml.ts';
 export function fleetText(id: string, runtime: string, releases = 'releases'): string {
   return paragraphs([
     comment(
-      'A fleet: the targets that one daemon manages. Written by idunn init; all fields: docs/reference/fleet.md.',
+      'A fleet: the services that one daemon manages. Written by idunn init; all fields: docs/reference/fleet.md.',
     ),
     `schema = "idunn.fleet/v1"\n# Part of every signed message; never change it.\nid = ${quoted(id)}`,
     [
@@ -16,6 +16,6 @@ export function fleetText(id: string, runtime: string, releases = 'releases'): s
       'logs = "logs"',
       'cache = "cache"',
     ].join('\n'),
-    '# Private ports of the targets, a few for each.\n[ports]\nfrom = 20_000\nto = 20_999',
+    '# Private ports of the services, a few for each.\n[ports]\nfrom = 20_000\nto = 20_999',
   ]);
 }

@@ -15,7 +15,7 @@ import { comment, listOf, paragraphs, quoted } from './toml.ts';
 export const RECIPE = 'deployment/idunn/recipe.toml';
 
 const HEALTH: Readonly<Record<Proposal['health']['kind'], string>> = {
-  idunn: 'It embeds @idunn/workload and signs its own presence; the path answers 2xx while it is healthy.',
+  idunn: 'It uses the SDK and reports its own health; the path answers 2xx while it is healthy.',
   http: 'Probed repeatedly while it runs. Only 200 is healthy; one bad answer does not make it unhealthy.',
   command: "Run repeatedly in its container, with Docker's default timeout. Exit code 0 is healthy.",
   tcp: 'Probed repeatedly while it runs. One refused connection does not make it unhealthy.',
@@ -45,7 +45,7 @@ export function recipeText(proposal: AnyProposal, prefix: string): string {
       ? comment('No [[step]]: the committed files are used as they are.')
       : null,
     ...steps.map((step) => stepText(step, prefix)),
-    artifacts.length === 0 ? null : comment('What is sealed and installed, read-only, after the steps.'),
+    artifacts.length === 0 ? null : comment('What goes into the read-only release after the build steps.'),
     ...artifacts.map(
       ({ id, path, kind }) => `[[artifact]]\nid = ${quoted(id)}\npath = ${quoted(at(path))}\nkind = ${quoted(kind)}`,
     ),
@@ -74,19 +74,19 @@ function serviceText(proposal: Proposal, prefix: string): readonly (string | nul
       ...(service.cwd === undefined ? [] : [`cwd = ${quoted(service.cwd)}`]),
       ...(service.interpreter === null
         ? []
-        : [
-            '# The binding says which file on the machine that is; its digest is sealed.',
-            `interpreter = ${quoted(service.interpreter)}`,
-          ]),
+        : ['# The binding gives its path on the machine.', `interpreter = ${quoted(service.interpreter)}`]),
       ...(service.interpreterArgs === undefined
         ? []
         : ["# The interpreter's arguments, before the file.", `interpreter_args = ${listOf(service.interpreterArgs)}`]),
       ...(service.module === undefined
         ? []
-        : ['# Passed in place of the file, which is still sealed.', `module = ${quoted(service.module)}`]),
+        : ['# Passed to the interpreter in place of the file.', `module = ${quoted(service.module)}`]),
       ...(args.length === 0
         ? []
-        : ["# The program's arguments; Idunn fills in the slots at launch.", `args = ${listOf(args)}`]),
+        : [
+            "# The program's arguments. Idunn fills in each { slot = … } placeholder at the start.",
+            `args = ${listOf(args)}`,
+          ]),
       ...(variables.length === 0
         ? []
         : [
@@ -128,7 +128,7 @@ function serviceText(proposal: Proposal, prefix: string): readonly (string | nul
             `[[state.store]]`,
             `id = ${quoted(id)}`,
             `kind = ${quoted(kind)}`,
-            '# Relative to the state root in the binding.',
+            '# Relative to the data directory, state.root in the binding.',
             `path = ${quoted(path)}`,
             ...(mount === undefined
               ? []

@@ -57,7 +57,7 @@ export function addressOf({ unit, listens }: Service, wanted: number | undefined
           'Let it listen on a port of 127.0.0.1, and point your proxy there. A worker is a [[process]] of a recipe.',
         )
       : unsupported(
-          `${unit.name} listens on ${ports.join(' and ')}, and a target has one route.`,
+          `${unit.name} listens on ${ports.join(' and ')}, and a service has one route.`,
           'Choose with --port.',
         );
   return why;

@@ -106,7 +106,7 @@ const resolved = (path: string): Promise<string> =>
 const fleetText = (id: string, directories: FleetDirectories, owners: readonly string[]): string =>
   paragraphs([
     comment(
-      'A fleet: the targets that one daemon manages. Written by idunn setup; all fields: docs/reference/fleet.md.',
+      'A fleet: the services that one daemon manages. Written by idunn setup; all fields: docs/reference/fleet.md.',
     ),
     `schema = "idunn.fleet/v1"\n# Part of every signed message; never change it.\nid = ${quoted(id)}`,
     ['[directories]', ...Object.entries(directories).map(([name, path]) => `${name} = ${quoted(path)}`)].join('\n'),

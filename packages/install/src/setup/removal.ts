@@ -24,7 +24,7 @@ export function planRemoval(facts: SetupFacts): SetupPlan {
   const changes: SetupChange[] = [];
   const kept: { what: string; because: string }[] = [];
   const add = (what: string, ...actions: SetupAction[]): void => void changes.push({ what, actions });
-  if (ends) add('end the daemon and its helpers, since no target runs', { kind: 'end-fleet' });
+  if (ends) add('end the daemon and its helpers, since no service runs', { kind: 'end-fleet' });
   changes.push(...removeUnit(facts));
   if (running) {
     kept.push({ what: 'running services', because: 'idunn daemon --detach watches them, idunn fleet down ends them' });
@@ -96,5 +96,5 @@ function needOf({ name, state }: SetupAccount, facts: SetupFacts, running: boole
   if (running) return 'services still run';
   if (!OWN_ACCOUNTS.includes(name)) return null;
   if (facts.otherFleets) return 'another fleet is set up';
-  return facts.bindings.length === 0 ? null : 'the fleet has targets';
+  return facts.bindings.length === 0 ? null : 'the fleet has services';
 }

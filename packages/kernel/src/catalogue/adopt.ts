@@ -30,8 +30,8 @@ export const adoptErrors = entries({
     remedy: 'End that process, or stop and disable its unit. A worker can run as a [[process]] of the recipe.',
   }),
   'adopt-target-busy': userRetryable({
-    reason: 'The target runs, is frozen, or has an open adoption.',
-    remedy: 'See idunn status. Choose another name with --target, or take the target down first.',
+    reason: 'The service runs, is frozen, or has an open adoption.',
+    remedy: 'See idunn status. Choose another name with --target, or take the service down first.',
   }),
   'adopt-not-open': userFinal({
     reason: 'The unit has no adoption that can be finished or taken back.',

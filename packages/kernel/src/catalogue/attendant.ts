@@ -2,7 +2,7 @@ import { entries, systemFinal, systemRetryable, userFinal } from './entry.ts';
 
 export const attendantErrors = entries({
   'attendant-unreachable': systemRetryable({
-    reason: 'The attendant of this fleet does not answer on its control socket.',
+    reason: 'Idunn’s health checker, the attendant, does not answer.',
     remedy:
       'The daemon restarts it, and kills it first if it hangs. Run idunn doctor to check it; attendant.log.stderr ' +
       'in the log directory says why it exited.',
@@ -21,7 +21,7 @@ export const attendantErrors = entries({
   }),
   'attendant-file-unreadable': systemFinal({
     reason: 'The attendant cannot read its list of programs, and refuses to start without it.',
-    remedy: 'Move attendant.json of the state directory away, then run idunn up for each attended target.',
+    remedy: 'Move attendant.json of the state directory away, then run idunn up for each attended service.',
   }),
   'attendant-file-not-written': systemRetryable({
     reason: 'The attendant cannot save its list of programs; it keeps attending the earlier ones.',
@@ -40,8 +40,8 @@ export const attendantErrors = entries({
     remedy: 'Stop some programs, or split the fleet in two.',
   }),
   'attended-launch-invalid': systemFinal({
-    reason: 'The activation directory of an attended program is unusable.',
-    remedy: 'Run idunn up again: it creates a new activation.',
+    reason: 'The runtime directory of a program is unusable, so Idunn cannot check its health.',
+    remedy: 'Run idunn up again: it starts a new process.',
   }),
   'attended-process-gone': userFinal({
     reason: 'The process to attend has exited.',

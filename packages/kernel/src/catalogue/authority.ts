@@ -2,11 +2,11 @@ import { entries, systemFinal, systemRetryable, userFinal, userRetryable } from 
 
 export const authorityErrors = entries({
   'target-not-bound': userFinal({
-    reason: 'No binding of this fleet names the target.',
-    remedy: 'Write a binding for the target under bindings/, or run idunn status to list the targets.',
+    reason: 'The fleet has no binding for that service.',
+    remedy: 'Run idunn init in the service’s repository to write a binding, or idunn status to list the services.',
   }),
   'queue-full': userRetryable({
-    reason: 'The target’s command queue is full.',
+    reason: 'The service’s command queue is full.',
     remedy: 'Wait until idunn status shows that a command has finished, then try again.',
   }),
   'operation-conflict': userFinal({
@@ -22,61 +22,60 @@ export const authorityErrors = entries({
     remedy: 'Run the same command again with the same operation id; it is never run twice.',
   }),
   'foreign-claim': userFinal({
-    reason: 'The state belongs to another fleet or target.',
-    remedy:
-      'If the other owner is gone, run idunn takeover with the name of the target and type the owner that it shows.',
+    reason: 'The data belongs to another fleet or service.',
+    remedy: 'If the other owner is gone, run idunn takeover SERVICE and type the owner that it shows.',
   }),
   'nothing-to-take-over': userFinal({
-    reason: 'Nothing blocks the target: no foreign claim, unknown lease holder or unrecorded process.',
-    remedy: 'Run idunn up; the state is already free to use.',
+    reason: 'No other fleet or unknown process blocks the service.',
+    remedy: 'Run idunn up; the data is already free to use.',
   }),
   'takeover-not-confirmed': userFinal({
-    reason: 'The confirmation does not name the owner or the activation that the takeover would set aside.',
-    remedy: 'Run idunn takeover again and type the owner or the activation exactly as the refusal names it.',
+    reason: 'The confirmation does not name the owner or process that blocks the service.',
+    remedy: 'Run idunn takeover again, and type the owner or the id (act-…) exactly as the error shows it.',
   }),
   'phase-deadline': systemRetryable({
-    reason: 'A phase took longer than its deadline in the plan.',
+    reason: 'A step of a deployment took longer than its deadline.',
     remedy:
       'Run idunn history to see what it waited for; raise the deadline in the binding or fix the cause, then run ' +
       'idunn up again.',
   }),
   'candidate-exited': userFinal({
-    reason: 'The candidate ended before it was admitted.',
+    reason: 'The new version exited before it went live.',
     remedy:
       'Read its last lines in this message or with idunn logs, fix the program, and run idunn up again. The ' +
       'program must stay in the foreground.',
   }),
   'candidate-failed': userFinal({
-    reason: 'The candidate reported that it has failed.',
+    reason: 'The new version reported that it has failed.',
     remedy: 'Read its last report in this message, fix the program, and run idunn up again.',
   }),
   'candidate-never-warming': userFinal({
-    reason: 'The candidate never reported warming.',
-    remedy: 'Make the program send its first presence once it can serve; idunn logs shows how far it got.',
+    reason: 'The new version uses the SDK, and never reported that it is ready.',
+    remedy: 'Make the program report warming as soon as it can serve; idunn logs shows how far it got.',
   }),
   'candidate-never-healthy': userFinal({
-    reason: 'The candidate never passed its health probe.',
-    remedy: 'Check its last reading and log lines in this message, and fix the program or [health] of its recipe.',
+    reason: 'The new version never passed its health check.',
+    remedy: 'Read the last check and the log lines in this message. Then fix the program, or [health] in its recipe.',
   }),
   'candidate-never-active': userFinal({
-    reason: 'The candidate got its grant (with the write lease, if it has state) but never became active.',
+    reason: 'The new version was told to take over, and never reported that it is active.',
     remedy:
-      'Make the program become active on its grant; without state, call idunn.active() once it serves. Check idunn ' +
-      'logs.',
+      'Make the program report active when it gets the lease. If it has no stores, call idunn.active() once it ' +
+      'serves. Check idunn logs.',
   }),
   'candidate-never-ready': systemRetryable({
-    reason: 'The observer never found the candidate ready.',
-    remedy: 'Run idunn status to see which evidence is missing, and run idunn up again.',
+    reason: 'Idunn could not confirm that the new version is healthy.',
+    remedy: 'Run idunn status --verbose to see what is missing, and run idunn up again.',
   }),
   'wrote-before-lease': userFinal({
-    reason: 'The candidate claimed or made a write before it held the lease.',
+    reason: 'The new version wrote, or said that it did, before it had the lease.',
     remedy:
       'Write only in guarded transactions after the grant, as @idunn/workload does. If you restored older records ' +
       'from a backup, they lack the grant: run idunn up again.',
   }),
   'ran-before-grant': systemFinal({
-    reason: 'The program ran before it was granted the lease.',
-    remedy: 'Only Idunn may start it or open its gate: stop whatever else does, then run idunn up again.',
+    reason: 'The program ran before it had the lease.',
+    remedy: 'Only Idunn may start it: stop whatever else does, then run idunn up again.',
   }),
   'incarnation-mismatch': userFinal({
     reason: 'The process reports a different incarnation from the deployed one.',
@@ -99,55 +98,55 @@ export const authorityErrors = entries({
     remedy: 'Make the capabilities of the recipe and of the program the same.',
   }),
   'executable-mismatch': userFinal({
-    reason: 'The running executable is not the sealed one.',
+    reason: 'The running program is not the one in the release.',
     remedy:
       'Run the packaged program directly, and write nothing into its release. If it executes another program, as a ' +
       'script that ends in exec does, name that one in the recipe as service.becomes.',
   }),
   'incumbent-unseen': systemRetryable({
-    reason: 'Idunn cannot tell whether the incumbent is running.',
-    remedy: 'Fix the cause in the message; if the activation’s files are gone, run idunn restart.',
+    reason: 'Idunn cannot tell whether the old version is running.',
+    remedy: 'Fix the cause in the message. If the files in the runtime directory are gone, run idunn restart.',
   }),
   'lease-row-unexpected': systemRetryable({
-    reason: 'The lease row names a holder that this authority never granted it to.',
+    reason: 'A process has the lease, and this fleet has no record of giving it.',
     remedy:
-      'Find what writes to the state; idunn inspect shows the row. Idunn grants no lease meanwhile. To stop the ' +
-      'holder, run idunn takeover with the target and that activation.',
+      'Find out what writes to the data; idunn inspect shows who has the lease. To stop that process, run idunn ' +
+      'takeover SERVICE and type its id (act-…).',
   }),
   'unrecorded-process': systemRetryable({
-    reason: 'An unrecorded process of the target is running. It blocks a target that allows no second process.',
+    reason: 'A process of the service runs, and Idunn has no record of it. It blocks a service that allows only one.',
     remedy:
-      'Identify it by the pid in this message. To stop it, run idunn takeover with the target and that activation; ' +
-      'waiting work then resumes.',
+      'Identify it by the pid in this message. To stop it, run idunn takeover SERVICE and type its id (act-…). ' +
+      'Waiting work then resumes.',
   }),
   'lease-row-unreadable': systemRetryable({
-    reason: 'The lease row could not be read.',
+    reason: 'Idunn cannot read who has the lease.',
     remedy:
-      'Restore the missing or damaged files in the state root, or, for PostgreSQL, start the server and run idunn ' +
-      'doctor. Waiting work then resumes. Idunn grants no lease until then.',
+      'Restore the missing or damaged files in the data directory, or, for PostgreSQL, start the server and run ' +
+      'idunn doctor. Waiting work then resumes. No version gets the lease until then.',
   }),
   'state-gone': systemRetryable({
-    reason: 'The state root does not hold the state that the target had, or one of its stores is gone.',
+    reason: 'The service’s data, or one of its stores, is missing or was replaced.',
     remedy:
       'If a disk or files are missing, put them back; the service then comes back by itself. Otherwise run idunn ' +
-      'restore. Or give that data up with idunn up TARGET --new-state.',
+      'restore. Or give that data up with idunn up SERVICE --new-state.',
   }),
   'claim-unreadable': systemRetryable({
-    reason: 'The owner claim beside the state could not be read.',
-    remedy: 'Run idunn doctor to check the state root.',
+    reason: 'Idunn cannot read the file that says which fleet owns the data.',
+    remedy: 'Run idunn doctor to check the data directory.',
   }),
   'route-unreadable': systemRetryable({
     reason: 'Idunn could not read the router’s routes.',
     remedy: 'Run idunn doctor to check the router, and follow its advice.',
   }),
   'fence-not-proven': systemRetryable({
-    reason: 'Nothing proves that every process of the old launch is gone.',
+    reason: 'Idunn cannot prove that every process of the old version has ended.',
     remedy:
-      'Give the target a control group, or declare single_process in its binding if it never forks; stop its ' +
+      'Give the service a control group, or declare single_process in its binding if it never forks; stop its ' +
       'remaining processes by hand.',
   }),
   'route-not-observed': systemRetryable({
-    reason: 'Idunn could not confirm that the proxy serves the candidate.',
+    reason: 'Idunn could not confirm that the proxy serves the new version.',
     remedy: 'Run idunn doctor to check the router and what the health path answers.',
   }),
   'driver-fault': systemRetryable({
@@ -155,91 +154,92 @@ export const authorityErrors = entries({
     remedy: 'Run idunn doctor, and read the daemon log; Idunn retries the step.',
   }),
   'evidence-unknown': systemRetryable({
-    reason: 'Idunn could not read the evidence for the next step.',
-    remedy: 'Run idunn doctor; the step runs once the evidence is readable.',
+    reason: 'Idunn could not read something that the next step depends on.',
+    remedy: 'Run idunn doctor. Idunn continues once it can read it.',
   }),
   'admitted-process-lost': systemRetryable({
-    reason: 'The admitted process is gone, and a restart is pending.',
+    reason: 'The service’s process is gone, and a restart is pending.',
     remedy: 'Idunn restarts it automatically; idunn logs shows why it exited, and idunn restart starts it at once.',
   }),
   'process-exited': userFinal({
-    reason: 'A further process of the build did not keep running for its settle_ms.',
+    reason: 'A worker did not keep running for its settle_ms.',
     remedy: 'Read its last log lines, or idunn logs with --process, and deploy a fixed build.',
   }),
   'process-down': userRetryable({
-    reason: 'A further process of the target is not running, or keeps ending.',
+    reason: 'A worker of the service is not running, or keeps exiting.',
     remedy: 'Find the cause with idunn logs and --process. Idunn keeps restarting it; idunn restart does so at once.',
   }),
   'restarted-too-often': userRetryable({
-    reason: 'The target was restarted six times within an hour.',
+    reason: 'The service was restarted six times within an hour.',
     remedy: 'Find the cause with idunn logs, and deploy a fixed build. Idunn keeps restarting it meanwhile.',
   }),
   'job-failed': userRetryable({
     reason: 'The last run of a scheduled job failed.',
     remedy:
-      'Read idunn logs TARGET --process JOB. This closes with the next run that succeeds; idunn job run starts one now.',
+      'Read idunn logs SERVICE --process JOB. This closes with the next run that succeeds; idunn job run starts ' +
+      'one now.',
   }),
   'job-unknown': userFinal({
-    reason: 'The admitted build of the target has no such job.',
-    remedy: 'Run idunn job list with the target, or declare the job in the recipe and run idunn up.',
+    reason: 'The live release has no such job.',
+    remedy: 'Run idunn job list with the service, or declare the job in the recipe and run idunn up.',
   }),
   'job-busy': userRetryable({
     reason: 'A run of this job is under way or waits to start.',
     remedy: 'Wait until idunn job list shows that it has ended.',
   }),
   'job-target-down': userRetryable({
-    reason: 'Jobs run only inside a target that is up.',
-    remedy: 'Run idunn up with the target first.',
+    reason: 'Jobs run only while their service is up.',
+    remedy: 'Run idunn up SERVICE first.',
   }),
   'restart-overdue': userRetryable({
     reason: 'A restart has passed its phase deadline; Idunn leaves its process running.',
     remedy: 'Check idunn logs; idunn expire ends this launch, and Idunn then starts another.',
   }),
   'restart-yielded': systemFinal({
-    reason: 'A restart that had not proven its route gave way to a deployment.',
+    reason: 'A deployment replaced an unfinished restart.',
     remedy: 'No action is needed: the deployment replaces it.',
   }),
   'nothing-to-roll-back': userFinal({
-    reason: 'The target has no earlier release.',
-    remedy: 'Deploy an earlier commit with idunn up TARGET --ref COMMIT.',
+    reason: 'The service has no earlier release.',
+    remedy: 'Deploy an earlier commit with idunn up SERVICE --ref COMMIT.',
   }),
   'release-not-retained': userFinal({
-    reason: 'No retained release of the target has this id.',
-    remedy: 'Choose one from idunn release list TARGET, or build the commit again with idunn up TARGET --ref COMMIT.',
+    reason: 'No retained release of the service has this id.',
+    remedy: 'Choose one from idunn release list SERVICE, or build the commit again with idunn up SERVICE --ref COMMIT.',
   }),
   'rollback-ambiguous': userFinal({
     reason: 'The rollback could mean more than one release.',
-    remedy: 'Choose one from idunn release list TARGET, and name it with --to.',
+    remedy: 'Choose one from idunn release list SERVICE, and name it with --to.',
   }),
   'state-moved-on': userFinal({
-    reason: 'The state has a schema that the release does not accept.',
+    reason: 'The data has a schema that the release does not accept.',
     remedy:
       'Roll back to a release that accepts the schema, or commit a fix and run idunn up. To undo a migration and ' +
       'drop the writes since: idunn down, idunn restore of the backup before it, then idunn up --ref COMMIT.',
   }),
   'nothing-to-restart': userFinal({
-    reason: 'The target has no admitted release to restart.',
+    reason: 'The service has no live release to restart.',
     remedy: 'Run idunn up to deploy it first.',
   }),
   'binding-missing': userRetryable({
-    reason: 'The target was deployed, and its binding file is gone.',
-    remedy: 'Put the binding back, or run idunn remove TARGET. Until then idunn down TARGET stops it.',
+    reason: 'The service was deployed, and its binding file is gone.',
+    remedy: 'Put the binding back, or run idunn remove SERVICE. Until then idunn down SERVICE stops it.',
   }),
   'removal-frozen': userFinal({
-    reason: 'A freeze is engaged on the target, or cannot be read.',
+    reason: 'The service is frozen, or its freeze cannot be read.',
     remedy: 'Clear the freeze that idunn status shows, and run the command again.',
   }),
   'removal-incomplete': systemRetryable({
-    reason: 'The target is down, but a part of it could not be deleted.',
+    reason: 'The service is down, but a part of it could not be deleted.',
     remedy: 'Fix the cause that idunn status shows; the removal then finishes by itself.',
   }),
   'target-being-removed': userRetryable({
-    reason: 'The target is being removed, so it takes no other command.',
+    reason: 'The service is being removed, so it takes no other command.',
     remedy: 'Wait until idunn status no longer shows the removal, and run the command again.',
   }),
   'state-not-deletable': userFinal({
-    reason: 'The state may belong to another target or fleet.',
-    remedy: 'Remove the target without --delete-state.',
+    reason: 'The state may belong to another service or fleet.',
+    remedy: 'Remove the service without --delete-state.',
   }),
   'fleet-not-down': userRetryable({
     reason: 'The daemon cannot end the fleet, because a part of it still runs.',
@@ -254,33 +254,33 @@ export const authorityErrors = entries({
     remedy: 'Run idunn fleet down to stop the whole fleet, including its observer.',
   }),
   'continuity-held': userRetryable({
-    reason: 'The target is dead, and a hold suspends its restarts.',
-    remedy: 'Ask the person who engaged the hold, or run the command that idunn status shows for the hold.',
+    reason: 'The service is not running, and a hold blocks its restarts.',
+    remedy: 'Ask the person who set the hold, or run the command that idunn status shows for the hold.',
   }),
   'hold-unreadable': systemRetryable({
     reason: 'The hold on restarts could not be read, and restarts wait.',
     remedy: 'Run the command that this message names, as the owner of the directory of that file.',
   }),
   'presence-lapsed': userRetryable({
-    reason: 'The admitted process is running but has sent no presence within its contract’s limit.',
+    reason: 'The service’s process is running, but its heartbeat is overdue.',
     remedy:
       'Check idunn logs; idunn restart replaces the process. Set continuity.failed_after_ms in the binding to ' +
       'replace it automatically.',
   }),
   'verdict-missing': systemRetryable({
-    reason: 'The observer is back, but its verdict on the admitted process is overdue.',
+    reason: 'The observer is back, but has not confirmed the service’s health in time.',
     remedy:
-      'Check idunn logs of the target and of the observer for a connection problem; the incident closes with the ' +
-      'observer’s next verdict.',
+      'Check idunn logs of the service and of the observer for a connection problem. The incident closes when the ' +
+      'observer next reports on the service.',
   }),
   'projection-foreign': systemRetryable({
-    reason: 'The observer reports an activation that none of the target’s transactions issued.',
+    reason: 'The observer reports a process of the service that Idunn has no record of.',
     remedy:
-      'Restarts are blocked. To stop it, run idunn takeover with the target and that activation; if that finds no ' +
-      'process, run idunn up.',
+      'Restarts are blocked. To stop the process, run idunn takeover SERVICE and type its id (act-…). If that ' +
+      'finds no process, run idunn up.',
   }),
   'stop-unreadable': userFinal({
-    reason: 'A freeze or hold record is unreadable, so it counts as engaged.',
+    reason: 'A freeze or hold record is unreadable, so it counts as set.',
     remedy: 'Run the command that this message names, as the owner of the directory of that file.',
   }),
   'stop-not-written': userFinal({
@@ -295,7 +295,7 @@ export const authorityErrors = entries({
       'The new record applies, but a power loss may restore the old one: check the disk, and run the command again.',
   }),
   'cancelled-by-operator': userFinal({
-    reason: 'An operator cancelled the transaction before its fence.',
+    reason: 'An operator cancelled the command before the switch began.',
     remedy: 'No action is needed. To try again, repeat the command that was cancelled.',
   }),
   'expired-by-operator': userFinal({
@@ -303,24 +303,25 @@ export const authorityErrors = entries({
     remedy: 'Read what it waited on in this message, fix the cause, and run idunn up again.',
   }),
   'nothing-to-cancel': userFinal({
-    reason: 'The transaction has ended, or is already being undone.',
-    remedy: 'Run idunn status to see the running transactions; nothing was changed.',
+    reason: 'The command has ended, or is already being undone.',
+    remedy: 'Run idunn status to see what is running; nothing was changed.',
   }),
   'too-late-to-cancel': userFinal({
-    reason: 'The transaction is too far along to cancel, or its kind cannot be cancelled.',
+    reason: 'The command is too far along to cancel, or its kind cannot be cancelled.',
     remedy:
       'Wait for its outcome; idunn expire ends a phase that lasts too long, and idunn hold engage suspends restarts.',
   }),
   'nothing-to-expire': userFinal({
-    reason: 'The transaction’s current phase cannot be expired.',
-    remedy: 'Run idunn status to see its phase; before warming it can be cancelled. Nothing was changed.',
+    reason: 'The command’s current step cannot be made to time out.',
+    remedy:
+      'Run idunn status to see the step. Until the switch begins, idunn cancel stops the command. Nothing was changed.',
   }),
   'operator-required': systemRetryable({
-    reason: 'A deployment can neither finish nor roll back, or no build can start on the state.',
+    reason: 'A deployment can neither finish nor roll back, or no release can start on the data.',
     remedy: 'Read what it waits on with idunn status, fix the cause, or deploy a build that works.',
   }),
   'engine-fault': systemRetryable({
-    reason: 'The engine hit an internal error; the target is blocked until the step succeeds.',
+    reason: 'The engine hit an internal error; the service is blocked until the step succeeds.',
     remedy: 'Read the daemon log, and report it with idunn history; Idunn retries the step.',
   }),
   'disk-full': systemRetryable({
@@ -332,7 +333,7 @@ export const authorityErrors = entries({
     remedy: 'Run idunn doctor; make room on the disk of the state directory or restore the store.',
   }),
   'admitted-unjudged': systemRetryable({
-    reason: 'Idunn could not check the admitted process.',
+    reason: 'Idunn could not check the service’s process.',
     remedy: 'Run idunn doctor; Idunn retries the check.',
   }),
 });

@@ -2,20 +2,20 @@ import { entries, systemFinal, systemRetryable, userFinal, userRetryable } from 
 
 export const backupErrors = entries({
   'nothing-to-back-up': userFinal({
-    reason: 'The target has no state, or none of its stores exists yet.',
+    reason: 'The service has no state, or none of its stores exists yet.',
     remedy: 'A backup holds the stores under [state] in the recipe; idunn plan shows them.',
   }),
   'backup-unwritable': userFinal({
     reason: 'The backup file cannot be created.',
-    remedy: 'Name a new file outside the state root with --to. Its directory, like state.backup_root, must exist.',
+    remedy: 'Name a new file outside the data directory with --to. Its directory, like state.backup_root, must exist.',
   }),
   'backup-no-space': systemRetryable({
     reason: 'The disk has no room for a copy of the state.',
     remedy: 'Make room on the disk that is named, and run the command again.',
   }),
   'backup-binding-invalid': userRetryable({
-    reason: 'The binding of a target with state has a fault, so its backups may not be taken or uploaded.',
-    remedy: 'Run idunn backup TARGET --list, which shows the fault. Correct it, and run that again.',
+    reason: 'The binding of a service with state has a fault, so its backups may not be taken or uploaded.',
+    remedy: 'Run idunn backup SERVICE --list, which shows the fault. Correct it, and run that again.',
   }),
   'backup-failed': systemRetryable({
     reason: 'A backup could not be taken. Older backups are untouched.',
@@ -31,24 +31,24 @@ export const backupErrors = entries({
   }),
   'backup-unreadable': userFinal({
     reason: 'A backup file or its directory cannot be read.',
-    remedy: 'Name a file on the daemon’s machine; idunn backup --list shows those of a target.',
+    remedy: 'Name a file on the daemon’s machine; idunn backup --list shows those of a service.',
   }),
   'backup-damaged': userFinal({
     reason: 'The file is not a backup, or its content is not what was backed up.',
     remedy: 'Use the file as idunn backup wrote it, not unpacked or packed again. idunn backup --list shows others.',
   }),
   'backup-foreign': userFinal({
-    reason: 'The backup holds the state of another target.',
-    remedy: 'Use a backup of this target. A target that was renamed keeps its old name as state.id in its binding.',
+    reason: 'The backup holds the state of another service.',
+    remedy: 'Use a backup of this service. A service that was renamed keeps its old name as state.id in its binding.',
   }),
   'backup-not-accepted': userFinal({
     reason: 'The build does not accept the schema or the stores of the backup.',
     remedy: 'Deploy a build that opens it first.',
   }),
   'store-immovable': userFinal({
-    reason: 'A store cannot be replaced by renaming it inside the state root.',
+    reason: 'A store cannot be replaced by renaming it inside the data directory.',
     remedy:
-      'Make the state root writable and free of mount points and links on the way to a store; then restore again.',
+      'Make the data directory writable and free of mount points and links on the way to a store; then restore again.',
   }),
   'restore-failed': systemFinal({
     reason: 'The backup could not be put in place. The state is as it was.',
@@ -57,6 +57,7 @@ export const backupErrors = entries({
   'restore-unfinished': systemRetryable({
     reason: 'A restore has begun to exchange the stores and cannot finish. Nothing starts on them meanwhile.',
     remedy:
-      'Repair the state root’s disk or permissions; the restore then finishes. If none is under way, run idunn restore.',
+      'Repair the data directory’s disk or permissions; the restore then finishes. If none is under way, run idunn ' +
+      'restore.',
   }),
 });

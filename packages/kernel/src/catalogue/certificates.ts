@@ -33,7 +33,7 @@ export const certificatesErrors = entries({
     remedy: 'Correct what it names, in route.names or [acme] of fleet.toml, then run idunn certificate renew NAME.',
   }),
   'certificate-unknown': userFinal({
-    reason: 'No running target asks for a certificate of that name.',
+    reason: 'No running service asks for a certificate of that name.',
     remedy: 'Add the name to route.names, set acme = true under [route.tls], and run idunn up.',
   }),
 });

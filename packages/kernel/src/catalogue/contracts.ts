@@ -2,7 +2,7 @@ import { entries, userFinal } from './entry.ts';
 
 export const contractsErrors = entries({
   'contract-breaking': userFinal({
-    reason: 'A checker found that the candidate breaks a contract of the build that served last.',
+    reason: 'A checker found that the new version breaks a contract of the build that served last.',
     remedy: 'Keep what clients rely on, or repeat the command with --allow-breaking and the pair that it names.',
   }),
   'contract-uncomparable': userFinal({

@@ -62,15 +62,15 @@ export const daemonErrors = entries({
   }),
   'key-rotation-unavailable': userFinal({
     reason: 'The key cannot be rotated in this configuration.',
-    remedy: 'Run idunn key rotate with a target whose binding leaves signer.public_key out.',
+    remedy: 'Run idunn key rotate with a service whose binding leaves signer.public_key out.',
   }),
   'key-unknown': userFinal({
     reason: 'The fleet holds no key of that name.',
     remedy: 'Run idunn key list.',
   }),
   'log-absent': userRetryable({
-    reason: 'No such log is kept: the target, process or job was never started, or not as often.',
-    remedy: 'Run idunn up with the target if it never ran; otherwise run idunn logs without --process or --previous.',
+    reason: 'No such log is kept: the service, process or job was never started, or not as often.',
+    remedy: 'Run idunn up SERVICE if it never ran; otherwise run idunn logs without --process or --previous.',
   }),
   'notifier-token-exposed': userFinal({
     reason: 'The token or password of a webhook would cross a network without encryption.',
@@ -101,20 +101,19 @@ export const daemonErrors = entries({
   }),
   'subject-unknown': userFinal({
     reason: 'The fleet has nothing with that name.',
-    remedy:
-      'Give a target, a transaction id, a release digest, an incarnation key, or a short id that idunn status shows.',
+    remedy: 'Give the name of a service, or an id that idunn status or idunn history shows.',
   }),
   'target-unknown': userFinal({
-    reason: 'The fleet has no binding of that target.',
-    remedy: 'Run idunn status to see the targets, or add a file for it under bindings in the fleet’s directory.',
+    reason: 'The fleet has no binding for that service.',
+    remedy: 'Run idunn status to see the services. To add one, run idunn init in its repository.',
   }),
   'transaction-unknown': userFinal({
-    reason: 'No transaction of that id is kept.',
-    remedy: 'Run idunn history to see the transactions.',
+    reason: 'The history has no entry with that id.',
+    remedy: 'Run idunn history to see the ids.',
   }),
   'nothing-admitted': userRetryable({
-    reason: 'The target has no admitted release to verify.',
-    remedy: 'Run idunn up on the target first.',
+    reason: 'The service has no live release to verify.',
+    remedy: 'Run idunn up SERVICE first.',
   }),
   'exec-busy': userRetryable({
     reason: 'The limit of concurrent commands is reached.',
@@ -126,14 +125,14 @@ export const daemonErrors = entries({
   }),
   'exec-ended': systemRetryable({
     reason: 'Idunn ended the command before it exited by itself.',
-    remedy: 'Check how far it got, and run it again once idunn status shows the target serving.',
+    remedy: 'Check how far it got, and run it again once idunn status shows the service serving.',
   }),
   'exec-not-read-only': userFinal({
     reason: 'This machine cannot make the state read-only for a command.',
     remedy: 'Install bubblewrap, or run idunn exec --with-lease, which may write the state.',
   }),
   'exec-not-serving': userRetryable({
-    reason: 'A command runs only beside the admitted process of its target.',
+    reason: 'A command can run only while its service is live.',
     remedy: 'Run idunn status to see why none runs; idunn up starts one.',
   }),
   'exec-not-started': systemRetryable({

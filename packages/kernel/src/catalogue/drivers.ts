@@ -2,65 +2,65 @@ import { entries, systemFinal, systemRetryable, userFinal, userRetryable } from 
 
 export const driversErrors = entries({
   'activation-damaged': systemFinal({
-    reason: 'The launch document of an activation cannot be read or was not signed by this authority.',
-    remedy: 'Run idunn up again: it creates a new activation.',
+    reason: 'The file that describes a start cannot be read, or was not signed by this fleet.',
+    remedy: 'Run idunn up again: it starts a new process.',
   }),
   'activation-differs': systemFinal({
-    reason: 'An activation of this id was created for another incarnation.',
-    remedy: 'Run idunn up again: it creates a new activation.',
+    reason: 'The id of this start is already in use for another release.',
+    remedy: 'Run idunn up again: it starts a new process.',
   }),
   'activation-spent': systemFinal({
-    reason: 'The program of this activation was started before and has ended; an activation is started once.',
-    remedy: 'Run idunn up again: it creates a new activation.',
+    reason: 'This start has already run and ended, and cannot be repeated.',
+    remedy: 'Run idunn up again: it starts a new process.',
   }),
   'join-closed': systemRetryable({
-    reason: 'A further process starts only beside a main process that runs and holds the lease.',
-    remedy: 'Run idunn status, and try again when the target serves.',
+    reason: 'A worker, job or command starts only while the service runs and has the lease.',
+    remedy: 'Run idunn status, and try again when the service serves.',
   }),
   'join-needs-control-group': userFinal({
-    reason: 'Without a control group, Idunn cannot prove that a further process has ended with the main one.',
+    reason: 'Without a control group, Idunn cannot prove that a worker, job or command has ended with the service.',
     remedy:
       'Run idunn setup, or start the daemon in another control group that is delegated to it (systemd: ' +
       'Delegate=yes). Start an agent by its install command. Then deploy or restart.',
   }),
   'activation-start-unknown': systemRetryable({
-    reason: 'Idunn cannot tell whether this activation’s program is running.',
+    reason: 'Idunn cannot tell whether the program is running.',
     remedy: 'Run idunn doctor, end what it names, then run idunn up again.',
   }),
   'gate-process-gone': systemFinal({
     reason: 'The launcher exited before it could start the program.',
-    remedy: 'No action is needed: Idunn creates a new activation. idunn logs shows the last output.',
+    remedy: 'No action is needed: Idunn starts it again. idunn logs shows the last output.',
   }),
   'writable-paths-unavailable': userRetryable({
     reason: 'The scratch paths and mounted stores of a program cannot be made on this machine.',
     remedy: 'Install bubblewrap and let it make namespaces; idunn doctor says what is in the way.',
   }),
   'join-unsupported': userFinal({
-    reason: 'The workload driver cannot run this companion, job or command.',
-    remedy: 'Use a workload driver that can run further processes, or take them out of the recipe.',
+    reason: 'The driver in the binding cannot run this worker, job or command.',
+    remedy: 'Choose a workload.driver that can run them, or take them out of the recipe.',
   }),
   'gate-unsupported': userFinal({
-    reason: 'An unmodified program with state needs a gated start, and its workload driver offers none.',
-    remedy: 'Use a workload driver that can gate, or embed Idunn in the program.',
+    reason: 'The driver in the binding cannot delay a program’s start until it has the lease.',
+    remedy: 'Choose another workload.driver, or use the SDK in the program.',
   }),
   'gate-stays-closed': systemRetryable({
-    reason: 'A launcher did not accept its grant and still waits, or its process cannot be identified.',
-    remedy: 'No action is needed: Idunn rereads the lease row and repeats the grant. idunn status shows the holder.',
+    reason: 'A program still waits to start although it has the lease, or its process cannot be identified.',
+    remedy: 'No action is needed: Idunn tries again. idunn status --verbose shows who has the lease.',
   }),
   'gate-opened-otherwise': systemFinal({
-    reason: 'The program of this activation was let through its gate under another epoch.',
-    remedy: 'Run idunn up again: it creates a new activation.',
+    reason: 'The program was already started under another lease.',
+    remedy: 'Run idunn up again: it starts a new process.',
   }),
   'rehearsal-failed': userFinal({
-    reason: 'The program did not become healthy on a copy of its state; the incumbent was not touched.',
+    reason: 'The new version did not become healthy on a copy of the data; the old version was not touched.',
     remedy:
-      'Read the last probe and the last lines of its log, correct the program, and run idunn up again. ' +
-      'If it needs a provider to start, set network = true under [rehearsal] in the binding.',
+      'Read the last health check and log lines, correct the program, and run idunn up again. If it needs the ' +
+      'network to start, set network = true under [rehearsal] in the binding.',
   }),
   'rehearsal-exposed': userFinal({
-    reason: 'The rehearsal would use the live state, because Idunn cannot confine the program to a copy.',
+    reason: 'The rehearsal would use the live data, because Idunn cannot confine the program to a copy.',
     remedy:
-      'Install bubblewrap (idunn doctor says whether it works), or pass every state path through a slot: ' +
+      'Install bubblewrap (idunn doctor says whether it works), or give the program the path of every store with ' +
       '{state-path:ID}.',
   }),
   'rehearsal-too-large': userFinal({
@@ -72,11 +72,11 @@ export const driversErrors = entries({
     remedy: 'Free space on the disk of the fleet’s state directory, then run idunn up again.',
   }),
   'activation-not-minted': systemFinal({
-    reason: 'The activation directory is missing.',
-    remedy: 'Run idunn up again: it creates a new activation.',
+    reason: 'The runtime directory of this start is missing.',
+    remedy: 'Run idunn up again: it starts a new process.',
   }),
   'socket-path-too-long': userFinal({
-    reason: 'The path of the activation socket is longer than a Unix socket may have.',
+    reason: 'A socket’s path in the runtime directory is longer than the system allows.',
     remedy: 'Set a shorter runtime directory in fleet.toml.',
   }),
   'ports-exhausted': userRetryable({
@@ -97,18 +97,18 @@ export const driversErrors = entries({
     remedy: 'Keep at most 65,536 bytes in a secret.',
   }),
   'launch-slot-unknown': userFinal({
-    reason: 'The launch contract names a slot that this activation cannot fill.',
-    remedy: 'Correct the slot in the recipe; docs/reference/recipe.md lists what each slot needs.',
+    reason: 'The recipe or binding has a placeholder that Idunn cannot fill in here.',
+    remedy: 'Correct the placeholder; docs/reference/recipe.md lists what each slot needs.',
   }),
   'workload-path-closed': userRetryable({
-    reason: 'The user of the workload cannot reach what its program needs.',
+    reason: 'The service’s user cannot reach a path that its program needs.',
     remedy: 'Let others pass through the directory (chmod o+x), or name another path in fleet.toml or the binding.',
   }),
   'state-not-opened': userRetryable({
-    reason: 'The state could not be given to the user of the workload that holds the lease.',
+    reason: 'Idunn could not give the data to the service’s user.',
     remedy:
-      'Fix the path in the reason. Idunn transfers no symbolic or hard links. Every directory above the state root ' +
-      'must belong to root and be writable only by root.',
+      'Fix the path in the reason. Idunn transfers no symbolic or hard links. Every directory above the data ' +
+      'directory must belong to root and be writable only by root.',
   }),
   'limit-not-enforceable': userFinal({
     reason: 'The binding sets a limit that this machine cannot enforce.',
@@ -116,14 +116,14 @@ export const driversErrors = entries({
   }),
   'program-not-startable': userFinal({
     reason: 'The program could not be started.',
-    remedy: 'Check that the program of the launch contract exists, is executable and fits this machine.',
+    remedy: 'Check that the program in [service] of the recipe exists, is executable and fits this machine.',
   }),
   'state-root-missing': userRetryable({
-    reason: 'The state root is missing; it is never created, because an unmounted disk looks the same.',
-    remedy: 'On the target’s machine, mount the disk, or create the directory for the user that runs the target.',
+    reason: 'The data directory is missing. Idunn never creates it, because an unmounted disk looks the same.',
+    remedy: 'On the service’s machine, mount the disk, or create the directory for the user that runs the service.',
   }),
   'store-missing': systemRetryable({
-    reason: 'A store that this state had before is missing.',
+    reason: 'A store that the service had before is missing.',
     remedy: 'Mount its disk or run idunn restore; Idunn does not create an empty replacement.',
   }),
   'store-not-plain': userFinal({
@@ -136,7 +136,7 @@ export const driversErrors = entries({
   }),
   'store-filesystem-unfit': userFinal({
     reason: 'A store is on a file system where SQLite’s locking is unreliable.',
-    remedy: 'Keep the state root on a local disk.',
+    remedy: 'Keep the data directory on a local disk.',
   }),
   'store-not-wal': userFinal({
     reason: 'A store is not in WAL mode.',
@@ -157,24 +157,25 @@ export const driversErrors = entries({
   'lease-row-foreign': userFinal({
     reason: 'The lease row of a store names another state.',
     remedy:
-      'Check the state root in the binding; if the state is meant, name the row’s state id as the id of the state.',
+      'Check the data directory in the binding; if the state is meant, name the row’s state id as the id of the state.',
   }),
   'lease-not-durable': systemRetryable({
     reason: 'The lease row could not be made durable on the disk.',
-    remedy: 'Check the disk and its free space; the transaction resumes when the disk works.',
+    remedy: 'Check the disk and its free space; Idunn continues when the disk works.',
   }),
   'claim-not-written': systemRetryable({
-    reason: 'The owner claim beside the state could not be written.',
-    remedy: 'Check that the state root can be written and its disk has space.',
+    reason: 'Idunn could not write the file that says which fleet owns the data.',
+    remedy: 'Check that the data directory can be written and its disk has space.',
   }),
   'claim-not-durable': systemRetryable({
-    reason: 'The owner claim was replaced, but the sync of its directory was not confirmed.',
+    reason: 'Idunn replaced the file that says which fleet owns the data, but the disk did not confirm it.',
     remedy: 'Check the disk; the same write is repeated.',
   }),
   'channel-not-listening': userRetryable({
     reason: 'The program does not listen on the socket of its activation.',
     remedy:
-      'Embed @idunn/workload, or listen on channel.sock as docs/reference/workload-protocol.md says; idunn logs TARGET shows more.',
+      'Embed @idunn/workload, or listen on channel.sock as docs/reference/workload-protocol.md says; idunn logs ' +
+      'SERVICE shows more.',
   }),
   'channel-foreign-listener': userFinal({
     reason: 'The activation socket belongs to another process than the one that was started.',
@@ -185,8 +186,8 @@ export const driversErrors = entries({
     remedy: 'End the process that the message names; an activation belongs to one launch.',
   }),
   'channel-process-gone': systemFinal({
-    reason: 'The process of the activation is gone or cannot be identified.',
-    remedy: 'Run idunn status; Idunn restarts the admitted release.',
+    reason: 'The service’s process is gone or cannot be identified.',
+    remedy: 'Run idunn status; Idunn restarts the live release.',
   }),
   'channel-proof-failed': userFinal({
     reason: 'The program did not prove that it holds the key of its activation.',
@@ -198,6 +199,6 @@ export const driversErrors = entries({
   }),
   'channel-silent': userRetryable({
     reason: 'The program did not answer in time.',
-    remedy: 'Check idunn logs TARGET; Idunn sends the message again.',
+    remedy: 'Check idunn logs SERVICE; Idunn sends the message again.',
   }),
 });

@@ -2,11 +2,11 @@ import { entries, userFinal } from './entry.ts';
 
 export const graphErrors = entries({
   'provider-missing': userFinal({
-    reason: 'No target provides a capability that the service needs.',
+    reason: 'No service provides a capability that this one needs.',
     remedy: 'List it under capabilities in a provider’s binding, or add an [[external_capability]] to the dependent’s.',
   }),
   'provider-ambiguous': userFinal({
-    reason: 'Several targets provide a capability that the service needs.',
+    reason: 'Several services provide a capability that this one needs.',
     remedy: 'Name one as provider in the [[dependency]], or deploy one of them first and only that one.',
   }),
   'provider-incompatible': userFinal({
@@ -22,19 +22,19 @@ export const graphErrors = entries({
     remedy: 'Use the provider that runs, or take its dependents down before you replace it.',
   }),
   'provider-in-use': userFinal({
-    reason: 'An admitted dependent needs what the provider would no longer serve.',
+    reason: 'A live service depends on something that the provider would no longer serve.',
     remedy: 'Keep the schema under compatible, deploy both in one command, or take the dependent down first.',
   }),
   'dependency-cycle': userFinal({
-    reason: 'Targets wait for each other.',
+    reason: 'Services wait for each other.',
     remedy: 'Make one dependency of the cycle optional, or remove one entry of [ordering].',
   }),
   'dependency-not-ready': userFinal({
-    reason: 'A provider was not Ready in time.',
-    remedy: 'Run idunn graph to see what blocks it, and deploy again once it is Ready.',
+    reason: 'A service that this one depends on was not healthy in time.',
+    remedy: 'Run idunn graph to see what blocks it, and deploy again once it is healthy.',
   }),
   'target-conflict': userFinal({
-    reason: 'Two targets must not run side by side.',
+    reason: 'Two services must not run side by side.',
     remedy: 'Take one of them down, or remove the entry from conflicts.',
   }),
 });

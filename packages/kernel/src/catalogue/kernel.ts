@@ -7,7 +7,7 @@ export const kernelErrors = entries({
   }),
   'key-missing': userFinal({
     reason: 'A key file or its public record is missing.',
-    remedy: 'Restore the file from its backup; idunn key create makes the signer of a target that has none.',
+    remedy: 'Restore the file from its backup; idunn key create makes the signer of a service that has none.',
   }),
   'key-malformed': userFinal({
     reason: 'A key file or its public record does not have the form of a key.',
@@ -27,7 +27,7 @@ export const kernelErrors = entries({
   }),
   'key-expired': userFinal({
     reason: 'A key was used after it expired.',
-    remedy: 'Run idunn key rotate for the signer of a target, or make a new key; idunn key list shows the keys.',
+    remedy: 'Run idunn key rotate for the signer of a service, or make a new key; idunn key list shows the keys.',
   }),
   'key-retired': userFinal({
     reason: 'A retired key was used for something new.',
@@ -44,7 +44,7 @@ export const kernelErrors = entries({
   }),
   'envelope-not-signed': userFinal({
     reason: 'A signed message lacks a valid signature of a key that had to sign it.',
-    remedy: 'Run idunn inspect on the target and compare the keys that it names with those of the sender.',
+    remedy: 'Run idunn inspect on the service and compare the keys that it names with those of the sender.',
   }),
   'envelope-wrong-schema': systemFinal({
     reason: 'A signed message has an unexpected kind or version.',
@@ -60,7 +60,7 @@ export const kernelErrors = entries({
   }),
   'envelope-wrong-subject': userFinal({
     reason: 'A signed message has an unexpected subject.',
-    remedy: 'Run idunn up on the target with a new commit, so that its program speaks for its own activation.',
+    remedy: 'Run idunn up on the service with a new commit, so that its program speaks for its own activation.',
   }),
   'store-locked': userRetryable({
     reason: 'Another process holds the record store.',

@@ -14,19 +14,19 @@ export const lifeErrors = entries({
     remedy: 'Commit the fix and deploy that. idunn release admit BUILD takes the revocation back.',
   }),
   'release-in-use': userFinal({
-    reason: 'A target serves the build.',
-    remedy: 'Add --replace to promote another build first, or --stop to take the target down.',
+    reason: 'A service serves the build.',
+    remedy: 'Add --replace to promote another build first, or --stop to take the service down.',
   }),
   'release-unknown': userFinal({
     reason: 'This fleet has no such build, or the digits fit several.',
     remedy: 'Name a build from idunn release list.',
   }),
   'release-not-replaced': userFinal({
-    reason: 'A target has no other build that can take over, so the build is not revoked.',
+    reason: 'A service has no other build that can take over, so the build is not revoked.',
     remedy: 'Deploy a corrected build and revoke again, or revoke now with --stop.',
   }),
   'release-still-running': systemRetryable({
-    reason: 'The build is not yet seen to be gone from every target.',
-    remedy: 'Idunn goes on by itself. idunn release show BUILD says what each target waits on.',
+    reason: 'The build is not yet seen to be gone from every service.',
+    remedy: 'Idunn goes on by itself. idunn release show BUILD says what each service waits on.',
   }),
 });

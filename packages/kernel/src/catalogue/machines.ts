@@ -20,31 +20,31 @@ export const machinesErrors = entries({
   }),
   'machine-attached': userFinal({
     reason: 'The machine’s agent answers, so the machine is not destroyed.',
-    remedy: 'Take its targets down with idunn down, then remove the machine without --destroyed.',
+    remedy: 'Take its services down with idunn down, then remove the machine without --destroyed.',
   }),
   'route-on-machine': userFinal({
-    reason: 'A target has a route, and its machine runs Windows, where the agent has no router.',
+    reason: 'A service has a route, and its machine runs Windows, where the agent has no router.',
     remedy:
       'Take [route] out of the binding and routed out of the recipe. Name where the program listens in [endpoint].',
   }),
   'not-on-machine': userFinal({
-    reason: 'The command works only for targets on the daemon’s own machine.',
+    reason: 'The command works only for services on the daemon’s own machine.',
     remedy: 'See in docs/reference/combinations.md what works through an agent.',
   }),
   'agent-silent': systemRetryable({
-    reason: 'The agent of the target’s machine, or the API server of its cluster, does not answer.',
+    reason: 'The agent of the service’s machine, or the API server of its cluster, does not answer.',
     remedy: 'Look at that machine’s network and its agent. For a cluster, run idunn doctor.',
   }),
   'machine-not-joined': userFinal({
-    reason: 'The target’s machine was invited, and no agent has joined.',
+    reason: 'The service’s machine was invited, and no agent has joined.',
     remedy: 'Join and start the agent there, and run the command again. idunn machine add NAME gives a new code.',
   }),
   'machine-changed': userFinal({
-    reason: 'The binding names another machine than the one that the target is on.',
-    remedy: 'Run idunn down first, and copy the target’s state to the new machine.',
+    reason: 'The binding names another machine than the one that the service is on.',
+    remedy: 'Run idunn down first, and copy the service’s state to the new machine.',
   }),
   'machine-removed': userFinal({
-    reason: 'The target’s machine was removed, so Idunn cannot see or stop what runs there.',
+    reason: 'The service’s machine was removed, so Idunn cannot see or stop what runs there.',
     remedy:
       'Add the machine again, or put its [cluster] table back. If nothing runs there, run idunn machine remove with --destroyed.',
   }),

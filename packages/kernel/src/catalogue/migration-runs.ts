@@ -10,9 +10,8 @@ export const migrationRunsErrors = entries({
     remedy: 'Move what is named out of the store, and deploy again.',
   }),
   'migration-not-sealed': systemFinal({
-    reason: 'The program of a migration, or its interpreter, is not the file that was sealed.',
-    remedy:
-      'Deploy again, which seals the interpreter as it is now. If a file of the release has changed, find out why.',
+    reason: 'The program of a migration, or its interpreter, has changed since the build.',
+    remedy: 'Deploy again to use the interpreter as it is now. If a file of the release has changed, find out why.',
   }),
   'migration-grant-void': systemFinal({
     reason: 'A migration may run once, after its backup, and only while the lease names nobody.',

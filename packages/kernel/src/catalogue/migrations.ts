@@ -14,7 +14,7 @@ export const migrationsErrors = entries({
     remedy: 'Deploy the change in steps, as the message says.',
   }),
   'migration-failed': userFinal({
-    reason: 'The migration failed or was interrupted after the fence.',
+    reason: 'The migration failed or was interrupted after the old version had stopped writing.',
     remedy: 'Fix the migration, commit it, and run idunn up again.',
   }),
   'migration-unfinished': userFinal({

@@ -2,7 +2,7 @@ import { entries, userFinal } from './entry.ts';
 
 export const newServiceErrors = entries({
   'target-name-taken': userFinal({
-    reason: 'The fleet has a target, a binding file or a state directory of this name.',
+    reason: 'The fleet has a service, a binding file or a state directory of this name.',
     remedy: 'Choose another name.',
   }),
   'service-program-missing': userFinal({

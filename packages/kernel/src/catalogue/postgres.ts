@@ -2,19 +2,19 @@ import { entries, systemRetryable, userFinal } from './entry.ts';
 
 export const postgresErrors = entries({
   'postgres-not-used': userFinal({
-    reason: 'The target has no PostgreSQL store.',
+    reason: 'The service has no PostgreSQL store.',
     remedy: 'Run idunn init --postgres in its repository, which shows the lines that the recipe and the binding need.',
   }),
   'postgres-not-set-up': userFinal({
     reason: 'The setup found no server to use, or could not create Idunn’s role there.',
     remedy:
-      'Install and start PostgreSQL on the target’s machine, or store a hosted server’s URL with idunn secret set.',
+      'Install and start PostgreSQL on the service’s machine, or store a hosted server’s URL with idunn secret set.',
   }),
   'postgres-unfit': userFinal({
     reason: 'Idunn cannot manage a database with this PostgreSQL URL.',
     remedy:
-      'Store the URL of a primary server of version 14 or newer with idunn secret set. Its role needs CREATEROLE and ' +
-      'CREATEDB. For a server on this machine, idunn postgres setup TARGET does that.',
+      'Store the URL of a primary server of version 14 or newer with idunn secret set. Its role needs CREATEROLE ' +
+      'and CREATEDB. For a server on this machine, idunn postgres setup SERVICE does that.',
   }),
   'postgres-login-unfit': userFinal({
     reason: 'A new role cannot log in as itself at the address that the program would use.',
@@ -27,7 +27,7 @@ export const postgresErrors = entries({
     remedy: 'Install the PostgreSQL package that the message names.',
   }),
   'postgres-writers-differ': systemRetryable({
-    reason: 'The processes that can write to the database are not the ones that Idunn has admitted.',
+    reason: 'The processes that can write to the database are not the ones that Idunn has started and allowed.',
     remedy: 'Idunn locks out those that do not serve. If one that serves cannot log in, run idunn restart.',
   }),
   'postgres-copy-failed': userFinal({
@@ -40,7 +40,7 @@ export const postgresErrors = entries({
   }),
   'postgres-empty': userFinal({
     reason: 'The service has served without a PostgreSQL store, and would now start on an empty database.',
-    remedy: 'Bring its data with idunn restore, or start empty with idunn up TARGET --new-state.',
+    remedy: 'Bring its data with idunn restore, or start empty with idunn up SERVICE --new-state.',
   }),
   'postgres-unavailable': systemRetryable({
     reason: 'The PostgreSQL server cannot be reached, or a statement failed there.',

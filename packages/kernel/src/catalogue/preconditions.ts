@@ -6,8 +6,8 @@ export const preconditionsErrors = entries({
     remedy: 'Look again with idunn status --json, or release show for a build, and decide anew.',
   }),
   'tenant-differs': userFinal({
-    reason: 'The target, or the package, belongs to another tenant.',
-    remedy: 'Use a target and a package of the same tenant, or have the operator correct tenant in the binding.',
+    reason: 'The service, or the package, belongs to another tenant.',
+    remedy: 'Use a service and a package of the same tenant, or have the operator correct tenant in the binding.',
   }),
   'operator-only': userFinal({
     reason: 'A tenant’s socket does not allow the request.',

@@ -25,7 +25,7 @@ export const readinessErrors = entries({
   }),
   'observer-busy': systemRetryable({
     reason: 'Too many requests wait for the observer.',
-    remedy: 'Wait until idunn status shows fewer transactions under way, and try again.',
+    remedy: 'Wait until idunn status shows fewer deployments under way, and try again.',
   }),
   'observer-refused': systemFinal({
     reason: 'The observer refused a request of the authority.',
@@ -45,7 +45,7 @@ export const readinessErrors = entries({
   }),
   'anchor-missing': userFinal({
     reason: 'The observer has no trust anchor for the signer that an Expected names.',
-    remedy: 'Run idunn key create on the target to enrol its signer, and run idunn up again.',
+    remedy: 'Run idunn key create on the service to enrol its signer, and run idunn up again.',
   }),
   'anchor-malformed': userFinal({
     reason: 'A trust anchor names a key under an id that is not its own.',
@@ -65,14 +65,14 @@ export const readinessErrors = entries({
   }),
   'expected-too-many': userRetryable({
     reason: 'The observer has reached its limit of incarnations.',
-    remedy: 'Move some of the targets to a fleet of their own, which has an observer of its own.',
+    remedy: 'Move some of the services to a fleet of their own, which has an observer of its own.',
   }),
   'activation-not-current': systemFinal({
     reason: 'The activation to demote is not the current one.',
-    remedy: 'Run idunn inspect on the target to see the activation that is current.',
+    remedy: 'Run idunn inspect on the service to see the activation that is current.',
   }),
   'activation-past': systemFinal({
     reason: 'An activation that was demoted can never be current again.',
-    remedy: 'Run idunn up on the target with a new commit, so that a new activation is created.',
+    remedy: 'Run idunn up on the service with a new commit, so that a new activation is created.',
   }),
 });

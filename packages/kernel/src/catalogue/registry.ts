@@ -19,7 +19,7 @@ export const registryErrors = entries({
   }),
   'package-unknown': userFinal({
     reason: 'The registry has no such repository, tag, digest or blob.',
-    remedy: 'Check the name, or push the package: idunn release push TARGET REPOSITORY:TAG.',
+    remedy: 'Check the name, or push the package: idunn release push SERVICE REPOSITORY:TAG.',
   }),
   'registry-unreachable': systemRetryable({
     reason: 'A registry did not answer, or broke off again and again.',

@@ -47,7 +47,7 @@ export const remoteErrors = entries({
     remedy: 'Add --host ssh://USER@SERVER, or set IDUNN_HOST. The server needs Idunn too, and idunn setup.',
   }),
   'access-denied': userFinal({
-    reason: 'A restricted key asked for something other than a deployment of its target.',
+    reason: 'A restricted key asked for something other than a deployment of its service.',
     remedy: 'Use a key that is not restricted. On the server, idunn access list shows what each key may deploy.',
   }),
   'access-key-invalid': userFinal({
@@ -56,7 +56,7 @@ export const remoteErrors = entries({
   }),
   'access-key-exists': userFinal({
     reason: 'The authorized_keys file has this key, or a restricted key of this name, already.',
-    remedy: 'Give each pipeline and target a new key and a name of its own, or run idunn access remove NAME first.',
+    remedy: 'Give each pipeline and service a new key and a name of its own, or run idunn access remove NAME first.',
   }),
   'access-key-unknown': userFinal({
     reason: 'The authorized_keys file has no restricted key of this name.',

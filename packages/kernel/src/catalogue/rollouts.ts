@@ -2,27 +2,28 @@ import { entries, userFinal, userRetryable } from './entry.ts';
 
 export const rolloutsErrors = entries({
   'no-rollout': userFinal({
-    reason: 'The target has no rollout in its stages.',
+    reason: 'The service has no rollout in its stages.',
     remedy: 'Run idunn status to see what is at work; idunn up begins a rollout if the policy has stages.',
   }),
   'rollback-during-rollout': userFinal({
-    reason: 'A rollout is under way, so the incumbent still serves and there is nothing to roll back.',
-    remedy: 'Run idunn rollout abort TARGET to give all traffic back to the incumbent.',
+    reason: 'A rollout is under way, so the old version still serves and there is nothing to roll back.',
+    remedy: 'Run idunn rollout abort SERVICE to give all traffic back to the old version.',
   }),
   'rollout-aborted': userFinal({
     reason: 'Idunn aborted a rollout, in one of its stages or in its handover.',
-    remedy: 'Read why in idunn rollout status TARGET. The incident closes when the next command for the target begins.',
+    remedy:
+      'Read why in idunn rollout status SERVICE. The incident closes when the next command for the service begins.',
   }),
   'rollout-broken': userFinal({
-    reason: 'The candidate broke a rule of its policy, and Idunn gave all traffic back to the incumbent.',
-    remedy: 'Read both sides’ counts in idunn rollout status TARGET. Fix the build, and run idunn up again.',
+    reason: 'The new version broke a rule of its policy, and Idunn gave all traffic back to the old version.',
+    remedy: 'Read both sides’ counts in idunn rollout status SERVICE. Fix the build, and run idunn up again.',
   }),
   'rollout-cannot-steer': userFinal({
     reason: 'The state of the rollout does not allow this command.',
-    remedy: 'Run idunn rollout status TARGET to see its state, and the commands that apply.',
+    remedy: 'Run idunn rollout status SERVICE to see its state, and the commands that apply.',
   }),
   'rollout-stalled': userRetryable({
     reason: 'A rollout cannot reach a verdict, and waits for an operator.',
-    remedy: 'Read why in idunn rollout status TARGET. Then run idunn rollout resume, advance --all or abort.',
+    remedy: 'Read why in idunn rollout status SERVICE. Then run idunn rollout resume, advance --all or abort.',
   }),
 });

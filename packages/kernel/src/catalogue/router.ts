@@ -26,7 +26,8 @@ export const routerErrors = entries({
   'router-state-unreadable': systemFinal({
     reason: 'The router cannot read its state file, and refuses to start without it.',
     remedy:
-      'Restore the router state file from a backup; or move it and its journal away, start again, and run idunn up for each target.',
+      'Restore the router state file from a backup; or move it and its journal away, start again, and run idunn up ' +
+      'for each service.',
   }),
   'router-state-not-written': systemRetryable({
     reason: 'The router could not write its state file; it keeps serving its previous routes.',
@@ -54,14 +55,14 @@ export const routerErrors = entries({
   }),
   'router-limit-reached': systemRetryable({
     reason: 'The router has reached its limit of routes, connections or observations.',
-    remedy: 'Move some of the targets to a fleet of their own, which has a router of its own.',
+    remedy: 'Move some of the services to a fleet of their own, which has a router of its own.',
   }),
   'route-unknown': systemFinal({
     reason: 'The router has no such route.',
-    remedy: 'Run idunn up for the target that owns the route.',
+    remedy: 'Run idunn up for the service that owns the route.',
   }),
   'route-owned-by-another-target': userFinal({
-    reason: 'The route name belongs to another target of the fleet.',
+    reason: 'The route name belongs to another service of the fleet.',
     remedy: 'Give the route a name of its own in the binding.',
   }),
   'route-listener-unavailable': userRetryable({
@@ -155,7 +156,7 @@ export const routerErrors = entries({
   }),
   'route-without-member': systemRetryable({
     reason: 'The route has no member that could answer.',
-    remedy: 'Run idunn status; idunn up brings the target up.',
+    remedy: 'Run idunn status; idunn up brings the service up.',
   }),
   'backend-unreachable': systemRetryable({
     reason: 'The router could not connect to the route’s member; the request was not sent.',

@@ -3,7 +3,7 @@ import { entries, userFinal, userRetryable } from './entry.ts';
 export const secretsErrors = entries({
   'secret-not-set': userRetryable({
     reason: 'No value is stored for a secret.',
-    remedy: 'Store it with idunn secret set TARGET NAME. idunn secret list TARGET shows what is missing.',
+    remedy: 'Store it with idunn secret set SERVICE NAME. idunn secret list SERVICE shows what is missing.',
   }),
   'secret-not-text': userRetryable({
     reason: 'A secret is bound to a variable, but its value is not UTF-8 text or holds a NUL character.',
@@ -23,8 +23,8 @@ export const secretsErrors = entries({
     remedy: 'Choose another name, or add --replace and give the Git server the new public half.',
   }),
   'secret-in-use': userRetryable({
-    reason: 'The admitted release needs the secret for its next start.',
-    remedy: 'Take the secret out of the recipe and the binding, run idunn up TARGET, and remove it then.',
+    reason: 'The live release needs the secret for its next start.',
+    remedy: 'Take the secret out of the recipe and the binding, run idunn up SERVICE, and remove it then.',
   }),
   'secret-not-stored': userFinal({
     reason: 'The binding takes the secret from a file or a command, so a stored value would not be used.',
@@ -35,7 +35,7 @@ export const secretsErrors = entries({
     remedy: 'Give a value on standard input, or a file with one NAME=VALUE on each line.',
   }),
   'secrets-too-many': userFinal({
-    reason: 'A target would have more than 256 stored secrets.',
-    remedy: 'Remove those that idunn secret list TARGET shows as unbound.',
+    reason: 'A service would have more than 256 stored secrets.',
+    remedy: 'Remove those that idunn secret list SERVICE shows as unbound.',
   }),
 });

@@ -19,7 +19,7 @@ export const settingsErrors = entries({
   }),
   'route-feature-unsupported': userFinal({
     reason: 'Maintenance and the access log need an HTTP route that Idunn’s own router carries.',
-    remedy: 'Use the means of the proxy that carries the route. idunn down stops any target.',
+    remedy: 'Use the means of the proxy that carries the route. idunn down stops any service.',
   }),
   'route-settings-not-written': systemRetryable({
     reason: 'The settings of a route could not be saved, and nothing was changed.',
@@ -30,7 +30,7 @@ export const settingsErrors = entries({
     remedy: 'Put 502.html, 503.html, 504.html or maintenance.html there, each of at most 256 KiB.',
   }),
   'deployment-under-way': userRetryable({
-    reason: 'Another command is at work on the target, so it is not settled which commit serves.',
+    reason: 'Another command is at work on the service, so it is not settled which commit serves.',
     remedy: 'Run the command again when that has ended, or add --no-restart to only save the change.',
   }),
 });

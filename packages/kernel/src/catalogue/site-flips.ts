@@ -3,7 +3,7 @@ import { entries, systemFinal, systemRetryable, userFinal } from './entry.ts';
 export const siteFlipErrors = entries({
   'target-kind-changed': userFinal({
     reason: 'A target cannot change between a service and a static release while it is up.',
-    remedy: 'Run idunn down for the target, then idunn up.',
+    remedy: 'Run idunn down for the service, then idunn up.',
   }),
   'site-unsupported': systemFinal({
     reason: 'The machine has no driver for static releases.',
@@ -11,7 +11,7 @@ export const siteFlipErrors = entries({
   }),
   'site-moved': userFinal({
     reason: 'The release has another link, release root or route than the one that is served.',
-    remedy: 'Run idunn down for the target, then idunn up.',
+    remedy: 'Run idunn down for the service, then idunn up.',
   }),
   'site-link-unexpected': userFinal({
     reason: 'The current link of a static release does not name the release that Idunn flipped to last.',

@@ -2,7 +2,7 @@ import { entries, userFinal } from './entry.ts';
 
 export const sitePlansErrors = entries({
   'not-a-service': userFinal({
-    reason: 'The command needs a process or its state, and the target is a static release.',
+    reason: 'The command needs a process or its state, and the service is a static release.',
     remedy: 'Use idunn up, rollback, down or remove for a static release.',
   }),
   'site-places-overlap': userFinal({

@@ -7,7 +7,7 @@ export const siteServerErrors = entries({
       'Check that the disk has room, and that the daemon’s user may write in release_root and beside current_link.',
   }),
   'site-directory-altered': userFinal({
-    reason: 'A release directory of a site is missing, or differs from what was sealed.',
+    reason: 'A release directory of a site is missing, or has changed since the build.',
     remedy: 'Deploy the commit again with idunn up. Never edit files under release_root.',
   }),
   'site-carry-unusable': userFinal({

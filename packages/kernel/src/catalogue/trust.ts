@@ -38,11 +38,11 @@ export const trustErrors = entries({
     remedy: 'Put Sigstore’s trusted_root.json at the path in trust.trusted_root.',
   }),
   'policy-unreadable': userFinal({
-    reason: 'The target’s policy cannot be read, or has a fault. Idunn deploys nothing under it, and stops nothing.',
-    remedy: 'Fix the file; idunn plan TARGET shows its faults.',
+    reason: 'The service’s policy cannot be read, or has a fault. Idunn deploys nothing under it, and stops nothing.',
+    remedy: 'Fix the file; idunn plan SERVICE shows its faults.',
   }),
   'trust-lapsed': userFinal({
-    reason: 'The build that a target serves no longer passes its policy.',
+    reason: 'The build that a service serves no longer passes its policy.',
     remedy: 'Deploy a build that passes, or fix the policy.',
   }),
   'trust-unjudged': systemFinal({

@@ -7,7 +7,7 @@ export const windowsErrors = entries({
   }),
   'windows-unable': userFinal({
     reason: 'The plan needs something that Idunn can do only on Linux.',
-    remedy: 'Take what the message names out of the recipe or the binding, or run the target on Linux.',
+    remedy: 'Take what the message names out of the recipe or the binding, or run the service on Linux.',
   }),
   'unfit-for-windows': userFinal({
     reason: 'The source or package holds a symbolic link, or a name that Windows does not allow or cannot tell apart.',

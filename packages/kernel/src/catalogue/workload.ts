@@ -11,11 +11,11 @@ export const workloadErrors = entries({
   }),
   'workload-launch-invalid': systemFinal({
     reason: 'The activation directory of a program is incomplete, damaged, unsigned or meant for another launch.',
-    remedy: 'Run `idunn up TARGET` again, to create a fresh activation directory.',
+    remedy: 'Run `idunn up SERVICE` again, to create a fresh activation directory.',
   }),
   'workload-credential-exposed': systemFinal({
     reason: 'A credential in an activation directory is readable by other users.',
-    remedy: 'Run `idunn up TARGET` for a fresh activation, and find out who changed the file’s permissions.',
+    remedy: 'Run `idunn up SERVICE` for a fresh activation, and find out who changed the file’s permissions.',
   }),
   'workload-already-running': systemFinal({
     reason: 'Another process of the same activation listens on its channel.',
@@ -35,15 +35,15 @@ export const workloadErrors = entries({
   }),
   'workload-no-endpoint': userFinal({
     reason: 'A program asked to listen, and its launch has no endpoint.',
-    remedy: "Ask for an endpoint in the recipe's launch contract, then run `idunn up TARGET`.",
+    remedy: "Ask for an endpoint in the recipe's launch contract, then run `idunn up SERVICE`.",
   }),
   'workload-secret-unknown': userFinal({
     reason: 'A program asked for a secret that its launch does not give it.',
-    remedy: 'Name the secret in the recipe and in the binding, then run `idunn up TARGET`.',
+    remedy: 'Name the secret in the recipe and in the binding, then run `idunn up SERVICE`.',
   }),
   'workload-store-unknown': userFinal({
     reason: 'A program asked for a store that its state contract does not name as that kind.',
-    remedy: "Declare the store in the recipe's state contract, then run `idunn up TARGET`.",
+    remedy: "Declare the store in the recipe's state contract, then run `idunn up SERVICE`.",
   }),
   'workload-store-not-a-plain-file': userFinal({
     reason: 'A store is missing, is not a regular file, or has more than one link.',
@@ -55,11 +55,11 @@ export const workloadErrors = entries({
   }),
   'workload-store-replaced': userFinal({
     reason: 'The open database is not the file at the path of the store.',
-    remedy: 'Replace a store only while no program has it open, then run `idunn up TARGET`.',
+    remedy: 'Replace a store only while no program has it open, then run `idunn up SERVICE`.',
   }),
   'workload-store-uri': userFinal({
     reason: 'A store was named by a SQLite URI or a relative path.',
-    remedy: "Name the store by its absolute path in the binding's state root, not by a SQLite URI.",
+    remedy: "Name the store by its absolute path in the binding's data directory, not by a SQLite URI.",
   }),
   'workload-store-not-wal': userFinal({
     reason: 'A store is not in WAL mode.',
@@ -71,7 +71,7 @@ export const workloadErrors = entries({
   }),
   'workload-store-without-lease': systemRetryable({
     reason: 'A store carries no lease row.',
-    remedy: 'Let Idunn prepare the store: run `idunn up TARGET` again.',
+    remedy: 'Let Idunn prepare the store: run `idunn up SERVICE` again.',
   }),
   'workload-store-managed': userFinal({
     reason: 'A development process was pointed at a database that Idunn manages.',

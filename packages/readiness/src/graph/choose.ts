@@ -42,7 +42,7 @@ export class Chooser {
       const why = `which ${this.#rival(target, need, taken)} uses too, and the dependency is private`;
       return refused(refusal('provider-taken', `${start} → ${taken}, ${why}.`));
     }
-    if (nodes.length === 0) return refused(refusal('provider-missing', `${start}, which no target provides.`));
+    if (nodes.length === 0) return refused(refusal('provider-missing', `${start}, which no service provides.`));
     const lacks = nodes.map((node) => `${node.target}, which ${shortfall(node, need)}`).join('; or ');
     const running = nodes.find((node) => this.#admitted.get(node.target) === node)?.target;
     const remedy = `If a newer commit of ${running} serves it, run idunn up ${running} ${target}.`;

@@ -85,7 +85,7 @@ test('a refusal names the whole path', () => {
   const path = 'web → needs api/2 → api → needs db/3';
   const needing = (...names: string[]) => source('api', ['api/2'], [needs('db/3', names)]);
   for (const [sources, admitted, expected] of [
-    [[needing()], [], `provider-missing: ${path}, which no target provides.`],
+    [[needing()], [], `provider-missing: ${path}, which no service provides.`],
     [[api, source('db', ['db/2'])], [], `provider-incompatible: ${path} → db, which serves only db/2.`],
     [[api, db], [source('db', ['db/2'])], `provider-incompatible: ${path} → db, which serves only db/2.`],
     [[needing('db', 'b'), db, source('b', ['db/3'])], [], `provider-ambiguous: ${path} → db or b.`],

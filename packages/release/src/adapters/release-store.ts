@@ -189,7 +189,7 @@ const ADVICE =
 /** The daemon may have crashed after moving files and before recording that, so every later check reports them too. */
 async function movedEarlier(batches: string): Promise<string | null> {
   const names = (await readdir(batches).catch(absentAsNull)) ?? [];
-  return names.length === 0 ? null : `Files that were added to the sealed release are still in ${batches}. ${ADVICE}`;
+  return names.length === 0 ? null : `Files that were added to the release are still in ${batches}. ${ADVICE}`;
 }
 
 async function verifyRelease(root: string, release: Digest, digests: DigestMemo): Promise<Outcome<SealedRelease>> {

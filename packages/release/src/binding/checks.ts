@@ -73,7 +73,7 @@ function checkRollout(document: Document, { rollout }: Sections<BindingShape>): 
   const stops = rollout.strategy === 'stop-then-start';
   if (stops === (rollout.reason !== undefined)) return [];
   const message = stops
-    ? 'rollout.reason is missing: stop-then-start is for targets that cannot overlap, and says why'
+    ? 'rollout.reason is missing: stop-then-start is for services that cannot overlap, and says why'
     : 'rollout.reason: only strategy "stop-then-start" has a reason';
   const code = stops ? 'missing-field' : 'invalid-value';
   return [faultAt(document, ['rollout', 'reason'], code, message, document.place(['rollout', 'strategy']))];
@@ -224,6 +224,6 @@ function checkBackups(document: Document, { state }: Sections<BindingShape>): Co
   const isInside = `${state.backup_root}/`.startsWith(`${state.root}/`);
   return [
     ...idle.map((field) => not(field, 'it is for scheduled backups, and there is no backup_schedule')),
-    ...(isInside ? [not('backup_root', 'it lies in the state root, and would be lost with it')] : []),
+    ...(isInside ? [not('backup_root', 'it lies in the data directory, and would be lost with it')] : []),
   ];
 }

@@ -1,11 +1,11 @@
 import { FEATURES, type Feature } from './features.ts';
 import type { TargetPlace } from './places.ts';
 
-const OWN_MACHINE = 'Run the target on the daemon’s own machine.';
+const OWN_MACHINE = 'Run the service on the daemon’s own machine.';
 const ROUTER = 'Use driver = "router" in [route] of the binding.';
 const OWN_PAGES = 'Take service.error_pages out of the recipe, or use the built-in router.';
-const NO_REGION = 'Take [region] out of the binding, so that the target stays on one machine.';
-const LINUX = 'Run the target on a machine with Linux.';
+const NO_REGION = 'Take [region] out of the binding, so that the service stays on one machine.';
+const LINUX = 'Run the service on a machine with Linux.';
 const MIGRATE_AT_START = 'Let the program migrate its state when it starts.';
 const START_SCRIPT = 'Run the command in the start script, before the server.';
 const INGRESS = 'Take it out of [route], and configure it in the cluster’s ingress.';

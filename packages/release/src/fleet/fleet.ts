@@ -98,7 +98,9 @@ export function assembleFleet(
     targets.forEach((target, index) => {
       if (declared.has(target)) return;
       const path = inTable ? ['profiles', name, 'targets', index] : ['profiles', name, index];
-      faults.push(faultAt(document, path, 'undefined-reference', `no binding of the fleet has the target "${target}"`));
+      faults.push(
+        faultAt(document, path, 'undefined-reference', `no binding of the fleet has the service "${target}"`),
+      );
     });
   }
   const { id, ports, daemon, notify, source, acme, region, ladder } = fleet;
@@ -176,7 +178,7 @@ export function bindTogether(bindings: readonly BindingDocument[]): {
   };
   for (const binding of bindings) {
     const { target, node } = binding.binding;
-    if (!claim(binding, ['target'], `target ${target}`, `target "${target}" is bound twice`)) continue;
+    if (!claim(binding, ['target'], `target ${target}`, `service "${target}" is bound twice`)) continue;
     const name = routeName(binding);
     const named =
       name === null ||

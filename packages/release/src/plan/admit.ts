@@ -22,8 +22,9 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
   const { recipe } = asked;
   const { binding } = bound;
   const faults: ConfigFault[] = [];
-  const not = (path: Path, grant: Path, message: string, code: ConfigFault['code'] = 'not-admitted'): void => {
-    faults.push(faultAt(asked.document, path, code, message, bound.document.place(grant)));
+  const not: Not = (path, grant, message, code = 'not-admitted', remedy) => {
+    const fault = faultAt(asked.document, path, code, message, bound.document.place(grant));
+    faults.push(remedy === undefined ? fault : { ...fault, remedy });
   };
 
   if (recipe.target !== binding.target) {
@@ -37,13 +38,13 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
   for (const [name, profile] of Object.entries(recipe.runner)) {
     const grant = own(binding.runner, name);
     if (grant === undefined) {
-      not(['runner', name], ['runner'], `the binding admits no runner profile "${name}"`);
+      not(['runner', name], ['runner'], `the binding has no runner profile "${name}"`);
       continue;
     }
     profile.programs.forEach((program, index) => {
       if (own(grant.allowed_programs, program) !== undefined) return;
       const where = ['runner', name, 'allowed_programs'];
-      not(['runner', name, 'programs', index], where, `runner.${name}.allowed_programs does not admit "${program}"`);
+      not(['runner', name, 'programs', index], where, `runner.${name}.allowed_programs does not list "${program}"`);
     });
     if (profile.network !== undefined && grant.network !== profile.network) {
       const where = ['runner', name, 'network'];
@@ -58,7 +59,7 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
   }
   recipe.capability.forEach(({ name }, index) => {
     if (binding.capabilities.includes(name)) return;
-    const message = `the binding does not admit the capability "${name}": list it under capabilities`;
+    const message = `the binding does not allow the capability "${name}": list it under capabilities`;
     not(['capability', index, 'name'], ['capabilities'], message);
   });
   checkService(asked, bound, not);
@@ -97,14 +98,14 @@ function checkDrivers({ recipe, document }: RecipeDocument, bound: BindingDocume
   return faults;
 }
 
-type Not = (path: Path, grant: Path, message: string, code?: ConfigFault['code']) => void;
+type Not = (path: Path, grant: Path, message: string, code?: ConfigFault['code'], remedy?: string) => void;
 
 function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, not: Not): void {
   const { service } = recipe;
   if (service === undefined) return;
   const admitted = (name: string | undefined, at: Path): void => {
     if (name === undefined || own(binding.interpreter, name) !== undefined) return;
-    not([...at, 'interpreter'], ['interpreter'], `the binding admits no interpreter "${name}"`);
+    not([...at, 'interpreter'], ['interpreter'], `the binding has no interpreter "${name}"`);
   };
   for (const { at, interpreter, becomes } of programsAsked(recipe)) {
     admitted(interpreter, at);
@@ -124,7 +125,8 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
     const value = own(binding.environment, name);
     const path = ['service', 'required_environment', index];
     if (value === undefined) {
-      not(path, ['environment'], `[environment] of the binding gives no value to ${name}`);
+      const remedy = `Run idunn env set ${binding.target} ${name}=VALUE --no-restart, and deploy again.`;
+      not(path, ['environment'], `[environment] of the binding gives no value to ${name}`, 'not-admitted', remedy);
       return;
     }
     for (const slot of slotsOfVariable(value)) {

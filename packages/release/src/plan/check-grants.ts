@@ -13,7 +13,7 @@ export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument
       ([name, path]) => [`Idunn's ${name === 'fleet' ? '' : 'own '}${name} directory`, path] as const,
     ),
     ...[...fleet.bindings.values()].flatMap(({ binding: { target, state } }) =>
-      state === undefined ? [] : [[`the state root of target "${target}"`, state.root] as const],
+      state === undefined ? [] : [[`the data directory of service "${target}"`, state.root] as const],
     ),
   ];
   const check = (at: Path, source: string, isRefused: (overlap: string) => boolean): ConfigFault[] => {

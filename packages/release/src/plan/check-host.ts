@@ -121,7 +121,7 @@ function whyExchangeable(path: string, { untrusted }: HostFacts): string | null 
 export function checkSigner({ binding, document }: BindingDocument, { signer }: HostFacts): ConfigFault[] {
   if (signer.kind !== 'seen') {
     const why = signer.kind === 'unknown' ? `: ${signer.because}` : '';
-    return [faultAt(document, ['target'], 'signer-missing', `target "${binding.target}" has no enrolled signer${why}`)];
+    return [faultAt(document, ['target'], 'signer-missing', `service "${binding.target}" has no signing key${why}`)];
   }
   if (binding.signer === undefined || binding.signer.public_key === signer.value.publicKey) return [];
   const message = 'signer.public_key: it is not the public half of the key pair that this machine holds';
@@ -153,7 +153,7 @@ export function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocum
     const theirs = other.binding.state.root;
     const found = overlap(own.value, host.directories[theirs]);
     if (found === null) continue;
-    const message = `state.root ${root} ${found} the state root ${theirs} of target "${other.binding.target}"`;
+    const message = `state.root ${root} ${found} the data directory ${theirs} of service "${other.binding.target}"`;
     faults.push(
       faultAt(document, ['state', 'root'], 'state-roots-overlap', message, other.document.place(['state', 'root'])),
     );

@@ -27,7 +27,7 @@ export function checkSitePlaces(fleet: Fleet, { binding, document }: BindingDocu
     }
     const faults = against.flatMap(({ place: theirs, other }) => {
       const found = overlap(own.value, lineageOf(theirs, host));
-      const whose = other === null ? '' : ` of target "${other.binding.target}"`;
+      const whose = other === null ? '' : ` of service "${other.binding.target}"`;
       const message = `${name} ${found} ${fieldName(theirs.field)} ${theirs.path}${whose}`;
       const related = (other?.document ?? document).place(theirs.field);
       return found === null ? [] : faultAt(document, place.field, 'site-places-overlap', message, related);

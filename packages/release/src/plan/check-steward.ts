@@ -40,7 +40,7 @@ export function checkSteward(
 function others(fleet: Fleet, target: string): readonly (readonly [string, string])[] {
   const own = Object.entries(fleet.directories).map(([name, path]) => [`Idunn’s ${name} directory`, path] as const);
   const bound = [...fleet.bindings.values()].flatMap(({ binding }) => [
-    ...(binding.state === undefined ? [] : [[`the state root of ${binding.target}`, binding.state.root] as const]),
+    ...(binding.state === undefined ? [] : [[`the data directory of ${binding.target}`, binding.state.root] as const]),
     ...(binding.steward === undefined || binding.target === target
       ? []
       : [[`the steward’s directory of ${binding.target}`, dirname(binding.steward.store)] as const]),

@@ -14,8 +14,8 @@ export function whyNotAdmitted(
   const barred = brought.find(({ url }) => !admitsPrebuilt(prebuilt, url));
   if (barred === undefined) return null;
   const what = barred.url === null ? 'an uploaded artifact' : `an artifact from ${barred.url}`;
-  const ways = prebuilt === undefined ? 'it has no [prebuilt]' : `it admits only ${waysOf(prebuilt)}`;
-  return refusal('prebuilt-not-admitted', `The binding of ${target} does not admit ${what}: ${ways}.`);
+  const ways = prebuilt === undefined ? 'it has no [prebuilt]' : `it allows only ${waysOf(prebuilt)}`;
+  return refusal('prebuilt-not-admitted', `The binding of ${target} does not allow ${what}: ${ways}.`);
 }
 
 const waysOf = ({ upload, urls }: PrebuiltTable): string =>

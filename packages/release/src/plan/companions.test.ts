@@ -45,7 +45,7 @@ test('the binding says what an end restarts, and the plan shows a name that no p
 
 test('I1, I11: without control groups, or with an interpreter that is not admitted, planning refuses', () => {
   assert.equal(refusalOf(compiled(WORKER, '', { endsProvable: false })).code, 'join-needs-control-group');
-  assert.match(faultLines(compiled(WORKER.replace('"node"', '"perl"'))).join(), /admits no interpreter "perl"/);
+  assert.match(faultLines(compiled(WORKER.replace('"node"', '"perl"'))).join(), /has no interpreter "perl"/);
 });
 
 test('every fault of a [[process]] is named', () => {

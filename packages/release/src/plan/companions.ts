@@ -21,6 +21,6 @@ export function checkCompanions(
   });
   const at = further[0]?.at;
   if (endsProvable || at === undefined) return sealed;
-  const message = `${headerOf(at)} needs control groups, and Idunn cannot make any on the target’s machine`;
+  const message = `${headerOf(at)} needs control groups, and Idunn cannot make any on the service’s machine`;
   return [...sealed, faultAt(document, at, 'join-needs-control-group', message)];
 }

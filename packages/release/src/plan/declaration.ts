@@ -26,7 +26,7 @@ export function checkRelations({ recipe, document }: RecipeDocument, bound: Bind
       if (kind === 'external')
         not(at, ['external_capability'], `the binding has no [[external_capability]] "${capability}"`);
       else if (!binding.uses?.includes(capability)) {
-        not(at, ['uses'], `the binding does not admit the dependency: add uses = ["${capability}"] to it`);
+        not(at, ['uses'], `the binding does not allow the dependency: add uses = ["${capability}"] to it`);
       }
     } else if (provider !== undefined) {
       not([...at, 'provider'], ['external_capability'], `the binding takes "${capability}" from outside the fleet`);
@@ -43,7 +43,7 @@ export function checkRelations({ recipe, document }: RecipeDocument, bound: Bind
   ] as const;
   for (const [at, names] of lists) {
     names.forEach((name, index) => {
-      if (name === recipe.target) not([...at, index], ['target'], `"${name}" is this target itself`, 'invalid-value');
+      if (name === recipe.target) not([...at, index], ['target'], `"${name}" is this service itself`, 'invalid-value');
       else if (!binding.peers?.includes(name)) {
         not([...at, index], ['peers'], `the binding does not let the recipe name it: add peers = ["${name}"] to it`);
       }

@@ -95,7 +95,7 @@ test('I1, I2: no two targets have one user, whatever its names', () => {
   const other = change(theirs, '[endpoint]', '[workload]\nuser = "almanac"\n\n[endpoint]');
   const same = { ...accounts, almanac: seen({ uid: 902, gid: 803 }) };
   assert.deepEqual(messages(compile(withUsers, { accounts: same }, other)), [
-    'workload.alternate_user: user 902 is that of target "almanac"',
+    'workload.alternate_user: user 902 is that of service "almanac"',
   ]);
   assert.ok(compile(withUsers, {}, other).ok);
 });

@@ -38,7 +38,7 @@ export function checkIdentity(fleet: Fleet, bound: BindingDocument, host: HostFa
     );
   }
   if (host.uid !== 0) {
-    const why = `Idunn is not root on the target’s machine (${binding.node})`;
+    const why = `Idunn is not root on the service’s machine (${binding.node})`;
     return fault(['workload', 'user'], `workload.user: only root starts programs as ${user}, and ${why}`);
   }
   return [
@@ -76,7 +76,7 @@ function checkUser(
     for (const taken of usersOf(theirs)) {
       const evidence = host.accounts?.[taken];
       if (evidence?.kind !== 'seen' || evidence.value.uid !== uid) continue;
-      return fault(`user ${uid} is that of target "${theirs.target}"`);
+      return fault(`user ${uid} is that of service "${theirs.target}"`);
     }
   }
   return [];
@@ -114,7 +114,7 @@ function unresolved(
   evidence: Evidence<unknown> | undefined,
 ): string {
   if (evidence?.kind === 'unknown') return `the ${what} ${name} could not be looked up: ${evidence.because}`;
-  return `the target’s machine (${node}) has no ${what} ${name}`;
+  return `the service’s machine (${node}) has no ${what} ${name}`;
 }
 
 /** Resolves the ids of an admitted binding's users. Returns `null` if the program runs as the daemon's own user. */

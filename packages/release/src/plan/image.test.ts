@@ -85,8 +85,8 @@ test('I1: a mount must exist and cannot write a state past its lease; a device i
   const mounted = (source: string, writable: boolean) =>
     compiled(RECIPE, `${CONTAINER}mount = [{ source = "${source}", destination = "/a", writable = ${writable} }]`);
   assert.match(faultLines(mounted('/missing', false)).join(), /\/missing does not exist/);
-  assert.match(faultLines(mounted('/srv/ghostlight/data', true)).join(), /is inside the state root/);
-  assert.match(faultLines(mounted('/', true)).join(), /holds the state root/);
+  assert.match(faultLines(mounted('/srv/ghostlight/data', true)).join(), /is inside the data directory/);
+  assert.match(faultLines(mounted('/', true)).join(), /holds the data directory/);
   assert.ok(mounted('/srv/ghostlight/data', false).ok);
   assert.match(faultLines(compiled(RECIPE, `${CONTAINER}devices = ["/dev/sda"]`)).join(), /not a character device/);
 });

@@ -37,7 +37,7 @@ test('a job is planned with its defaults, and a plan without one has no trace of
 
 test('I1, I11: without control groups, or with an interpreter that is not admitted, a job is refused', () => {
   assert.match(refusalOf(compiled(JOB, { endsProvable: false })).reason, /\[\[job\]\] needs control groups/);
-  assert.match(faultLines(compiled(JOB.replace('"node"', '"perl"'))).join(), /admits no interpreter "perl"/);
+  assert.match(faultLines(compiled(JOB.replace('"node"', '"perl"'))).join(), /has no interpreter "perl"/);
 });
 
 test('every fault of a [[job]] is named', () => {

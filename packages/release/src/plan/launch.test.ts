@@ -127,7 +127,7 @@ test('words for an interpreter need one, and what a script turns into is admitte
   const ruby = planOf('path = "run"\n[service.becomes]\npath = "a.rb"\ninterpreter = "ruby"');
   assert.deepEqual(
     faultsOf(refusalOf(ruby)).map(({ message }) => message),
-    ['the binding admits no interpreter "ruby"'],
+    ['the binding has no interpreter "ruby"'],
   );
 });
 

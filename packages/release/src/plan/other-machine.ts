@@ -31,7 +31,7 @@ export const IN_BINDING: readonly Use[] = [
   ['dockerfile', { at: ['runner', '*', 'kind'], when: is('dockerfile'), feature: 'builds of a Dockerfile' }],
   ['replicas', { at: ['replicas'], when: isNot(1), feature: 'replicas' }],
   ['region', { at: ['region'], feature: 'services of a region' }],
-  ['tenant', { at: ['tenant'], feature: 'targets of a tenant' }],
+  ['tenant', { at: ['tenant'], feature: 'services of a tenant' }],
   ['steward', { at: ['steward'], feature: 'stewards' }],
   ['prebuilt', { at: ['prebuilt'], feature: 'prebuilt artifacts' }],
   ['push', { at: ['source', 'push'], when: isNot(false), feature: 'pushed commits' }],
@@ -95,7 +95,7 @@ export function checkBindingForAgent(
   const noRoute = route === undefined ? null : refusedCell('route', places);
   const faults = [
     ...refusedUses(document, noRoute === null ? [...IN_BINDING, ...IN_ROUTE] : IN_BINDING, node, places),
-    ...cellFaults(noRoute, document, ['route'], 'route-on-machine', `a target on ${node} can have no [route]`),
+    ...cellFaults(noRoute, document, ['route'], 'route-on-machine', `a service on ${node} can have no [route]`),
   ];
   // The defaults are in the daemon's own directory of releases.
   const { release_root: root, current_link: link } = binding.workload;

@@ -60,11 +60,11 @@ test('I11: each request that the binding does not admit is a fault that names bo
   const top = 'binding.toml: schema = "idunn.binding/v1"';
   assert.deepEqual(faults(compile({ binding: bare })), [
     'not-admitted recipe.toml: [runner.build] <> binding.toml: [runner.other]',
-    '  the binding admits no runner profile "build"',
+    '  the binding has no runner profile "build"',
     'not-admitted recipe.toml: name = "ghostlight.world" <> binding.toml: capabilities = []',
-    '  the binding does not admit the capability "ghostlight.world": list it under capabilities',
+    '  the binding does not allow the capability "ghostlight.world": list it under capabilities',
     `not-admitted recipe.toml: interpreter = "node" <> ${top}`,
-    `  the binding admits no interpreter "node"`,
+    `  the binding has no interpreter "node"`,
     `not-admitted recipe.toml: required_environment = ["LOG_L <> ${top}`,
     `  [environment] of the binding gives no value to LOG_LEVEL`,
     `not-admitted recipe.toml: args = ["--port", { slot = "en <> ${top}`,
@@ -82,13 +82,18 @@ test('I11: each request that the binding does not admit is a fault that names bo
   ]);
 });
 
+test('a variable without a value is refused with the command that sets it', () => {
+  const { remedy } = refusalOf(compile({ recipe: recipeText.replace('"LOG_LEVEL"', '"API_URL"') }));
+  assert.match(remedy, /^Run idunn env set ghostlight API_URL=VALUE --no-restart/);
+});
+
 test('I11: a program or build variable that the admitted profile does not grant', () => {
   const asked = recipeText
     .replace('programs = ["node"]', 'programs = ["node", "npm"]')
     .replace('"BUILD_MODE"', '"TOKEN"');
   assert.deepEqual(faults(compile({ recipe: asked })), [
     'not-admitted recipe.toml: programs = ["node", "npm"] <> binding.toml: allowed_programs = { node = "/',
-    '  runner.build.allowed_programs does not admit "npm"',
+    '  runner.build.allowed_programs does not list "npm"',
     'not-admitted recipe.toml: environment = ["TOKEN"] <> binding.toml: environment = { BUILD_MODE = "',
     '  runner.build.environment gives no value to TOKEN',
   ]);
@@ -102,8 +107,8 @@ test('I11: names of the object prototype are admitted by nobody', () => {
   assert.deepEqual(
     faultsOf(refusalOf(compile({ recipe: asked }))).map(({ message }) => message),
     [
-      'runner.build.allowed_programs does not admit "valueOf"',
-      'the binding admits no interpreter "toString"',
+      'runner.build.allowed_programs does not list "valueOf"',
+      'the binding has no interpreter "toString"',
       '[environment] of the binding gives no value to hasOwnProperty',
     ],
   );
@@ -157,7 +162,7 @@ for (const [how, own, other] of [
     const directories = { ...hostFacts().directories, '/srv/ghostlight': seen(own), '/srv/almanac': seen(other) };
     assert.deepEqual(faults(compile({ others: [almanac], host: { directories } })), [
       `state-roots-overlap binding.toml: root = "/srv/ghostlight" <> binding.toml: root = "/srv/almanac"`,
-      `  state.root /srv/ghostlight ${how} the state root /srv/almanac of target "almanac"`,
+      `  state.root /srv/ghostlight ${how} the data directory /srv/almanac of service "almanac"`,
     ]);
   });
 }
@@ -239,7 +244,7 @@ test('what the machine contradicts is a fault at the line of the binding', () =>
       'host-program-missing interpreter.node.path: /usr/bin/node does not exist',
       'host-program-missing runner.build.allowed_programs.node: /usr/bin/node is not an executable file',
       'secret-unusable secret.api-key.file: /etc/idunn/secrets/ghostlight-api-key can be read by others',
-      'signer-missing target: target "ghostlight" has no enrolled signer',
+      'signer-missing target: service "ghostlight" has no signing key',
     ],
   );
 });
@@ -300,7 +305,7 @@ test('I11: a mount may not lie in what the authority keeps or in a state, and ha
   assert.deepEqual(refused(['/opt/tools', '/var/a', '/']), [inside("Idunn's own state directory /var/a")]);
   assert.deepEqual(refused(['/fleet/bindings', '/fleet', '/']), [inside("Idunn's fleet directory /fleet")]);
   assert.deepEqual(refused(['/srv/ghostlight', '/']), [
-    '  /opt/tools is the same directory as the state root of target "ghostlight" /srv/ghostlight',
+    '  /opt/tools is the same directory as the data directory of service "ghostlight" /srv/ghostlight',
   ]);
   // What holds one of them is admitted: the runner covers it.
   assert.ok(compile({ binding: sandboxed, host: { mounts: { '/opt/tools': seen(['/']) } } }).ok);

@@ -31,7 +31,7 @@ export function withReplicas({ binding: { replicas }, document }: BindingDocumen
 export function whyNotReplicated(plan: Plan, count: number): string | null {
   const { state, launch, rollout } = plan;
   if (count === 1) return null;
-  if (count > REPLICA_LIMIT) return `a target has at most ${REPLICA_LIMIT} replicas`;
+  if (count > REPLICA_LIMIT) return `a service has at most ${REPLICA_LIMIT} replicas`;
   if (state !== null && state.fence !== 'sessions-ended') {
     return `it has ${state.postgres ? 'files beside its database' : '[state]'}, which only one process may write`;
   }

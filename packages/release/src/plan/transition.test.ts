@@ -53,7 +53,7 @@ test('I11: a migration gets nothing that the binding or the machine does not gra
   const faults = (...given: Parameters<typeof compiled>): string => faultLines(compiled(...given)).join();
   assert.match(faults('\n[[migration]]\n'), /needs transition = "migrate"/);
   assert.match(faults('\n[[migration]]\nreversible = false\n', PERMIT), /needs irreversible_cut = "permit"/);
-  assert.match(faults(step(1, 2, PROGRAM.replace('node', 'perl')), PERMIT), /admits no interpreter "perl"/);
+  assert.match(faults(step(1, 2, PROGRAM.replace('node', 'perl')), PERMIT), /has no interpreter "perl"/);
   assert.match(faults(step(1, 2, PROGRAM), PERMIT, { endsProvable: false }), /\[\[migration\]\] needs control groups/);
   assert.match(faults(step(1, 2, PROGRAM), PERMIT, { uid: 0 }), /never runs as root/);
 });
@@ -75,7 +75,7 @@ test('a state needs no schema name', () => {
 test('I11: a release command needs its grant, a user, control groups and a sandbox', () => {
   const faults = (...given: Parameters<typeof compiled>): string => faultLines(compiled(...given)).join();
   assert.match(faults(COMMAND), /\[release_command\] needs transition = "migrate"/);
-  assert.match(faults(COMMAND.replace('node', 'perl'), PERMIT), /admits no interpreter "perl"/);
+  assert.match(faults(COMMAND.replace('node', 'perl'), PERMIT), /has no interpreter "perl"/);
   assert.match(faults(COMMAND, PERMIT, { uid: 0 }), /a release command never runs as root/);
   assert.match(faults(COMMAND, PERMIT, { endsProvable: false }), / \[release_command\] needs control groups/);
   const unconfined = { reason: 'Bubblewrap is not installed.', remedy: 'Install it.' };

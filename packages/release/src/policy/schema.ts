@@ -12,7 +12,7 @@ const stage = z.strictObject({
   share: z
     .number()
     .gt(0)
-    .lt(100, 'less than 100: the handover after the last stage gives the candidate all traffic')
+    .lt(100, 'less than 100: the handover after the last stage gives the new version all traffic')
     .refine((share) => Math.round(share * 100) / 100 === share, 'at most two decimals'),
   window_ms: z
     .int()

@@ -40,13 +40,13 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1):
   if (hasOneWriter && !readsBeforeGrant(plan)) {
     return not(
       'rollout-one-writer',
-      'it keeps state under a lease, and its candidate answers nothing before the grant',
+      'it keeps state under a lease, and its new version answers nothing before the grant',
     );
   }
   const most = Math.max(replicas, plan.replicas ?? 1);
   if (lacksPort(plan, most) || (incumbent !== null && lacksPort(incumbent, replicas))) {
     const range = most === 1 ? 'a range of two ports' : `fewer than ${2 * most + 1} ports for ${most} replicas`;
-    const why = `with ${range}, its incumbent could not be restarted beside the candidate`;
+    const why = `with ${range}, its old version could not be restarted beside the new version`;
     return not('rollout-unsupported', `${why}; widen its [endpoint], and deploy once without stages`);
   }
   if (incumbent !== null && !isAlike(plan, incumbent)) return ok('none');

@@ -111,7 +111,7 @@ export function sealedProgram(
   const { cwd } = launch;
   const files = artifacts.find(({ id }) => id === cwd?.artifact)?.files ?? [];
   if (cwd !== undefined && !files.some(({ path }) => path.startsWith(`${cwd.path}/`))) {
-    const reason = `The working directory ${cwd.artifact}/${cwd.path} (service.cwd) holds none of the sealed files.`;
+    const reason = `The working directory ${cwd.artifact}/${cwd.path} (service.cwd) holds none of the release’s files.`;
     return refused(refusal('entry-missing', reason));
   }
   const started = programAmong(target, launch.program, artifacts);
@@ -128,7 +128,7 @@ function programAmong(
   const file = regularFile(artifacts.find(({ id }) => id === artifact)?.files ?? [], path);
   const name = path === '' ? artifact : `${artifact}/${path}`;
   if (file === null) {
-    return refused(refusal('entry-missing', `The program ${name} is not a regular file among the sealed artifacts.`));
+    return refused(refusal('entry-missing', `The program ${name} is not a regular file in the release’s artifacts.`));
   }
   if (program.kind === 'interpreter') {
     const sealed = program.origin === 'host' ? program.digest : sealedDigest(artifacts, program.artifact);

@@ -69,11 +69,12 @@ function isProven(
 function otherInterpreter({ launch }: AnyPlan, host: HostFacts): Refusal | null {
   const path = launch === undefined ? undefined : changedInterpreter(launch, host.interpreters);
   if (path === undefined) return null;
-  return refusal('interpreter-changed', `${path} is not the interpreter that the release was sealed with.`);
+  return refusal('interpreter-changed', `${path} is not the interpreter that the release was built with.`);
 }
 
 function otherSigner({ target, signer }: AnyPlan, host: HostFacts): Refusal | null {
   if (host.signer.kind === 'seen' && host.signer.value.keyId === signer.keyId) return null;
-  const why = host.signer.kind === 'unknown' ? `cannot be read: ${host.signer.because}` : 'was replaced since the seal';
+  const why =
+    host.signer.kind === 'unknown' ? `cannot be read: ${host.signer.because}` : 'was replaced since the build';
   return refusal('grant-withdrawn', `The signer of ${target} ${why}.`);
 }

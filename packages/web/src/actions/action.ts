@@ -52,7 +52,7 @@ const STEERING = ['pause', 'resume', 'advance', 'abort'] as const;
 /** The actions on `target` that a remedy names as commands. `transaction` is the target's running transaction. */
 export function actionsIn(remedy: string, target: string, transaction?: string): Action[] {
   const found = [...remedy.matchAll(NAMED)].flatMap(([, verb = '', word = '']): Action[] => {
-    const isOwn = word === target || word === 'TARGET';
+    const isOwn = word === target || word === 'SERVICE' || word === 'TARGET';
     if (verb === 'cancel' && word.startsWith('batch:')) return [{ kind: 'cancel-batch', batch: word }];
     if (verb === 'cancel' || verb === 'expire') {
       const id =

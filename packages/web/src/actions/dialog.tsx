@@ -64,7 +64,7 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
     if (dialog.current === null) return;
     if ('transaction' in value) navigate(`/services/${target}?transaction=${value.transaction}`);
     if ('id' in value && target !== undefined) navigate(`/services/${target}?batch=${value.id}`);
-    if ('asSealed' in value) setNote(`${target} restarts as it was sealed. ${value.asSealed}`);
+    if ('asSealed' in value) setNote(`${target} restarts with the release that it had. ${value.asSealed}`);
     else dialog.current.close();
   }
 

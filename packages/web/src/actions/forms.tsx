@@ -13,14 +13,14 @@ const REPLICAS_LIMIT = 1_000;
 
 const EFFECTS = {
   restart:
-    'Starts a new process of the admitted commit and hands over to it. It takes the binding’s settings and the ' +
-    'secrets as they are now.',
+    'Starts a new process of the live commit and switches to it. It takes the binding’s settings and the secrets ' +
+    'as they are now.',
   down: 'Empties the route, drains and stops every process. The state is kept. It stays down until the next deployment.',
-  cancel: 'Withdraws the transaction, and what serves goes on serving. Once its handover has begun, it is too late.',
+  cancel: 'Cancels the command, and the live version keeps serving. Once the switch has begun, it is too late.',
   expire:
-    'Ends the current phase as if its deadline had passed. After the fence Idunn rolls back. If it cannot, an ' +
-    'operator is required.',
-  'cancel-batch': 'Cancels the targets that have not begun their handover. What is admitted stays admitted.',
+    'Makes the current step time out. If the switch has begun, Idunn rolls back. If it cannot, an operator is ' +
+    'required.',
+  'cancel-batch': 'Cancels the services whose switch has not begun. What is live stays live.',
   freeze: {
     engage: 'Deployments and rollbacks wait before their next irreversible step. Restarts go on.',
     clear: 'Deployments and rollbacks that wait on this freeze go on at once.',

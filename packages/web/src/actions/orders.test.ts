@@ -63,7 +63,7 @@ test('a shell reads the shown command as the words that were meant', () => {
 
 test('a remedy gets a button only for what the dialog does exactly', () => {
   const kinds = (remedy: string) => actionsIn(remedy, 'shop', 'tx-1').map(({ kind, target }) => `${kind} ${target}`);
-  assert.deepEqual(kinds('Run `idunn up TARGET`, idunn up shop or idunn cancel TRANSACTION.'), [
+  assert.deepEqual(kinds('Run `idunn up SERVICE`, idunn up shop or idunn cancel TRANSACTION.'), [
     'up shop',
     'cancel shop',
   ]);

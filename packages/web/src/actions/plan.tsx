@@ -34,7 +34,9 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
           <Digest value={source.commit} length={12} /> <span className="muted">from {source.origin}</span>
         </dd>
         <dt>Build</dt>
-        <dd>{isRollback ? 'None: the release is sealed.' : steps.map(({ id }) => id).join(', ') || 'No steps.'}</dd>
+        <dd>
+          {isRollback ? 'None: the release is already built.' : steps.map(({ id }) => id).join(', ') || 'No steps.'}
+        </dd>
         {providers.length > 0 && <dt>First</dt>}
         {providers.map((one) => (
           <dd key={one.target}>
@@ -74,7 +76,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
 
 function stagesOf({ shareOf, stages, pass }: NonNullable<PlannedPolicy['rollout']>): string {
   if (shareOf === null) return 'Skipped: nothing serves that could be compared with.';
-  if (shareOf === 'none') return 'The candidate gets no share, and waits for an operator.';
+  if (shareOf === 'none') return 'The new version gets no share, and waits for an operator.';
   const shares = stages.map(({ share, windowMs }) => `${share} % for ${durationText(windowMs)}`).join(', ');
   return `${shares}. ${pass === null || shareOf === 'connections' ? 'An operator' : 'Evidence'} moves it on.`;
 }

@@ -102,7 +102,7 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
       )}
       {needsFiles && (
         <div className="notice warn">
-          This target takes prebuilt artifacts, which only the command can bring.
+          This service takes prebuilt artifacts, which only the command can bring.
           <Command text={`idunn up ${target} ${plan.artifacts.map(({ id }) => `--artifact ${id}=FILE`).join(' ')}`} />
         </div>
       )}

@@ -10,7 +10,7 @@ const EFFECTS = {
   pause: 'The share stays, and nothing moves forward. A broken rule still aborts the rollout.',
   resume: 'The stage goes on with a new window.',
   advance: 'Moves on without evidence, and the record names you. After the last stage the handover begins.',
-  abort: 'All traffic goes back to the incumbent. The candidate finishes its open requests and ends.',
+  abort: 'All traffic goes back to the old version. The new version finishes its open requests and ends.',
 };
 const WITHOUT_SHARE = 'This rollout has no share, so it skips every stage. The handover begins, with any migration.';
 

@@ -23,7 +23,7 @@ export const isLate = (batch: BatchRecord, now: Moment): boolean => leftMs(batch
 export function whyLate({ id, schedule }: BatchRecord): Refusal {
   const { dueMs = 0, latenessMs = 0 } = schedule ?? {};
   const [due, latest] = [dueMs, dueMs + latenessMs].map((ms) => new Date(ms).toISOString());
-  const remedy = `Deploy the target with idunn up, or close the incident with idunn cancel ${id}.`;
+  const remedy = `Deploy the service with idunn up, or close the incident with idunn cancel ${id}.`;
   return refusal('schedule-missed', `It was due at ${due}, and its handover had not begun by ${latest}.`, { remedy });
 }
 

@@ -121,7 +121,7 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   const isScript = state.phase === 'candidate-started' && plan.launch.becomes !== undefined;
   const unseen = isScript
     ? 'The start script did not reach its exec within deadlines.start_ms and deadlines.warming_ms together.'
-    : 'The candidate was not seen to run in time.';
+    : 'The new version did not start in time.';
   if (state.phase !== 'activation-observed') return late(e, steps, unseen);
   return neverWarmed(e, state.subject, id);
 }

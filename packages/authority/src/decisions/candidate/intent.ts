@@ -35,7 +35,7 @@ export function candidateContext(
 
 /** A wait before the fence, where the incumbent is still untouched (I7). */
 export function lookAgain({ e, untilMs }: CandidateContext, what: string, blocker?: Blocker): Wait {
-  const remedy = blocker?.remedy ?? 'idunn doctor; the incumbent keeps serving meanwhile';
+  const remedy = blocker?.remedy ?? 'idunn doctor; the old version keeps serving meanwhile';
   return wait(what, remedy, { untilMs, wakeAtMs: nextLookMs(e), incident: blocker?.incident });
 }
 
@@ -98,7 +98,7 @@ export function* awaitRestart(at: CandidateContext): Steps {
   const { tx, e } = at;
   if (!isRestarting(tx, e, tx.stopsFirst ?? endsFirst(e, at.plan, incumbentsOf(e)))) return;
   const { takenBy, restart, awaitedBy } = e.target;
-  const owner = takenBy === null ? `${restart}, which is being cleared away` : `${takenBy}, which owns the target`;
+  const owner = takenBy === null ? `${restart}, which is being cleared away` : `${takenBy}, which owns the service`;
   if (isRestart(tx) || awaitedBy === tx.id) yield lookAgain(at, owner);
   yield* passFreeze(tx, e, 'warming');
   yield persist(tx.state, { target: { awaitedBy: tx.id } });

@@ -83,7 +83,7 @@ export function* prepareLease(e: DeployEvidence, { plan }: Deployable, untilMs: 
 function* mint({ e, subject, untilMs }: LaunchContext, { id }: Launch): Fallible<LaunchProgress> {
   const [, document] = yield* together([
     prepareLease(e, subject, untilMs),
-    attempt(e, { kind: 'mint', subject, activation: id }, { what: 'the activation and its credential', untilMs }),
+    attempt(e, { kind: 'mint', subject, activation: id }, { what: 'the files and the key for the start', untilMs }),
   ]);
   return { kind: 'advanced', launch: { step: 'minted', id, document } };
 }
@@ -99,7 +99,7 @@ function* start(at: LaunchContext, launch: Extract<Launch, { step: 'minted' }>):
   if (found.kind === 'absent') {
     const effect = { kind: 'start', subject, document: launch.document, ...at.size } as const;
     if (yield* openRole(e, subject, launch.id, untilMs)) {
-      const started = yield* outcomeOf(e, effect, { what: 'the start of the candidate', untilMs });
+      const started = yield* outcomeOf(e, effect, { what: 'the start of the new version', untilMs });
       if (started.ok) return yield fail(exited(launch.id));
       if (started.refusal.code !== 'activation-spent') yield fail(started.refusal);
     }
@@ -118,7 +118,7 @@ function unseen({ e, untilMs }: LaunchContext, why: string): Wait {
   if (why.startsWith('its start script')) {
     return wait('the start script to reach its exec', 'it ends by itself', { untilMs, wakeAtMs });
   }
-  return wait(`the process of the candidate cannot be seen: ${why}`, 'idunn doctor', { untilMs, wakeAtMs });
+  return wait(`the process of the new version cannot be seen: ${why}`, 'idunn doctor', { untilMs, wakeAtMs });
 }
 
 /** A gated start must first be observed as a launcher that waits at its gate. */
@@ -130,7 +130,7 @@ const notAtItsGate = ({ handle, observed }: Pick<ObservedLaunch, 'handle' | 'obs
 /** The activation becomes current only after exactly this process was observed (I4). */
 function* publish({ e, untilMs, alone }: LaunchContext, launch: ObservedLaunch): Fallible<LaunchProgress> {
   const effect = { kind: 'publish-activation', document: launch.document, observed: launch.observed } as const;
-  const what = 'the observer to take the activation as current';
+  const what = 'the observer to accept the new process';
   // A restart does not wait for an unreachable observer. Continuity publishes the activation later.
   yield* alone ? bestEffort(e, effect, what, 1) : attempt(e, effect, { what, untilMs });
   return { kind: 'advanced', launch: { ...launch, step: 'current' } };
@@ -175,7 +175,7 @@ export function neverWarmed(e: DeployEvidence, { plan }: Deployable, id: string)
   }
   return spoke
     ? refusal('candidate-never-warming', 'It spoke, but the observer relayed no `warming` that agrees with Expected.')
-    : refusal('candidate-never-warming', 'It never sent a presence that could be verified.');
+    : refusal('candidate-never-warming', 'It never sent a heartbeat that could be verified.');
 }
 
 /** An attended program has no presence until its probe succeeds, so its wait names the probe. */
@@ -193,4 +193,4 @@ export function* connectEarly(e: DeployEvidence, { handle }: ObservedLaunch, alo
 }
 
 export const exited = (id: string): Refusal =>
-  refusal('candidate-exited', `The process of ${id} ended before it was admitted.`);
+  refusal('candidate-exited', `The process of ${id} exited before it went live.`);

@@ -93,13 +93,18 @@ export function* checkedPlan(
   yield* failOn(whyNotThere(e, plan));
   if (servedSite(e.target) !== null) yield fail(kindChanged(tx.target, 'a static release', 'a service'));
   if (isGated(plan) && !can(e).canGate) {
-    yield fail(refusal('gate-unsupported', `The workload driver cannot hold ${tx.target} back until its grant.`));
+    yield fail(
+      refusal(
+        'gate-unsupported',
+        `The driver in the binding cannot delay the start of ${tx.target} until it has the lease.`,
+      ),
+    );
   }
   if (plan.launch.companions !== undefined && !can(e).runsCompanions) {
-    yield fail(refusal('join-unsupported', `The workload driver cannot run the companions of ${tx.target}.`));
+    yield fail(refusal('join-unsupported', `The driver in the binding cannot run the workers of ${tx.target}.`));
   }
   if (plan.launch.jobs !== undefined && !can(e).runsJobs) {
-    yield fail(refusal('join-unsupported', `The workload driver cannot run the jobs of ${tx.target}.`));
+    yield fail(refusal('join-unsupported', `The driver in the binding cannot run the jobs of ${tx.target}.`));
   }
   if (e.boundTo === undefined) yield* failOn(whyNotBesideReplicas(tx, e, plan));
   const isAdmitted = admitted !== null && !isRevoked(e, admitted.build) && isSamePlan(plan, planOf(e, admitted.plan));
@@ -152,16 +157,16 @@ function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Adm
     // The drain may outlast this phase's deadline, which would leave nothing serving.
     const isHalfOver = untilMs !== null && isPast(e, (tx.clock.startedAt.monotonicMs + untilMs) / 2);
     if (isHalfOver) yield persist(tx.state, { clock: 'restart' });
-    yield wait('the stop of what is admitted', 'it ends by itself', { wakeAtMs: nextLookMs(e) });
+    yield wait('the live version to stop', 'it ends by itself', { wakeAtMs: nextLookMs(e) });
   }
   const status = standsAsAdmitted(e, admitted);
   if (status === 'stands') yield conclude(tx.state, 'unchanged', resultAbout(admitted, null));
   const limitMs = tx.clock.startedAt.monotonicMs + (status === 'unknown' ? UNCHANGED_REPORT_MS : RESTART_SOON_MS);
   const briefly = { untilMs: limitMs, wakeAtMs: e.now.monotonicMs + 50 };
-  const restart = wait('the restart of what is admitted', 'it ends by itself', briefly);
+  const restart = wait('the restart of the live version', 'it ends by itself', briefly);
   if (status === 'fallen' && e.target.restart !== null) yield { ...restart, untilMs };
   if (isPast(e, limitMs)) return;
-  if (status === 'unknown') yield wait('the evidence about what is admitted', 'idunn status', briefly);
+  if (status === 'unknown') yield wait('the status of the live version', 'idunn status', briefly);
   if (isGone(e, admitted.document.activation)) yield restart;
 }
 
@@ -237,7 +242,7 @@ function* passServingFiles(tx: TransactionRecord, e: DeployEvidence, digest: Dig
 function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {
   const plan = planOf(e, state.plan);
   const untilMs = deadlineMs(tx, 'sealed', plan);
-  if (isPast(e, untilMs)) yield fail(outOfTime('The build was not sealed in time.', plan, 'sealMs'));
+  if (isPast(e, untilMs)) yield fail(outOfTime('The build did not finish in time.', plan, 'sealMs'));
   yield* passServingFiles(tx, e, state.plan);
   const what = 'the recipe’s steps and the seal';
   const { release, stepsMs } = yield* attempt(e, { kind: 'seal', plan: state.plan }, { what, untilMs, failFast: true });

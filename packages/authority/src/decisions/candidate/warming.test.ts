@@ -33,7 +33,7 @@ test('what does not need one another is asked for side by side: first what stand
   assert.deepEqual(asked(standing, { freeze: seen(FREEZE) }), ['persist'], 'I8: no claim is written under a freeze');
   const { [`open-channel ${CANDIDATE.id}`]: _, ...half } = standing;
   const still = step({ answers: half, running: [`open-channel ${CANDIDATE.id}`] });
-  assert.ok(still.kind === 'wait' && /the candidate’s lease connection/.test(still.what));
+  assert.ok(still.kind === 'wait' && /the new version’s lease connection/.test(still.what));
 });
 
 test('I10: a candidate that cannot be seen is neither promoted nor given up', () => {

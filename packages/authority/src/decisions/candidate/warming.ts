@@ -100,14 +100,14 @@ function* checkCandidate(at: Warming): Fallible {
   const alone = tx.request.kind === 'continuity';
   const { process } = slotOf(e, launch.id);
   if (process.kind === 'absent') return yield fail(exited(launch.id));
-  if (process.kind === 'unknown') return yield lookAgain(at, `the candidate cannot be seen: ${process.because}`);
+  if (process.kind === 'unknown') return yield lookAgain(at, `the new version cannot be seen: ${process.because}`);
   yield* failOn(otherThanLaunched(e, subject, launch, process.value, back));
   const judged = judgePresence(e, at.plan, launch.id, { granted: null, alone, ...(back ? { brought: launch } : {}) });
   if (judged.kind === 'wrong') yield fail(judged.why);
   if (judged.kind !== 'silent') return;
   // A new engine has no connection yet to a candidate that reported to the previous engine (I6, I9).
   if (alone) yield* connectEarly(e, launch, alone);
-  yield lookAgain(at, 'a fresh presence of the candidate');
+  yield lookAgain(at, 'a fresh heartbeat of the new version');
 }
 
 /** The incumbent that the lease row names, unless it is gone or does not implement the lease protocol. */
@@ -126,12 +126,12 @@ function* stageRoute({ e, subject, plan, launch, untilMs }: Warming): Fallible {
 
 function* connectCandidate({ e, plan, launch: { handle }, untilMs }: Warming): Fallible {
   if (plan.state === null) return;
-  yield* attempt(e, { kind: 'open-channel', handle }, { what: 'the candidate’s lease connection', untilMs });
+  yield* attempt(e, { kind: 'open-channel', handle }, { what: 'the new version’s lease connection', untilMs });
 }
 
 function* connectHolder(e: DeployEvidence, holder: Replica | null): Steps {
   if (holder === null) return;
-  yield* bestEffort(e, { kind: 'open-channel', handle: holder.handle }, 'the incumbent’s lease connection', 3);
+  yield* bestEffort(e, { kind: 'open-channel', handle: holder.handle }, 'the old version’s lease connection', 3);
 }
 
 const askedToEcho = ({ subject, launch }: Warming, holder: Replica | null) => ({

@@ -57,7 +57,7 @@ export function judgePresence(
   if (words.some(({ state }) => state === 'failed')) {
     // A pod may fail for lack of room or of its image, which no change of the program mends.
     const more = own?.instance === undefined ? {} : { remedy: 'Fix what the cluster reports, and run idunn up again.' };
-    return { kind: 'wrong', why: refusal('candidate-failed', own?.detail || 'Its presence says failed.', more) };
+    return { kind: 'wrong', why: refusal('candidate-failed', own?.detail || 'It reports that it has failed.', more) };
   }
   // After the grant, a presence on the lease connection counts immediately. Before the grant, only the observer's
   // report counts (I4).

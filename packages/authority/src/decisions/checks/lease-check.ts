@@ -120,7 +120,7 @@ export function untakeable(tx: TransactionRecord, e: DeployEvidence, plan: Plan)
   const { draining, takenBy } = e.target;
   const limit = tx.stopsFirst || endsFirst(e, plan, incumbentsOf(e)) ? 1 : DRAINING_LIMIT;
   if (draining.length >= limit) return `${draining.length} earlier processes that are still leaving`;
-  return takenBy !== null && takenBy !== tx.id ? `${takenBy}, which owns the target` : null;
+  return takenBy !== null && takenBy !== tx.id ? `${takenBy}, which owns the service` : null;
 }
 
 /**

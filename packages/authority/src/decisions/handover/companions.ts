@@ -52,7 +52,7 @@ function* settle(h: HandoverContext, { name, settleMs }: Companion): Fallible {
   const remedy = `idunn logs ${h.tx.target} --process ${name} shows what it does`;
   const run = yield* attempt(e, effect, { what, remedy, untilMs });
   if (run.state === 'ended') {
-    const reason = `Process ${name} ${run.how} before the build was admitted.`;
+    const reason = `Process ${name} ${run.how} before the new version went live.`;
     return yield fail(refusal('process-exited', reason, { detail: { process: name } }));
   }
   if (run.state === 'starting') yield repeat(e, effect, { what, remedy, untilMs });

@@ -63,7 +63,7 @@ export function* passGate(h: HandoverContext): Fallible {
   const back = h.handover.direction === 'back';
   yield* failOn(otherBinary({ plan, release, back }, launch.handle, observed));
   const publication = { kind: 'publish-activation', document: launch.document, observed } as const;
-  const what = 'the observer to accept the running activation';
+  const what = 'the observer to accept the running process';
   // A rollback needs no observer. If the observer is unreachable, continuity publishes the activation later.
   yield* back ? bestEffort(e, publication, what, 1) : retryForever(e, publication, waitingFor(h, what));
   yield amend(h, { successor: { subject, launch: { ...launch, observed } } });

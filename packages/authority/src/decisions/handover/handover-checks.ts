@@ -29,7 +29,7 @@ export function* checkLeaseRow(h: HandoverContext): Steps {
   if (left?.gone === true && move !== null) yield amend(h, { move: { ...move, from: left.position } });
   const incident = e.rows.kind === 'seen' ? 'lease-row-unexpected' : 'lease-row-unreadable';
   const how = left === null ? '' : ', which goes on once its process was ended and is seen gone';
-  const place = postgresState(h.plan) === null ? (h.plan.state?.root ?? 'the state root') : 'PostgreSQL';
+  const place = postgresState(h.plan) === null ? (h.plan.state?.root ?? 'the data directory') : 'PostgreSQL';
   const remedy =
     `Idunn's records may be older than the database. Run idunn up ${h.tx.target}, which keeps the data as it is. ` +
     'If that activation still runs, first stop it with idunn takeover.';
@@ -90,24 +90,27 @@ function lateness(h: HandoverContext, where: HandoverProgress): Refusal {
   const { word } = slotOf(h.e, h.handover.successor.launch.id);
   const speaks = word.kind === 'seen' && word.value.present !== null;
   if (handoverStandsAlone(h.e, h.handover) && h.handover.successor.launch.step === 'current' && !speaks) {
-    return refusal('candidate-never-warming', 'The replacement process never sent a presence.');
+    return refusal('candidate-never-warming', 'The replacement process never sent a heartbeat.');
   }
   if (where.at !== 'granted') {
     const remedy =
       'Run the command again. If it is late again, run idunn doctor, and look for what locks its database.';
-    return refusal('fence-not-proven', 'The incumbent was not fenced by the deadline.', { remedy });
+    return refusal('fence-not-proven', 'The old version did not stop writing by the deadline.', { remedy });
   }
   const { reached } = h.e.marks;
   if (reached['ready-observed'] === undefined) {
     if (h.plan.state !== null) {
-      return refusal('candidate-never-active', `It held epoch ${where.epoch ?? 'none'} and was never active under it.`);
+      return refusal(
+        'candidate-never-active',
+        `It had the lease (epoch ${where.epoch ?? 'none'}) and never became active.`,
+      );
     }
     if (word.kind === 'seen' && word.value.present?.state === 'warming') {
       return refusal('candidate-never-active', 'It keeps no state, was let in, and never said that it is active.');
     }
   }
   if (reached['route-published'] === undefined) {
-    return refusal('candidate-never-ready', 'No Ready receipt for this activation and epoch arrived.');
+    return refusal('candidate-never-ready', 'The observer did not confirm that the new version is healthy.');
   }
   const process = unsettled(h);
   if (process !== null) {

@@ -113,7 +113,7 @@ export function* recover(h: HandoverContext, why: Refusal): Steps<Decision> {
   if (h.kind === 'restart' || (isHopeless && !h.persistent)) return yield* abandon(h, why, true);
   const { launch } = handover.successor;
   yield* endProcess(e, launch, h.plan, { wholeTree: endsFirst });
-  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the ended activation to be removed', 1);
+  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the ended process’s runtime files to be removed', 1);
   return relaunch(h);
 }
 

@@ -53,7 +53,7 @@ export function changeLife(
   }
   const stuck = serving.filter(({ replacement }) => replacement === null);
   if (stuck.length === 0) return ok({ ...withState(record, 'retired', command, now), replacing: { operation } });
-  return refused(refusal('release-not-replaced', `No other build of ${named(stuck)} is retained and admitted.`));
+  return refused(refusal('release-not-replaced', `No other build of ${named(stuck)} is kept and allowed to run.`));
 }
 
 /** Maximum number of targets that a message names. The rest are only counted. */
@@ -71,8 +71,8 @@ function inUse(serving: readonly ReleaseUse[]) {
   const replace =
     stuck.length === 0
       ? `--replace first promotes ${next}, without an outage.`
-      : `--replace cannot help: no other build of ${named(stuck)} is retained and admitted.`;
-  const remedy = `${replace} --stop revokes now; the route answers 503 until another build is admitted.`;
+      : `--replace cannot help: no other build of ${named(stuck)} is kept and allowed to run.`;
+  const remedy = `${replace} --stop revokes now; the route answers 503 until another build is live.`;
   const reason = `${named(serving)} ${only === undefined ? 'serve' : 'serves'} this build. Nothing was changed.`;
   return refusal('release-in-use', reason, { remedy });
 }

@@ -88,7 +88,10 @@ export const withRefusal = (cut: OpenCut, { code, reason, remedy }: Refusal): Op
 
 function describeData({ whole, from, to, backup }: OpenCut, state: StateContract | null): string {
   const how = whole ? `has the schema ${to}` : `may be half migrated from ${from} to ${to}`;
-  return `The state${state === null ? '' : ` in ${state.root}`} ${how}; ${backup} holds it as it was at the fence.`;
+  return (
+    `The state${state === null ? '' : ` in ${state.root}`} ${how}; ${backup} holds it as it was when the old ` +
+    'version stopped.'
+  );
 }
 
 export const shellWord = (word: string): string =>

@@ -29,8 +29,8 @@ export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): 
   const [incumbent] = handover.predecessors;
   const fits = incumbent !== undefined && migration.kind === 'migrate' && fitsCut(cut, planOf(e, incumbent.plan));
   if (fits && survives) return 'return';
-  const lost = mayHaveServed ? 'A restore would drop what the candidate has written since. ' : '';
-  const stuck = givenUp(why, cut, plan, `${lost}The candidate is started again and again.`);
+  const lost = mayHaveServed ? 'A restore would drop what the new version has written since. ' : '';
+  const stuck = givenUp(why, cut, plan, `${lost}The new version is started again and again.`);
   const result = { outcome: 'operator-required', ...resultAbout(handover.successor.subject, stuck) } as const;
   return persist({ ...state, stuck }, { result, cut: withRefusal(cut, stuck) });
 }

@@ -77,7 +77,7 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
     const fenceMs =
       tx.clock.startedAt.monotonicMs + plan.deadlines.handoverMs + 2 * plan.deadlines.stopMs + podsEndMs(h);
     const fencing = { ...h, untilMs: fenceMs };
-    const late = refusal('fence-not-proven', 'The incumbent was not fenced by the deadline.');
+    const late = refusal('fence-not-proven', 'The old version did not stop writing by the deadline.');
     if (isPast(e, fenceMs)) yield fail(overdue(late, plan, 'handoverMs'));
     if (progress.at === 'unreadable') yield awaitRows(fencing, progress.detail);
     yield* stopCompanions(fencing);

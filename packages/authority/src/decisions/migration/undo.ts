@@ -39,7 +39,8 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
   }
   yield* markPartial(h, migration);
   if (!migration.reversible) return yield* halt(h, migration, why, 'The migration is irreversible, so nothing serves.');
-  if (migration.served) return yield* halt(h, migration, why, 'The candidate may have worked, so nothing is restored.');
+  if (migration.served)
+    return yield* halt(h, migration, why, 'The new version may have worked, so nothing is restored.');
   const restoreEpoch = Math.max(e.target.highestEpoch, handover.move?.to.epoch ?? 0) + 1;
   return persist(state, { migration: { ...migration, restoreEpoch }, target: { highestEpoch: restoreEpoch } });
 }

@@ -75,7 +75,11 @@ function* revokeLease(e: DeployEvidence): Steps {
 function* retireReplicas(e: DeployEvidence): Steps {
   for (const { incarnation, document } of incumbentsOf(e)) {
     yield* bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to withdraw Expected');
-    yield* bestEffort(e, { kind: 'retire', activation: document.activation }, 'the activation directory to be removed');
+    yield* bestEffort(
+      e,
+      { kind: 'retire', activation: document.activation },
+      'the process’s runtime files to be removed',
+    );
   }
   yield* bestEffort(e, { kind: 'retire-spare' }, 'the spare activation to be removed');
 }

@@ -27,7 +27,7 @@ export function* beginRemoval(tx: TransactionRecord, e: DeployEvidence): Fallibl
   // The command that removes a further replica has already read the freeze, or is a `down`, which no freeze blocks.
   if (isFurther(tx.target)) return taking;
   const plan = (lastServed(e.target) ?? flipsOf(e.target)[0])?.plan ?? null;
-  const freeze = yield* attempt(e, { kind: 'read-freeze', plan }, { what: 'the freeze on the target', untilMs: null });
+  const freeze = yield* attempt(e, { kind: 'read-freeze', plan }, { what: 'the freeze on the service', untilMs: null });
   if (freeze.kind === 'unknown') yield fail(refusal('removal-frozen', `A freeze cannot be read: ${freeze.because}`));
   if (freeze.kind === 'seen') {
     const reason = `${tx.target} is under ${stopNote('freeze', freeze.value)}.`;
@@ -38,7 +38,7 @@ export function* beginRemoval(tx: TransactionRecord, e: DeployEvidence): Fallibl
 
 const WHAT: Readonly<Record<TargetPart, string>> = {
   route: 'the proxy to remove the route',
-  observer: 'the observer to forget the target',
+  observer: 'the observer to forget the service',
   state: 'the deletion of its state',
   files: 'the deletion of its files',
   records: 'the deletion of its records',

@@ -18,7 +18,7 @@ import { passFreeze } from './freeze.ts';
 /** `idunn restart`: launches the current release again, and then hands over to it like a deployment (I9). */
 export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
   const replica = onDuty(e.target);
-  if (replica === null) return yield fail(refusal('nothing-to-restart', `Nothing of ${tx.target} is admitted.`));
+  if (replica === null) return yield fail(refusal('nothing-to-restart', `${tx.target} has no live release.`));
   yield* passPermit({ tx, e, subject: replica }, 'restart');
   yield* failOn(whyUnfit(e.target, planOf(e, replica.plan), null));
   yield* awaitOtherRestart(tx, e);
@@ -56,8 +56,8 @@ function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): Fallible 
   const untilMs = deadlineMs(tx, 'planned', null);
   if (isPast(e, untilMs)) {
     const remedy = 'idunn incidents shows what it waits on; run idunn restart again when that has ended.';
-    yield fail({ ...refusal('phase-deadline', `${other} is already restarting the target.`), remedy });
+    yield fail({ ...refusal('phase-deadline', `${other} is already restarting the service.`), remedy });
   }
-  const what = `${other}, which restarts the target already`;
+  const what = `${other}, which restarts the service already`;
   yield wait(what, 'idunn incidents, for what that one waits on', { untilMs, wakeAtMs: nextLookMs(e) });
 }

@@ -29,7 +29,7 @@ export function* takeToStop(tx: TransactionRecord, e: DeployEvidence): Steps<Per
   const other = takenBy ?? restart ?? draining[0];
   if (other !== undefined) {
     if (awaitedBy !== tx.id) yield persist(tx.state, { target: { awaitedBy: tx.id } });
-    yield wait(`${other}, which is still at work on the target`, 'it ends by itself', { wakeAtMs: nextLookMs(e) });
+    yield wait(`${other}, which is still at work on the service`, 'it ends by itself', { wakeAtMs: nextLookMs(e) });
   }
   const last = lastServed(e.target);
   const plan = last === null ? {} : { plan: last.plan };
@@ -116,6 +116,10 @@ function* stopUnrecorded(tx: TransactionRecord, e: DeployEvidence): Steps {
   for (const { effect } of Object.values(e.answers)) {
     if (effect.kind !== 'end-process' || effect.handle !== null) continue;
     if (plan !== undefined) yield* lockOutStopped(tx, e, plan, effect.activation);
-    yield* bestEffort(e, { kind: 'retire', activation: effect.activation }, 'the activation directory to be removed');
+    yield* bestEffort(
+      e,
+      { kind: 'retire', activation: effect.activation },
+      'the process’s runtime files to be removed',
+    );
   }
 }

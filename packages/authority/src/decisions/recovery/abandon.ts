@@ -27,7 +27,7 @@ export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): S
   if (h.kind === 'restart') return yield* abortHandover(e, handover.successor, cause);
   if (h.kind === 'return') {
     if (state.stuck?.code !== cause.code) return callOperator(state, subject, cause);
-    return wait(`the incumbent to come back: ${cause.reason}`, cause.remedy, { wakeAtMs: e.now.monotonicMs + 1_000 });
+    return wait(`the old version to come back: ${cause.reason}`, cause.remedy, { wakeAtMs: e.now.monotonicMs + 1_000 });
   }
   if (!fenced) {
     const withdraw = { activation: handover.origin?.activation ?? null, requestId: handover.requestId };
@@ -62,14 +62,14 @@ export function whyBarred(e: DeployEvidence, handover: Handover): string | null 
   const incumbent = handover.predecessors[0];
   const written = planFor(e, handover).state;
   if (incumbent !== undefined && !fitsCut(e.target.cut, planOf(e, incumbent.plan))) {
-    return 'The incumbent cannot open the migrated state: deploy a corrected build, or restore the backup.';
+    return 'The old version cannot open the migrated state: deploy a corrected build, or restore the backup.';
   }
   if (incumbent === undefined || written === null || !mayHaveMoved(progressOf(e, handover), handover.origin))
     return null;
   const accepts = planOf(e, incumbent.plan).state?.accepts ?? [];
   if (accepts.includes(written.schema)) return null;
-  const until = 'until then the candidate is started again and again';
-  return `The incumbent does not accept state schema ${written.schema}: deploy a build that does; ${until}.`;
+  const until = 'until then the new version is started again and again';
+  return `The old version does not accept state schema ${written.schema}: deploy a build that does; ${until}.`;
 }
 
 /** Records the intent to give the lease and the route back. */

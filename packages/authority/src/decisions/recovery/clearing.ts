@@ -38,7 +38,8 @@ export function* clearAborted(tx: TransactionRecord, e: DeployEvidence, state: S
 function* resumeIncumbent(tx: TransactionRecord, e: DeployEvidence, { withdraw, subject }: StateOf<'aborting'>): Steps {
   if (withdraw === null) return;
   const { activation, requestId } = withdraw;
-  if (activation !== null) yield* bestEffort(e, { kind: 'withdraw', activation, requestId }, 'the incumbent to go on');
+  if (activation !== null)
+    yield* bestEffort(e, { kind: 'withdraw', activation, requestId }, 'the old version to go on');
   const route = subject === null || !can(e).holdsRequests ? null : planOf(e, subject.plan).route;
   if (route !== null) yield* bestEffort(e, { kind: 'release-route', route: route.name }, `the router of ${tx.target}`);
 }
@@ -63,7 +64,7 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   // A rollback may bring the same incarnation back while its old process still drains.
   const isBack = replica.incarnation === e.target.admitted?.incarnation || isCandidate(e.target, replica.release);
   if (!isShared && !isBack) yield* withdrawExpected(e, replica);
-  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the activation directory to be removed');
+  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the process’s runtime files to be removed');
   return persist({ ...state, leaving }, { clock: 'restart' });
 }
 
@@ -139,7 +140,7 @@ function handleOf(e: DeployEvidence, launch: Launch): WorkloadHandle | null {
 /** Stops a launch and retires its activation, so that a start still in progress fails (I1). */
 export function* spend(...[e, launch, plan, options]: Parameters<typeof endProcess>): Steps {
   yield* endProcess(e, launch, plan, options);
-  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the ended activation to be removed');
+  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the ended process’s runtime files to be removed');
 }
 
 /** Withdraws what Idunn published about a candidate that is gone. The incumbent's records stay (I7). */
@@ -152,7 +153,7 @@ export function* unpublish(e: DeployEvidence, subject: Deployable, launch: Launc
     const { document, observed } = incumbent;
     yield* bestEffort(e, { kind: 'publish-activation', document, observed }, 'the observer to restore the activation');
   }
-  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the activation directory to be removed');
+  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the process’s runtime files to be removed');
 }
 
 const demote = (e: DeployEvidence, { incarnation }: Deployable, { id }: Launch): Steps<unknown> =>

@@ -52,7 +52,7 @@ export function* withDiagnostics(e: DeployEvidence, launch: Launch, cause: Refus
   const { word } = slotOf(e, launch.id);
   const about = { activation: launch.id, word: word.kind === 'seen' ? word.value : null, ...companionIn(why) };
   const effect = { kind: 'autopsy', ...about } as const;
-  const autopsy = yield* bestEffort(e, effect, 'the last output of the candidate');
+  const autopsy = yield* bestEffort(e, effect, 'the last output of the new version');
   if (autopsy === null) return tell(why, { log: [`It cannot be read: ${whyUnread(e, effect)}`] });
   const { exit, log, presence, reading } = autopsy;
   return tell(why, { ...(exit === null ? {} : { exit }), log, presence, probe: lastProbe(e) ?? reading });

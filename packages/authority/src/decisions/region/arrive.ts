@@ -114,7 +114,7 @@ function whyOver(tx: TransactionRecord, e: DeployEvidence, request: ArriveReques
   }
   if (home.stamp !== request.stamp) return interrupted(`The stamp ${home.stamp}`);
   if (!isPast(e, dueMs(tx, request))) return null;
-  return refusal('arrival-overdue', `${tx.target} was not admitted within ${request.withinMs} ms.`);
+  return refusal('arrival-overdue', `${tx.target} did not go live within ${request.withinMs} ms.`);
 }
 
 const dueMs = ({ intakeAt }: TransactionRecord, { withinMs }: ArriveRequest): number => intakeAt.monotonicMs + withinMs;

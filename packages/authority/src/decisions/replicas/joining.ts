@@ -65,7 +65,7 @@ const protocolOf = ({ route }: Plan): string =>
 /** `idunn scale`: the first replica stays as it is. */
 export function* beginScale(tx: TransactionRecord, e: DeployEvidence, count: number): Fallible<Persist> {
   const { admitted } = e.target;
-  if (admitted === null) return yield fail(refusal('nothing-to-scale', `Nothing of ${tx.target} is admitted.`));
+  if (admitted === null) return yield fail(refusal('nothing-to-scale', `${tx.target} has no live release.`));
   const why = whyNotReplicated(planOf(e, admitted.plan), count);
   if (why !== null) yield fail(refusal('replicas-unsupported', `${tx.target} cannot have ${count} replicas: ${why}.`));
   return enter({ phase: 'scaling', plan: admitted.plan, outcome: 'unchanged', all: false });

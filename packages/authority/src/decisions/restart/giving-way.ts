@@ -32,7 +32,7 @@ export function restartGivesWay(tx: TransactionRecord, e: DeployEvidence): Decis
 }
 
 const yielded = (to: string): Refusal =>
-  refusal('restart-yielded', `It had not proven its route, and the deployment ${to} takes the target.`);
+  refusal('restart-yielded', `It had not proven its route, and the deployment ${to} takes the service.`);
 
 /**
  * A restart that overruns its phase's deadline opens an incident. Its process is the only running copy, so Idunn stops

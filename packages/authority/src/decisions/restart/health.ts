@@ -21,9 +21,9 @@ export function healthOf(e: ContinuityEvidence, replica: Replica): ReplicaHealth
     e.presence.kind === 'seen' && e.presence.value.presence.activation === activation ? e.presence.value : null;
   const relayed = e.word.kind === 'seen' && e.word.value.activation === activation ? e.word.value.present : null;
   if (own?.presence.state === 'failed') {
-    return { kind: 'failed', detail: own.presence.detail || 'its presence says failed' };
+    return { kind: 'failed', detail: own.presence.detail || 'it reports that it has failed' };
   }
-  if (relayed?.state === 'failed') return { kind: 'failed', detail: 'its presence says failed' };
+  if (relayed?.state === 'failed') return { kind: 'failed', detail: 'it reports that it has failed' };
   const nowMs = e.now.monotonicMs;
   const { sinceMs, untilMs } = e.listened;
   const heardMs = Math.max(

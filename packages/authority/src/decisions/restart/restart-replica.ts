@@ -53,7 +53,7 @@ function* restart(
   how: string,
 ): RestartSteps<ContinuityDecision> {
   const record = assess(e, replica);
-  const lost = `${replica.document.activation} of ${replica.incarnation} ${how}`;
+  const lost = `the process ${replica.document.activation} ${how}`;
   const excuse = whyNotCharged(e, replica, cause);
   const free = record.broughtBack === excuse ? null : excuse;
   yield* passHold(e, record, lost);
@@ -85,7 +85,7 @@ function* awaitSealedFiles(
   const { reason, remedy } = files.refusal;
   return yield rest({
     concerns: [{ code: 'release-altered', detail: `It has ended, and is not restarted. ${reason}` }],
-    wait: { what: 'its release, whose files have changed since they were sealed', remedy },
+    wait: { what: 'its release, whose files have changed since the build', remedy },
     wakeAtMs: e.now.monotonicMs + RELEASE_CHECK_MS,
   });
 }

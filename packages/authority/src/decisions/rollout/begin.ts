@@ -12,7 +12,7 @@ import { type Fallible, fail } from '../steps/steps.ts';
 import { atStage, paused } from './changes.ts';
 import { incumbentState, passChecks, type RolloutContext } from './checks.ts';
 
-const NO_SHARE = 'the candidate cannot answer beside the incumbent, as its state, route or capabilities differ';
+const NO_SHARE = 'the new version cannot answer beside the old version, as its state, route or capabilities differ';
 
 /** Records the rollout once its candidate may have traffic. Returns if the deployment has no stages. */
 export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutEvidence): Fallible {

@@ -46,7 +46,10 @@ function* awaitPolicy(at: CandidateContext): Steps {
 
 function* awaitReady(at: CandidateContext, shareOf: RolloutRecord['shareOf']): Steps {
   if (shareOf === 'none' || readiness(at, shareOf) === 'ready') return;
-  yield { ...lookAgain(at, 'the observer to call the candidate Ready'), remedy: `idunn logs ${at.tx.target}` };
+  yield {
+    ...lookAgain(at, 'the observer to confirm that the new version is healthy'),
+    remedy: `idunn logs ${at.tx.target}`,
+  };
 }
 
 /**

@@ -72,7 +72,7 @@ test('bad news counts at once, with the missing and the open answers taken as go
   assert.equal(verdict({ serverErrors: 11, open: 300 }), 'open');
   assert.equal(verdict({ good: 300, open: 20 }, { over: true, drained: false }), 'open');
   assert.equal(verdict({ good: 300, open: 20 }, ENDED), 'broken');
-  assert.match(judge(rules, tally({ good: 4, failed: 11 }), RUNNING).because, /^11 of the candidate's 15 requests/);
+  assert.match(judge(rules, tally({ good: 4, failed: 11 }), RUNNING).because, /^11 of the new version's 15 requests/);
 });
 
 test('while a window runs, success is broken only by more than chance; once it has drained, by the figure', () => {

@@ -80,12 +80,12 @@ export function judge(
   const open = tally.candidate.open + tally.incumbent.open;
   if (!isDrained || open > 0) return { verdict: 'open', because: `the window drains: ${open} open` };
   if (pass.clientErrorsRise === null && isMostlyRefused(candidate, tally.incumbent)) {
-    const most = `${refused(candidate)} of the candidate's ${answered(candidate)} requests`;
-    return { verdict: 'too-few', because: `${most} got a 4xx or lost their client, far more than the incumbent's` };
+    const most = `${refused(candidate)} of the new version's ${answered(candidate)} requests`;
+    return { verdict: 'too-few', because: `${most} got a 4xx or lost their client, far more than the old version's` };
   }
   const doubt = measures.find((one) => exceeds(one) || one.bad / one.of > one.allowed + FORGIVEN_PART);
   if (doubt !== undefined) return { verdict: 'too-few', because: `${doubt.says}; that may still be chance` };
-  const requests = `${answered(candidate)} requests of the candidate and ${answered(tally.incumbent)} of the incumbent`;
+  const requests = `${answered(candidate)} requests of the new version and ${answered(tally.incumbent)} of the old version`;
   return { verdict: 'pass', because: `every rule holds over ${requests}` };
 }
 
@@ -98,18 +98,18 @@ function measuresOf(pass: NonNullable<RolloutPolicy['pass']>, own: SideTally, ot
   const { success, successDrop, clientErrorsRise, p95Ratio } = pass;
   const measures: Measure[] = [];
   const errors = { bad: bad(own), of: judged(own) };
-  const failures = `${errors.bad} of the candidate's ${errors.of} requests failed or got a 5xx`;
+  const failures = `${errors.bad} of the new version's ${errors.of} requests failed or got a 5xx`;
   if (success !== null) measures.push({ ...errors, allowed: 1 - success, says: `${failures} (success = ${success})` });
   if (successDrop !== null) {
     const base = baseOf(bad(other), judged(other));
-    const says = `${failures}, and ${bad(other)} of the incumbent's ${base.of} (success_drop = ${successDrop})`;
+    const says = `${failures}, and ${bad(other)} of the old version's ${base.of} (success_drop = ${successDrop})`;
     measures.push({ ...errors, allowed: base.part + successDrop, base, says });
   }
   if (clientErrorsRise !== null) {
     const base = baseOf(refused(other), answered(other));
     const says =
-      `${refused(own)} of the candidate's ${answered(own)} requests got a 4xx or lost their client, ` +
-      `and ${refused(other)} of the incumbent's ${base.of} (client_errors_rise = ${clientErrorsRise})`;
+      `${refused(own)} of the new version's ${answered(own)} requests got a 4xx or lost their client, and ` +
+      `${refused(other)} of the old version's ${base.of} (client_errors_rise = ${clientErrorsRise})`;
     // Excuse the busiest client: a scanner or crawler stays on one side, regardless of the build.
     const excused = own.clients < LEAST_CLIENTS ? 0 : (own.mostOfOneClient ?? 0);
     measures.push({ bad: refused(own), of: answered(own), allowed: base.part + clientErrorsRise, base, excused, says });
@@ -120,7 +120,7 @@ function measuresOf(pass: NonNullable<RolloutPolicy['pass']>, own: SideTally, ot
     const limitMs = Math.max(baseMs * p95Ratio, baseMs + JITTER_MS);
     const slow = sum(own.firstByte.filter(([upToMs]) => upToMs / BUCKET_RATIO >= limitMs));
     const base = { part: ABOVE_P95, of: sum(other.firstByte) };
-    const says = `the candidate's p95 is ${p95Of(own)} ms, the incumbent's ${baseMs} ms (p95_ratio = ${p95Ratio})`;
+    const says = `the new version's p95 is ${p95Of(own)} ms, the old version's ${baseMs} ms (p95_ratio = ${p95Ratio})`;
     measures.push({ bad: slow, of: sum(own.firstByte), allowed: ABOVE_P95, base, warmsUp: true, says });
   }
   return measures;

@@ -34,7 +34,7 @@ export function* passStages(at: RolloutContext): Fallible {
   if (record.state === 'promoting' && record.decisions.at(-1)?.verdict === 'advanced') return;
   // A verdict on another process does not apply to this one, even if the other was being promoted (I14).
   if (record.candidate.activation !== at.launch.id && record.shareOf !== 'none') {
-    const next = after(stage, { verdict: 'void', because: 'the candidate was started anew' });
+    const next = after(stage, { verdict: 'void', because: 'the new version was started anew' });
     const candidate = { ...record.candidate, activation: at.launch.id };
     // A restart does not yield to a rollout that is in its stages.
     yield save(stage, { ...next, candidate }, { clock: 'restart', target: { awaitedBy: null } });
@@ -46,7 +46,7 @@ function* stay(at: Stage): Fallible {
   const { e, record, poll } = at;
   if (e.target.admitted === null || isRevoked(e, record.base.build)) {
     yield fail(
-      refusal('rollout-aborted', 'Its incumbent was taken off the target.', { remedy: 'Run idunn up again.' }),
+      refusal('rollout-aborted', 'Its old version was taken off the service.', { remedy: 'Run idunn up again.' }),
     );
   }
   const verdict = poll === null ? null : verdictOn(at, poll);
@@ -95,11 +95,11 @@ function* awaitIncumbent(at: Stage): Steps<Wait | null> {
   const state = incumbentState(at);
   if (state === 'runs') return null;
   if (state === 'waits' && at.record.state !== 'paused') {
-    const because = 'the incumbent is dead, and its restart has to wait';
+    const because = 'the old version is dead, and its restart has to wait';
     yield save(at, paused(after(at, { verdict: 'paused', because }), because, true));
   }
-  const remedy = `it ends by itself; idunn rollout advance --all ${at.tx.target} promotes the candidate without it`;
-  return { ...lookAgain(at, 'the incumbent to run again'), remedy };
+  const remedy = `it ends by itself; idunn rollout advance --all ${at.tx.target} promotes the new version without it`;
+  return { ...lookAgain(at, 'the old version to run again'), remedy };
 }
 
 /** Acts on the window's verdict. Only a stage with pass rules advances automatically. */

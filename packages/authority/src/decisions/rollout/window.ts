@@ -40,7 +40,7 @@ export const windowMs = ({ rules, stage }: RolloutRecord): number => rules.stage
  * Why this poll's counts are not evidence about the two processes that run now (I14). `null` if the counts are valid.
  */
 export function whyVoid({ e }: CandidateContext, { order, clock, tally }: Poll): string | null {
-  if (clock.incumbent !== (e.target.admitted?.document.activation ?? null)) return 'the incumbent was restarted';
+  if (clock.incumbent !== (e.target.admitted?.document.activation ?? null)) return 'the old version was restarted';
   if (tally === null) return null;
   if (tally.window !== order.window || tally.percent !== order.percent) {
     return tally.voidBecause ?? 'the router has another share than it was given';

@@ -16,7 +16,7 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
   const { startedAt, frozenSince, pausedMs } = tx.clock;
   const spanMs = plan.deadlines.materializeMs + plan.deadlines.sealMs;
   const untilMs = frozenSince === null ? startedAt.monotonicMs + pausedMs + spanMs : null;
-  if (isPast(e, untilMs)) yield fail(outOfTime('The release was not sealed and checked in time.', plan, 'sealMs'));
+  if (isPast(e, untilMs)) yield fail(outOfTime('The release was not built and checked in time.', plan, 'sealMs'));
   const long = (what: string) => ({ what, untilMs, failFast: true });
   const { site } = state;
   if (site === null) {
@@ -32,7 +32,7 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
   if (site.directory === tx.id) yield* attempt(e, { kind: 'install-site', site }, long('the release directory'));
   const { warnings } = yield* attempt(e, checkOf(tx, site), long(CHECK));
   const { takenBy } = e.target;
-  if (takenBy !== null) yield wait(`${takenBy}, which takes the target down`, 'it ends by itself', { untilMs });
+  if (takenBy !== null) yield wait(`${takenBy}, which takes the service down`, 'it ends by itself', { untilMs });
   const freeze = yield* passFreeze(tx, e, 'sealing');
   const previous = yield* readLink(e, plan, untilMs);
   const note = `to ${site.directory}${previous === null ? '' : `, from ${previous}`}`;

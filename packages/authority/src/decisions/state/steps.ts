@@ -12,7 +12,7 @@ import { attempt, type Fallible, failOn, retryForever, type Steps } from '../ste
 
 type Known = Pick<TargetRecord, 'state'>;
 
-const MARKER = 'the marker in the state root';
+const MARKER = 'the marker in the data directory';
 const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
 const BEFORE_HANDOVER: ReadonlySet<string> = new Set([
   'planned',

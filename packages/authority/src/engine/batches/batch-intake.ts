@@ -59,7 +59,7 @@ export async function takeInBatch(
 
 function whyNoRoom({ entries, schedule }: BatchOrder, open: readonly BatchRecord[]): Refusal | null {
   if (entries.length > BATCH_TARGET_LIMIT) {
-    return refusal('batch-limit', `It has ${entries.length} targets, and a batch takes ${BATCH_TARGET_LIMIT}.`);
+    return refusal('batch-limit', `It has ${entries.length} services, and a batch takes ${BATCH_TARGET_LIMIT}.`);
   }
   if (open.length >= OPEN_BATCH_LIMIT) return refusal('batch-limit', `${open.length} batches are open.`);
   // Two schedules cannot share a target: the first to deploy would supersede the other.

@@ -66,7 +66,7 @@ export class GraphReader {
       const why = wake === undefined ? await this.#probes.ask(probe) : this.#probes.peek(probe, wake);
       return why === null ? null : `${address?.host}:${address?.port} is not seen healthy: ${why}`;
     }
-    if (provider === null) return 'no target provides it';
+    if (provider === null) return 'no service provides it';
     const releases = await this.#releases(provider);
     const admitted = this.#actors.get(provider)?.record?.value.admitted ?? null;
     const plan = admitted === null ? null : await this.#core.library.plan(admitted.plan);

@@ -87,7 +87,7 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
       const remedy = `Run idunn up ${command.target} to start it again.`;
       return refused(refusal('nothing-to-restart', `${target.down.actor} took ${command.target} down.`, { remedy }));
     }
-    if (nothing) return refused(refusal('nothing-to-restart', `Nothing of ${command.target} is admitted.`));
+    if (nothing) return refused(refusal('nothing-to-restart', `${command.target} has no live release.`));
     if (command.kind === 'scale' && (held === null || command.target === options.observerTarget)) {
       const [code, why] =
         held === null
@@ -253,7 +253,7 @@ async function whyNoWayBack(journal: Journal, target: TargetRecord, to: string |
   const rolling = head !== undefined && head === target.rollouts?.[0] ? await journal.read('transaction', head) : null;
   // If queued, the rollback would later replace the incumbent that an abort had just saved.
   if (rolling !== null && isInStages(rolling.value)) {
-    const remedy = `Run idunn rollout abort ${target.target} to give all traffic back to the incumbent.`;
+    const remedy = `Run idunn rollout abort ${target.target} to give all traffic back to the old version.`;
     return refusal('rollback-during-rollout', `${target.target} is in the rollout ${head}.`, { remedy });
   }
   for (const id of to === null ? target.queue : []) {

@@ -66,7 +66,7 @@ async function replaceOn(
     return null;
   }
   const next = replacementFor(actor.record.value, build, registry.barred);
-  if (next === null) return refusal('nothing-to-roll-back', 'No other build is retained and admitted.');
+  if (next === null) return refusal('nothing-to-roll-back', 'No other build is kept and allowed to run.');
   const taken = await submit({ ...by, kind: 'rollback', target, to: next.release });
   if (!taken.ok && taken.refusal.code === 'intake-uncertain') throw new Error(taken.refusal.reason);
   return taken.ok ? null : taken.refusal;

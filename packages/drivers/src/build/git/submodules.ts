@@ -76,5 +76,5 @@ async function resolveOne(
 
 function notAdmitted(links: readonly RecordedLink[]): Outcome<never> {
   const named = links.map(({ path, commit }) => `${path} at ${commit}`).join(', ');
-  return refused(refusal('submodule-not-admitted', `The binding admits no origin for the submodule ${named}.`));
+  return refused(refusal('submodule-not-admitted', `The binding names no origin for the submodule ${named}.`));
 }

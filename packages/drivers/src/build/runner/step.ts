@@ -32,7 +32,7 @@ export async function runStep<Grant extends RunnerGrant>(
   const admitted = Object.hasOwn(grant.allowedPrograms, name) ? grant.allowedPrograms[name] : undefined;
   const program = grant.kind === 'dockerfile' ? step.dockerfile?.file : admitted;
   if (program === undefined) {
-    const reason = `Step ${step.id} starts ${name}, which profile ${step.profile} does not admit.`;
+    const reason = `Step ${step.id} starts ${name}, which profile ${step.profile} does not allow.`;
     return refused(refusal('program-not-admitted', reason));
   }
   const paths = stagePaths(stages, request.stage);

@@ -66,7 +66,7 @@ export class PodShares implements SharePort {
     // The routers of an earlier incumbent are left if a daemon died right after a publication.
     if (this.#sets(service).some((set) => labelOf(set, 'activation') !== member.activation)) {
       const ended = await this.#end(route, service);
-      return ended.ok ? notYet('the incumbent was restarted') : ended;
+      return ended.ok ? notYet('the old version was restarted') : ended;
     }
     const ready = this.#routers(service).filter(isReady);
     if (ready.length === 0 && selectsRouters(service)) await select(cluster, service, MAIN);

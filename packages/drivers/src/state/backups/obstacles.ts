@@ -63,7 +63,7 @@ export function whyImmovable({ root, stores }: StateContract): Refusal | null {
   if (!inspected.ok) return inspected.refusal;
   const above = claimedAbove(root);
   if (above !== null)
-    return refusal('state-roots-overlap', `The state root ${root} lies inside ${above}, which is claimed.`);
+    return refusal('state-roots-overlap', `The data directory ${root} lies inside ${above}, which is claimed.`);
   const real = realpathSync(root);
   const isWithin = (inner: string, outer: string): boolean => `${inner}/`.startsWith(`${outer}/`);
   const mounts = parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')).filter(({ point }) =>

@@ -43,7 +43,8 @@ export class Restorer {
     const { id, plan } = request;
     const state = replacedPartOf(plan, request);
     // Refuse a missing root: an unmounted disk may hold a half-finished swap (I10).
-    if (!isThere(state.root)) return refused(refusal('restore-unfinished', `The state root ${state.root} is missing.`));
+    if (!isThere(state.root))
+      return refused(refusal('restore-unfinished', `The data directory ${state.root} is missing.`));
     const oldFile = join(await this.#deps.directoryOf(plan.target, request.backupRoot), fileNameOf(aboutOld(request)));
     // Take the state from the workload's user, who could plant a link for root to follow. The next start gives it back.
     if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));

@@ -99,7 +99,7 @@ async function beginDraft({ file, state }: TakeRequest, draft: string): Promise<
   try {
     const place = join(await realpath(dirname(file)), basename(file));
     const root = await realpath(state.root).catch(() => state.root);
-    if (place.startsWith(`${root}/`)) return 'it would lie inside the state root';
+    if (place.startsWith(`${root}/`)) return 'it would lie inside the data directory';
     await (await open(draft, 'wx', 0o600)).close();
     return null;
   } catch (error) {

@@ -67,7 +67,7 @@ export async function checkServer(db: StateDatabase): Promise<Outcome<'fit'>> {
   }
   if ((facts.hasDatabase || facts.ownerCanLogIn !== null) && (await readRow(db)) === null) {
     const what = facts.hasDatabase ? describe(db) : `role ${db.name} at ${addressOf(db.admin)}`;
-    const remedy = `Rename it, or ${rename}. To move data, run pg_dump -Fc and idunn restore TARGET --from FILE.`;
+    const remedy = `Rename it, or ${rename}. To move data, run pg_dump -Fc and idunn restore SERVICE --from FILE.`;
     return refused(
       refusal('foreign-claim', `The ${what} already exists, and this fleet did not create it.`, { remedy }),
     );

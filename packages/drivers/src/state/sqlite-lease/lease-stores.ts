@@ -360,7 +360,7 @@ function heldBy(state: StateContract, id: string): Refusal {
 
 /** Planning compares the bindings of one fleet. The claims on disk reveal overlaps with other fleets (F20). */
 const overlapping = (state: StateContract, above: string): Outcome<never> =>
-  refused(refusal('state-roots-overlap', `The state root ${state.root} lies inside ${above}, which is claimed.`));
+  refused(refusal('state-roots-overlap', `The data directory ${state.root} lies inside ${above}, which is claimed.`));
 
 const pathOf = (state: StateContract, store: StateStore): string => join(state.root, store.path);
 

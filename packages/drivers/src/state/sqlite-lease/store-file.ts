@@ -32,11 +32,11 @@ export interface Owner {
 export function inspectRoot(root: string): Outcome<Owner> {
   const status = statSync(root, { throwIfNoEntry: false });
   if (status?.isDirectory() !== true) {
-    return refused(refusal('state-root-missing', `The state root ${root} is not a directory.`));
+    return refused(refusal('state-root-missing', `The data directory ${root} is not a directory.`));
   }
   const unfit = ON_WINDOWS ? shareOf(root) : unfitFileSystem(statfsSync(root).type);
   if (unfit !== null) {
-    return refused(refusal('store-filesystem-unfit', `The state root ${root} lies on ${unfit}.`));
+    return refused(refusal('store-filesystem-unfit', `The data directory ${root} lies on ${unfit}.`));
   }
   return ok({ uid: status.uid, gid: status.gid });
 }
@@ -74,7 +74,7 @@ export function inspectStore(root: string, path: string): Outcome<'there' | 'mis
 function walk(root: string, path: string): Outcome<Stats | 'missing'> {
   const segments = path.split('/');
   if (segments.some((segment) => segment === '' || segment === '.' || segment === '..')) {
-    return notPlain(join(root, path), 'its path leaves the state root');
+    return notPlain(join(root, path), 'its path leaves the data directory');
   }
   let found: Stats | 'missing' = 'missing';
   for (let depth = 1; depth <= segments.length; depth++) {

@@ -104,7 +104,7 @@ function build(facts: Facts, place: Place, own: StackBuild, { commands }: BuildN
   const paths = [...(installs && !isVenv ? [place] : []), ...(hasSourceRoot(facts) ? ['src'] : [])];
   const variables: Variable[] = [
     { name: 'PYTHONUNBUFFERED', value: '1', why: 'so that the log comes line by line' },
-    { name: 'PYTHONDONTWRITEBYTECODE', value: '1', why: 'a sealed release is never written to' },
+    { name: 'PYTHONDONTWRITEBYTECODE', value: '1', why: 'a release is read-only' },
   ];
   if (paths.length > 0) {
     const value = paths.map((path) => `{artifact:app}/${path}`).join(':');

@@ -6,8 +6,8 @@ export const managersErrors = entries({
     remedy: 'Start it, or correct its address in fleet.toml. idunn doctor tries it.',
   }),
   'manager-name-taken': systemFinal({
-    reason: 'The process manager already holds something under the name of a new activation.',
-    remedy: 'Deploy again: each activation has a new name. Leave the names of this fleet to Idunn.',
+    reason: 'The process manager already holds something under the name of a new start.',
+    remedy: 'Deploy again: each start has a new name. Leave the names of this fleet to Idunn.',
   }),
   'manager-shares-group': userFinal({
     reason: 'The process manager gave the program no control group of its own, so its end could not be proven.',

@@ -3,15 +3,15 @@ import { entries, systemRetryable, userFinal } from '../entry.ts';
 export const proxiesErrors = entries({
   'proxy-records-unusable': systemRetryable({
     reason: 'The file in which Idunn records the routes of a proxy cannot be read or written.',
-    remedy: 'Free space on its disk. If the file is damaged, delete it and run idunn restart for each target.',
+    remedy: 'Free space on its disk. If the file is damaged, delete it and run idunn restart for each service.',
   }),
   'route-driver-unable': userFinal({
     reason: "The binding asks for something that the route's driver cannot do.",
     remedy: 'Change or remove the field that is named, or choose another route.driver.',
   }),
   'route-driver-changed': userFinal({
-    reason: 'The target is served through one route driver, and its binding names another.',
-    remedy: 'Put route.driver back. Or run idunn down TARGET and then idunn up TARGET; nothing serves in between.',
+    reason: 'The service is served through one route driver, and its binding names another.',
+    remedy: 'Put route.driver back. Or run idunn down SERVICE and then idunn up SERVICE; nothing serves in between.',
   }),
   'proxy-unreachable': systemRetryable({
     reason: 'The proxy that carries the route is down, or does not answer Idunn.',

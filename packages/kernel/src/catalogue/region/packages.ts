@@ -28,7 +28,7 @@ export const packagesErrors = entries({
   }),
   'binding-conflict': userRetryable({
     reason: 'This machine has a service of its own under the name of a service of the region.',
-    remedy: 'Give the local service another target name, or remove it and its binding.',
+    remedy: 'Give the local service another name, or remove it and its binding.',
   }),
   'binding-differs': userRetryable({
     reason: "This machine's binding of a service was edited, and is not the one that came with its package.",

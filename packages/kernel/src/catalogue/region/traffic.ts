@@ -21,8 +21,8 @@ export const trafficErrors = entries({
   'service-name-taken': userRetryable({
     reason: 'A service of this machine alone has the name of a service of the region, and keeps its route here.',
     remedy:
-      'To keep only the one of the region, run idunn remove NAME on this machine and delete its binding. ' +
-      'To keep both, deploy the local one under another target name first.',
+      'To keep only the one of the region, run idunn remove NAME on this machine and delete its binding. To keep ' +
+      'both, deploy the local one under another name first.',
   }),
   'request-without-home': systemRetryable({
     reason: 'No machine of the region runs this service at the moment. The request was not carried out.',

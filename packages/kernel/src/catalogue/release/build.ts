@@ -6,7 +6,7 @@ export const buildErrors = entries({
     remedy: 'Run idunn up to start again.',
   }),
   'program-not-admitted': userFinal({
-    reason: 'A step starts a program that its runner profile does not admit.',
+    reason: 'A build step starts a program that the binding does not allow.',
     remedy: 'Have the operator add the program to allowed_programs of the binding.',
   }),
   'device-refused': userFinal({
@@ -15,30 +15,30 @@ export const buildErrors = entries({
   }),
   'capacity-short': userFinal({
     reason: 'The machine has less CPU or free disk space than the recipe needs.',
-    remedy: 'Free disk space, bind the target to a larger machine, or lower [capacity] in the recipe.',
+    remedy: 'Free disk space, bind the service to a larger machine, or lower [capacity] in the recipe.',
   }),
   'driver-cannot-confine': userFinal({
     reason: 'The binding gives a program a network, mounts or devices, and its workload driver cannot do that.',
     remedy: 'Set workload.driver to one that the message names, or remove the field.',
   }),
   'mount-refused': userFinal({
-    reason: 'A mount would show Idunn’s own files or a target’s state to a step, or let a workload write them.',
-    remedy: 'Name a directory outside the fleet, its directories and every state root in mount of the binding.',
+    reason: 'A mount would show Idunn’s own files or a service’s state to a step, or let a service write them.',
+    remedy: 'Name a directory outside the fleet, its directories and every data directory in mount of the binding.',
   }),
   'lockfile-missing': userFinal({
     reason: 'The source tree does not hold the lockfile that a runner profile of its recipe names.',
     remedy: 'Commit the lockfile, or correct lockfile of the profile in the recipe.',
   }),
   'step-failed': userRetryable({
-    reason: 'A step of the recipe failed.',
+    reason: 'A build step failed.',
     remedy: 'Read the last lines of its output, correct the source, and deploy again.',
   }),
   'step-not-started': userRetryable({
-    reason: 'A step of the recipe could not be started.',
+    reason: 'A build step could not be started.',
     remedy: 'Check the program of the step and its directory, then deploy again.',
   }),
   'step-timed-out': userRetryable({
-    reason: 'A step of the recipe did not end within its time limit.',
+    reason: 'A build step did not end within its time limit.',
     remedy: 'Raise timeout_ms of the step in the recipe, or make the step faster.',
   }),
   'step-not-ended': systemRetryable({
@@ -75,12 +75,12 @@ export const buildErrors = entries({
     remedy: 'Raise max_bytes of the input in the recipe.',
   }),
   'prebuilt-not-admitted': userFinal({
-    reason: 'The binding does not admit a prebuilt artifact that comes this way.',
+    reason: 'The binding does not allow a prebuilt artifact from this source.',
     remedy: 'Set upload = true, or add the beginning of the URL to urls, under [prebuilt] in the binding.',
   }),
   'prebuilt-missing': userFinal({
-    reason: 'The target is never built here, and an artifact of its recipe was not brought.',
-    remedy: 'Run idunn up TARGET --artifact ID=FILE, once for each [[artifact]] of the recipe.',
+    reason: 'The service is never built here, and an artifact of its recipe was not brought.',
+    remedy: 'Run idunn up SERVICE --artifact ID=FILE, once for each [[artifact]] of the recipe.',
   }),
   'prebuilt-unusable': userFinal({
     reason: 'A prebuilt artifact cannot be read, is damaged, or holds an unsafe entry.',
@@ -95,7 +95,7 @@ export const buildErrors = entries({
     remedy: 'Correct path and kind of the artifact, or the step that should make it.',
   }),
   'artifact-unsafe': userFinal({
-    reason: 'An artifact holds something that cannot be sealed.',
+    reason: 'An artifact holds something that cannot be part of a release.',
     remedy: 'Make the steps put only regular files, and links within the artifact, into it.',
   }),
   'entry-missing': userFinal({
@@ -108,42 +108,43 @@ export const buildErrors = entries({
   }),
   'build-export-missing': userFinal({
     reason: 'The named build export is missing or incomplete.',
-    remedy: 'Export the build again where it was sealed: idunn ladder promote does it.',
+    remedy: 'Export the build again where it was built: idunn ladder promote does it.',
   }),
   'build-export-altered': userFinal({
-    reason: 'An imported build differs from what was sealed.',
-    remedy: 'Export the build again where it was sealed, and transfer it again.',
+    reason: 'An imported build has changed since the build.',
+    remedy: 'Export the build again where it was built, and transfer it again.',
   }),
   'builder-unknown': userFinal({
-    reason: 'No builder that the binding admits signed the export of the build.',
+    reason: 'No builder that the binding names signed the export of the build.',
     remedy:
-      'Add the public key of the fleet that sealed it to source.builders of the binding: idunn key show authority prints it there.',
+      'Add the public key of the fleet that built it to source.builders of the binding: idunn key show authority ' +
+      'prints it there.',
   }),
   'build-unknown': userFinal({
-    reason: 'The build was neither sealed nor imported here.',
-    remedy: 'Promote it from the fleet that sealed it: idunn ladder promote.',
+    reason: 'The build was neither built nor imported here.',
+    remedy: 'Promote it from the fleet that built it: idunn ladder promote.',
   }),
   'grant-withdrawn': userFinal({
     reason: 'The binding no longer grants something that the retained release uses.',
-    remedy: 'Grant it again, or build the commit under today’s binding with idunn up TARGET --ref COMMIT.',
+    remedy: 'Grant it again, or build the commit under today’s binding with idunn up SERVICE --ref COMMIT.',
   }),
   'release-missing': systemFinal({
-    reason: 'The sealed release is not installed on this machine.',
-    remedy: 'Deploy the revision again with idunn up to seal it again.',
+    reason: 'The release is not installed on this machine.',
+    remedy: 'Build the commit again with idunn up.',
   }),
   'release-altered': systemFinal({
-    reason: 'The installed release is not what was sealed.',
+    reason: 'The release’s files have changed since the build.',
     remedy:
       'Undo the change and run idunn restart, or deploy a new commit. To build the same commit again, run idunn ' +
       'down, remove the release directory, and run idunn up.',
   }),
   'release-files-added': userFinal({
-    reason: 'An automatic restart found files that were added to the sealed release.',
+    reason: 'An automatic restart found files that were added to the release.',
     remedy:
-      'Look whether they hold data that you need. The incident closes when the next command for the target begins.',
+      'Look whether they hold data that you need. The incident closes when the next command for the service begins.',
   }),
   'release-write-failed': systemRetryable({
-    reason: 'The stage or the release could not be written.',
+    reason: 'The build directory or the release could not be written.',
     remedy: 'Check the free space and the permissions of the release and cache directories, then deploy again.',
   }),
 });

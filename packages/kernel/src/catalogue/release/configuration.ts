@@ -35,23 +35,23 @@ export const configurationErrors = entries({
     remedy: 'Remove the named feature, or wait for the version that supports it.',
   }),
   'no-health-contract': userFinal({
-    reason: 'A recipe declares no health contract, so nothing could ever show that the service is ready.',
+    reason: 'The recipe has no health check, so Idunn could never tell that the service is ready.',
     remedy: 'Add a [health] table to the recipe.',
   }),
   'not-admitted': userFinal({
-    reason: 'The recipe asks for something that the binding does not admit.',
-    remedy: 'Have the operator add the grant to the binding, or remove the request from the recipe.',
+    reason: 'The recipe asks for something that the binding does not allow.',
+    remedy: 'Add it to the binding on the server, or remove it from the recipe.',
   }),
   'not-requested': userFinal({
-    reason: 'The binding binds state, an endpoint or a route that the recipe does not declare.',
+    reason: 'The binding sets up data, a port or a route that the recipe does not declare.',
     remedy: 'Declare it in the recipe, or remove it from the binding.',
   }),
   'target-mismatch': userFinal({
-    reason: 'The recipe and the binding name different targets.',
-    remedy: 'Make the binding name the recipe of its own target, or correct the target in the recipe.',
+    reason: 'The recipe and the binding name different services.',
+    remedy: 'Make the binding name the recipe of its own service, or correct the line target = "NAME" in the recipe.',
   }),
   'node-mismatch': userFinal({
-    reason: 'The binding places its target on a machine that the fleet does not have.',
+    reason: 'The binding places its service on a machine that the fleet does not have.',
     remedy: 'Correct node in the binding, or add that machine with idunn machine add NAME.',
   }),
   'steward-unusable': userFinal({
@@ -64,15 +64,15 @@ export const configurationErrors = entries({
   }),
   'state-roots-overlap': userFinal({
     reason: 'Two directories that must be apart are the same directory or one is inside the other.',
-    remedy: 'Give the target a state root of its own in its binding.',
+    remedy: 'Give the service a data directory of its own in its binding.',
   }),
   'configuration-unreadable': userRetryable({
     reason: 'A configuration file or directory cannot be read.',
     remedy: 'Create the file, correct its permissions or save it as UTF-8, then run the command again.',
   }),
   'host-program-missing': userRetryable({
-    reason: 'A program that the binding admits is not an executable file on this machine.',
-    remedy: 'Install the program on the target’s machine, or correct its path in the binding.',
+    reason: 'A program that the binding names is not an executable file on this machine.',
+    remedy: 'Install the program on the service’s machine, or correct its path in the binding.',
   }),
   'port-taken': userRetryable({
     reason: 'Another program is listening on the route’s port.',
@@ -96,7 +96,7 @@ export const configurationErrors = entries({
     remedy: 'Correct the permissions of the directory, or choose another one in the binding.',
   }),
   'state-root-untrusted': userRetryable({
-    reason: 'A user other than root could replace the state root of a workload that has users of its own.',
+    reason: 'A user other than root could replace the data directory of a service that runs as its own user.',
     remedy:
       'Move the state below directories that belong to root and are writable only by root, such as /srv or ' +
       '/var/lib, and name it in the binding.',
@@ -111,7 +111,7 @@ export const configurationErrors = entries({
     remedy: 'Create the secret file in a directory that no other user may write, and run chmod 600 on it.',
   }),
   'signer-missing': userRetryable({
-    reason: 'The target has no enrolled service signer on this machine.',
-    remedy: 'Run idunn key create on the target; if it has an unusable key, fix the cause in the message.',
+    reason: 'The service has no signing key on this machine.',
+    remedy: 'Run idunn key create SERVICE; if it has an unusable key, fix the cause in the message.',
   }),
 });

@@ -2,20 +2,20 @@ import { entries, systemFinal, systemRetryable, userFinal, userRetryable } from 
 
 export const sourceErrors = entries({
   'ref-not-admitted': userFinal({
-    reason: 'The requested ref or commit is not the one that the binding admits.',
-    remedy: 'Deploy the admitted ref without naming another one, or change the source table of the binding.',
+    reason: 'The binding does not allow the requested ref or commit.',
+    remedy: 'Deploy without --ref, or change [source] in the binding.',
   }),
   'authorization-not-asked': userFinal({
-    reason: 'The binding of the target does not select its commits by signed authorization.',
+    reason: 'The binding of the service does not select its commits by signed authorization.',
     remedy: 'Set source.selection = "signed-authorization" and source.authorizers in the binding.',
   }),
   'authorization-missing': userRetryable({
-    reason: 'No release of the target is authorized by a key that the binding names.',
-    remedy: 'Run idunn authorize TARGET --commit ID with a key that source.authorizers of the binding names.',
+    reason: 'No release of the service is authorized by a key that the binding names.',
+    remedy: 'Run idunn authorize SERVICE --commit ID with a key that source.authorizers of the binding names.',
   }),
   'authorization-key-unknown': userFinal({
     reason: 'A release authorization is not signed by a key that the binding names.',
-    remedy: 'Sign it with an admitted key, or add the key that idunn key show prints to source.authorizers.',
+    remedy: 'Sign it with a key from source.authorizers, or add the key that idunn key show prints to that list.',
   }),
   'authorization-not-yet-valid': userRetryable({
     reason: 'A release authorization is not valid yet.',
@@ -23,14 +23,14 @@ export const sourceErrors = entries({
   }),
   'authorization-expired': userFinal({
     reason: 'A release authorization is not valid any more.',
-    remedy: 'Run idunn authorize TARGET --commit ID to authorize the release again.',
+    remedy: 'Run idunn authorize SERVICE --commit ID to authorize the release again.',
   }),
   'authorization-superseded': userFinal({
-    reason: 'Idunn has already accepted a later authorization of this key for the target.',
-    remedy: 'Run idunn authorize TARGET --list, and authorize again with a higher sequence.',
+    reason: 'Idunn has already accepted a later authorization of this key for the service.',
+    remedy: 'Run idunn authorize SERVICE --list, and authorize again with a higher sequence.',
   }),
   'authorization-build-mismatch': userFinal({
-    reason: 'The sealed build is not the one that the release authorization names.',
+    reason: 'The build is not the one that the release authorization names.',
     remedy: 'Check which inputs differ from where the build was made, or have this build authorized.',
   }),
   'source-unreachable': systemRetryable({
@@ -76,20 +76,20 @@ export const sourceErrors = entries({
     remedy: 'Run git fsck in the clone, then repeat the command.',
   }),
   'pushes-too-large': userFinal({
-    reason: 'The pushed commits of the target would take more room than its binding allows.',
+    reason: 'The pushed commits of the service would take more room than its binding allows.',
     remedy: 'Raise source.push_max_bytes in the binding, or delete the directory that is named and push again.',
   }),
   'pushes-damaged': systemFinal({
-    reason: 'The files that keep the pushed commits of a target are damaged.',
-    remedy: 'Delete the directory that is named, and push again. Sealed releases are not affected.',
+    reason: 'The files that keep the pushed commits of a service are damaged.',
+    remedy: 'Delete the directory that is named, and push again. Releases are not affected.',
   }),
   'source-ref-missing': userRetryable({
-    reason: 'The source repository does not have the admitted ref.',
+    reason: 'The repository does not have the ref that the binding names.',
     remedy: 'Push the ref to the origin, or correct ref in the binding.',
   }),
   'source-commit-missing': userRetryable({
-    reason: 'The admitted ref does not contain the selected commit.',
-    remedy: 'Push the commit to the admitted ref, or select another commit.',
+    reason: 'The commit is not on the ref that the binding names.',
+    remedy: 'Push the commit to that ref, or select another commit.',
   }),
   'minimum-revision-unproven': userFinal({
     reason: 'The selected commit does not descend from the minimum revision of the binding.',
@@ -104,7 +104,7 @@ export const sourceErrors = entries({
     remedy: 'Shorten the recipe file.',
   }),
   'submodule-not-admitted': userFinal({
-    reason: 'The selected tree holds a submodule for which the binding admits no origin.',
+    reason: 'The commit has a submodule for which the binding names no origin.',
     remedy: 'Add a [[source.submodule]] with path, origin and ref to the binding, or vendor the submodule.',
   }),
   'source-shallow': userRetryable({
@@ -128,7 +128,7 @@ export const sourceErrors = entries({
   'workload-user-unusable': userRetryable({
     reason: 'The program cannot run as the user or group that the binding names.',
     remedy:
-      'Leave the line out, or give the target a user of its own on its machine (idunn setup or useradd --system). ' +
+      'Leave the line out, or give the service a user of its own on its machine (idunn setup or useradd --system). ' +
       'The daemon or agent there must then run as root.',
   }),
   'state-group-unusable': userRetryable({
@@ -145,7 +145,7 @@ export const sourceErrors = entries({
   }),
   'source-object-altered': systemFinal({
     reason: 'The object cache returned content that does not match the object’s id.',
-    remedy: 'Check the disk with idunn doctor, remove the object cache of the target, and deploy again.',
+    remedy: 'Check the disk with idunn doctor, remove the object cache of the service, and deploy again.',
   }),
   'source-names-collide': userFinal({
     reason: 'Two names of one directory differ only by case, composition or code points that cannot be seen.',

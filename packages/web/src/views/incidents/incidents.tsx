@@ -68,8 +68,7 @@ function Open({ incident }: { readonly incident: OpenIncident }) {
       </div>
       <p title={detail}>{abridged(detail)}</p>
       <p>
-        <strong>What to do:</strong>{' '}
-        <Prose text={isHeld ? 'Ask the person who engaged the hold, or clear it.' : remedy} />
+        <strong>What to do:</strong> <Prose text={isHeld ? 'Ask the person who set the hold, or clear it.' : remedy} />
       </p>
       <div className="row">
         <RemedyButtons remedy={commands.join('; ')} target={target} />

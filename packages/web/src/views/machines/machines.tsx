@@ -13,9 +13,9 @@ import { Clusters } from './clusters.tsx';
 import { Region } from './region.tsx';
 
 const SEPARATIONS = {
-  'same-user': 'Some programs share a user, so leases and seals protect against crashes and bugs only.',
-  'user-per-target': 'Each target runs as its own user; a candidate may have its incumbent’s.',
-  'user-per-workload': 'Each workload runs as its own user.',
+  'same-user': 'Some programs share a user, so they are not protected from each other.',
+  'user-per-target': 'Each service runs as its own user, which its old and new versions may share.',
+  'user-per-workload': 'Each version of a service runs as its own user.',
 } as const;
 /** The worst first. */
 const VERDICTS = { bad: 'unhealthy', unknown: 'unknown', note: 'degraded', good: 'healthy' } as const;

@@ -29,7 +29,7 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
             <strong>{code}</strong>, opened <Ago at={since} />: <Prose text={abridged(detail)} />
           </p>
           <p>
-            <Prose text={remedy.replaceAll('TARGET', target)} /> <RemedyButtons remedy={remedy} target={target} />
+            <Prose text={remedy.replaceAll('SERVICE', target)} /> <RemedyButtons remedy={remedy} target={target} />
           </p>
         </div>
       ))}

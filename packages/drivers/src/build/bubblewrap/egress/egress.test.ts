@@ -64,7 +64,7 @@ test('I11: what the profile does not list is refused by name, whatever it is cal
   assert.ok(outcome.ok, lines.join('\n'));
   assert.deepEqual(outcome.value.contacted, [`localhost:${admitted.port}`]);
   assert.deepEqual(other.asked, []);
-  const refusal = (place: string): string => `network registries does not admit ${place}`;
+  const refusal = (place: string): string => `network registries does not allow ${place}`;
   assert.deepEqual(
     lines.filter((line) => /^\d/.test(line) || line === 'URLError'),
     ['200', `403 ${refusal(`localhost:${other.port}`)}`, `403 ${refusal(`127.0.0.1:${admitted.port}`)}`, 'URLError'],
@@ -76,7 +76,7 @@ test('a failed step says what the network refused it', async (context) => {
   const { run } = await sandboxBench(context);
   const script = 'import urllib.request; urllib.request.urlopen("http://elsewhere.example/")';
   const outcome = await run(script, {}, { network: profile(1) });
-  assert.match(outcome.ok ? '' : outcome.refusal.reason, /Network registries does not admit elsewhere\.example:80\.$/);
+  assert.match(outcome.ok ? '' : outcome.refusal.reason, /Network registries does not allow elsewhere\.example:80\.$/);
 });
 
 test('a step moves no more than its bytes and holds no more than its connections', async (context) => {

@@ -151,7 +151,7 @@ class Proxy {
     const { name, connections, maxBytes } = this.#profile;
     const why = (): string | null => {
       if (destination === null) return `network ${name}: ${asked.slice(0, 200)} is neither host:port nor an http URL`;
-      if (!isAdmitted(this.#profile, destination)) return `network ${name} does not admit ${placeOf(destination)}`;
+      if (!isAdmitted(this.#profile, destination)) return `network ${name} does not allow ${placeOf(destination)}`;
       if (this.#outside.size >= connections) return `network ${name}: ${connections} connections are open already`;
       return this.#bytes > maxBytes ? `network ${name}: its ${maxBytes} bytes are used up` : null;
     };

@@ -79,7 +79,7 @@ export async function startCommand(
   const files = processFiles(options.roots.runtime, activation);
   const main = readTicket(files);
   if (request.psql) return startPsql(request, (main !== 'damaged' && main?.runs) || null, context, undo);
-  const notServing = refused(refusal('exec-not-serving', `The admitted process of ${target} does not run.`));
+  const notServing = refused(refusal('exec-not-serving', `${target} is not running.`));
   if (main === null || main === 'damaged' || statusOf(main, files, machine.from) !== 'running') return notServing;
   const isolated = main.manager === undefined ? ok(false) : await (await context.managed()).isolates(main.manager);
   if (!isolated.ok) return isolated;

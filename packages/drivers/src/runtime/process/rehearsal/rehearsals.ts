@@ -90,7 +90,7 @@ export class Rehearsals {
     // A manager that runs no tasks requires the sandbox.
     if (!sandbox.ok && request.launch.manager !== undefined) return sandbox;
     if (sandbox.ok && manager.value?.images === undefined && !existsSync(request.state.root)) {
-      return refused(refusal('state-root-missing', `The state root ${request.state.root} is not a directory.`));
+      return refused(refusal('state-root-missing', `The data directory ${request.state.root} is not a directory.`));
     }
     const secrets = await gatherSecrets(request.launch.secrets, this.#context.options);
     if (!secrets.ok) return secrets;
