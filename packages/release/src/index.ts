@@ -29,7 +29,7 @@ export { addressOf } from './binding/graph.ts';
 export { isClusterBinding, machineOfFiles } from './binding/in-cluster.ts';
 export { type BindingDocument, parseBinding } from './binding/parse.ts';
 export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
-export type { Binding } from './binding/schema.ts';
+export { type Binding, DEFAULT_COPY_LIMIT_BYTES } from './binding/schema.ts';
 export { isStaticBinding } from './binding/static.ts';
 export { packArchive } from './carry/archive.ts';
 export type { ReleaseMover } from './carry/mover.ts';

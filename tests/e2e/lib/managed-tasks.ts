@@ -30,6 +30,9 @@ if ($role eq "idle" || $role eq "probe") {
   exit($< != 0 && $rights eq text("$ENV{SCRATCH}/rights") ? 0 : 1);
 }
 mkdir $ENV{DATA};
+# So many uploads that a rehearsal lays an overlay over them.
+die "no uploads\\n" if $role eq "fails" && !-e "$ENV{DATA}/upload-150";
+if ($role eq "web") { open(my $upload, ">>", "$ENV{DATA}/upload-$_") for 1..150 }
 open(my $roles, ">>", "$ENV{DATA}/roles") or die "no state: $!\\n";
 syswrite($roles, "$role ");
 print "$role has a token of ", length($ENV{TOKEN}), "\\n";

@@ -59,6 +59,12 @@ export interface RehearsalRequest {
   readonly rehearsal: RehearsalContract;
   /** A directory whose stores are copied instead of the state's. */
   readonly copyOf?: string;
+  /** A migrated copy on the same machine, on which the program runs. The host then makes no other. */
+  readonly migrated?: {
+    readonly path: string;
+    readonly live: string;
+    readonly overlays: readonly { readonly store: string; readonly masked: readonly string[] }[];
+  };
   /** The copy of a PostgreSQL store. A rehearsal never gets a login of the live server (P5). */
   readonly database?: DatabaseAccess;
   /** Asks for `programMs` in the result. An older driver or agent ignores it. */
@@ -113,7 +119,7 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
   /**
    * Runs the program on a copy of its state until its probe passes, then stops it. The state itself is only read.
    * Cleans up before returning, including leftovers of a rehearsal that a crash interrupted. Refused as
-   * `rehearsal-failed` with the last probe and log lines, or as `rehearsal-too-large` if the copy would exceed its
+   * `rehearsal-failed` with the last probe and log lines, or as `rehearsal-too-large` if the copy must exceed its
    * limit. Once `signal` is aborted, it stops as soon as it can and its result is ignored.
    */
   rehearse(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<RehearsalPass>>;

@@ -5,10 +5,12 @@ const CALLS = {
   getxattr: { arguments: ['string', 'string', 'buffer', 'uint64'], return: 'int64' },
   ioctl: { arguments: ['int32', 'uint64', 'buffer'], return: 'int32' },
   mkfifo: { arguments: ['string', 'uint32'], return: 'int32' },
+  mount: { arguments: ['string', 'string', 'string', 'uint64', 'string'], return: 'int32' },
   pipe2: { arguments: ['buffer', 'int32'], return: 'int32' },
   ptsname_r: { arguments: ['int32', 'buffer', 'uint64'], return: 'int32' },
   renameat2: { arguments: ['int32', 'string', 'int32', 'string', 'uint32'], return: 'int32' },
   setxattr: { arguments: ['string', 'string', 'buffer', 'uint64', 'int32'], return: 'int32' },
+  umount2: { arguments: ['string', 'int32'], return: 'int32' },
   unlockpt: { arguments: ['int32'], return: 'int32' },
 } as const;
 
@@ -17,10 +19,12 @@ interface Libc {
   getxattr(path: string, name: string, value: Buffer, size: bigint): bigint;
   ioctl(descriptor: number, request: bigint, value: Uint16Array): number;
   mkfifo(path: string, mode: number): number;
+  mount(source: string, target: string, type: string, flags: bigint, options: string): number;
   pipe2(ends: Int32Array, flags: number): number;
   ptsname_r(descriptor: number, name: Buffer, size: bigint): number;
   renameat2(fromDirectory: number, from: string, toDirectory: number, to: string, flags: number): number;
   setxattr(path: string, name: string, value: Buffer, size: bigint, flags: number): number;
+  umount2(target: string, flags: number): number;
   unlockpt(descriptor: number): number;
 }
 

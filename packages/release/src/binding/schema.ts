@@ -34,6 +34,7 @@ import { launchWordOrSecret, secretTable, wordOrSecret } from './secrets.ts';
 export const DEFAULT_HOLD_MS = 2_000;
 export const DEFAULT_HOLD_REQUESTS = 1_024;
 export const DEFAULT_REHEARSAL_MS = 30_000;
+export const DEFAULT_COPY_LIMIT_BYTES = 1_024 ** 3;
 
 const LIST_LIMIT = 256;
 const MEBIBYTE = 1_048_576;
@@ -301,7 +302,7 @@ const continuity = z
 const companion = z.strictObject({ on_exit: z.enum(['restart-process', 'restart-target']) });
 const rehearsal = z.strictObject({
   timeout_ms: durationMs(HOUR_MS).default(DEFAULT_REHEARSAL_MS),
-  copy_limit_bytes: positive(Number.MAX_SAFE_INTEGER).default(1_024 * MEBIBYTE),
+  copy_limit_bytes: positive(Number.MAX_SAFE_INTEGER).default(DEFAULT_COPY_LIMIT_BYTES),
   network: z.boolean().optional(),
 });
 

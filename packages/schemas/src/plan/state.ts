@@ -53,7 +53,7 @@ export const state = z.object({
 export const rehearsal = z.object({
   /** The time allowed from starting the program on the copy to its first good reading. */
   timeoutMs: z.number(),
-  /** A larger state is not copied, and the deployment is refused before its fence. */
+  /** The most data to copy. A larger database keeps its schema and small tables. Shared blocks do not count. */
   copyLimitBytes: z.number(),
   /** The program keeps network access, so it reaches its real providers. If omitted, it has no network. */
   network: z.exactOptional(z.literal(true)),

@@ -5,6 +5,7 @@ import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 import { letPass } from '../../system/user/give.ts';
+import { removeTrialCopy } from '../trial/trial-copy.ts';
 
 /** The time limit for each of copying, packing and unpacking. */
 const LIMIT_MS = 6 * 3_600_000;
@@ -43,6 +44,7 @@ export class Scratch {
     const draft = await readlink(join(this.pathOf(id), DRAFT_LINK)).catch(() => null);
     // Ignore errors: if the draft could not be created, deleting it may fail too.
     if (draft !== null) await unlinkIfThere(draft).catch(() => {});
+    await removeTrialCopy(this.pathOf(id));
     await removeTree(this.pathOf(id));
   }
 

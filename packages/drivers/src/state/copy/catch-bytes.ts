@@ -23,7 +23,7 @@ const QUIET_MS = 20;
 const CATCHES_BEFORE_QUIET = 50;
 
 /** Includes the header's change counter, which each transaction increments in rollback mode. */
-const versionOf = (file: SourceFile): string => `${stampOf(file)} ${bytesAt(file, 4, 24)?.toString('hex')}`;
+export const versionOf = (file: SourceFile): string => `${stampOf(file)} ${bytesAt(file, 4, 24)?.toString('hex')}`;
 
 /**
  * Copies the bytes between two transactions. If a transaction stays open and idle, copies the journal too: that equals
@@ -93,7 +93,7 @@ export async function tryLogged(from: SourceFile, to: string): Promise<boolean> 
 }
 
 /** The log's header includes a salt that changes whenever the log restarts. */
-const LOG_HEAD_BYTES = 32;
+export const LOG_HEAD_BYTES = 32;
 
 /**
  * Reads a file's bytes synchronously and as fast as possible, to fit between two transactions. A small file is held in
@@ -119,4 +119,5 @@ export function stampOf(file: SourceFile): string {
   return status === undefined ? 'missing' : [status.ino, status.size, status.mtimeNs, status.ctimeNs].join(':');
 }
 
-const pause = (forMs: number): Promise<void> => new Promise((resolve) => void systemTimers.after(forMs, resolve));
+export const pause = (forMs: number): Promise<void> =>
+  new Promise((resolve) => void systemTimers.after(forMs, resolve));

@@ -1,6 +1,7 @@
 import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { isErrno, messageOf } from '@idunn/kernel';
+import { copyForTrial } from '../trial/copy-for-trial.ts';
 import { isSqliteError } from './copy-database.ts';
 import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 import { copyState } from './copy-state.ts';
@@ -17,7 +18,8 @@ if (typeof orders.as === 'object') {
   process.setgid?.(gid);
   process.setuid?.(uid);
 }
-const answer: CopyAnswer = await copyState(orders).catch((error: unknown) => ({
+const copying = orders.trial === undefined ? copyState(orders) : copyForTrial(orders, orders.trial);
+const answer: CopyAnswer = await copying.catch((error: unknown) => ({
   kind: isErrno(error, 'EACCES') || isSqliteError(error, 'readonly', 'cantopen') ? 'denied' : 'failed',
   because: messageOf(error),
 }));

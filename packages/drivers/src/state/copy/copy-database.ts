@@ -3,6 +3,7 @@ import { backup, type DatabaseSync } from 'node:sqlite';
 import { resultCodeOf } from '@idunn/kernel';
 import { isEncrypted, isLogged, openDatabase, type SourceFile } from '@idunn/kernel/state-files';
 import { catchLogged, catchRolledBack, staysOpen, tryLogged } from './catch-bytes.ts';
+import { cloneLogged, sharesBlocks } from './clone.ts';
 
 /** Copy all pages in one step, so that one read transaction gives a consistent snapshot. */
 const ALL_PAGES = 2_147_483_647;
@@ -19,8 +20,8 @@ const held: DatabaseSync[] = [];
 
 /**
  * Takes a snapshot of a SQLite database without any lock that could delay or fail the program's writes (I7). An open
- * WAL database is copied in a read transaction; any other as bytes, while it is not changing. The copy is `exact`
- * if it was made as bytes and has no log or journal. The lease row in a store's copy has no holder.
+ * WAL database is copied or cloned in a read transaction; any other as bytes, while it is not changing. The copy is
+ * `exact` if it was made as bytes and has no log or journal. The lease row in a store's copy has no holder.
  */
 export async function copyDatabase(from: SourceFile, to: string, isStore: boolean): Promise<'exact' | 'consistent'> {
   const encrypted = isEncrypted(from);
@@ -39,20 +40,24 @@ async function capture(from: SourceFile, to: string, encrypted: boolean): Promis
     for (let tried = 0; tried < TRIES_BY_BYTES && !(await staysOpen(from)); tried++) {
       if (await tryLogged(from, to)) return 'bytes';
     }
-    if (await backUp(from.name, to)) return 'backed-up';
+    if (await backUp(from, to)) return 'backed-up';
   }
   await catchLogged(from, to);
   return 'bytes';
 }
 
 /** Returns false if the program holds an exclusive lock. */
-async function backUp(from: string, to: string): Promise<boolean> {
-  const database = openAnySchema(from, PATIENCE_FOR_READING_MS);
+async function backUp(from: SourceFile, to: string): Promise<boolean> {
+  const isCloned = sharesBlocks(from, to);
+  const database = openAnySchema(from.name, PATIENCE_FOR_READING_MS);
   held.push(database);
   database.exec('PRAGMA query_only = ON; PRAGMA wal_autocheckpoint = 0;');
   if (!isReadable(database)) return false;
   database.exec(`PRAGMA busy_timeout = ${PATIENCE_MS}`);
-  await backup(database, to, { rate: ALL_PAGES });
+  if (!isCloned) return backup(database, to, { rate: ALL_PAGES }).then(() => true);
+  database.exec('BEGIN; SELECT count(*) FROM sqlite_schema');
+  cloneLogged(from, to);
+  database.exec('COMMIT');
   return true;
 }
 
@@ -80,7 +85,7 @@ function isReadable(database: DatabaseSync): boolean {
 }
 
 /** Lets SQLite apply the log or journal of a copy. With `disowns`, also marks the lease row as belonging to a copy. */
-function settle(copy: string, disowns: boolean): void {
+export function settle(copy: string, disowns: boolean): void {
   using database = openAnySchema(copy, PATIENCE_MS);
   const tables = database.prepare("SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'idunn_lease'").all();
   if (!disowns || tables.length === 0) return;

@@ -25,6 +25,24 @@ export interface CopyOrders {
   readonly as?: RunsAs | 'root';
   /** When copying as root: the program's users. Only their files may have hard links. */
   readonly owners?: readonly number[];
+  /** The copy is for a rehearsal, and may lack what is too large. */
+  readonly trial?: TrialOrders;
+}
+
+export interface TrialOrders {
+  /** The operator set the limit. Data that exceeds it and cannot be reduced is refused. */
+  readonly isLimitStrict: boolean;
+  /** Keep the links that lead out of the stores. */
+  readonly keepsLinks: boolean;
+  /** The stores that may lie under an overlay, if the `UID:GID:` of their files starts with `owner`. */
+  readonly overlay?: { readonly stores: readonly string[]; readonly owner: string };
+}
+
+/** A store of files whose copy holds only its databases. */
+export interface Overlay {
+  readonly store: string;
+  /** The paths in the live store that the overlay hides. */
+  readonly masked: readonly string[];
 }
 
 export type CopyAnswer =
@@ -36,6 +54,9 @@ export type CopyAnswer =
       readonly omissions?: readonly string[];
       readonly warnings?: readonly string[];
       readonly servers?: readonly string[];
+      /** These two are present only for a rehearsal. */
+      readonly overlays?: readonly Overlay[];
+      readonly leftOut?: readonly string[];
     }
   /** Measured before anything was written. */
   | { readonly kind: 'too-large'; readonly bytes: number }

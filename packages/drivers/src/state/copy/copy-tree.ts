@@ -23,6 +23,9 @@ import { copyBytes, copySettled, keptMode, makeLike } from './copy-file.ts';
 import { type CopyOrders, sourceAt } from './copy-orders.ts';
 import { about, type WalkedEntry, walk } from './walk.ts';
 
+/** What to do with an entry. `stop` also leaves out all that follow. */
+export type EntryChoice = 'copy' | 'skip' | 'stop';
+
 /** The context for copying one file store. */
 interface TreeCopy {
   readonly orders: CopyOrders;
@@ -36,19 +39,28 @@ interface TreeCopy {
  * as a snapshot. Links that lead outside are skipped unless the copy is kept. Everything not copied exactly goes into
  * the report.
  */
-export async function copyTree(top: SyncPinned, store: string, orders: CopyOrders, report: CopyReport): Promise<void> {
+export async function copyTree(
+  top: SyncPinned,
+  store: string,
+  orders: CopyOrders,
+  report: CopyReport,
+  select?: (path: string, status: Stats) => EntryChoice,
+): Promise<void> {
   const tree: TreeCopy = { orders, report, sideFiles: new Set() };
   const directories: (readonly [status: Stats, target: string])[] = [];
   let left = orders.limitBytes;
   for (const entry of walk(top, (odd) => report.losses.add(join(store, odd), 'odd-name'))) {
     const { status } = entry;
     const path = join(store, entry.path);
+    const selection = select?.(path, status) ?? 'copy';
+    if (selection === 'stop') break;
+    if (selection === 'skip') continue;
     const target = join(orders.to, path);
     left -= status.isFile() ? status.size : 0;
     if (left < 0) throw new Error(`${readlinkSync(top.path)} grew over the limit while it was copied`);
     try {
       if (status.isDirectory()) {
-        mkdirSync(target, { mode: 0o700 });
+        mkdirSync(target, { recursive: true, mode: 0o700 });
         directories.push([status, target]);
       } else if (status.isSymbolicLink()) copyLink(tree, entry, path);
       else if (status.isFile()) await copyFile(tree, entry, path);
@@ -63,7 +75,7 @@ export async function copyTree(top: SyncPinned, store: string, orders: CopyOrder
 function copyLink({ orders, report }: TreeCopy, entry: WalkedEntry, path: string): void {
   const bytes = readlinkSync(entry.name, 'buffer');
   const aim = bytes.toString();
-  if (orders.isKept !== true && !staysInside(aim, entry.path)) return;
+  if (orders.isKept !== true && orders.trial?.keepsLinks !== true && !staysInside(aim, entry.path)) return;
   if (!isUtf8(bytes)) return report.losses.add(path, 'odd-name', `a link to ${aim}`);
   symlinkSync(aim, join(orders.to, path));
   makeLike(entry.status, join(orders.to, path));

@@ -1,43 +1,51 @@
 import { createHash } from 'node:crypto';
 import { lstat, readdir } from 'node:fs/promises';
-import { dirname } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { CopyContext } from '@idunn/kernel/helper';
+import type { StateChange } from '@idunn/authority';
+import type { Outcome } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import type { Plan } from '@idunn/release';
+import { withOwnerFirst } from '../../system/user/choose.ts';
 import { stateOf } from '../backups/restore.ts';
-import { makeCopy } from '../copy/make-copy.ts';
+import { onTrialCopy, type TrialCopy } from '../trial/trial-copy.ts';
+import type { MigrationDeps } from './deps.ts';
 
-export interface FilesCopy {
-  readonly bytes: number;
-  /** The check of its SQLite databases gave no warning. */
-  readonly wasSound: boolean;
+export interface CopyOrder {
+  /** Names a scratch directory, which the caller begins and ends. */
+  readonly id: string;
+  readonly change: StateChange;
+  /** The change begins with empty stores. */
+  readonly isFresh?: boolean;
 }
 
-/** Copies the stores that a service has beside its PostgreSQL database, if any. */
-export async function copyFiles(plan: Plan, copy: string, context: CopyContext): Promise<Outcome<FilesCopy>> {
-  const state = stateOf(plan);
-  const limitBytes = plan.rehearsal?.copyLimitBytes ?? 0;
-  const copied = await makeCopy({ state, launch: plan.launch, limitBytes, isKept: true }, copy, context);
-  const named = `The files of ${plan.target}`;
-  switch (copied.kind) {
-    case 'copied':
-      return ok({ bytes: copied.bytes, wasSound: (copied.warnings ?? []).length === 0 });
-    case 'too-large':
-      return refused(
-        refusal('rehearsal-too-large', `${named} have ${copied.bytes} bytes or more; a copy may have ${limitBytes}.`),
-      );
-    case 'no-space':
-      return refused(
-        refusal('rehearsal-no-space', `${named} have ${copied.bytes} bytes, more than is free in ${dirname(copy)}.`),
-      );
-    case 'denied':
-    case 'failed':
-      return refused(refusal('rehearsal-failed', `${named} could not be copied: ${copied.because}.`));
-  }
+/** Tries a change on a copy of the stores. `attempt` gets the change with the user that owns the copy. */
+export async function onCopyOfFiles<T>(
+  { programs, backup: { scratch } }: MigrationDeps,
+  { id, change, isFresh = false }: CopyOrder,
+  signal: AbortSignal,
+  attempt: (copy: TrialCopy, change: StateChange) => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
+  const state = stateOf(change.plan);
+  const plan = { ...change.plan, launch: withOwnerFirst(change.plan.launch, state) };
+  const runs = await programs.userOf(plan);
+  if (!runs.ok) return runs;
+  const confinement = await programs.confinementOf(plan);
+  const request = {
+    target: plan.target,
+    state: isFresh ? { ...state, stores: [] } : state,
+    launch: plan.launch,
+    // The plan of a program that embeds Idunn has no limit.
+    limitBytes: plan.rehearsal?.copyLimitBytes ?? Number.MAX_SAFE_INTEGER,
+    confinement,
+    runs: runs.value,
+    keepsLinks: confinement !== 'nothing',
+    directory: scratch.pathOf(id),
+  };
+  return onTrialCopy(request, scratch.contextOf(id, signal), (copy) => attempt(copy, { ...change, plan }));
 }
 
-/** A digest that changes when a file below `root` is written, added or removed. It reads no content. */
+/**
+ * A digest that changes when a file below `root` is written, added or removed. It reads no content. Of a store
+ * under an overlay, the copy holds exactly what has changed.
+ */
 export async function fingerprintOf(root: string): Promise<string> {
   const hash = createHash('sha256');
   // Names are bytes, because a file's need not be UTF-8.

@@ -1,7 +1,8 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { giveTo, letPass } from '../../system/user/give.ts';
+import { giveTo } from '../../system/user/give.ts';
 import { stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
+import type { OverlaidCopy } from '../trial/overlays.ts';
 import type { MigrationDeps } from './deps.ts';
 import { checkStores, hasFiles } from './stores.ts';
 import type { TaskRun } from './tasks.ts';
@@ -15,7 +16,7 @@ const COMMAND_REMEDY =
 const DATABASE_REMEDY = 'Fix the migration and deploy again. In a rehearsal it reaches only the copy of its database.';
 
 export interface CopyRun extends TaskRun {
-  readonly copy: string;
+  readonly copy: OverlaidCopy;
   /** The check of the copy's SQLite databases gave no warning. */
   readonly wasSound: boolean;
 }
@@ -32,7 +33,8 @@ export async function migrateCopy(
   run: CopyRun,
   signal: AbortSignal,
 ): Promise<Outcome<CopyMigrated>> {
-  const { id, change, copy, wasSound } = run;
+  const { id, change, wasSound } = run;
+  const copy = run.copy.path;
   const { plan, from: stateSchema } = change;
   // Without `postgres`, the lease port reads the copy's own row, and not the live server's.
   const { postgres, ...state } = { ...stateOf(plan), root: copy };
@@ -51,7 +53,6 @@ export async function migrateCopy(
   if (!user.ok) return user;
   const runs = user.value;
   if (runs !== null) await giveTo(copy, runs);
-  await letPass(scratch.pathOf(id));
   const beganMs = clock.monotonicMs();
   let programMs = 0;
   const done = (): Outcome<CopyMigrated> => ok({ tookMs: clock.monotonicMs() - beganMs, programMs });
@@ -63,7 +64,7 @@ export async function migrateCopy(
     programMs = clock.monotonicMs() - startedMs;
     if (outcome !== 'succeeded') return await failed(detail);
     if (!hasFiles(plan)) return done();
-    const found = await checkStores(lease, state, { epoch: EPOCH, runs, wasSound }, context);
+    const found = await checkStores(lease, state, { epoch: EPOCH, runs, wasSound, isCopy: true }, context);
     return 'broken' in found ? await failed(`the migration left the stores unusable: ${found.broken}.`) : done();
   } finally {
     await lease.release(state);

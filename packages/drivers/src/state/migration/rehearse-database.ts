@@ -14,11 +14,13 @@ import { rememberCatalog } from '../postgres/rehearsal/release-catalogs.ts';
 import { bytesOf } from '../postgres/rehearsal/selection.ts';
 import { LIVE_SESSION } from '../postgres/rehearsal/source.ts';
 import { inStages, leftOutOf } from '../postgres/rehearsal/stages.ts';
+import type { TrialCopy } from '../trial/trial-copy.ts';
 import { databasesOf, type MigrationDeps } from './deps.ts';
-import { copyFiles, fingerprintOf } from './files-copy.ts';
+import { fingerprintOf, onCopyOfFiles } from './files-copy.ts';
 import { bounded } from './findings.ts';
 import { migrateCopy } from './migrate-copy.ts';
 import { type StartOnCopy, startOnCopy } from './start-on-copy.ts';
+import { checkDatabases } from './stores.ts';
 import { programStepsOf } from './tasks.ts';
 
 /** A rough cost of a backup, which is dumped, compressed and read back. A rehearsal takes none that it could time. */
@@ -30,7 +32,7 @@ interface Trial {
   readonly id: string;
   readonly change: StateChange;
   readonly database: DatabaseCopy;
-  readonly files: string;
+  readonly files: TrialCopy;
   readonly signal: AbortSignal;
   /** The time of the service's own programs, in all tries so far. */
   readonly spent: { programMs: number };
@@ -54,8 +56,10 @@ export function rehearseDatabase(
       try {
         // A turn begins after the scratch directory is swept. Under its own name it waits for no backup.
         await backup.inTurn(id, () => backup.scratch.begin(`${id}-files`));
-        const files = join(await backup.scratch.begin(id), 'state');
-        return await tryChange({ deps, id, change, database, files, signal, spent }, hasLarger);
+        await backup.scratch.begin(id);
+        return await onCopyOfFiles(deps, { id, change }, signal, (files, owned) =>
+          tryChange({ deps, id, change: owned, database, files, signal, spent }, hasLarger),
+        );
       } finally {
         for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
       }
@@ -65,12 +69,10 @@ export function rehearseDatabase(
 
 /** Answers `null` as soon as the result is seen to depend on the rows, if a larger copy can be had. */
 async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<MigrationRehearsal | null>> {
-  const { deps, id, change, database, signal } = trial;
+  const { deps, change, database, files, signal } = trial;
   const whyBusy = await watchForeignTransactions(database.source);
-  const files = await copyFiles(change.plan, trial.files, deps.backup.scratch.contextOf(id, signal));
-  if (!files.ok) return files;
   const before = await inSession(database.url, readCatalog);
-  const migrated = await migrate(trial, files.value.wasSound);
+  const migrated = await migrate(trial);
   if (!migrated.ok) return migrated;
   const { migrationMs, changesDatabase, changesFiles } = migrated.value;
   if (changesDatabase && hasLarger) return ok(null);
@@ -93,8 +95,8 @@ async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<Migr
   const busy = changes.length > 0 && change.incumbent !== undefined && stopsService ? await whyBusy() : null;
   if (busy !== null) return refused(busy);
   const isBackedUp = changesState || postgres?.backupOnDeploy === true;
-  const backupMs = BACKUP.fixedMs + (bytesOf(database.source.tables) + files.value.bytes) / BACKUP.bytesPerMs;
-  const warnings = [...(changesState ? database.warnings : []), ...started.value.warnings];
+  const backupMs = BACKUP.fixedMs + (bytesOf(database.source.tables) + files.bytes) / BACKUP.bytesPerMs;
+  const warnings = [...files.warnings, ...(changesState ? database.warnings : []), ...started.value.warnings];
   return ok({
     expectedGapMs: Math.ceil((isBackedUp ? backupMs : 0) + migrationMs + started.value.programMs),
     programMs: trial.spent.programMs,
@@ -118,18 +120,21 @@ interface Migrated {
   readonly changesFiles: boolean;
 }
 
-async function migrate(
-  { deps, id, change, database, files, signal, spent }: Trial,
-  wasSound: boolean,
-): Promise<Outcome<Migrated>> {
+async function migrate({ deps, id, change, database, files, signal, spent }: Trial): Promise<Outcome<Migrated>> {
   if (programStepsOf(change).length === 0) return ok({ migrationMs: 0, changesDatabase: false, changesFiles: false });
   const wasActive = await watchActivity(database, databasesOf(deps).timers);
-  const fingerprint = await fingerprintOf(files);
+  const runs = await deps.programs.userOf(change.plan);
+  if (!runs.ok) return runs;
+  const how = { runs: runs.value, wasSound: false, isCopy: true };
+  const context = deps.backup.scratch.contextOf(id, signal);
+  const checked = await checkDatabases({ ...stateOf(change.plan), root: files.path }, how, context);
+  const wasSound = checked.kind === 'copied' && (checked.warnings ?? []).length === 0;
+  const fingerprint = await fingerprintOf(files.path);
   const log = join(deps.backup.scratch.pathOf(`${id}-files`), 'migration.log');
   const ran = await migrateCopy(deps, { id, change, copy: files, log, wasSound, database: database.access }, signal);
   if (!ran.ok) return ran;
   spent.programMs += ran.value.programMs;
-  const changesFiles = stateOf(change.plan).stores.length > 0 && fingerprint !== (await fingerprintOf(files));
+  const changesFiles = stateOf(change.plan).stores.length > 0 && fingerprint !== (await fingerprintOf(files.path));
   return ok({ migrationMs: Math.round(ran.value.tookMs), changesDatabase: await wasActive(), changesFiles });
 }
 
@@ -149,7 +154,7 @@ async function start(
 ): Promise<Outcome<StartOnCopy>> {
   const { target, launch, health } = plan;
   const build = { target, release, launch, health, state: stateOf(plan), rehearsal: rehearsalOf(plan) };
-  const request = { ...build, requestId: id, copyOf: files, database: database.access };
+  const request = { ...build, requestId: id, migrated: files, database: database.access };
   const started = await startOnCopy(deps, request, signal);
   if (started.ok) spent.programMs += started.value.programMs;
   return started;

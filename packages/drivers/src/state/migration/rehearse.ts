@@ -3,19 +3,20 @@ import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { makeDirectory } from '../../system/files.ts';
 import { backUpFor } from '../backups/before-migration.ts';
+import { whyImmovable } from '../backups/obstacles.ts';
 import { stateOf } from '../backups/restore.ts';
-import { unpackedIn } from '../backups/verify.ts';
 import { inspectRoot } from '../sqlite-lease/store-file.ts';
+import type { TrialCopy } from '../trial/trial-copy.ts';
 import type { MigrationDeps } from './deps.ts';
-import { migrateCopy } from './migrate-copy.ts';
+import { onCopyOfFiles } from './files-copy.ts';
+import { type CopyRun, migrateCopy } from './migrate-copy.ts';
 import { rehearseDatabase } from './rehearse-database.ts';
 import { NO_START, startOnCopy } from './start-on-copy.ts';
 
 /**
- * Takes a backup, unpacks it as a restore would, migrates that copy, and starts a gated program on it. The expected gap
- * is the time of the steps that will run between fence and grant.
+ * Takes a backup, migrates a copy of the state, and starts a gated program on that copy. The expected gap is the
+ * time of the steps that will run between fence and grant.
  */
 export async function rehearseChange(
   deps: MigrationDeps,
@@ -23,8 +24,8 @@ export async function rehearseChange(
   signal: AbortSignal,
 ): Promise<Outcome<MigrationRehearsal>> {
   const { backup, clock } = deps;
-  const { plan, release, from } = change;
-  const { target, launch, health, rehearsal } = plan;
+  const { plan, from } = change;
+  const { target } = plan;
   const state = stateOf(plan);
   const root = inspectRoot(state.root);
   if (!root.ok) return root;
@@ -40,27 +41,41 @@ export async function rehearseChange(
     const taken = await backUpFor(backup, { plan, from, keepsSchema: false }, order, signal);
     if (!taken.ok) return taken;
     const backupMs = clock.monotonicMs() - beganMs;
-    // Accept the backup's schema: the row of a never-written state may name an earlier candidate's.
-    const accepting = { ...plan, state: { ...state, accepts: [taken.value.manifest.stateSchema] } };
-    const unpacked = await backup.unpack({ id, plan: accepting, file: taken.value.file }, signal);
-    if (!unpacked.ok) return unpacked;
+    // A failed migration is undone by a restore.
+    const immovable = whyImmovable(state);
+    if (immovable !== null) return refused(immovable);
+    const wasSound = taken.value.manifest.warnings === undefined;
+    const trial = { id, log: join(kept, 'migration.log'), wasSound };
+    await backup.scratch.begin(id);
     const isFresh = change.migrations.length === 0;
-    const copy = isFresh ? join(backup.scratch.pathOf(id), 'fresh') : unpackedIn(backup.scratch, id);
-    await makeDirectory(copy);
-    const run = { id, change, copy, log: join(kept, 'migration.log'), wasSound: unpacked.value.warnings === undefined };
-    const migrated = await migrateCopy(deps, run, signal);
-    if (!migrated.ok) return migrated;
-    const request = { requestId: id, target, release, launch, state, health, copyOf: copy };
-    const started = rehearsal === null ? ok(NO_START) : await startOnCopy(deps, { ...request, rehearsal }, signal);
-    if (!started.ok) return started;
-    const { warnings, programMs } = started.value;
-    return ok({
-      expectedGapMs: Math.ceil(backupMs + migrated.value.tookMs + programMs),
-      programMs: migrated.value.programMs + programMs,
-      ...(warnings.length > 0 && { warnings }),
-    });
+    const tried = await onCopyOfFiles(deps, { id, change, isFresh }, signal, (copy, owned) =>
+      tryOnCopy(deps, { ...trial, change: owned, copy }, signal),
+    );
+    if (!tried.ok) return tried;
+    return ok({ ...tried.value, expectedGapMs: Math.ceil(backupMs + tried.value.expectedGapMs) });
   } finally {
     for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
-    backup.discard(id);
   }
+}
+
+async function tryOnCopy(
+  deps: MigrationDeps,
+  run: CopyRun & { readonly copy: TrialCopy },
+  signal: AbortSignal,
+): Promise<Outcome<MigrationRehearsal>> {
+  const { id, change, copy } = run;
+  const { target, launch, health, rehearsal } = change.plan;
+  const migrated = await migrateCopy(deps, run, signal);
+  if (!migrated.ok) return migrated;
+  const build = { requestId: id, target, release: change.release, launch, health, state: stateOf(change.plan) };
+  const started =
+    rehearsal === null ? ok(NO_START) : await startOnCopy(deps, { ...build, rehearsal, migrated: copy }, signal);
+  if (!started.ok) return started;
+  const warnings = [...copy.warnings, ...started.value.warnings];
+  const { programMs } = started.value;
+  return ok({
+    expectedGapMs: migrated.value.tookMs + programMs,
+    programMs: migrated.value.programMs + programMs,
+    ...(warnings.length > 0 && { warnings }),
+  });
 }

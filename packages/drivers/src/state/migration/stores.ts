@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { lstatSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -7,12 +8,13 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere, SIDE_FILES } from '@idunn/kernel/state-files';
-import { hasOwnUser, type Plan, type StateContract } from '@idunn/release';
+import { DEFAULT_COPY_LIMIT_BYTES, hasOwnUser, type Plan, type StateContract } from '@idunn/release';
 import { takeBack } from '../../system/user/give.ts';
 import type { RunsAs } from '../../system/user/words.ts';
 import { whyImmovable } from '../backups/obstacles.ts';
 import { carry, stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
+import type { CopyAnswer } from '../copy/copy-orders.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
@@ -40,29 +42,49 @@ interface MigratedStores {
   readonly runs: RunsAs | null;
   /** The backup before the run had no warning. */
   readonly wasSound: boolean;
+  /** The stores are a rehearsal's copy. They need no sync, and a large database is checked only after the real run. */
+  readonly isCopy?: boolean;
 }
 
 /** Checks the stores after a migration. Returns what is broken, or else the databases' warnings. */
 export async function checkStores(
   lease: SqliteLease,
   state: StateContract,
-  { epoch, runs, wasSound }: MigratedStores,
+  migrated: MigratedStores,
   context: CopyContext,
 ): Promise<{ readonly broken: string } | { readonly warnings: readonly string[] }> {
-  const known = { stores: state.stores, carriesLease: state.lease !== 'file', wasSound };
-  const orders = { from: state.root, to: '', limitBytes: 0, checksOnly: true, ...known, ...(runs && { as: runs }) };
-  const checked = await runCopier(orders, context);
-  const broken = 'because' in checked ? checked.because : await whyUnusable(lease, state, epoch);
+  const checked = await checkDatabases(state, migrated, context);
+  const broken = 'because' in checked ? checked.because : await whyUnusable(lease, state, migrated);
   return broken === null ? { warnings: checked.kind === 'copied' ? (checked.warnings ?? []) : [] } : { broken };
 }
 
+/** Checks the declared databases of a state that no program uses. */
+export async function checkDatabases(
+  { root, stores: all, lease }: StateContract,
+  { runs, wasSound, isCopy }: Omit<MigratedStores, 'epoch'>,
+  context: CopyContext,
+): Promise<CopyAnswer> {
+  const sizeOf = (path: string): number => lstatSync(join(root, path), { throwIfNoEntry: false })?.size ?? 0;
+  const stores = all.filter(
+    ({ kind, path }) => kind === 'sqlite' && !(isCopy && sizeOf(path) > DEFAULT_COPY_LIMIT_BYTES),
+  );
+  if (stores.length === 0) return { kind: 'copied', bytes: 0 };
+  const known = { stores, carriesLease: lease !== 'file', wasSound, ...(runs && { as: runs }) };
+  return runCopier({ from: root, to: '', limitBytes: 0, checksOnly: true, ...known }, context);
+}
+
 /** Checks that the lease is unchanged, and syncs the stores. Returns the problem, or `null`. */
-async function whyUnusable(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
+async function whyUnusable(
+  lease: SqliteLease,
+  state: StateContract,
+  { epoch, isCopy }: MigratedStores,
+): Promise<string | null> {
   const { root, stores } = state;
   const unfenced = await whyNotFenced(lease, state, { epoch });
   if (unfenced !== null) return unfenced;
   const usable = await lease.prepare(state);
   if (!usable.ok) return usable.refusal.reason.replace(/\.$/, '');
+  if (isCopy) return null;
   const files = stores.flatMap(({ path }) => [dirname(path), path, ...SIDE_FILES.map((side) => `${path}${side}`)]);
   // One call for the whole file system is far quicker than one for each file of a directory.
   const isTree = stores.some(({ kind }) => kind === 'files');

@@ -2,11 +2,14 @@ import type { DatabaseAccess, MigrationEnd, StateChange } from '@idunn/authority
 import type { Outcome, Refusal } from '@idunn/kernel';
 import { companionLaunch, type LaunchContract, type Plan } from '@idunn/release';
 import type { RunsAs } from '../../system/user/words.ts';
+import type { ConfinedBy, OverlaidCopy } from '../trial/overlays.ts';
 
 /** How a migration runs programs. The runtime implements it. */
 export interface MigrationTasks {
   /** The user that runs the plan's migrations; `null` for the daemon's own. */
   userOf(plan: Plan): Promise<Outcome<RunsAs | null>>;
+  /** What keeps them from the live state in a rehearsal. */
+  confinementOf(plan: Plan): Promise<ConfinedBy>;
   /** The log of a migration on the real state. */
   logOf(target: string, id: string): string;
   /** Starts nothing. Call `end` afterwards, also after a refusal. */
@@ -22,14 +25,14 @@ export interface MigrationTasks {
 }
 
 /** What a migration of the live state needs of them. */
-export type LiveTasks = Omit<MigrationTasks, 'withOutput'>;
+export type LiveTasks = Omit<MigrationTasks, 'withOutput' | 'confinementOf'>;
 
 export interface TaskRun {
   readonly id: string;
   readonly change: StateChange;
   readonly log: string;
   /** A copy of the state, which the programs see in its place. */
-  readonly copy?: string;
+  readonly copy?: OverlaidCopy;
   /** Without a `socket` this is the live database, and the programs get the network. */
   readonly database?: DatabaseAccess;
 }

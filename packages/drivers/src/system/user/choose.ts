@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import type { LaunchContract, NamedUser, StateContract } from '@idunn/release';
 import type { RunsAs } from './words.ts';
 
@@ -15,4 +16,13 @@ export function chooseUser(
   const [first, second = first] = identity.users;
   const { uid } = newest(first) <= newest(second) ? first : second;
   return { uid, gid: identity.group.gid, stateGid: state?.group?.gid ?? null };
+}
+
+/** Makes the state's owner the first of two users. A rehearsal runs as the first, who can then use the live files. */
+export function withOwnerFirst(launch: LaunchContract, { root }: StateContract): LaunchContract {
+  const { identity } = launch;
+  const [first, second] = identity?.users ?? [];
+  if (identity === undefined || first === undefined || second === undefined) return launch;
+  const isSecond = statSync(root, { throwIfNoEntry: false })?.uid === second.uid;
+  return isSecond ? { ...launch, identity: { ...identity, users: [second, first] } } : launch;
 }

@@ -1,4 +1,5 @@
-import { chmod, lstat, stat } from 'node:fs/promises';
+import { lstatSync } from 'node:fs';
+import { chmod, opendir, stat } from 'node:fs/promises';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { entriesOf, type Pinned, pin } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
@@ -12,6 +13,14 @@ const ROOT = 0;
 const DIRECTORY_MODE = 0o2750;
 const CLOSED_TO_ALL_MODE = 0o700;
 const FILE_MODE = 0o640;
+
+/**
+ * The user from whom root took each store of files. A store is handed over after its entries, so they are all that
+ * user's, and a sample finds what an operator has put there. Without this record, as after a crash, all are checked.
+ */
+const takenFrom = new Map<string, number>();
+const REMEMBERED_STORES = 10_000;
+const SAMPLED_ENTRIES = 256;
 
 /**
  * Makes one user the owner of the state's databases and directories. The previous owner can open nothing more; files
@@ -99,8 +108,13 @@ async function limitUndeclared(state: StateContract, users: readonly number[]): 
   );
 }
 
-const close = (state: StateContract, runs: RunsAs, entry: Pinned, part: StatePart): Promise<void> =>
-  setOwner(entry, { uid: ROOT, gid: groupFor(runs) }, closedMode(state, entry, part));
+function close(state: StateContract, runs: RunsAs, entry: Pinned, part: StatePart): Promise<void> {
+  if (part === 'files' && entry.status.uid !== ROOT) {
+    if (takenFrom.size >= REMEMBERED_STORES) takenFrom.clear();
+    takenFrom.set(identityOf(entry), entry.status.uid);
+  }
+  return setOwner(entry, { uid: ROOT, gid: groupFor(runs) }, closedMode(state, entry, part));
+}
 
 /** A file store is closed to all before the grant. Databases that carry the lease row stay readable. */
 const closedMode = ({ lease }: StateContract, entry: Pinned, part: StatePart): number =>
@@ -114,10 +128,20 @@ async function isOpenTo(state: StateContract, { uid }: RunsAs): Promise<boolean>
   return owners.every((owner) => owner === uid);
 }
 
+/** Whether the entries directly in a store belong to the user. Forgets who had the store, as that may now change. */
 async function isGiven(top: Pinned, { uid }: RunsAs): Promise<boolean> {
-  for (const entry of await entriesOf(top)) if ((await lstat(entry)).uid !== uid) return false;
+  let left = takenFrom.get(identityOf(top)) === uid ? SAMPLED_ENTRIES : Number.POSITIVE_INFINITY;
+  takenFrom.delete(identityOf(top));
+  const above = Buffer.from(`${top.path}/`);
+  // In latin1 each byte of a name is one character.
+  for await (const { name } of await opendir(top.path, { encoding: 'latin1', bufferSize: SAMPLED_ENTRIES })) {
+    if (lstatSync(Buffer.concat([above, Buffer.from(name, 'latin1')])).uid !== uid) return false;
+    if (--left === 0) break;
+  }
   return true;
 }
+
+const identityOf = ({ status }: Pinned): string => `${status.dev}:${status.ino}:${status.birthtimeMs}`;
 
 const modeOf = ({ status }: Pinned): number => (status.isDirectory() ? DIRECTORY_MODE : FILE_MODE);
 

@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
+import { removeTrialCopy } from '../../../state/trial/trial-copy.ts';
 import { namesIn } from '../../../system/files.ts';
 import { isSegment } from '../../activations/activation-directory.ts';
 import { type ProcessFiles, processFiles } from '../process-files.ts';
@@ -12,7 +13,8 @@ export interface RehearsalPaths {
   /** The id in its processes' environment. It also names its directory and activation directory. */
   readonly id: string;
   readonly directory: string;
-  readonly copy: string;
+  /** The directory for its copy of the state. */
+  readonly copies: string;
   readonly log: string;
   readonly files: ProcessFiles;
   /** The manager's contract, written before the rehearsal's container or unit is created. */
@@ -40,7 +42,7 @@ export class RehearsalDirectories {
     return {
       id,
       directory,
-      copy: join(this.#copies, id, 'state'),
+      copies: join(this.#copies, id),
       log: join(directory, 'program.log'),
       files,
       group: join(directory, 'group'),
@@ -61,7 +63,8 @@ export class RehearsalDirectories {
   }
 }
 
-/** Removes a rehearsal's files. Call it only when none of its processes is left. */
-export async function removePlace({ directory, copy, files }: RehearsalPaths): Promise<void> {
-  for (const path of [files.directory, files.own, dirname(copy), directory]) await removeTree(path);
+/** Removes a rehearsal's directories. Call it only when none of its processes is left. */
+export async function removePlace({ directory, copies }: RehearsalPaths): Promise<void> {
+  await removeTrialCopy(copies);
+  for (const path of [copies, directory]) await removeTree(path);
 }

@@ -2,11 +2,13 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import type { RehearsalPass, RehearsalRequest } from '@idunn/authority';
 import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import { longestSettleMs, type ManagerContract } from '@idunn/release';
-import { makeCopy } from '../../../state/copy/make-copy.ts';
+import { onTrialCopy } from '../../../state/trial/trial-copy.ts';
 import { readOwnIfThere } from '../../../system/files.ts';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import { gatherSecrets } from '../../../system/secrets/gather.ts';
+import { chooseUser, withOwnerFirst } from '../../../system/user/choose.ts';
 import { redactorFor, tailOf } from '../../activations/log-file.ts';
 import { LogKeeper } from '../../activations/log-keeper.ts';
 import type { Ports } from '../../activations/ports.ts';
@@ -14,7 +16,7 @@ import { wholeLog, withKeptLog } from '../../logs/failure-log.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { closeOutput } from '../output.ts';
 import { groupOf, type ProcessHost } from '../start.ts';
-import { endTask, taskManager } from '../tasks/runner.ts';
+import { confinementBy, endTask, taskManager } from '../tasks/runner.ts';
 import { removeScratch } from '../writable/scratch.ts';
 import { keptToCopy } from './exposure.ts';
 import { strayWarning, withDatabaseHint } from './outside-stores.ts';
@@ -96,38 +98,35 @@ export class Rehearsals {
     if (!secrets.ok) return secrets;
     const kept = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);
     if (!kept.ok) return kept;
-    const { timers } = this.#context.options;
-    const state = { ...request.state, root: request.copyOf ?? request.state.root };
-    const wanted = { state, launch: request.launch, limitBytes: rehearsal.copyLimitBytes };
-    const copied = await makeCopy(wanted, place.copy, { activation: place.id, timers, signal });
-    if (signal.aborted) return failed(request, WITHDRAWN);
-    const named = `The state of ${target}`;
-    switch (copied.kind) {
-      case 'too-large': {
-        const why = `${named} has ${copied.bytes} bytes or more; a copy may have ${rehearsal.copyLimitBytes}.`;
-        return refused(refusal('rehearsal-too-large', why));
+    const means = { manager: manager.value, sandbox: sandbox.ok ? sandbox.value : null, secrets: secrets.value };
+    if (request.migrated !== undefined) return this.#play(request, place, { ...means, copy: request.migrated }, signal);
+    const launch = withOwnerFirst(request.launch, request.state);
+    const wanted = {
+      target,
+      launch,
+      state: { ...request.state, root: request.copyOf ?? request.state.root },
+      limitBytes: rehearsal.copyLimitBytes,
+      confinement: confinementBy(means.manager, sandbox),
+      runs: chooseUser(launch, request.state, []),
+      directory: place.copies,
+    };
+    const context = { activation: place.id, timers: this.#context.options.timers, signal };
+    return onTrialCopy(wanted, context, async (copy): Promise<Outcome<RehearsalPass>> => {
+      const played = await this.#play({ ...request, launch }, place, { ...means, copy }, signal);
+      if (played.ok) {
+        const pass = played.value === 'passed' ? { warnings: [] } : played.value;
+        return copy.warnings.length === 0 ? played : ok({ ...pass, warnings: [...copy.warnings, ...pass.warnings] });
       }
-      case 'no-space': {
-        const why = `${named} has ${copied.bytes} bytes; ${copied.freeBytes} are free where it would be copied.`;
-        return refused(refusal('rehearsal-no-space', why));
-      }
-      case 'denied':
-      case 'failed':
-        return failed(request, `its state could not be copied: ${copied.because}`);
-      case 'copied':
-        return this.#play(
-          request,
-          place,
-          { manager: manager.value, sandbox: sandbox.ok ? sandbox.value : null, secrets: secrets.value },
-          signal,
-        );
-    }
+      // Another attempt may follow.
+      const left = await this.#stop(place);
+      return left === null ? played : failed(request, left);
+    });
   }
 
   async #play(
     request: RehearsalRequest,
     place: RehearsalPaths,
-    { manager, sandbox, secrets }: Pick<Staging, 'manager' | 'sandbox' | 'secrets'>,
+    { manager, sandbox, secrets, copy }: Pick<Staging, 'manager' | 'sandbox' | 'secrets' | 'copy'>,
     signal: AbortSignal,
   ): Promise<Outcome<RehearsalPass>> {
     const { options, machine, ports } = this.#context;
@@ -142,6 +141,7 @@ export class Rehearsals {
           ? request
           : { ...request, state: { ...request.state, root: realpathSync(request.state.root) } },
       place,
+      copy,
       port: port.value,
       secrets,
       sandbox,
@@ -204,6 +204,13 @@ export class Rehearsals {
    * reason.
    */
   async #end(place: RehearsalPaths): Promise<string | null> {
+    const left = await this.#stop(place);
+    if (left === null) await removePlace(place);
+    return left;
+  }
+
+  /** Ends one run of the program, and keeps the copy. */
+  async #stop(place: RehearsalPaths): Promise<string | null> {
     const { options, machine, ports } = this.#context;
     const { id, files } = place;
     const contract = readOwnIfThere(place.contract);
@@ -213,7 +220,7 @@ export class Rehearsals {
     if (left !== null) return `rehearsal ${id} cannot be ended: ${left}`;
     await closeOutput(files, options.timers);
     await removeScratch(options.roots, id);
-    await removePlace(place);
+    for (const path of [files.directory, files.own, place.log]) await removeTree(path);
     ports().forget(id);
     return null;
   }

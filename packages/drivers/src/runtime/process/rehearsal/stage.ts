@@ -3,11 +3,12 @@ import type { RehearsalRequest } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { hostInterpreters, type LaunchContract, writeDurably } from '@idunn/release';
+import { type OverlaidCopy, withOverlays } from '../../../state/trial/overlays.ts';
 import { placePrivate } from '../../../system/files.ts';
 import { openFilesWords } from '../../../system/linux/limits.ts';
 import type { SecretValue } from '../../../system/secrets/records.ts';
 import { chooseUser } from '../../../system/user/choose.ts';
-import { giveTo } from '../../../system/user/give.ts';
+import { giveTo, ownerOf } from '../../../system/user/give.ts';
 import { openWay } from '../../../system/user/way.ts';
 import { type RunsAs, userWords } from '../../../system/user/words.ts';
 import { prepareStart } from '../../activations/driver.ts';
@@ -38,6 +39,7 @@ const REHEARSER = { processes: 32, memoryBytes: 268_435_456 } as const;
 export interface Staging extends Pick<ProcessContext, 'options' | 'machine'> {
   readonly request: RehearsalRequest;
   readonly place: RehearsalPaths;
+  readonly copy: OverlaidCopy;
   readonly port: number | null;
   readonly secrets: readonly SecretValue[];
   /** The manager that runs and confines the rehearsal, if there is one. */
@@ -64,7 +66,8 @@ type Replace = (program: LaunchWords) => Promise<LaunchWords>;
 export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>> {
   const { request, place, manager, sandbox, options } = staging;
   const { launch, health, target, release } = request;
-  const { files, copy } = place;
+  const { files } = place;
+  const copy = staging.copy.path;
   const openFiles = manager ? ok([]) : openFilesWords(launch.limits, staging.machine.prlimit);
   if (!openFiles.ok) return openFiles;
   const activation = activationOf(staging);
@@ -85,7 +88,9 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const isOffline = (manager ?? sandbox) !== null && request.rehearsal.network !== true;
   const login = request.database && (await throughLoopback(request.database, isOffline ? 'own' : 'shared'));
   await placeSecrets(files, [...staging.secrets, ...(login ? [loginSecret(login.url)] : [])]);
-  if (runs !== null) for (const directory of [files.directory, copy]) await giveTo(directory, runs);
+  if (runs !== null) await giveTo(files.directory, runs);
+  // The old build, which is tried on a migrated copy, may have another user.
+  if (runs !== null && (await ownerOf(copy)) !== runs.uid) await giveTo(copy, runs);
   await placePrivate(files.launch, '{}\n');
   const limits = { ...withRehearser(launch.limits), ...(manager === null && { openFiles: null }) };
   const asked = { requestId: place.id, target, activation, release, launch: { ...launch, limits }, state };
@@ -131,7 +136,9 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const wrapper = { replace, read: [...rehearser.read, ...hostInterpreters(launch).map(({ path }) => path)] };
   const isolation = { copy, network: request.rehearsal.network === true, hidden: [] };
   const order = { role: 'service', request: start, files, runs, wrapper, isolation } as const;
-  return ok({ seen, result, run: (signal) => runUnderManager(manager, order, options, signal) });
+  const run: RunTask = (signal) =>
+    withOverlays(staging.copy, 'manager', () => runUnderManager(manager, order, options, signal));
+  return ok({ seen, result, run });
 }
 
 const activationOf = ({ request: { target, release, launch }, place, port }: Staging): Activation => ({
@@ -146,7 +153,8 @@ const activationOf = ({ request: { target, release, launch }, place, port }: Sta
 });
 
 function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null, replace: Replace): RunTask {
-  const { id, copy, files, group } = staging.place;
+  const { id, files, group } = staging.place;
+  const copy = staging.copy.path;
   return async (signal) => {
     const writable = await prepareView({ ...request, copy }, runs, staging.options);
     if (!writable.ok) return writable;
@@ -168,7 +176,9 @@ function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null,
     };
     const sandbox = staging.sandbox === null ? [] : sandboxWords(staging.sandbox, view);
     await placePrivate(group, groupOf(staging.machine, id) ?? '');
-    return runAsChild({ request, files, words, sandbox, runs: null }, staging, signal);
+    return withOverlays(staging.copy, staging.sandbox === null ? 'nothing' : 'sandbox', (enter) =>
+      runAsChild({ request, files, words, sandbox: [...enter, ...sandbox], runs: null }, staging, signal),
+    );
   };
 }
 

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
+import { withOverlays } from '../../../state/trial/overlays.ts';
 import { filesToReach } from '../database-relay/addresses.ts';
 import { behindRelay } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';
@@ -24,7 +25,7 @@ export async function inSandbox(
   { options, machine }: ProcessContext,
 ): Promise<Outcome<RunTask>> {
   const { state } = request;
-  const writable = await prepareView({ ...request, copy: copy ?? undefined }, runs, options);
+  const writable = await prepareView({ ...request, copy: copy?.path }, runs, options);
   if (!writable.ok) return writable;
   const running = await executed(request.command);
   if (!running.ok) return running;
@@ -36,7 +37,7 @@ export async function inSandbox(
     release,
     writable: writable.value,
     cwd: words.cwd,
-    state: { source: copy ?? state.root, root: state.root },
+    state: { source: copy?.path ?? state.root, root: state.root },
     interpreter: words.argv[0].startsWith(release) ? null : words.argv[0],
     hidden,
     sockets,
@@ -50,6 +51,9 @@ export async function inSandbox(
     const relay = socket ? [dirname(socket), process.execPath, packageOf(first.value.entry ?? '')] : [];
     const shown = [...relay, ...filesToReach(request.login)];
     const sandbox = bubblewrap === null ? [] : migrationSandbox(bubblewrap, { ...view, shown });
-    return runAsChild({ request, files, runs, words: first.value, sandbox }, { options, machine }, signal);
+    const order = { request, files, runs, words: first.value };
+    return withOverlays(copy, bubblewrap === null ? 'nothing' : 'sandbox', (enter) =>
+      runAsChild({ ...order, sandbox: [...enter, ...sandbox] }, { options, machine }, signal),
+    );
   });
 }

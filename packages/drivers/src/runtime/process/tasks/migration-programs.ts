@@ -12,6 +12,7 @@ import {
   type TaskRun,
   type TasksEnd,
 } from '../../../state/migration/tasks.ts';
+import { type ConfinedBy, withOverlays } from '../../../state/trial/overlays.ts';
 import { makeDirectory, namesIn, placePrivate, readOwnIfThere } from '../../../system/files.ts';
 import { listeningPaths } from '../../../system/listener.ts';
 import { gatherSecrets, variablesOf } from '../../../system/secrets/gather.ts';
@@ -39,7 +40,7 @@ import { groupOf, type ProcessContext } from '../start.ts';
 import { unavailable } from '../writable/namespace.ts';
 import { removeScratch } from '../writable/scratch.ts';
 import { inSandbox } from './in-sandbox.ts';
-import { endTask, runUnderManager, taskManager } from './runner.ts';
+import { confinementBy, endTask, runUnderManager, taskManager } from './runner.ts';
 import { SOCKETS } from './sandbox.ts';
 import type { RunTask, Task, TaskPlace } from './task.ts';
 import { activationOf, checkSealed } from './words.ts';
@@ -72,6 +73,12 @@ export class MigrationPrograms implements MigrationTasks {
   async userOf(plan: Plan): Promise<Outcome<RunsAs | null>> {
     const named = await withDynamicUsers(this.#deps, plan);
     return named.ok ? ok(chooseUser(named.value.launch, plan.state, [])) : named;
+  }
+
+  async confinementOf({ launch }: Plan): Promise<ConfinedBy> {
+    const manager = await taskManager(launch, this.#deps.options);
+    if (!manager.ok) return 'nothing';
+    return confinementBy(manager.value, manager.value === null ? await this.#deps.sandbox() : ok(null));
   }
 
   logOf(target: string, id: string): string {
@@ -137,7 +144,7 @@ export class MigrationPrograms implements MigrationTasks {
       const isExposed = !sandbox.ok && copy !== undefined;
       const kept = isExposed ? keptToCopy({ target, state, ...step }, secrets.value, sandbox.refusal.reason) : ok(null);
       if (!kept.ok) return kept;
-      const shown = { state: isExposed ? { ...state, root: copy } : state, activationDirectory: files.directory };
+      const shown = { state: isExposed ? { ...state, root: copy.path } : state, activationDirectory: files.directory };
       const context = { ...shown, launch: step.launch, activation: activationOf(change, id), artifactFile };
       const filled = launchWords(context);
       if (!filled.ok) return filled;
@@ -148,7 +155,7 @@ export class MigrationPrograms implements MigrationTasks {
       const environment = { ...filled.value.environment, ...variablesOf(launch.secrets, secrets.value) };
       const command = { ...filled.value, environment };
       const request = withLogin({ ...shared, launch: step.launch, activation: context.activation, command }, login);
-      const task = { request, files, runs, copy: copy ?? null, ...reach };
+      const task = { request, files, runs, copy, ...reach };
       const prepared = await (manager ? this.#underManager(task, manager) : inSandbox(task, confined, this.#deps));
       if (!prepared.ok) return prepared;
       ready.push({ ...step, place, run: prepared.value });
@@ -165,8 +172,11 @@ export class MigrationPrograms implements MigrationTasks {
     // Loads an image now, so that the service does not wait for that while it is stopped.
     const loaded = await manager.images?.program(task.request);
     if (loaded?.ok === false) return loaded;
-    const isolation = { copy, network, hidden: [...SOCKETS, ...hidden, ...sockets] };
-    return ok((signal) => runUnderManager(manager, { ...task, role: 'task', isolation }, this.#deps.options, signal));
+    const isolation = { copy: copy?.path ?? null, network, hidden: [...SOCKETS, ...hidden, ...sockets] };
+    const order = { ...task, role: 'task', isolation } as const;
+    return ok((signal) =>
+      withOverlays(copy, 'manager', () => runUnderManager(manager, order, this.#deps.options, signal)),
+    );
   }
 
   async #run(run: TaskRun, steps: readonly Ready[], signal: AbortSignal): Promise<TasksEnd> {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Exit } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { LaunchContract } from '@idunn/release';
+import type { ConfinedBy } from '../../../state/trial/overlays.ts';
 import { type RunsAs, userWords } from '../../../system/user/words.ts';
 import type { Isolation, ProcessManager } from '../../supervisor/manager.ts';
 import { carriersOf } from '../carriers.ts';
@@ -32,6 +33,9 @@ export async function taskManager(
   const opened = await managers.open(manager.driver);
   return opened.ok && opened.value.run === undefined ? ok(null) : opened;
 }
+
+export const confinementBy = (manager: ProcessManager | null, sandbox: Outcome<unknown>): ConfinedBy =>
+  manager === null ? (sandbox.ok ? 'sandbox' : 'nothing') : 'manager';
 
 /** Starts a task as a child of the daemon. It has its own copy of the limits, so it cannot starve the service (I7). */
 export async function startAsChild(

@@ -1,6 +1,7 @@
 import type { Exit } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
 import type { ManagerContract, StateContract } from '@idunn/release';
+import type { OverlaidCopy } from '../../../state/trial/overlays.ts';
 import type { RunsAs } from '../../../system/user/words.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import type { ProcessFiles } from '../process-files.ts';
@@ -12,7 +13,7 @@ export interface Task {
   readonly files: ProcessFiles;
   readonly runs: RunsAs | null;
   /** A copy of the state, which the program sees in its place. */
-  readonly copy: string | null;
+  readonly copy: OverlaidCopy | undefined;
   /** Only a migration of a live PostgreSQL database has the network. */
   readonly network: boolean;
   /** Idunn's own directories, all states, and the files of secrets. */
