@@ -52,7 +52,7 @@ export async function frozenSource(
     push: (...asked) => git.push(...asked),
     pushed: (...asked) => git.pushed(...asked),
     resolve: (request, signal) => git.resolve(request, signal),
-    async stage(target, facts, stage, signal) {
+    async stage(target, facts, stage, signal, listener) {
       const { origin, commit, recipePath, gitlinks: submodules } = facts;
       const isBound = recipePath === FALLBACK_RECIPE;
       const frozen = { ...facts, target, selection: 'pinned-object', submodules, collidingNames: 'keep' } as const;
@@ -63,7 +63,7 @@ export async function frozenSource(
           refusal('stage-mismatch', `On ${machine}, ${recipePath} of ${commit} is not the plan's recipe.`),
         );
       }
-      return here(await git.stage(target, facts, stage, signal), origin);
+      return here(await git.stage(target, facts, stage, signal, listener), origin);
     },
   };
 }

@@ -8,6 +8,7 @@ export { type FleetRead, FleetReader, loadFleet, readFleet, readPolicy } from '.
 export { giveWay, SMALL_FILE_BYTES } from './adapters/give-way.ts';
 export { createHost } from './adapters/host.ts';
 export { INSTALLED_ORIGIN } from './adapters/installed-source.ts';
+export { withAllFiles } from './adapters/release-record.ts';
 export { releaseDirectory } from './adapters/release-store.ts';
 export { verifiedTreeDigest } from './adapters/stages.ts';
 export { objectId, type TreeShape, treeIdOf } from './adapters/tree-id.ts';
@@ -144,7 +145,7 @@ export {
   signedProvenance,
 } from './seal/provenance.ts';
 export { readReleaseRecord, sealedReleaseSchema } from './seal/record.ts';
-export { buildDigest, releaseDigest, sealedProgram, sealRelease } from './seal/seal.ts';
+export { buildDigest, isIntactRecord, releaseDigest, sealedProgram, sealRelease } from './seal/seal.ts';
 export { checkDraft, type DraftAnswer, type DraftFile } from './service/draft.ts';
 export type { InstalledTarget } from './service/installed-target.ts';
 export { hostInterpreters } from './service/interpreters.ts';

@@ -22,6 +22,14 @@ export const verify = z.object({
   checks: z.array(verifyCheck),
 });
 
+const sealedFile = z.object({
+  path: z.string(),
+  digest,
+  bytes: z.int(),
+  executable: z.boolean(),
+  link: z.string().exactOptional(),
+});
+
 /** The completion record of an installed release, as sealing wrote it. */
 export const sealedRelease = z.object({
   schema: z.literal('idunn.sealed-release/v1'),
@@ -39,17 +47,13 @@ export const sealedRelease = z.object({
       id: z.string(),
       kind: z.enum(['file', 'directory']),
       digest,
-      files: z.array(
-        z.object({
-          path: z.string(),
-          digest,
-          bytes: z.int(),
-          executable: z.boolean(),
-          link: z.string().exactOptional(),
-        }),
-      ),
+      files: z.array(sealedFile),
     }),
   ),
+  /** The artifacts with too many files for the record. If the release is not at hand, only some `files` are listed. */
+  longLists: z
+    .array(z.object({ id: z.string(), files: z.int(), bytes: z.int(), named: z.array(sealedFile) }))
+    .exactOptional(),
   /** The digest of the signed provenance statement stored next to the release. */
   provenance: digest,
   /** Key id of the builder. */

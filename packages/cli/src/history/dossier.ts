@@ -35,7 +35,7 @@ function sourceRows({ source, package: packaged }: PlanAnswer): Row[] {
   ];
 }
 
-function buildRows({ inputs, steps }: PlanAnswer, { artifacts, build }: SealedReleaseAnswer): Row[] {
+function buildRows({ inputs, steps }: PlanAnswer, { artifacts, longLists, build }: SealedReleaseAnswer): Row[] {
   return [
     ...inputs.map(({ id, url, sha256 }): Row => ['input', `${id}  ${sha256}  ${url}`]),
     ...steps.map(
@@ -45,8 +45,9 @@ function buildRows({ inputs, steps }: PlanAnswer, { artifacts, build }: SealedRe
       ],
     ),
     ...artifacts.map(({ id, kind, digest, files }): Row => {
-      const size = files.reduce((sum, file) => sum + file.bytes, 0);
-      return ['artifact', `${id}  ${digest}  ${kind}, ${plural(files.length, 'file')}, ${bytes(size)}`];
+      const long = longLists?.find((list) => list.id === id);
+      const size = long?.bytes ?? files.reduce((sum, file) => sum + file.bytes, 0);
+      return ['artifact', `${id}  ${digest}  ${kind}, ${plural(long?.files ?? files.length, 'file')}, ${bytes(size)}`];
     }),
     ['build', `${build}, the same in every fleet`],
   ];

@@ -1,7 +1,8 @@
 import type { WorkloadPort } from '@idunn/authority';
 import type { DeepReadonly, DossierAnswer } from '@idunn/client';
-import { ok, type Timers, unknown, within } from '@idunn/kernel';
+import { type Outcome, ok, type Timers, unknown, within } from '@idunn/kernel';
 import { mainProcess } from '@idunn/readiness';
+import type { SealedRelease } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import { asRefused } from '../machines/refusals.ts';
 import type { Dossier } from './dossier.ts';
@@ -15,7 +16,7 @@ export async function dossierAnswer(
   timers: Timers,
 ): Promise<DeepReadonly<DossierAnswer>> {
   const { incarnation, transaction, release, sealedAt } = record;
-  const { link, workload, upkeep } = hosts.on(plan.machine);
+  const { link, workload, upkeep, release: releases } = hosts.on(plan.machine);
   // Falls back if the machine is silent, so that the checks of the records still run.
   const orElse = async <T>(asking: Promise<T>, instead: (because: string) => T): Promise<T> => {
     if (link === undefined) return asking;
@@ -24,7 +25,10 @@ export async function dossierAnswer(
     return answer.ok ? answer.value : instead(answer.refusal.reason);
   };
   const observe: WorkloadPort['observe'] = (...asked) => orElse(workload.observe(...asked), unknown);
-  const [path, process] = await Promise.all([
+  const [whole, path, process] = await Promise.all([
+    release.longLists === undefined
+      ? null
+      : orElse<Outcome<SealedRelease> | null>(releases.installed(release.release), () => null),
     orElse(upkeep.releaseDirectory(plan.target, release.release), () => '?'),
     body === null ? null : processAnswer(body, { observe }, plan.launch.endpoint?.socket === true),
   ]);
@@ -35,7 +39,7 @@ export async function dossierAnswer(
     directory: link === undefined || hosts.hasFilesHere(plan.machine) ? path : `${plan.machine}:${path}`,
     receipt: ready?.receipt ?? null,
     plan,
-    release,
+    release: whole?.ok === true ? whole.value : release,
     process,
   };
 }

@@ -1,6 +1,6 @@
 import { digestSchema as digest, refusalSchema } from '@idunn/authority';
-import { type Digest, digestJson } from '@idunn/kernel';
-import { type HostPort, planDigest, type SealedRelease, sealedReleaseSchema } from '@idunn/release';
+import type { Digest } from '@idunn/kernel';
+import { type HostPort, isIntactRecord, planDigest, type SealedRelease, sealedReleaseSchema } from '@idunn/release';
 import { z } from 'zod';
 import type { AgentReleasePort } from './agent-ports.ts';
 import { aboutPlan, type CallRows } from './row.ts';
@@ -16,9 +16,6 @@ export interface CarriedRelease extends Omit<AgentReleasePort, 'collect'> {
   collect(keep: readonly Digest[], agreed: readonly Digest[]): Promise<void>;
 }
 
-const isWhole = (sealed: SealedRelease): boolean =>
-  digestJson({ ...sealed, release: undefined, stepsMs: undefined }) === sealed.release;
-
 export const release: CallRows<CarriedRelease> = {
   accepts: { args: z.tuple([plan]), answer: done('accepted'), about: aboutPlan },
   materialize: {
@@ -33,14 +30,14 @@ export const release: CallRows<CarriedRelease> = {
     about: aboutPlan,
     fits: (sealed, [asked]) =>
       !sealed.ok ||
-      (sealed.value.target === asked.target && sealed.value.plan === planDigest(asked) && isWhole(sealed.value)),
+      (sealed.value.target === asked.target && sealed.value.plan === planDigest(asked) && isIntactRecord(sealed.value)),
     long: 'shared',
   },
   installed: {
     args: z.tuple([digest]),
     answer: outcome(sealedReleaseSchema),
     about: () => ({}),
-    fits: (found, [asked]) => !found.ok || (found.value.release === asked && isWhole(found.value)),
+    fits: (found, [asked]) => !found.ok || (found.value.release === asked && isIntactRecord(found.value)),
   },
   check: {
     args: z.tuple([digest, z.enum(['move', 'leave'])]),

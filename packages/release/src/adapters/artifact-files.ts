@@ -47,15 +47,20 @@ export async function copyOne(from: string, to: string, file: ArtifactFile, as?:
   return true;
 }
 
+/** Returns false if the file is gone, or was replaced by a link or a directory. */
+export function unreadAsFalse(error: NodeJS.ErrnoException): false {
+  if (error.code !== 'ELOOP' && error.code !== 'EISDIR') absentAsNull(error);
+  return false;
+}
+
 /**
  * Describes the first difference between an installed artifact and its record. Returns `null` if every byte is as
- * sealed (F13). `added` decides about the first file that was not sealed.
+ * sealed (F13).
  */
 export async function artifactDifference(
   path: string,
   artifact: SealedArtifact,
   digests: DigestMemo,
-  added: (name: string) => string | null = (name) => `${name} does not belong to it`,
 ): Promise<string | null> {
   const stat = await lstat(path).catch(absentAsNull);
   if (stat === null) return `${artifact.id} is missing`;
@@ -67,7 +72,7 @@ export async function artifactDifference(
     if (await differs(join(path, file.path), file, digests)) return `${name} differs`;
   }
   const [extra] = unknown;
-  return extra === undefined ? null : added(`${artifact.id}/${extra}`);
+  return extra === undefined ? null : `${artifact.id}/${extra} does not belong to it`;
 }
 
 async function differs(path: string, file: ArtifactFile, digests: DigestMemo): Promise<boolean> {

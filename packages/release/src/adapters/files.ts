@@ -12,6 +12,7 @@ import {
   readFileSync,
   renameSync,
   rmdirSync,
+  type Stats,
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -111,17 +112,20 @@ const LONG_PATH_BYTES = 2_048;
  * Deletes a tree, including read-only directories. Links are deleted, never followed. It handles names that are not
  * valid text, and moves directories up first if they are too deep to reach by path. It works by path, so no other
  * process may be writing in the tree. `removeTree` in `@idunn/kernel/ownership` allows concurrent writers, but takes
- * about ten times as long.
+ * about ten times as long. `unlinkOne` deletes each entry that is small or has other links.
  */
-export async function removeTree(path: string): Promise<void> {
+export async function removeTree(
+  path: string,
+  unlinkOne: (path: Buffer, found: Stats) => void = unlinkSync,
+): Promise<void> {
   const top = Buffer.from(path);
   const remove = async (found: Buffer): Promise<void> => {
     await giveWay();
     const stat = unlessAbsent(() => lstatSync(found));
     if (stat === null) return;
     if (!stat.isDirectory()) {
-      if (stat.size > SMALL_FILE_BYTES) await unlink(found).catch(absentAsNull);
-      else unlessAbsent(() => unlinkSync(found));
+      if (stat.size > SMALL_FILE_BYTES && stat.nlink === 1) await unlink(found).catch(absentAsNull);
+      else unlessAbsent(() => unlinkOne(found, stat));
       return;
     }
     // Moving a directory needs write permission on it, because its `..` entry changes.
@@ -139,7 +143,7 @@ const below = (path: Buffer, name: Buffer): Buffer => Buffer.concat([path, SLASH
 const SLASH = Buffer.from('/');
 
 /** Another process may have just deleted the entry. */
-function unlessAbsent<T>(call: () => T): T | null {
+export function unlessAbsent<T>(call: () => T): T | null {
   try {
     return call();
   } catch (error) {

@@ -19,6 +19,18 @@ export async function giveWay(): Promise<void> {
   await nextTurn;
 }
 
+/** An entry whose contents are not touched costs a few system calls. So many of them count as one. */
+const LIGHT_ENTRIES = 8;
+
+/** Does such light work for each item, and gives way in between. */
+export async function eachInTurn<T>(items: Iterable<T>, work: (item: T) => unknown): Promise<void> {
+  let count = 0;
+  for (const item of items) {
+    if (++count % LIGHT_ENTRIES === 0) await giveWay();
+    work(item);
+  }
+}
+
 async function beginTurn(): Promise<void> {
   await setImmediate();
   entries = 0;

@@ -10,7 +10,8 @@ import { signedProvenance } from '../seal/provenance.ts';
 import { sealRelease } from '../seal/seal.ts';
 import { stageId, stagePaths } from '../source/stage-paths.ts';
 import { examplePlan, refusalOf, valueOf } from '../testing/documents.ts';
-import { digestFile, removeTree } from './files.ts';
+import { removeTree } from './files.ts';
+import { Fingerprints } from './fingerprints.ts';
 import { createReleaseStore, releaseDirectory } from './release-store.ts';
 import { createStages } from './stages.ts';
 
@@ -28,12 +29,9 @@ async function installed(t: TestContext) {
   const key = signingKeyFromSeed(Buffer.alloc(32, 3).toString('base64'));
   const provenance = signedProvenance(plan, artifacts, key);
   const sealed = valueOf(sealRelease(plan, artifacts, provenance, key.keyId));
-  const read: string[] = [];
-  const digests = {
-    recall: () => undefined,
-    digest: (path: string) => digestFile(path).finally(() => read.push(path)),
-  };
-  const store = createReleaseStore({ directory, stages, digests, fingerprints });
+  const reads = t.mock.method(Fingerprints.prototype, 'reads').mock;
+  const open = () => createReleaseStore({ directory, stages, fingerprints });
+  const store = open();
   valueOf(await store.install(sealed, provenance, stage, plan.artifacts));
   const { release } = sealed;
   const root = releaseDirectory(directory, release);
@@ -47,23 +45,23 @@ async function installed(t: TestContext) {
     for (const above of [root, join(root, 'server')]) await chmod(above, 0o555);
   };
   const batches = releaseDirectory(join(directory, 'set-aside'), release);
-  return { store, release, root, batches, fingerprints, read, write };
+  return { store, open, release, root, batches, fingerprints, reads, write };
 }
 
 test('a whole release is checked without reading its files, and they are read once if the note is lost', async (t) => {
-  const { store, release, fingerprints, read } = await installed(t);
-  assert.deepEqual([valueOf(await store.check(release)), read.length], [{ setAside: null }, 0]);
+  const { open, release, fingerprints, reads } = await installed(t);
+  assert.deepEqual([valueOf(await open().check(release)), reads.callCount()], [{ setAside: null }, 0]);
   await rm(fingerprints, { recursive: true });
-  for (const _ of [1, 2]) assert.deepEqual([valueOf(await store.check(release)), read.length], [{ setAside: null }, 2]);
+  for (const _ of [1, 2])
+    assert.deepEqual([valueOf(await open().check(release)), reads.callCount()], [{ setAside: null }, 2]);
 });
 
 test('I2: added files are moved aside, and the release is whole again', async (t) => {
-  const { store, release, root, batches, read, write } = await installed(t);
+  const { store, release, root, batches, reads, write } = await installed(t);
   for (const path of ['server/__pycache__/app.pyc', 'server/db.sqlite3', 'beside/file']) await write(path, path);
   assert.ok(hasOnlyAdditions(refusalOf(await store.verify(release))));
-  read.length = 0;
   assert.ok(valueOf(await store.check(release)).setAside?.includes(`and 2 more files were added`));
-  assert.deepEqual(read, []);
+  assert.equal(reads.callCount(), 0);
   valueOf(await store.verify(release));
   assert.equal(await readFile(join(batches, '1/server/db.sqlite3'), 'utf8'), 'server/db.sqlite3');
   assert.equal((await stat(join(root, 'server'))).mode & 0o777, 0o555);

@@ -1,46 +1,63 @@
-import { createHash } from 'node:crypto';
-import { lstatSync, readdirSync } from 'node:fs';
+import { lstatSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
 import { chmod, lstat, mkdir, readdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hasSqliteHeader } from '@idunn/kernel/ownership';
-import { absentAsNull } from './files.ts';
-import { giveWay } from './give-way.ts';
+import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
+import { unreadAsFalse } from './artifact-files.ts';
+import { absentAsNull, unlessAbsent } from './files.ts';
+import type { Fingerprints } from './fingerprints.ts';
+import { eachInTurn, giveWay } from './give-way.ts';
+import { DATABASE_NAME, filesByName } from './install-files.ts';
+import { documentsOf } from './release-record.ts';
 
-/** For each path, the metadata that the kernel changes on every write. No program can set a ctime back. */
-export type Stamps = ReadonlyMap<string, string>;
+/** A sealed file that is not as it was sealed. */
+export interface Damage {
+  readonly name: string;
+  readonly how: 'is missing' | 'differs';
+  /** Another release has the same inode, so the write may have come from there. */
+  readonly isShared: boolean;
+}
 
-/** Returns the stamps of every file under `root` and of its direct subdirectories. Reads no file content. */
-export async function stampsOf(root: string): Promise<Stamps> {
-  const stamps = new Map<string, string>();
-  const directories = [''];
-  for (const directory of directories) {
-    for (const entry of unlessGone(() => readdirSync(`${root}/${directory}`, { withFileTypes: true })) ?? []) {
-      const path = `${directory}${entry.name}`;
-      if (entry.isDirectory()) {
-        directories.push(`${path}/`);
-        if (directory === '') stamps.set(path, 'directory');
-      } else {
-        const stats = unlessGone(() => lstatSync(`${root}/${path}`));
-        stamps.set(path, stats === null ? 'gone' : `${stats.ino}:${stats.size}:${stats.ctimeMs}`);
-      }
-      await giveWay();
+/** Compares a release's directory with its files (I2). Reads a file only if its fingerprint does not prove it. */
+export async function compareFiles(
+  root: string,
+  release: SealedRelease,
+  known: Fingerprints,
+): Promise<{ readonly damaged: readonly Damage[]; readonly added: readonly string[] }> {
+  const { files, directories } = await namesIn(root, new Set(release.artifacts.map(({ id }) => id)));
+  const damaged: Damage[] = release.artifacts
+    .filter(({ id, kind }) => kind === 'directory' && !directories.has(id))
+    .map(({ id }) => ({ name: id, how: 'is missing', isShared: false }));
+  const unproven: (readonly [string, ArtifactFile, Stats])[] = [];
+  await eachInTurn(filesByName(release), ([name, file]) => {
+    const found = files.delete(name) ? unlessAbsent(() => lstatSync(`${root}/${name}`)) : null;
+    if (found === null) damaged.push({ name, how: 'is missing', isShared: false });
+    else if (!known.proves(found, file)) unproven.push([name, file, found]);
+  });
+  for (const [name, file, found] of unproven) {
+    await giveWay();
+    const isIntact =
+      file.link === undefined
+        ? await known.reads(`${root}/${name}`, found, file).catch(unreadAsFalse)
+        : found.isSymbolicLink() && readlinkSync(`${root}/${name}`) === file.link;
+    if (!isIntact) damaged.push({ name, how: 'differs', isShared: found.nlink > 1 });
+  }
+  for (const name of documentsOf(release)) files.delete(name);
+  return { damaged, added: [...files] };
+}
+
+/** Follows no link. A directory beside the artifacts counts as one file, because it is moved as a whole. */
+async function namesIn(root: string, artifacts: ReadonlySet<string>) {
+  const files = new Set<string>();
+  const directories = new Set(['']);
+  await eachInTurn(directories, (directory) => {
+    // A running program may delete directories that it added.
+    for (const entry of unlessAbsent(() => readdirSync(`${root}/${directory}`, { withFileTypes: true })) ?? []) {
+      const name = directory === '' ? entry.name : `${directory}/${entry.name}`;
+      (entry.isDirectory() && (directory !== '' || artifacts.has(name)) ? directories : files).add(name);
     }
-  }
-  return stamps;
-}
-
-/** A running program may delete files that it added. */
-function unlessGone<T>(read: () => T): T | null {
-  try {
-    return read();
-  } catch (error) {
-    return absentAsNull(error);
-  }
-}
-
-export function fingerprintOf(stamps: Stamps, paths: readonly string[] = [...stamps.keys()]): string {
-  const lines = paths.toSorted().map((path) => `${path}\0${stamps.get(path)}\0`);
-  return createHash('sha256').update(lines.join('')).digest('hex');
+  });
+  return { files, directories };
 }
 
 /**
@@ -48,7 +65,7 @@ export function fingerprintOf(stamps: Stamps, paths: readonly string[] = [...sta
  * one.
  */
 export async function databaseAmong(root: string, paths: readonly string[]): Promise<string | null> {
-  for (const path of paths.filter((one) => /\.(?:db|sqlite3?)$/.test(one))) {
+  for (const path of paths.filter((one) => DATABASE_NAME.test(one))) {
     if (await hasSqliteHeader(join(root, path))) return path;
   }
   return null;

@@ -3,13 +3,12 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { digestBytes, signingKeyFromSeed, systemClock } from '@idunn/kernel';
+import { digestBytes, signingKeyFromSeed } from '@idunn/kernel';
 import { planDigest } from '../plan/compile.ts';
 import { signedProvenance } from '../seal/provenance.ts';
 import { sealRelease } from '../seal/seal.ts';
 import { stageId, stagePaths } from '../source/stage-paths.ts';
 import { examplePlan, refusalOf, valueOf } from '../testing/documents.ts';
-import { createDigestMemo } from './digest-memo.ts';
 import { createReleaseStore } from './release-store.ts';
 import { createStages } from './stages.ts';
 
@@ -30,11 +29,9 @@ test('I2: a file that changes between being digested and being installed leaves 
   assert.equal(release.entry?.digest, digestBytes('one'));
 
   await writeFile(join(tree, 'dist/server.js'), 'two');
-  const digests = createDigestMemo(systemClock());
   const store = createReleaseStore({
     directory,
     stages: stagesDirectory,
-    digests,
     fingerprints: join(directory, '../fingerprints'),
   });
   assert.equal(refusalOf(await store.install(release, provenance, stage, plan.artifacts)).code, 'stage-mismatch');

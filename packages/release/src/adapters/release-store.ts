@@ -1,34 +1,36 @@
-import { chmod, lstat, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { canonicalJson, type Digest, digestBytes, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ArtifactSpec } from '../model/plan.ts';
-import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
-import { type AddedFiles, hasOnlyAdditions, type ReleaseCheck } from '../ports/release-port.ts';
-import type { StageId } from '../ports/source-port.ts';
+import type { SealedRelease } from '../model/sealed-release.ts';
+import { type AddedFiles, hasSharedDamage, type ReleaseCheck } from '../ports/release-port.ts';
 import type { ReleaseStorePort } from '../ports/stage-port.ts';
+import { abridged } from '../seal/long-lists.ts';
 import { readReleaseRecord } from '../seal/record.ts';
 import { createLanes } from '../service/work.ts';
+import type { StagePaths } from '../source/stage-paths.ts';
 import { stagePaths } from '../source/stage-paths.ts';
-import { artifactDifference, copyOne } from './artifact-files.ts';
-import { atOnce, FILES_AT_ONCE } from './at-once.ts';
-import type { DigestMemo } from './digest-memo.ts';
-import { absentAsNull, removeTree, syncPath, writeDurably } from './files.ts';
-import { databaseAmong, fingerprintOf, setAside, stampsOf } from './release-check.ts';
+import { absentAsNull, removeTree, syncPath, writeDurably, writeSmall } from './files.ts';
+import { fingerprintsIn } from './fingerprints.ts';
+import { copied, type EarlierRelease, filesByName, installFiles, isWorthSharing } from './install-files.ts';
+import { compareFiles, type Damage, databaseAmong, setAside } from './release-check.ts';
+import { compressedList, listFile, PROVENANCE, RECORD, recordIn, withAllFiles } from './release-record.ts';
+import { syncAll } from './sync-all.ts';
 
-export const RECORD = 'release.json';
-export const PROVENANCE = 'provenance.json';
 /** Maps each plan to the release that it was sealed as. This is only a cache, and is rebuilt if lost. */
 const PLANS = 'plans';
 /** Files that were added to a release. They may be user data, so only an operator deletes them. */
 const SET_ASIDE = 'set-aside';
+
+/** How many of a target's newest releases are remembered. The first that still exists lends its files. */
+const LENDERS_LIMIT = 16;
 
 export interface ReleaseStoreOptions {
   /** The fleet's release directory. */
   readonly directory: string;
   /** The authority's stage directory. */
   readonly stages: string;
-  readonly digests: DigestMemo;
-  /** A cache of each release's file fingerprint from the last time that its files matched the seal. */
+  /** A cache of each file's fingerprint from the last time that it matched its seal. */
   readonly fingerprints: string;
 }
 
@@ -40,54 +42,58 @@ export function releaseDirectory(releases: string, release: Digest): string {
   return join(releases, release.slice('sha256:'.length));
 }
 
-export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePort {
-  const { directory, stages, digests, fingerprints } = options;
+interface Inspection {
+  readonly record: SealedRelease;
+  readonly damaged: readonly Damage[];
+  readonly added: readonly string[];
+}
+
+export function createReleaseStore({ directory, stages, fingerprints }: ReleaseStoreOptions): ReleaseStorePort {
   const inTurn = createLanes();
-  const verify = (release: Digest): Promise<Outcome<SealedRelease>> =>
-    verifyRelease(releaseDirectory(directory, release), release, digests);
+  const fingerprintsOf = fingerprintsIn(fingerprints);
   const planFile = (plan: Digest): string => join(directory, PLANS, plan.slice('sha256:'.length));
-  const remove = async (release: Digest): Promise<void> => {
-    const root = releaseDirectory(directory, release);
-    // Delete the record first. Without it the directory is no longer a release, even if the deletion is interrupted
-    // (F27).
-    await chmod(root, 0o700).catch(absentAsNull);
-    await rm(join(root, RECORD), { force: true });
-    await removeTree(root);
-    await rm(releaseDirectory(fingerprints, release), { force: true });
-    for (const name of (await readdir(join(directory, PLANS)).catch(absentAsNull)) ?? []) {
-      const file = join(directory, PLANS, name);
-      if ((await readFile(file, 'utf8')) === release) await rm(file, { force: true });
-    }
-  };
 
   return {
-    verify,
     remove,
     check: (release, added) => inTurn(release, () => check(release, added)),
+    record: (release) => recordIn(releaseDirectory(directory, release)),
 
-    async install(release, provenance, stage, specs) {
-      const root = releaseDirectory(directory, release.release);
-      if ((await lstat(join(root, RECORD)).catch(absentAsNull)) !== null) {
-        const existing = await inTurn(release.release, () => check(release.release));
-        return existing.ok ? ok('installed') : existing;
-      }
-      if ((await lstat(root).catch(absentAsNull)) !== null) await remove(release.release);
-      await mkdir(root, { recursive: true, mode: 0o700 });
-      const copied = await copyArtifacts(root, release, stage, specs);
-      if (!copied.ok) return copied;
-      await writeFile(join(root, PROVENANCE), provenance);
-      await chmod(join(root, PROVENANCE), 0o444);
-      // F27: make every byte and name durable before writing the record, because the record is what makes it a release.
-      await atOnce(FILES_AT_ONCE, [...copied.value, join(root, PROVENANCE), root, directory], syncPath);
-      await writeDurably(join(root, RECORD), `${canonicalJson(release)}\n`, 0o444);
-      await chmod(root, 0o555);
-      await noteFingerprint(release.release, fingerprintOf(await stampsOf(root)));
-      return ok('installed');
+    async verify(release) {
+      const found = await intact(release);
+      if (!found.ok) return found;
+      const { record, added } = found.value;
+      if (added.length === 0) return ok(record);
+      const remedy = 'Every sealed file is as it was. The next restart or rollback sets the added files aside.';
+      return altered(release, `${added[0]} does not belong to it`, { onlyAdded: true }, remedy);
     },
 
-    async record(release) {
-      const text = await readFile(join(releaseDirectory(directory, release), RECORD), 'utf8').catch(absentAsNull);
-      return text === null ? null : readReleaseRecord(text);
+    async shareable(target) {
+      const digests = new Set<Digest>();
+      for (const { digest, link } of (await earlierOf(target))?.files.values() ?? []) {
+        if (link === undefined) digests.add(digest);
+      }
+      return digests;
+    },
+
+    async install(release, provenance, stage, specs, treeOf) {
+      const root = releaseDirectory(directory, release.release);
+      const sourceOf = sourcesIn(stagePaths(stages, stage), specs, treeOf);
+      if ((await lstat(join(root, RECORD)).catch(absentAsNull)) !== null) {
+        return inTurn(release.release, () => installAgain(release, sourceOf));
+      }
+      if ((await lstat(root).catch(absentAsNull)) !== null) await remove(release.release, release.target);
+      await mkdir(root, { recursive: true, mode: 0o700 });
+      const [known, earlier] = [await fingerprintsOf(release.target), await earlierOf(release.target)];
+      const files = await installFiles({ root, release, earlier, known, sourceOf });
+      if ('altered' in files) return changedInStage(files.altered);
+      const documents = await writeDocuments(root, release, provenance);
+      // F27: make every byte and name durable before writing the record, because the record is what makes it a release.
+      await syncAll([...documents, ...files.written, root, directory]);
+      await writeDurably(join(root, RECORD), `${canonicalJson(abridged(release))}\n`, 0o444);
+      await chmod(root, 0o555);
+      known.releases = [...new Set([release.release, ...known.releases])].slice(0, LENDERS_LIMIT);
+      await known.save();
+      return ok('installed');
     },
 
     async sealedUnder(plan) {
@@ -107,33 +113,80 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
     },
   };
 
-  /** Reads file contents only if their fingerprint differs from the cached one. */
+  async function remove(release: Digest, ofTarget?: string): Promise<void> {
+    const root = releaseDirectory(directory, release);
+    const target = ofTarget ?? (await recordIn(root).catch(() => null))?.target;
+    const known = target === undefined ? null : await fingerprintsOf(target);
+    // Delete the record first. Without it the directory is no longer a release, even if the deletion is interrupted
+    // (F27).
+    await chmod(root, 0o700).catch(absentAsNull);
+    await rm(join(root, RECORD), { force: true });
+    await syncPath(root).catch(absentAsNull);
+    if (known !== null) known.releases = known.releases.filter((one) => one !== release);
+    await removeTree(root, known?.unlink.bind(known));
+    await known?.save();
+    // Earlier versions kept one fingerprint for each release.
+    await rm(releaseDirectory(fingerprints, release), { force: true });
+    for (const name of (await readdir(join(directory, PLANS)).catch(absentAsNull)) ?? []) {
+      const file = join(directory, PLANS, name);
+      if ((await readFile(file, 'utf8').catch(absentAsNull)) === release) await rm(file, { force: true });
+    }
+  }
+
+  /** The target's newest release, if sharing its files pays. Its record proves that they are durable. */
+  async function earlierOf(target: string): Promise<EarlierRelease | null> {
+    for (const release of (await fingerprintsOf(target)).releases) {
+      const root = releaseDirectory(directory, release);
+      const record = await recordIn(root);
+      if (record?.target !== target) continue;
+      const files = filesByName((await withAllFiles(root, record)) ?? { artifacts: [] });
+      return isWorthSharing(files) ? { root, files } : null;
+    }
+    return null;
+  }
+
+  /** Refuses a release whose documents are not the sealed ones. */
+  async function inspect(release: Digest): Promise<Outcome<Inspection>> {
+    const root = releaseDirectory(directory, release);
+    const text = await readFile(join(root, RECORD), 'utf8').catch(absentAsNull);
+    if (text === null) return refused(refusal('release-missing', `The release ${release} is not installed.`));
+    const read = readReleaseRecord(text);
+    if (read?.release !== release) return altered(release, `${RECORD} is not its completion record`);
+    const provenance = await readFile(join(root, PROVENANCE)).catch(absentAsNull);
+    if (provenance === null || digestBytes(provenance) !== read.provenance) {
+      return altered(release, `${PROVENANCE} differs`);
+    }
+    const record = await withAllFiles(root, read);
+    if (record === null) return altered(release, 'its list of files differs');
+    const known = await fingerprintsOf(record.target);
+    const compared = await compareFiles(root, record, known);
+    await known.save();
+    return ok({ record, ...compared });
+  }
+
+  /** Also refuses a release with a changed or missing file. */
+  async function intact(release: Digest): Promise<Outcome<Inspection>> {
+    const found = await inspect(release);
+    const first = found.ok ? found.value.damaged[0] : undefined;
+    if (!found.ok || first === undefined) return found;
+    const isShared = found.value.damaged.every((one) => one.isShared);
+    return altered(release, `${first.name} ${first.how}`, isShared ? { shared: true } : {});
+  }
+
   async function check(release: Digest, wanted: AddedFiles = 'move'): Promise<Outcome<ReleaseCheck>> {
     const root = releaseDirectory(directory, release);
     const batches = releaseDirectory(join(directory, SET_ASIDE), release);
-    const noted = await readFile(releaseDirectory(fingerprints, release), 'utf8').catch(() => null);
-    // Taken before the content is read, so the next check detects a change made in between.
-    const stamps = await stampsOf(root);
-    if (stamps.size === 0) return missing(release);
-    if (fingerprintOf(stamps) === noted) return ok({ setAside: await movedEarlier(batches) });
-    const text = await readFile(join(root, RECORD), 'utf8').catch(absentAsNull);
-    if (text === null) return altered(root, release, `${RECORD} is missing`);
-    const artifacts = readReleaseRecord(text)?.artifacts ?? [];
-    const paths = artifacts.flatMap(({ id, files }) => [id, ...files.map(({ path }) => (path ? `${id}/${path}` : id))]);
-    const sealed = new Set([RECORD, PROVENANCE, ...paths]);
-    const fingerprint = fingerprintOf(stamps, [...sealed]);
-    if (fingerprint !== noted) {
-      const verified = await verify(release);
-      if (!verified.ok && !hasOnlyAdditions(verified.refusal)) return verified;
-      await noteFingerprint(release, fingerprint);
+    const inspected = await intact(release);
+    if (!inspected.ok) {
+      const isGone = inspected.refusal.code === 'release-missing';
+      const hasRest = isGone && ((await readdir(root).catch(absentAsNull)) ?? []).length > 0;
+      return hasRest ? altered(release, `${RECORD} is missing`) : inspected;
     }
-    // An added directory next to the artifacts is moved as a whole.
-    const isMovedAlong = (path: string): boolean => path.includes('/') && !sealed.has(path.slice(0, path.indexOf('/')));
-    const added = [...stamps.keys()].filter((path) => !sealed.has(path) && !isMovedAlong(path));
+    const { added } = inspected.value;
     if (added.length === 0) return ok({ setAside: await movedEarlier(batches) });
     const database = await databaseAmong(root, added);
     if (database !== null) {
-      return altered(root, release, `the database ${database} was added, and belongs in a [[state.store]]`);
+      return altered(release, `the database ${database} was added, and belongs in a [[state.store]]`);
     }
     const what = added.length === 1 ? `${added[0]} was` : `${added[0]} and ${added.length - 1} more files were`;
     const found = `${what} added to the sealed release`;
@@ -141,46 +194,66 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
     return ok({ setAside: `${found}, and moved to ${await setAside(root, added, batches)}. ${ADVICE}` });
   }
 
-  /** Errors are ignored. Without the cached fingerprint, the next check is only slower. */
-  async function noteFingerprint(release: Digest, fingerprint: string): Promise<void> {
-    await mkdir(fingerprints, { recursive: true, mode: 0o700 })
-      .then(() => writeFile(releaseDirectory(fingerprints, release), fingerprint, { mode: 0o600 }))
-      .catch(() => {});
+  /** A release that was damaged through shared files gets its own copies of them. No other damage is repaired. */
+  async function installAgain(
+    release: SealedRelease,
+    sourceOf: (name: string) => string,
+  ): Promise<Outcome<'installed'>> {
+    const checked = await check(release.release);
+    if (checked.ok || !hasSharedDamage(checked.refusal)) return checked.ok ? ok('installed') : checked;
+    const found = await inspect(release.release);
+    if (!found.ok) return found;
+    const files = filesByName(release);
+    for (const { name } of found.value.damaged) {
+      const [to, file] = [join(releaseDirectory(directory, release.release), name), files.get(name)];
+      // Outside the release, so a crash adds no file to it.
+      const draft = `${planFile(release.plan)}.new`;
+      await mkdir(dirname(draft), { recursive: true, mode: 0o700 });
+      await rm(draft, { force: true });
+      if (file === undefined || !(await copied(sourceOf(name), draft, file))) return changedInStage(sourceOf(name));
+      await syncPath(draft);
+      await chmod(dirname(to), 0o755);
+      await rename(draft, to);
+      await chmod(dirname(to), 0o555);
+      await syncPath(dirname(to));
+    }
+    const repaired = await check(release.release);
+    return repaired.ok ? ok('installed') : repaired;
   }
 
-  /** Returns every file and directory that it created, so the caller can sync them. */
-  async function copyArtifacts(
-    root: string,
-    release: SealedRelease,
-    stage: StageId,
-    specs: readonly ArtifactSpec[],
-  ): Promise<Outcome<readonly string[]>> {
-    const { tree, inputs } = stagePaths(stages, stage);
-    const directories = new Set<string>();
-    const files: { readonly from: string; readonly to: string; readonly file: ArtifactFile }[] = [];
-    for (const { id, path, from } of specs) {
-      const artifact = release.artifacts.find((sealed) => sealed.id === id);
-      if (artifact === undefined) throw new TypeError(`the release has no artifact ${id}`);
-      if (artifact.kind === 'directory') directories.add(join(root, id));
-      for (const file of artifact.files) {
-        const to = join(root, id, file.path);
-        for (let above = dirname(to); above !== root; above = dirname(above)) directories.add(above);
-        files.push({ from: join(from === 'input' ? inputs : tree, path, file.path), to, file });
-      }
-    }
-    const ordered = [...directories].toSorted();
-    for (const path of ordered) await mkdir(path, { mode: 0o700 });
-    const altered: string[] = [];
-    await atOnce(FILES_AT_ONCE, files, async ({ from, to, file }) => {
-      if (!(await copyOne(from, to, file))) altered.push(from);
-    });
-    if (altered[0] !== undefined) {
-      return refused(refusal('stage-mismatch', `${altered[0]} changed between being digested and being installed.`));
-    }
-    for (const path of ordered.toReversed()) await chmod(path, 0o555);
-    return ok([...files.filter(({ file }) => file.link === undefined).map(({ to }) => to), ...ordered]);
+  function altered(release: Digest, what: string, more: Record<string, true> = {}, remedy?: string): Outcome<never> {
+    const reason = `The release ${release} is not what was sealed: ${what}.`;
+    const detail = { what, directory: releaseDirectory(directory, release), ...more };
+    return refused(refusal('release-altered', reason, remedy === undefined ? { detail } : { detail, remedy }));
   }
 }
+
+/** Maps a file's name in the release to its path in the build. */
+function sourcesIn(
+  { tree, inputs }: StagePaths,
+  specs: readonly ArtifactSpec[],
+  treeOf?: (path: string) => string | undefined,
+): (name: string) => string {
+  return (name) => {
+    const spec = specs.find(({ id }) => name === id || name.startsWith(`${id}/`));
+    if (spec === undefined) throw new TypeError(`the plan has no artifact for ${name}`);
+    const path = join(spec.path, name.slice(spec.id.length + 1));
+    return join(spec.from === 'input' ? inputs : (treeOf?.(path) ?? tree), path);
+  };
+}
+
+/** Writes the provenance and the long lists, and returns their paths. */
+async function writeDocuments(root: string, release: SealedRelease, provenance: string): Promise<readonly string[]> {
+  const documents = new Map<string, Buffer>([[join(root, PROVENANCE), Buffer.from(provenance)]]);
+  for (const artifact of release.artifacts.filter(({ id }) => release.longLists?.some((one) => one.id === id))) {
+    documents.set(join(root, listFile(artifact.id)), await compressedList(artifact));
+  }
+  for (const [path, bytes] of documents) writeSmall(path, bytes, 0o444);
+  return [...documents.keys()];
+}
+
+const changedInStage = (path: string): Outcome<never> =>
+  refused(refusal('stage-mismatch', `${path} changed between being digested and being installed.`));
 
 const ADVICE =
   'The program no longer sees what is there: save what you need, and delete it. A program keeps its data in a ' +
@@ -190,42 +263,4 @@ const ADVICE =
 async function movedEarlier(batches: string): Promise<string | null> {
   const names = (await readdir(batches).catch(absentAsNull)) ?? [];
   return names.length === 0 ? null : `Files that were added to the release are still in ${batches}. ${ADVICE}`;
-}
-
-async function verifyRelease(root: string, release: Digest, digests: DigestMemo): Promise<Outcome<SealedRelease>> {
-  const text = await readFile(join(root, RECORD), 'utf8').catch(absentAsNull);
-  if (text === null) return missing(release);
-  const changed = (what: string): Outcome<never> => altered(root, release, what);
-  const record = readReleaseRecord(text);
-  if (record === null || record.release !== release) return changed(`${RECORD} is not its completion record`);
-  const provenance = await readFile(join(root, PROVENANCE), 'utf8').catch(absentAsNull);
-  if (provenance === null || digestBytes(provenance) !== record.provenance) return changed(`${PROVENANCE} differs`);
-  const expected = new Set([RECORD, PROVENANCE, ...record.artifacts.map(({ id }) => id)]);
-  const added = (await readdir(root)).filter((name) => !expected.has(name));
-  const noteAdded = (name: string): null => {
-    added.push(name);
-    return null;
-  };
-  for (const artifact of record.artifacts) {
-    const difference = await artifactDifference(join(root, artifact.id), artifact, digests, noteAdded);
-    if (difference !== null) return changed(difference);
-  }
-  return added.length === 0 ? ok(record) : altered(root, release, `${added[0]} does not belong to it`, ONLY_ADDED);
-}
-
-const missing = (release: Digest): Outcome<never> =>
-  refused(refusal('release-missing', `The release ${release} is not installed.`));
-
-const ONLY_ADDED = { onlyAdded: true } as const;
-
-function altered(
-  directory: string,
-  release: Digest,
-  what: string,
-  more: Partial<typeof ONLY_ADDED> = {},
-): Outcome<never> {
-  const reason = `The release ${release} is not what was sealed: ${what}.`;
-  const remedy = 'Every sealed file is as it was. The next restart or rollback sets the added files aside.';
-  const detail = { what, directory, ...more };
-  return refused(refusal('release-altered', reason, more.onlyAdded ? { detail, remedy } : { detail }));
 }

@@ -24,7 +24,8 @@ export async function auditArtifact(directory: string, artifact: SealedArtifact)
   try {
     const found =
       kind === 'directory' ? (await walk(root)).filter((entry) => entry.kind !== 'directory') : [{ path: '' }];
-    const wrong = new Set(found.map(({ path }) => path).filter((path) => !files.some((file) => file.path === path)));
+    const wrong = new Set(found.map(({ path }) => path));
+    for (const { path } of files) wrong.delete(path);
     await atOnce(READ_AT_ONCE, files, async (file) => {
       if (!(await isAsSealed(join(root, file.path), file))) wrong.add(file.path);
     });

@@ -11,14 +11,13 @@ import {
   seen,
   signEnvelope,
   signingKeyFromSeed,
-  systemClock,
 } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { createDigestMemo } from '../adapters/digest-memo.ts';
 import { createReleaseStore, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import { compilePlan, planDigest } from '../plan/compile.ts';
+import { longListsOf } from '../seal/long-lists.ts';
 import { IN_TOTO_PAYLOAD_TYPE, provenanceStatement, signedProvenance } from '../seal/provenance.ts';
 import { releaseDigest, sealRelease } from '../seal/seal.ts';
 import { stageId, stagePaths } from '../source/stage-paths.ts';
@@ -87,7 +86,6 @@ async function installed(t: TestContext): Promise<Installed> {
   const store = createReleaseStore({
     directory: releases,
     stages,
-    digests: createDigestMemo(systemClock()),
     fingerprints: join(stages, '../fingerprints'),
   });
   valueOf(await store.install(record, provenance, stage, plan.artifacts));
@@ -205,13 +203,21 @@ test('the provenance of a release of 100,000 files is read', async (t) => {
     path: `node_modules/some/file-${index}.js`,
   }));
   const many = [{ ...server, files }];
-  const text = signedProvenance(request.plan, many, AUTHORITY);
-  await overwrite(join(request.directory, 'provenance.json'), text);
-  const checks = await auditProvenance(request, { ...record, artifacts: many, provenance: digestBytes(text) });
-  assert.deepEqual(
-    checks.map(({ check, verdict }) => `${check} ${verdict}`),
-    ['provenance ok', 'provenance signature ok', 'provenance statement ok'],
-  );
+  // Earlier versions named every file as a subject, and their records have no long list.
+  const everyFile = provenanceStatement(request.plan, many, undefined, () => false);
+  assert.equal(everyFile.subject.length, files.length);
+  const forms = [
+    [JSON.stringify(signEnvelope(everyFile, [AUTHORITY], IN_TOTO_PAYLOAD_TYPE)), {}],
+    [signedProvenance(request.plan, many, AUTHORITY), longListsOf(request.plan, many)],
+  ] as const;
+  for (const [text, lists] of forms) {
+    await overwrite(join(request.directory, 'provenance.json'), text);
+    const sealed = { ...record, ...lists, artifacts: many, provenance: digestBytes(text) };
+    assert.deepEqual(
+      (await auditProvenance(request, sealed)).map(({ check, verdict }) => `${check} ${verdict}`),
+      ['provenance ok', 'provenance signature ok', 'provenance statement ok'],
+    );
+  }
 });
 
 test('a key that is not kept leaves the signature unknown, one that was not in force proves nothing', async (t) => {

@@ -2,7 +2,7 @@ import { readdir, readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Digest } from '@idunn/kernel';
 import { digestFile } from '../adapters/files.ts';
-import { PROVENANCE, RECORD } from '../adapters/release-store.ts';
+import { documentsOf, RECORD, withAllFiles } from '../adapters/release-record.ts';
 import { verifyAuthorization } from '../authorization/frozen.ts';
 import { type LaunchProgram, plannedPrograms } from '../model/plan.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
@@ -33,11 +33,13 @@ export async function auditRelease(request: AuditRequest): Promise<readonly Audi
     const found = record === null ? 'is no completion record' : `is the record of ${record.release}`;
     return [differs(name, `${join(directory, RECORD)} ${found}, and not that of ${release}`)];
   }
+  // Without its list, an artifact fails its own check below.
+  const { artifacts } = (await withAllFiles(directory, record).catch(() => null)) ?? record;
   return [
     good(name, `${release}, sealed by ${record.sealedBy}`),
     ...auditSeal(record, plan),
     ...(await auditProvenance(request, record)),
-    ...(await Promise.all(record.artifacts.map((artifact) => auditArtifact(directory, artifact)))),
+    ...(await Promise.all(artifacts.map((artifact) => auditArtifact(directory, artifact)))),
     await auditDirectory(directory, record),
     ...(await Promise.all(plannedPrograms(plan).map(auditInterpreter))).flat(),
   ];
@@ -78,9 +80,9 @@ function auditAuthorization(plan: AnyPlan): AuditCheck[] {
 }
 
 /** Checks that the directory contains only what sealing put there. */
-async function auditDirectory(directory: string, { artifacts }: SealedRelease): Promise<AuditCheck> {
+async function auditDirectory(directory: string, record: SealedRelease): Promise<AuditCheck> {
   const check = 'release directory';
-  const known = new Set([RECORD, PROVENANCE, ...artifacts.map(({ id }) => id)]);
+  const known = new Set([...documentsOf(record), ...record.artifacts.map(({ id }) => id)]);
   try {
     const foreign = (await readdir(directory)).filter((name) => !known.has(name));
     return foreign.length === 0

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { canonicalJson, digestBytes, parseJsonOrNull, usableKey, verifyEnvelope } from '@idunn/kernel';
-import { PROVENANCE } from '../adapters/release-store.ts';
+import { PROVENANCE } from '../adapters/release-record.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import { IN_TOTO_PAYLOAD_TYPE, observationsOf, provenanceStatement } from '../seal/provenance.ts';
 import { type AuditCheck, differs, good, unread, unseen } from './check.ts';
@@ -13,7 +13,7 @@ import type { AuditRequest } from './request.ts';
  */
 export async function auditProvenance(
   { directory, plan, keys, sealedAtMs }: AuditRequest,
-  { provenance, sealedBy, artifacts }: SealedRelease,
+  { provenance, sealedBy, artifacts, longLists = [] }: SealedRelease,
 ): Promise<AuditCheck[]> {
   const file = join(directory, PROVENANCE);
   let text: string;
@@ -42,7 +42,9 @@ export async function auditProvenance(
   });
   if (!opened.ok) return [bytes, differs('provenance signature', opened.refusal.reason)];
   const { bytes: signed, payload } = opened.value;
-  const stated = provenanceStatement(plan, artifacts, observationsOf(payload, plan));
+  const stated = provenanceStatement(plan, artifacts, observationsOf(payload, plan), (artifact) =>
+    longLists.some(({ id }) => id === artifact.id),
+  );
   const same = signed.toString('utf8') === canonicalJson(stated);
   return [
     bytes,

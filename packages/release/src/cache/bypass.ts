@@ -3,7 +3,8 @@ import { basename, isAbsolute, join } from 'node:path';
 import { whyInstallReadsSource } from '@idunn/kernel';
 import { absentAsNull } from '../adapters/files.ts';
 import type { CachedStep } from '../ports/step-cache-port.ts';
-import { isWithin, obstacleAbove, type TreeListing } from './listing.ts';
+import { isWithin } from '../source/tree-path.ts';
+import { obstacleAbove, type TreeListing } from './listing.ts';
 
 /** npm's and Yarn's own files. If a recipe lists any other input, its author has considered what the install reads. */
 const MANAGER_FILE = /^(?:package(?:-lock)?\.json|npm-shrinkwrap\.json|yarn\.lock|\.npmrc|\.yarn(?:rc|clean))$/;

@@ -2,12 +2,13 @@ import { lutimesSync } from 'node:fs';
 import { lstat, mkdir, readlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { digestBytes } from '@idunn/kernel';
-import { copyOne } from '../adapters/artifact-files.ts';
+import { copyOne, unreadAsFalse } from '../adapters/artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from '../adapters/at-once.ts';
 import { absentAsNull, digestFile, readSmall } from '../adapters/files.ts';
 import { giveWay } from '../adapters/give-way.ts';
 import { type Walked, walk } from '../adapters/walk.ts';
 import type { ArtifactFile } from '../model/sealed-release.ts';
+import { isWithin } from '../source/tree-path.ts';
 
 /**
  * A part of a tree, listed by content. Paths are relative to the tree's root. A directory comes before its contents.
@@ -16,8 +17,6 @@ export interface TreeListing {
   readonly directories: readonly string[];
   readonly files: readonly ArtifactFile[];
 }
-
-export const isWithin = (path: string, top: string): boolean => path === top || path.startsWith(`${top}/`);
 
 /** Removes the paths that are nested in another path. */
 export const outermost = (paths: readonly string[]): readonly string[] =>
@@ -89,10 +88,4 @@ export async function copyListing(from: string, to: string, listing: TreeListing
     stamp(path);
   }
   return isWhole;
-}
-
-/** Returns false if the file is gone, or was replaced by a link or a directory. */
-function unreadAsFalse(error: NodeJS.ErrnoException): false {
-  if (error.code !== 'ELOOP' && error.code !== 'EISDIR') absentAsNull(error);
-  return false;
 }

@@ -5,11 +5,13 @@ import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { removeTree } from '../adapters/files.ts';
 import { ENTRIES_LIMIT, TreeTooLarge, type Walked, walk } from '../adapters/walk.ts';
 import type { CachedStep, StepCachePort } from '../ports/step-cache-port.ts';
+import type { ListedTree } from '../source/listed-tree.ts';
 import { stagePaths } from '../source/stage-paths.ts';
+import { isWithin } from '../source/tree-path.ts';
 import { whyBypassed } from './bypass.ts';
 import { type CacheEntry, evictEntries, keepEntry, openEntry } from './entries.ts';
 import { cacheKey } from './key.ts';
-import { copyListing, entriesAt, isWithin, listingOf, obstacleAbove, outermost, type TreeListing } from './listing.ts';
+import { copyListing, entriesAt, listingOf, obstacleAbove, outermost, type TreeListing } from './listing.ts';
 import { toolsOf } from './tools.ts';
 
 export interface StepCacheOptions {
@@ -29,7 +31,7 @@ export function createStepCache({ cache, stages, digests, clock }: StepCacheOpti
   return {
     evict: (plan) => evictEntries(stepCacheDirectory(cache, plan.target), plan),
 
-    async look({ plan, step, grant, stage }) {
+    async look({ plan, step, grant, stage, listed: list }) {
       // The key would not cover the machine's compilers.
       if (ON_WINDOWS) return ok({ bypassed: 'Windows has no step cache' });
       const directory = stepCacheDirectory(cache, plan.target);
@@ -37,6 +39,7 @@ export function createStepCache({ cache, stages, digests, clock }: StepCacheOpti
       const listed = await withinLimit(step, () => inputsOf(tree, step));
       if (!listed.ok) return listed;
       const inputs = listed.value;
+      if (list?.holdsExactly(step.cache.inputs, inputs.files) === false) return inputChanged(step);
       const bypassed = await whyBypassed(tree, step, inputs);
       if (bypassed !== null) return ok({ bypassed });
       const key = cacheKey(plan, { step, grant, inputs, tools: await toolsOf(grant, digests) });
@@ -44,13 +47,16 @@ export function createStepCache({ cache, stages, digests, clock }: StepCacheOpti
         key,
         async restore() {
           const entry = await openEntry(directory, key, clock.wallMs());
-          return entry === null ? ok('absent') : restore(entry, step, { root, tree }, clock.wallMs());
+          if (entry === null) return ok('absent');
+          return list === undefined
+            ? restore(entry, step, { root, tree }, clock.wallMs())
+            : addTo(list, entry, step, tree);
         },
         async prepare(apart) {
           const to = stagePaths(stages, apart).tree;
           await mkdir(join(to, step.cwd), { recursive: true, mode: 0o755 });
           if (await copyListing(tree, to, inputs, clock.wallMs())) return ok('prepared');
-          return refused(refusal('stage-mismatch', `An input of step ${step.id} changed while it was copied.`));
+          return inputChanged(step);
         },
         keep: (apart) =>
           withinLimit(step, async () => {
@@ -121,8 +127,7 @@ async function restore(
     if (!(await copyListing(kept, copy, listing, nowMs))) return ok('damaged');
     for (const path of outermost(step.cache.outputs)) {
       const obstacle = await obstacleAbove(tree, path);
-      if (obstacle !== null)
-        return uncacheable(step, `its output ${path} lies below ${obstacle}, which is no directory`);
+      if (obstacle !== null) return belowNoDirectory(step, path, obstacle);
       await removeTree(join(tree, path));
       await mkdir(dirname(join(tree, path)), { recursive: true, mode: 0o755 });
       await rename(join(copy, path), join(tree, path));
@@ -132,6 +137,22 @@ async function restore(
     await removeTree(copy);
   }
 }
+
+/** The entry's files are not read here. The installation verifies each one that it takes from there. */
+async function addTo(list: ListedTree, entry: CacheEntry, step: Step, tree: string): Promise<Outcome<'restored'>> {
+  for (const path of step.cache.outputs) {
+    const obstacle = await obstacleAbove(tree, path);
+    if (obstacle !== null) return belowNoDirectory(step, path, obstacle);
+  }
+  list.replace(step.cache.outputs, entry.listing.files, entry.tree);
+  return ok('restored');
+}
+
+const belowNoDirectory = (step: Step, output: string, obstacle: string): Outcome<never> =>
+  uncacheable(step, `its output ${output} lies below ${obstacle}, which is no directory`);
+
+const inputChanged = ({ id }: Step): Outcome<never> =>
+  refused(refusal('stage-mismatch', `An input of step ${id} changed while it was copied.`));
 
 async function withinLimit<T>(step: Step, work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
   try {

@@ -3,7 +3,7 @@ import { machine } from 'node:os';
 import { join } from 'node:path';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
 import type { RunnerGrant } from '../model/plan.ts';
-import { isWithin } from './listing.ts';
+import { isWithin } from '../source/tree-path.ts';
 
 /** Tools that installers start by name, although no recipe lists them. */
 const TOOLCHAIN = 'node npm python python3 pip pip3 cc c++ gcc g++ clang ld make cmake rustc cargo go java ruby';

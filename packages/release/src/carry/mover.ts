@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { type Digest, type Outcome, ok, refusal, refused, type SigningKey } from '@idunn/kernel';
-import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { removeTree } from '../adapters/files.ts';
 import { createReleaseStore, fingerprintsDirectory, releaseDirectory } from '../adapters/release-store.ts';
 import type { BindingDocument } from '../binding/parse.ts';
@@ -10,6 +9,7 @@ import type { Plan } from '../model/plan.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import { planDigest } from '../plan/compile.ts';
 import type { HostPort } from '../ports/host-port.ts';
+import { abridged } from '../seal/long-lists.ts';
 import { NOTHING_OBSERVED, signedProvenance } from '../seal/provenance.ts';
 import { buildDigest, sealRelease } from '../seal/seal.ts';
 import { changedInterpreter, hostInterpreters } from '../service/interpreters.ts';
@@ -46,15 +46,13 @@ export interface MoverOptions {
   readonly machine: string;
   readonly directories: Pick<Directories, 'cache' | 'releases'>;
   readonly host: HostPort;
-  readonly digests: DigestMemo;
   readonly key: SigningKey;
 }
 
-export function createReleaseMover({ fleet, machine, directories, host, digests, key }: MoverOptions): ReleaseMover {
+export function createReleaseMover({ fleet, machine, directories, host, key }: MoverOptions): ReleaseMover {
   const scratchOf = (target: string): string => join(directories.cache, 'arriving', target);
   const fingerprints = fingerprintsDirectory(directories.cache);
-  const storeOver = (stages: string) =>
-    createReleaseStore({ directory: directories.releases, stages, digests, fingerprints });
+  const storeOver = (stages: string) => createReleaseStore({ directory: directories.releases, stages, fingerprints });
   const releases = storeOver(directories.cache);
 
   const seal: ReleaseMover['seal'] = async (plan, { build, provenance: carried, archive }, keep) => {
@@ -73,7 +71,7 @@ export function createReleaseMover({ fleet, machine, directories, host, digests,
     if (!installed.ok && installed.refusal.code === 'stage-mismatch') throw new BrokenArchive('a file differs');
     if (!installed.ok) return installed;
     await releases.remember(sealed.value.plan, sealed.value.release);
-    return sealed;
+    return ok(abridged(sealed.value));
   };
 
   return {

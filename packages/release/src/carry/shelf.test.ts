@@ -3,9 +3,8 @@ import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { publicKeyOf, randomIds, signingKeyFromSeed, systemClock } from '@idunn/kernel';
+import { publicKeyOf, randomIds, signingKeyFromSeed } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { createDigestMemo } from '../adapters/digest-memo.ts';
 import { createReleaseStore, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
 import { planDigest } from '../plan/compile.ts';
@@ -45,11 +44,9 @@ async function fleets(context: TestContext) {
     artifacts.push(valueOf(await createStages(lower.stages).artifact(lower.stage, spec)));
   const provenance = signedProvenance(plan, artifacts, key(3));
   const release = valueOf(sealRelease(plan, artifacts, provenance, key(3).keyId));
-  const digests = createDigestMemo(systemClock());
   const store = createReleaseStore({
     directory: lower.releases,
     stages: lower.stages,
-    digests,
     fingerprints: join(lower.stages, '../fingerprints'),
   });
   valueOf(await store.install(release, provenance, lower.stage, plan.artifacts));

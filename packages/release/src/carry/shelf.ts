@@ -15,14 +15,15 @@ import {
 import { z } from 'zod';
 import { copyArtifact } from '../adapters/artifact-files.ts';
 import { absentAsNull, removeTree, syncPath, writeDurably } from '../adapters/files.ts';
-import { PROVENANCE, RECORD, releaseDirectory } from '../adapters/release-store.ts';
+import { PROVENANCE, recordIn, withAllFiles } from '../adapters/release-record.ts';
+import { releaseDirectory } from '../adapters/release-store.ts';
 import type { ArtifactSpec } from '../model/plan.ts';
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { jsonOf } from '../package/manifest.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { sealedArtifact } from '../seal/artifact.ts';
-import { readReleaseRecord, sealedArtifactSchema } from '../seal/record.ts';
+import { sealedArtifactSchema } from '../seal/record.ts';
 import { buildContent } from '../seal/seal.ts';
 import { stagePaths } from '../source/stage-paths.ts';
 import { type BuildExport, openBuildExport, signBuildExport, statementOf } from './statement.ts';
@@ -196,9 +197,9 @@ interface Carried {
 /** Finds a release of this fleet with the same build, so a rollback needs no export. */
 async function ownRelease(releases: string, build: Digest): Promise<Carried | null> {
   for (const name of (await readdir(releases).catch(absentAsNull)) ?? []) {
-    const text = await readFile(join(releases, name, RECORD), 'utf8').catch(absentAsNull);
-    const record = text === null ? null : readReleaseRecord(text);
-    if (record?.build !== build) continue;
+    const found = await recordIn(join(releases, name));
+    const record = found?.build === build ? await withAllFiles(join(releases, name), found) : null;
+    if (record === null) continue;
     return { bytes: join(releases, name), artifacts: record.artifacts, provenance: record.provenance };
   }
   return null;

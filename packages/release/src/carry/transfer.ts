@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { canonicalJson, type Ids, type Outcome, ok, refusal, refused, type SigningKey } from '@idunn/kernel';
 import { copyArtifact } from '../adapters/artifact-files.ts';
 import { removeTree } from '../adapters/files.ts';
-import { PROVENANCE } from '../adapters/release-store.ts';
+import { PROVENANCE } from '../adapters/release-record.ts';
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { excessOfFiles, unsafePathOf } from '../package/contents.ts';

@@ -22,6 +22,18 @@ export interface SealedArtifact {
   readonly files: readonly ArtifactFile[];
 }
 
+/**
+ * An artifact whose list of files lies beside the record. `ReleasePort.installed` returns the whole list as the
+ * artifact's `files`. Everywhere else, they are only the `named` ones.
+ */
+export interface LongList {
+  readonly id: string;
+  readonly files: number;
+  readonly bytes: number;
+  /** The files that the plan names. */
+  readonly named: readonly ArtifactFile[];
+}
+
 /** Build + binding + launch contract, content-addressed; the completion record of an installed release (F27). */
 export interface SealedRelease {
   readonly schema: 'idunn.sealed-release/v1';
@@ -43,6 +55,8 @@ export interface SealedRelease {
   /** The packaged entry of an interpreted program. */
   readonly entry: { readonly artifact: string; readonly path: string; readonly digest: Digest } | null;
   readonly artifacts: readonly SealedArtifact[];
+  /** Omitted if the record lists every file. */
+  readonly longLists?: readonly LongList[];
   /** The digest of the signed in-toto statement stored next to the release. */
   readonly provenance: Digest;
   readonly sealedBy: string;

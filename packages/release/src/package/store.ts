@@ -2,7 +2,7 @@ import { link, mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } f
 import { join } from 'node:path';
 import { type Clock, canonicalJson, type Digest, digestBytes, isDigest } from '@idunn/kernel';
 import { absentAsNull, digestFile, removeTree, writeDurably } from '../adapters/files.ts';
-import { RECORD } from '../adapters/release-store.ts';
+import { RECORD } from '../adapters/release-record.ts';
 import { createLanes } from '../service/work.ts';
 import { HELD, packagesDirectory, placeOf } from './held.ts';
 import type { OciDescriptor } from './manifest.ts';

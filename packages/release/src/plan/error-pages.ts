@@ -14,7 +14,7 @@ import { regularFile } from '../seal/artifact.ts';
 /** The router keeps each page in memory. */
 const PAGE_LIMIT_BYTES = 262_144;
 const OF_AN_IMAGE = 'error-pages';
-const NAMES = ['502', '503', '504', 'maintenance'] as const;
+export const ERROR_PAGE_NAMES = ['502', '503', '504', 'maintenance'] as const;
 
 /** The router of the target's machine serves the pages from the release. */
 export function checkErrorPages(
@@ -52,9 +52,9 @@ export function compileErrorPages({ service }: Recipe): Pick<Plan, 'errorPages'>
 export function errorPagesIn(
   { errorPages }: Pick<Plan, 'errorPages'>,
   artifacts: readonly SealedArtifact[],
-): readonly (readonly [name: (typeof NAMES)[number], file: ArtifactFile])[] {
+): readonly (readonly [name: (typeof ERROR_PAGE_NAMES)[number], file: ArtifactFile])[] {
   const files = artifacts.find(({ id }) => id === errorPages?.artifact)?.files ?? [];
-  return NAMES.flatMap((name) => {
+  return ERROR_PAGE_NAMES.flatMap((name) => {
     const file = regularFile(files, posix.join(errorPages?.path ?? '', `${name}.html`));
     return file === null ? [] : [[name, file] as const];
   });

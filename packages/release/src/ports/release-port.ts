@@ -52,6 +52,10 @@ export interface ReleaseCheck {
 export const hasOnlyAdditions = ({ code, detail }: Refusal): boolean =>
   code === 'release-altered' && typeof detail === 'object' && detail !== null && 'onlyAdded' in detail;
 
+/** Whether every damaged file of a release is shared with another release. Building its commit again repairs it. */
+export const hasSharedDamage = ({ code, detail }: Refusal): boolean =>
+  code === 'release-altered' && typeof detail === 'object' && detail !== null && 'shared' in detail;
+
 /**
  * Called before a release is deleted, with its completion record if it has one. The release is deleted only if this
  * returns true.

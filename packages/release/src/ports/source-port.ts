@@ -1,4 +1,5 @@
 import type { Digest, Outcome } from '@idunn/kernel';
+import type { ArtifactFile } from '../model/sealed-release.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 
 export interface SourceRequest {
@@ -40,9 +41,23 @@ export interface SourcePort {
   resolve(request: SourceRequest, signal: AbortSignal): Promise<Outcome<ResolvedSource>>;
   /**
    * Copies the exact tree into the stage, which must not contain a tree yet, and verifies the files on disk against the
-   * facts. Returns the digest of the verified tree.
+   * facts. Returns the digest of the verified tree. A source that takes `listener` may verify each file as it passes.
    */
-  stage(target: string, facts: SourceFacts, stage: StageId, signal: AbortSignal): Promise<Outcome<Digest>>;
+  stage(
+    target: string,
+    facts: SourceFacts,
+    stage: StageId,
+    signal: AbortSignal,
+    listener?: TreeListener,
+  ): Promise<Outcome<Digest>>;
+}
+
+/** Learns the files of a tree while it is staged. `blob` is Git's id of a file's contents. */
+export interface TreeListener {
+  /** Whether the listener knows this regular file, and does not need it in the stage. */
+  takes(path: string, blob: string, executable: boolean): boolean;
+  /** A file or link that is in the stage. Its digest is of the same bytes that matched `blob` (I2). */
+  staged(file: ArtifactFile, blob: string): void;
 }
 
 /** Names one stage under Idunn's stage directory: a target, a dash and the 64 digits of a plan's digest. */

@@ -1,6 +1,7 @@
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { ArtifactSpec } from '../model/plan.ts';
-import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
+import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import type { AddedFiles, ReleaseCheck } from './release-port.ts';
 import type { StageId } from './source-port.ts';
@@ -25,19 +26,30 @@ export interface StagePort {
   list(): Promise<readonly StageId[]>;
 }
 
+export type KnownBlobs = ReadonlyMap<string, Pick<ArtifactFile, 'digest' | 'bytes'>>;
+
+/** A cache of the digests of a target's files, by Git's id of their contents. */
+export interface BlobDigests {
+  read(plan: AnyPlan): Promise<KnownBlobs>;
+  write(plan: AnyPlan, blobs: KnownBlobs): Promise<void>;
+}
+
 /** The sealed releases installed on this machine. */
 export interface ReleaseStorePort {
   /**
-   * Copies the artifacts out of the stage, verified while copied, read-only and durable; the completion record is
-   * written last (F27).
+   * Links the files that the target's newest release holds, and copies the rest out of the stage. All are verified,
+   * read-only and durable; the completion record is written last (F27). `treeOf` names another tree that holds a path.
    */
   install(
     release: SealedRelease,
     provenance: string,
     stage: StageId,
     specs: readonly ArtifactSpec[],
+    treeOf?: (path: string) => string | undefined,
   ): Promise<Outcome<'installed'>>;
-  /** Verifies every byte against the completion record, and returns the record (F13). */
+  /** The contents that `install` would not need from the stage, unless they are damaged. */
+  shareable?(target: string): Promise<ReadonlySet<Digest>>;
+  /** Verifies every file against the completion record, and returns the record with all files (F13). */
   verify(release: Digest): Promise<Outcome<SealedRelease>>;
   /** See `ReleasePort.check`. */
   check(release: Digest, added?: AddedFiles): Promise<Outcome<ReleaseCheck>>;

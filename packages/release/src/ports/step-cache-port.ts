@@ -1,6 +1,7 @@
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { PlannedStep, RunnerGrant, StepCaching } from '../model/plan.ts';
 import type { AnyPlan } from '../model/site.ts';
+import type { ListedTree } from '../source/listed-tree.ts';
 import type { StageId } from './source-port.ts';
 
 export interface CachedStep {
@@ -9,6 +10,8 @@ export interface CachedStep {
   readonly grant: RunnerGrant;
   /** The build's stage. Inputs are read from it, and outputs are written to it. */
   readonly stage: StageId;
+  /** If given, the outputs are added to this list, and are not written. */
+  readonly listed?: ListedTree | undefined;
 }
 
 /** One step with its inputs as they are now. */

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { digestJson } from '@idunn/kernel';
+import { digestBytes } from '@idunn/kernel';
 import type { ArtifactFile, SealedArtifact } from '../model/sealed-release.ts';
 
 /**
@@ -11,14 +11,26 @@ export function sealedArtifact(
   files: readonly ArtifactFile[],
 ): SealedArtifact {
   const sorted = files.toSorted((left, right) => (left.path < right.path ? -1 : Number(left.path > right.path)));
-  return { id, kind, digest: digestJson({ kind, files: sorted }), files: sorted };
+  return { id, kind, digest: digestBytes(listText({ kind, files: sorted })), files: sorted };
 }
+
+/** What an artifact's digest covers. It equals `canonicalJson`, which takes ten times as long for a long list. */
+export const listText = ({ kind, files }: Pick<SealedArtifact, 'kind' | 'files'>): string =>
+  JSON.stringify({
+    files: files.map(({ bytes, digest, executable, link, path }) => ({ bytes, digest, executable, link, path })),
+    kind,
+  });
 
 /**
  * Finds a file by path, following links to it or to any parent directory. npm's entries in `node_modules/.bin` are such
- * links, and so is each package that pnpm installs.
+ * links, and so is each package that pnpm installs. `passed` gets each link on the way, and the file.
  */
-export function regularFile(files: readonly ArtifactFile[], path: string, links = 0): ArtifactFile | null {
+export function regularFile(
+  files: readonly ArtifactFile[],
+  path: string,
+  passed?: (file: ArtifactFile) => unknown,
+  links = 0,
+): ArtifactFile | null {
   if (links > LINKS) return null;
   const names = path.split('/');
   let here = '';
@@ -27,10 +39,11 @@ export function regularFile(files: readonly ArtifactFile[], path: string, links 
     here = path === '' ? '' : posix.join(here, name);
     const file = files.find((one) => one.path === here);
     if (file === undefined) continue;
+    passed?.(file);
     const rest = names.slice(at + 1);
     if (file.link === undefined) return rest.length === 0 ? file : null;
     if (posix.isAbsolute(file.link)) return null;
-    return regularFile(files, [posix.dirname(here), file.link, ...rest].join('/'), links + 1);
+    return regularFile(files, [posix.dirname(here), file.link, ...rest].join('/'), passed, links + 1);
   }
   return null;
 }

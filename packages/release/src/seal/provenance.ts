@@ -4,6 +4,7 @@ import { plannedPrograms } from '../model/plan.ts';
 import type { SealedArtifact } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { planDigest } from '../plan/compile.ts';
+import { hasLongList, listName } from './long-lists.ts';
 
 /** What was observed while the steps ran. */
 export interface BuildObservations {
@@ -41,14 +42,25 @@ function namedImage({ launch }: AnyPlan): { name: string; digest: { sha256: stri
   return [{ name, digest: { sha256: hex(digest) } }];
 }
 
+function subjectsOf({ id, digest, files }: SealedArtifact, isLong: boolean): ReturnType<typeof namedImage> {
+  if (isLong) return [{ name: listName(id), digest: { sha256: hex(digest) } }];
+  return files.flatMap((file) =>
+    file.link === undefined
+      ? [{ name: file.path === '' ? id : `${id}/${file.path}`, digest: { sha256: hex(file.digest) } }]
+      : [],
+  );
+}
+
 /**
  * An in-toto Statement (v1) with SLSA provenance (v1). Each sealed file is a subject, so `sha256sum` is enough to check
- * one. It contains no timestamp, so the same plan and bytes give the same statement.
+ * one. A long list of files is itself the subject. The statement contains no timestamp, so the same plan and bytes give
+ * the same statement.
  */
 export function provenanceStatement(
   plan: AnyPlan,
   artifacts: readonly SealedArtifact[],
   { lockfiles, contacted, carried, reused = {}, images = [] }: BuildObservations = NOTHING_OBSERVED,
+  isLong = hasLongList,
 ) {
   const { source, prebuilt } = plan;
   const byproducts = Object.entries(contacted).map(([step, places]) => ({
@@ -58,15 +70,7 @@ export function provenanceStatement(
   const interpreters = plannedPrograms(plan).filter((program) => program.kind === 'interpreter');
   return {
     _type: 'https://in-toto.io/Statement/v1',
-    subject: artifacts
-      .flatMap(({ id, files }) =>
-        files.flatMap((file) =>
-          file.link === undefined
-            ? [{ name: file.path === '' ? id : `${id}/${file.path}`, digest: { sha256: hex(file.digest) } }]
-            : [],
-        ),
-      )
-      .concat(namedImage(plan)),
+    subject: artifacts.flatMap((artifact) => subjectsOf(artifact, isLong(artifact))).concat(namedImage(plan)),
     predicateType: 'https://slsa.dev/provenance/v1',
     predicate: {
       buildDefinition: {

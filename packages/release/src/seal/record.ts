@@ -1,7 +1,6 @@
-import { DIGEST_PATTERN, type Digest } from '@idunn/kernel';
+import { DIGEST_PATTERN, type Digest, digestJson } from '@idunn/kernel';
 import { z } from 'zod';
 import type { SealedRelease } from '../model/sealed-release.ts';
-import { releaseDigest } from './seal.ts';
 
 const digest = z
   .string()
@@ -34,6 +33,9 @@ export const sealedReleaseSchema = z.strictObject({
   executableDigest: digest,
   entry: z.strictObject({ artifact: z.string(), path: z.string(), digest }).nullable(),
   artifacts: z.array(sealedArtifactSchema),
+  longLists: z
+    .array(z.strictObject({ id: z.string(), files: z.int(), bytes: z.int(), named: z.array(file) }))
+    .exactOptional(),
   provenance: digest,
   sealedBy: z.string(),
 });
@@ -47,5 +49,7 @@ export function readReleaseRecord(text: string): SealedRelease | null {
     return null;
   }
   const parsed = sealedReleaseSchema.safeParse(json);
-  return parsed.success && releaseDigest(parsed.data) === parsed.data.release ? parsed.data : null;
+  return parsed.success && digestJson({ ...parsed.data, release: undefined }) === parsed.data.release
+    ? parsed.data
+    : null;
 }

@@ -7,7 +7,8 @@ import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
 import { planDigest } from '../plan/compile.ts';
 import { whyErrorPagesUnfit } from '../plan/error-pages.ts';
-import { regularFile } from './artifact.ts';
+import { regularFile, sealedArtifact } from './artifact.ts';
+import { abridged, longListsOf } from './long-lists.ts';
 
 /** The content of a build. It includes nothing about a fleet, machine, binding or origin. */
 export interface BuildContent {
@@ -61,15 +62,26 @@ export function sealRelease(
     revision: plan.source.commit,
     ...program.value,
     artifacts,
+    ...longListsOf(plan, artifacts),
     provenance: digestBytes(provenance),
     sealedBy,
   };
-  return ok({ ...record, release: digestJson(record) });
+  return ok({ ...record, release: digestJson(abridged(record)) });
 }
 
 /** The digest that names a release record. */
 export function releaseDigest(release: SealedRelease): Digest {
-  return digestJson({ ...release, release: undefined });
+  return digestJson({ ...abridged(release), release: undefined });
+}
+
+/** Whether a record, abridged or with all files, is the one that its digest names. */
+export function isIntactRecord(release: SealedRelease): boolean {
+  const short = abridged(release).artifacts;
+  const isIntact = ({ id, kind, digest: sealed, files }: SealedArtifact, at: number): boolean =>
+    files === short[at]?.files ||
+    [sealed, sealedArtifact(id, kind, short[at]?.files ?? []).digest].includes(sealedArtifact(id, kind, files).digest);
+  const digest = digestJson({ ...abridged(release), release: undefined, stepsMs: undefined });
+  return digest === release.release && release.artifacts.every(isIntact);
 }
 
 type SealedProgram = Pick<SealedRelease, 'executableDigest' | 'entry'>;

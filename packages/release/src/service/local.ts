@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { type Clock, type Evidence, type Ids, ok, type SigningKey } from '@idunn/kernel';
+import { createBlobDigests } from '../adapters/blob-digests.ts';
 import { createDigestMemo, type DigestMemo } from '../adapters/digest-memo.ts';
 import { readPolicy } from '../adapters/fleet-loader.ts';
 import { createHost, type HostFactsOptions } from '../adapters/host.ts';
@@ -85,7 +86,7 @@ export function localPackages(
 export async function loadReleaseMover(options: LocalReleaseOptions): Promise<ReleaseMover> {
   const { createReleaseMover } = await import('../carry/mover.ts');
   const { digests = createDigestMemo(options.clock), uid, signer, machineFacts } = options;
-  return createReleaseMover({ ...options, digests, host: createHost({ digests, uid, signer, ...machineFacts }) });
+  return createReleaseMover({ ...options, host: createHost({ digests, uid, signer, ...machineFacts }) });
 }
 
 /** Creates the release service on this machine's own disk. */
@@ -120,7 +121,8 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
     bindProvider: options.bindProvider,
     otherMachine: options.otherMachine,
     stages: createStages(stages),
-    releases: createReleaseStore({ directory: directories.releases, stages, digests, fingerprints }),
+    releases: createReleaseStore({ directory: directories.releases, stages, fingerprints }),
+    blobs: createBlobDigests(fingerprints),
     installed: (options.installed ?? []).map((installed) => {
       const binding = installedBinding(installed, machine);
       if (!binding.ok) throw new TypeError(binding.refusal.reason);

@@ -12,7 +12,7 @@ import type { InputPort } from '../ports/input-port.ts';
 import type { PrebuiltPort } from '../ports/prebuilt-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
-import type { ReleaseStorePort, StagePort } from '../ports/stage-port.ts';
+import type { BlobDigests, ReleaseStorePort, StagePort } from '../ports/stage-port.ts';
 import type { StepCachePort } from '../ports/step-cache-port.ts';
 
 export interface ReleaseServicePorts {
@@ -43,6 +43,8 @@ export interface ReleaseServicePorts {
   readonly otherMachine?: ((name: string) => Outcome<OtherMachine> | null) | undefined;
   readonly stages: StagePort;
   readonly releases: ReleaseStorePort;
+  /** If omitted, every file of the source is staged. */
+  readonly blobs?: BlobDigests;
   readonly authorizations: Pick<AuthorizationStore, 'current'>;
   /** Builds that another fleet sealed, or that this fleet sealed earlier. */
   readonly builds: CarriedBuilds;

@@ -1,9 +1,11 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Digest } from '@idunn/kernel';
-import { createDigestMemo } from '../adapters/digest-memo.ts';
+import { blobsFile } from '../adapters/blob-digests.ts';
 import { absentAsNull, removeTree } from '../adapters/files.ts';
-import { createReleaseStore, fingerprintsDirectory, RECORD, releaseDirectory } from '../adapters/release-store.ts';
+import { fingerprintsFile } from '../adapters/fingerprints.ts';
+import { recordIn } from '../adapters/release-record.ts';
+import { createReleaseStore, fingerprintsDirectory, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
 import { stepCacheDirectory } from '../cache/step-cache.ts';
 import { exportedTarget } from '../carry/shelf.ts';
@@ -11,7 +13,6 @@ import { removeCompiled } from '../compiled/entries.ts';
 import type { Directories } from '../fleet/directories.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import { uploadsDirectory } from '../prebuilt/uploads.ts';
-import { readReleaseRecord } from '../seal/record.ts';
 import { targetOf } from '../source/stage-paths.ts';
 import { stagesDirectory } from './local.ts';
 
@@ -30,7 +31,7 @@ export interface BuildRemoval {
 
 /** Deletes a target's releases, stages, exported and imported builds, and what is cached for it. It can be repeated. */
 export async function removeBuilds(removal: BuildRemoval): Promise<void> {
-  const { target, directories, recorded, keyId, inputs, runner, clock } = removal;
+  const { target, directories, recorded, keyId, inputs, runner } = removal;
   const { cache, releases: directory } = directories;
   const stages = createStages(stagesDirectory(cache));
   for (const stage of (await stages.list()).filter((one) => targetOf(one) === target)) {
@@ -40,12 +41,10 @@ export async function removeBuilds(removal: BuildRemoval): Promise<void> {
   const releases = createReleaseStore({
     directory,
     stages: stagesDirectory(cache),
-    digests: createDigestMemo(clock),
     fingerprints: fingerprintsDirectory(cache),
   });
   for (const release of await releases.list()) {
-    const text = await readFile(join(releaseDirectory(directory, release), RECORD), 'utf8').catch(absentAsNull);
-    const sealed = text === null ? null : readReleaseRecord(text);
+    const sealed = await recordIn(releaseDirectory(directory, release));
     const isOwn = sealed === null ? recorded.has(release) : sealed.target === target && sealed.sealedBy === keyId;
     if (isOwn) await releases.remove(release);
   }
@@ -54,6 +53,7 @@ export async function removeBuilds(removal: BuildRemoval): Promise<void> {
       if ((await exportedTarget(join(shelf, name))) === target) await removeTree(join(shelf, name));
     }
   }
+  for (const fileOf of [fingerprintsFile, blobsFile]) await removeTree(fileOf(fingerprintsDirectory(cache), target));
   await removeCompiled(directory, target);
   await removeTree(stepCacheDirectory(cache, target));
   await removeTree(uploadsDirectory(cache, target));

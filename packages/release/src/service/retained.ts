@@ -5,7 +5,7 @@ import { pinnedRef } from '../model/package.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
 import { withdrawnGrants } from '../plan/withdrawn-grants.ts';
-import { hasOnlyAdditions, type Planned, type PlanOrder } from '../ports/release-port.ts';
+import { hasOnlyAdditions, hasSharedDamage, type Planned, type PlanOrder } from '../ports/release-port.ts';
 import type { SourceRequest } from '../ports/source-port.ts';
 import { PUSHED_ORIGIN } from '../source/origin.ts';
 import { sourceRequest } from '../source/selection.ts';
@@ -34,8 +34,8 @@ export async function checkRetained(
   const installed = await place.value.installed(release);
   // This check changes nothing. The rollback itself moves added files aside.
   if (!installed.ok && !hasOnlyAdditions(installed.refusal)) {
-    const isGone = installed.refusal.code === 'release-missing';
-    return isGone ? refused({ ...installed.refusal, remedy: `Build its commit again: ${rebuild}` }) : installed;
+    const helps = installed.refusal.code === 'release-missing' || hasSharedDamage(installed.refusal);
+    return helps ? refused({ ...installed.refusal, remedy: `Build its commit again: ${rebuild}` }) : installed;
   }
   const host = await place.value.host.look(hostQuestions(place.value.fleet, bound));
   if (host.ungranted !== undefined) return refused(host.ungranted);

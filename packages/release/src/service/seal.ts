@@ -7,10 +7,12 @@ import { isPackagePlan } from '../package/source.ts';
 import { awaitsCarriedBuild } from '../plan/choices.ts';
 import { planDigest } from '../plan/compile.ts';
 import { differsOnlyInVariables } from '../plan/same-build.ts';
-import type { ReleaseProgress } from '../ports/release-port.ts';
+import { hasSharedDamage, type ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
+import { abridged } from '../seal/long-lists.ts';
 import { signedProvenance } from '../seal/provenance.ts';
 import { buildDigest, sealRelease } from '../seal/seal.ts';
+import { type ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import type { Collector } from './collect.ts';
 import { changedInterpreter, hostInterpreters } from './interpreters.ts';
 import type { ReleaseServicePorts } from './ports.ts';
@@ -20,8 +22,9 @@ import { aborted } from './work.ts';
 
 export interface SealContext extends ReleaseServicePorts {
   readonly collector: Collector;
-  /** Puts the exact tree and the pinned inputs into the plan's stage. */
-  materialize(): Promise<Outcome<{ readonly stage: Digest; readonly fetchMs: number }>>;
+  /** Puts the exact tree and the pinned inputs into the plan's stage. Returns the list, if only a part is staged. */
+  materialize(how?: 'whole'): Promise<Outcome<ListedTree | undefined>>;
+  readonly listed?: ListedTree | undefined;
 }
 
 type Sealed = SealedRelease & { readonly stepsMs: number };
@@ -42,9 +45,18 @@ export async function seal(
   // I5: the plan's own claim to be authorized is verified like any other.
   const authorized = verifyAuthorization(plan);
   if (!authorized.ok) return authorized;
-  const materialized = await ports.materialize();
-  if (!materialized.ok) return materialized;
+  const listed = await ports.materialize();
+  if (!listed.ok) return listed;
+  if (listed.value === undefined) return build(ports, plan, stage, signal, progress);
+  const sealed = await build({ ...ports, listed: listed.value }, plan, stage, signal, progress);
+  await ports.stepCache.evict(plan);
+  if (sealed.ok || sealed.refusal.code !== 'stage-mismatch') return sealed;
+  // The list was not enough, or a file that it counted on is damaged. The whole tree has every file from its source.
+  const whole = await ports.materialize('whole');
+  return whole.ok ? build(ports, plan, stage, signal, progress) : whole;
+}
 
+async function build(...[ports, plan, stage, signal, progress]: Parameters<typeof seal>): Promise<Outcome<Sealed>> {
   const lockfiles = await lockfilesOf(ports, plan, stage);
   if (!lockfiles.ok) return lockfiles;
   const carried = isPackagePlan(plan)
@@ -54,7 +66,7 @@ export async function seal(
   const make = plan.prebuilt === undefined ? runSteps : placePrebuilt;
   const steps = carried.value === null ? await make(ports, plan, stage, signal, progress) : ok(NO_STEPS);
   if (!steps.ok) return steps;
-  const artifacts = await sealArtifacts(ports, plan, stage);
+  const artifacts = await sealArtifacts(ports, plan, stage, carried.value === null ? ports.listed : undefined);
   if (!artifacts.ok) return artifacts;
   if (isPackagePlan(plan) && buildDigest(plan, artifacts.value) !== plan.package.build) {
     return packageAltered(`The archives of ${plan.package.digest} do not hold the files that it lists.`);
@@ -72,12 +84,18 @@ export async function seal(
   if (signal.aborted) return aborted(`Sealing ${plan.target}`);
   progress({ step: 'install', text: release.value.release });
   await ports.collector.hold(plan.target, release.value.release);
-  const installed = await ports.releases.install(release.value, provenance, stage, stagedArtifacts(plan));
+  const installed = await ports.releases.install(
+    release.value,
+    provenance,
+    stage,
+    stagedArtifacts(plan),
+    ports.listed?.treeOf,
+  );
   if (!installed.ok) return installed;
   await ports.releases.remember(planDigest(plan), release.value.release);
   await ports.stages.discard(stage);
   await ports.prebuilt.forget(plan);
-  return ok({ ...release.value, stepsMs });
+  return ok({ ...abridged(release.value), stepsMs });
 }
 
 /**
@@ -94,21 +112,29 @@ async function sealedBefore(
   await ports.collector.hold(plan.target, release);
   const checked = await ports.releases.check(release);
   if (checked.ok && checked.value.setAside !== null) progress({ step: 'install', text: checked.value.setAside });
-  const verified = await ports.releases.verify(release);
-  if (verified.ok) return ok({ ...verified.value, stepsMs: 0 });
-  return verified.refusal.code === 'release-missing' ? null : verified;
+  const record = checked.ok ? await ports.releases.record?.(release) : null;
+  const verified = record?.release === release ? ok(record) : await ports.releases.verify(release);
+  if (verified.ok) return ok({ ...abridged(verified.value), stepsMs: 0 });
+  if (!hasSharedDamage(verified.refusal)) return verified.refusal.code === 'release-missing' ? null : verified;
+  progress({
+    step: 'install',
+    text: `${verified.refusal.reason} Other releases share that file, so it is built again.`,
+  });
+  return null;
 }
 
 /** A file in the exact tree pins what a profile's steps fetch. Digest it before any step can change it. */
 async function lockfilesOf(
-  ports: ReleaseServicePorts,
+  ports: SealContext,
   { runners }: AnyPlan,
   stage: StageId,
 ): Promise<Outcome<Record<string, Digest>>> {
   const digests: Record<string, Digest> = {};
   for (const [profile, { lockfile }] of Object.entries(runners)) {
     if (lockfile === null) continue;
-    const digest = await ports.stages.fileDigest(stage, lockfile);
+    const digest =
+      ports.listed === undefined ? await ports.stages.fileDigest(stage, lockfile) : ports.listed.fileDigest(lockfile);
+    if (digest === null && ports.listed !== undefined) return NEEDS_WHOLE_TREE;
     if (digest === null) {
       const reason = `${lockfile}, the lockfile of profile ${profile}, is not a regular file of the source tree.`;
       return refused(refusal('lockfile-missing', reason));
@@ -128,11 +154,11 @@ async function carriedBuild(
   stage: StageId,
   progress: ReleaseProgress,
 ): Promise<Outcome<Digest | null>> {
-  const build = plan.source.authorization?.build ?? (await servedBuild(ports, plan));
-  if (build === null || (plan.prebuilt !== undefined && !awaitsCarriedBuild(plan))) return ok(null);
+  const digest = plan.source.authorization?.build ?? (await servedBuild(ports, plan));
+  if (digest === null || (plan.prebuilt !== undefined && !awaitsCarriedBuild(plan))) return ok(null);
   await ports.stages.spoil(stage);
-  const placed = await ports.builds.place(build, stage, stagedArtifacts(plan));
-  if (placed.ok && placed.value !== null) progress({ step: 'carried build', text: build });
+  const placed = await ports.builds.place(digest, stage, stagedArtifacts(plan));
+  if (placed.ok && placed.value !== null) progress({ step: 'carried build', text: digest });
   return placed;
 }
 
@@ -148,10 +174,12 @@ async function sealArtifacts(
   ports: ReleaseServicePorts,
   plan: AnyPlan,
   stage: StageId,
+  listed: ListedTree | undefined,
 ): Promise<Outcome<SealedArtifact[]>> {
   const artifacts: SealedArtifact[] = [];
   for (const spec of stagedArtifacts(plan)) {
-    const artifact = await ports.stages.artifact(stage, spec);
+    const artifact =
+      listed === undefined || spec.from === 'input' ? await ports.stages.artifact(stage, spec) : listed.artifact(spec);
     if (!artifact.ok) return artifact;
     artifacts.push(artifact.value);
   }

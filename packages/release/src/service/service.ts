@@ -24,7 +24,8 @@ import { accepted, placeOfBinding } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { fetchPrebuilt } from './prebuilt.ts';
 import { checkRetained } from './retained.ts';
-import { seal } from './seal.ts';
+import { type SealContext, seal } from './seal.ts';
+import { createStageLists } from './stage-lists.ts';
 import { createLanes, orDiskRefusal } from './work.ts';
 
 /** Converts a result of `planAny` into a result of `plan`. */
@@ -41,6 +42,7 @@ export function onlyService(planned: Outcome<Planned<AnyPlan>>): Outcome<Planned
 export function createReleaseService(ports: ReleaseServicePorts): ReleaseService {
   const lanes = createLanes();
   const collector = createCollector(ports);
+  const lists = createStageLists(ports);
   const installedOf = (target: string) => ports.installed?.find(({ binding }) => binding.binding.target === target);
   // A target's source has its own queue, so reading a declaration never waits for a build.
   const inTurn = createLanes();
@@ -116,6 +118,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     stage: StageId,
     signal: AbortSignal,
     progress: ReleaseProgress,
+    how?: 'whole',
   ): Promise<Outcome<{ readonly stage: Digest; readonly fetchMs: number }>> {
     if (planned.prebuilt !== undefined) return materializePrebuilt(planned, stage, signal, progress);
     const { target, source: facts } = planned;
@@ -127,19 +130,22 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
       const fetched = await ports.packages.fetch(planned, bound, signal, progress);
       return fetched.ok ? ok({ stage: planned.package.digest, fetchMs: fetched.value }) : fetched;
     }
-    const before = await ports.stages.verified(stage, facts);
+    const before =
+      (how === undefined ? await lists.digestOf(stage) : null) ?? (await ports.stages.verified(stage, facts));
     let digest = before;
     if (digest === null) {
       progress({ step: 'source', text: `copying ${facts.commit} from ${facts.origin}` });
       await collector.endLeftBehind(target, stage);
       await ports.stages.begin(target, stage, collector.busyStages());
-      const staged = await sourceOf(target).stage(target, facts, stage, signal);
+      const staged = await lists.stage(planned, stage, how, (listener) =>
+        sourceOf(target).stage(target, facts, stage, signal, listener),
+      );
       if (!staged.ok) return staged;
       digest = staged.value;
     }
     const fetched = await placeInputs(planned, stage, signal, progress);
     if (!fetched.ok) return fetched;
-    if (before === null) await ports.stages.mark(stage);
+    if (before === null && !lists.has(stage)) await ports.stages.mark(stage);
     return ok({ stage: digest, fetchMs: fetched.value });
   }
 
@@ -148,14 +154,14 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
    * kept.
    */
   async function materializePrebuilt(...asked: Parameters<typeof materialize>): ReturnType<typeof materialize> {
-    const [planned, stage] = asked;
+    const [planned, stage, signal, progress] = asked;
     if (!(await ports.stages.list()).includes(stage)) {
       await collector.endLeftBehind(planned.target, stage);
       await ports.stages.begin(planned.target, stage, collector.busyStages());
     }
-    const inputs = await placeInputs(...asked);
+    const inputs = await placeInputs(planned, stage, signal, progress);
     if (!inputs.ok) return inputs;
-    const files = await fetchPrebuilt(ports, ...asked);
+    const files = await fetchPrebuilt(ports, planned, stage, signal, progress);
     return files.ok ? ok({ stage: digestJson(planned.prebuilt), fetchMs: inputs.value + files.value }) : files;
   }
 
@@ -204,8 +210,11 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
 
     seal: (planned, signal, progress) =>
       inStage(planned, `Sealing ${planned.target}`, async (stage) => {
-        const context = { ...ports, collector, materialize: () => materialize(planned, stage, signal, progress) };
-        const sealed = await seal(context, planned, stage, signal, progress);
+        const staged: SealContext['materialize'] = async (how) => {
+          const found = await materialize(planned, stage, signal, progress, how);
+          return found.ok ? ok(lists.take(stage)) : found;
+        };
+        const sealed = await seal({ ...ports, collector, materialize: staged }, planned, stage, signal, progress);
         if (!sealed.ok) collector.letGo(planned.target);
         else if (isPackagePlan(planned))
           await ports.packages.store.usedBy(planned.package.digest, sealed.value.release);

@@ -5,6 +5,7 @@ import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { RunReport } from '../ports/runner-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { CachedStep, StepLookup } from '../ports/step-cache-port.ts';
+import { type ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import { stageId } from '../source/stage-paths.ts';
 import type { Collector } from './collect.ts';
 import type { ReleaseServicePorts } from './ports.ts';
@@ -22,6 +23,8 @@ export const NO_STEPS: StepsRun = { stepsMs: 0, contacted: {}, reused: {}, image
 
 interface StepsContext extends ReleaseServicePorts {
   readonly collector: Collector;
+  /** Set if the stage holds only a part of the tree. */
+  readonly listed?: ListedTree | undefined;
 }
 
 /** Runs the steps of a plan in order, until one fails. */
@@ -32,6 +35,7 @@ export async function runSteps(
   signal: AbortSignal,
   progress: ReleaseProgress,
 ): Promise<Outcome<StepsRun>> {
+  const { listed } = ports;
   if (plan.steps.length > 0) await ports.stages.spoil(stage);
   let stepsMs = 0;
   const contacted: Record<string, readonly string[]> = {};
@@ -53,7 +57,11 @@ export async function runSteps(
       const run =
         cache === undefined
           ? await runIn(stage)
-          : await reuseOrRun(ports, { plan, step: { ...step, cache }, grant, stage }, { runIn, progress, signal });
+          : await reuseOrRun(
+              ports,
+              { plan, step: { ...step, cache }, grant, stage, listed },
+              { runIn, progress, signal },
+            );
       if (!run.ok) return run;
       if ('reused' in run.value) {
         reused[step.id] = run.value.reused;
@@ -65,7 +73,8 @@ export async function runSteps(
     }
     return ok({ stepsMs, contacted, reused, images });
   } finally {
-    await ports.stepCache.evict(plan);
+    // A listed tree needs the results until it is installed.
+    if (listed === undefined) await ports.stepCache.evict(plan);
   }
 }
 
@@ -92,6 +101,7 @@ async function reuseOrRun(
   if (!looked.ok) return looked;
   const lookup = looked.value;
   if ('bypassed' in lookup) {
+    if (cached.listed !== undefined) return NEEDS_WHOLE_TREE;
     running.progress({ step: 'cache', text: `not used for ${id}: ${lookup.bypassed}` });
     return running.runIn(cached.stage);
   }

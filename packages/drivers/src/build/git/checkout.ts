@@ -1,12 +1,14 @@
 import { isUtf8 } from 'node:buffer';
+import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { mkdir, open, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { giveWay, SMALL_FILE_BYTES, staysInside, writeSmall } from '@idunn/release';
+import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { giveWay, SMALL_FILE_BYTES, staysInside, type TreeListener, writeSmall } from '@idunn/release';
 import { BatchReader, parseHeader } from './batch.ts';
 import { isLfsPointer, LFS_POINTER_LIMIT_BYTES } from './lfs.ts';
 import type { TreeEntry } from './listing.ts';
+import { formatOf } from './objects.ts';
 
 const LINK_LIMIT_BYTES = 4_096;
 /** Maximum number of paths that one refusal lists. The rest are only counted. */
@@ -24,7 +26,11 @@ export class Checkout {
   readonly #made: Set<string>;
   readonly #links = new Map<string, string>();
   readonly #pointers: string[] = [];
-  constructor(tree: string, lfsPointers: 'refuse' | 'keep') {
+  readonly #listener: TreeListener | undefined;
+  readonly #linkBlobs = new Map<string, string>();
+
+  constructor(tree: string, lfsPointers: 'refuse' | 'keep', listener?: TreeListener) {
+    this.#listener = listener;
     this.#tree = tree;
     this.#lfsPointers = lfsPointers;
     this.#made = new Set([tree]);
@@ -43,22 +49,40 @@ export class Checkout {
       }
       const { bytes } = header;
       const file = join(this.#tree, path);
+      const hashes = this.#listener && {
+        blob: createHash(formatOf(id)).update(`blob ${bytes}\0`),
+        file: createHash('sha256'),
+      };
+      const hashed = (part: Buffer): Buffer => {
+        hashes?.blob.update(part);
+        hashes?.file.update(part);
+        return part;
+      };
       if (mode === '120000') {
         if (bytes > LINK_LIMIT_BYTES) return leaves(path, 'a target that is too long');
-        const target = await reader.whole(bytes);
+        const target = hashed(await reader.whole(bytes));
         if (bytes === 0 || !isUtf8(target) || target.includes(0)) return leaves(path, 'nothing that a link can hold');
         this.#links.set(path, target.toString('utf8'));
+        this.#linkBlobs.set(path, id);
       } else {
         await this.#directory(dirname(file));
-        if (bytes > SMALL_FILE_BYTES) await writeBlob(file, MODES[mode], reader.bytes(bytes));
+        if (bytes > SMALL_FILE_BYTES) await writeBlob(file, MODES[mode], reader.bytes(bytes), hashed);
         else {
-          const whole = await reader.whole(bytes);
+          const whole = hashed(await reader.whole(bytes));
           if (this.#lfsPointers === 'refuse' && bytes <= LFS_POINTER_LIMIT_BYTES && isLfsPointer(whole)) {
             this.#pointers.push(path);
           }
           await giveWay();
           writeSmall(file, whole, MODES[mode]);
         }
+      }
+      // I2: the object cache is not trusted.
+      if (hashes !== undefined && hashes.blob.digest('hex') !== id) {
+        return refused(refusal('stage-mismatch', `The object cache returned the wrong content for ${path}.`));
+      }
+      if (hashes !== undefined && mode !== '120000') {
+        const digest = `sha256:${hashes.file.digest('hex')}` as const;
+        this.#listener?.staged({ path, digest, bytes, executable: mode === '100755' }, id);
       }
       // Skip the newline after the blob.
       await reader.skip(1);
@@ -74,6 +98,11 @@ export class Checkout {
     if (outside[0] !== undefined && outsideLinks !== 'omit') return leaves(...outside[0]);
     for (const path of this.#links.keys()) await this.#directory(dirname(join(this.#tree, path)));
     for (const [path, target] of this.#links) await symlink(target, join(this.#tree, path));
+    for (const [path, link] of this.#links) {
+      if (outside.some(([other]) => other === path)) continue;
+      const file = { path, digest: digestBytes(link), bytes: Buffer.byteLength(link), executable: false, link };
+      this.#listener?.staged(file, this.#linkBlobs.get(path) ?? '');
+    }
     return ok(outside.map(([path]) => path));
   }
 
@@ -93,10 +122,15 @@ function pointersRefused(paths: readonly string[]): Outcome<never> {
   return refused(refusal('source-lfs-pointers', `The tree holds pointers in place of large files: ${named}${more}.`));
 }
 
-async function writeBlob(path: string, mode: number, bytes: AsyncIterable<Buffer>): Promise<void> {
+async function writeBlob(
+  path: string,
+  mode: number,
+  bytes: AsyncIterable<Buffer>,
+  hashed: (part: Buffer) => Buffer,
+): Promise<void> {
   const file = await open(path, NEW_FILE, 0o600);
   try {
-    for await (const part of bytes) await file.writeFile(part);
+    for await (const part of bytes) await file.writeFile(hashed(part));
     await file.chmod(mode);
   } finally {
     await file.close();

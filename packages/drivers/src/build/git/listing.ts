@@ -3,7 +3,7 @@ import { type ObjectFormat, objectId } from '@idunn/release';
 import { BatchReader, parseHeader } from './batch.ts';
 import { Feed } from './feed.ts';
 import type { Contents, Repository } from './objects.ts';
-import { parseTree } from './tree.ts';
+import { parseTree, type TreeLine } from './tree.ts';
 
 export const ENTRIES_LIMIT = 200_000;
 export const TREE_LIMIT_BYTES = 8 * 1_024 ** 3;
@@ -32,29 +32,48 @@ export interface Listing {
   readonly empty: readonly string[];
 }
 
-export interface ListedTree {
+export interface TreeToList {
   readonly id: string;
   readonly format: ObjectFormat;
   /** The subtree's path in the whole tree: empty for the root, `vendor/lib/` for a submodule. */
   readonly base: string;
 }
 
+/** A directory that was verified and parsed, with the size of its own files. */
+interface Directory {
+  readonly lines: readonly TreeLine[];
+  bytes: number;
+}
+
+/** The directories of the last listing, by id and path. A tree never changes under its id. */
+export type KnownDirectories = Map<string, Directory>;
+
+/** One listing in progress. `unmeasured` has the directory of each blob whose size was requested. */
+interface Walk {
+  readonly known: KnownDirectories;
+  readonly found: KnownDirectories;
+  readonly unmeasured: Directory[];
+  readonly blobs: Feed;
+}
+
 /**
  * Lists a tree recursively from its objects' bytes, verifying each against its id. One git process returns the tree
  * objects (the caller's, if given), while a second reports the file sizes. Refuses the whole tree if any part could not
- * be copied exactly.
+ * be copied exactly. It reads no directory that is `known`, and leaves this tree's directories there.
  */
 export async function listTree(
   { git, directory, signal }: Repository,
-  tree: ListedTree,
+  tree: TreeToList,
   collidingNames: 'refuse' | 'keep',
   contents: Contents | null = null,
+  known: KnownDirectories = new Map(),
 ): Promise<Outcome<Listing>> {
   const blobs = new Feed();
+  const state: Walk = { known, found: new Map(), unmeasured: [], blobs };
   let walked: Outcome<Listing> = refused(refusal('work-aborted', `Reading the tree ${tree.id} was cancelled.`));
   const walk = async (from: Contents): Promise<void> => {
     try {
-      walked = await walkTrees(from.reader, tree, collidingNames, { trees: from.asked, blobs });
+      walked = await walkTrees(from, tree, collidingNames, state);
     } finally {
       blobs.end();
     }
@@ -73,19 +92,25 @@ export async function listTree(
   const sizes = { directory, words: ['cat-file', '--batch-check', '--buffer'], input: blobs, signal };
   let measured: Outcome<'measured'> = ok('measured');
   const measuring = git.stream(sizes, async (stdout) => {
-    measured = await measure(new BatchReader(stdout));
+    measured = await measure(new BatchReader(stdout), state.unmeasured);
   });
   const ends = await Promise.allSettled([contents === null ? own() : walk(contents), measuring]);
   for (const end of ends) if (end.status === 'rejected') throw end.reason;
   if (signal.aborted) return refused(refusal('work-aborted', `Reading the tree ${tree.id} was cancelled.`));
-  return walked.ok && !measured.ok ? measured : walked;
+  if (!walked.ok) return walked;
+  if (!measured.ok) return measured;
+  const total = [...state.found.values()].reduce((sum, { bytes }) => sum + bytes, 0);
+  if (total > TREE_LIMIT_BYTES) return tooLarge(`more than ${TREE_LIMIT_BYTES} bytes`);
+  known.clear();
+  for (const [key, one] of state.found) known.set(key, one);
+  return walked;
 }
 
 async function walkTrees(
-  reader: BatchReader,
-  root: ListedTree,
+  { reader, asked }: Contents,
+  root: TreeToList,
   collidingNames: 'refuse' | 'keep',
-  asked: { readonly trees: Feed; readonly blobs: Feed },
+  { known, found, unmeasured, blobs }: Walk,
 ): Promise<Outcome<Listing>> {
   const entries: TreeEntry[] = [];
   const gitlinks: RecordedLink[] = [];
@@ -93,13 +118,16 @@ async function walkTrees(
   const directories = [{ id: root.id, base: root.base }];
   let count = 0;
   let bytes = 0;
-  asked.trees.add(root.id);
+  const keyOf = (id: string, base: string): string => `${collidingNames} ${id} ${base}`;
+  if (!known.has(keyOf(root.id, root.base))) asked.add(root.id);
   // The list grows while it is walked.
   for (const { id, base } of directories) {
-    const content = await treeContent(reader, id, root.format);
-    if (!content.ok) return content;
-    const lines = parseTree(content.value, base, root.format, collidingNames);
+    const before = known.get(keyOf(id, base));
+    const lines =
+      before === undefined ? await treeLines(reader, { ...root, id, base }, collidingNames) : ok(before.lines);
     if (!lines.ok) return lines;
+    const directory = before ?? { lines: lines.value, bytes: 0 };
+    found.set(keyOf(id, base), directory);
     if (lines.value.length === 0 && base !== '') empty.push(base.slice(0, -1));
     for (const { mode, id: object, path } of lines.value) {
       count += 1;
@@ -109,17 +137,23 @@ async function walkTrees(
       if (mode === '160000') gitlinks.push({ path, commit: object });
       else if (mode === '40000') {
         directories.push({ id: object, base: `${path}/` });
-        asked.trees.add(object);
+        if (!known.has(keyOf(object, `${path}/`))) asked.add(object);
       } else {
         entries.push({ mode, id: object, path });
-        asked.blobs.add(object);
+        if (before !== undefined) continue;
+        unmeasured.push(directory);
+        blobs.add(object);
       }
     }
   }
   return ok({ entries, gitlinks, empty });
 }
 
-async function treeContent(reader: BatchReader, id: string, format: ObjectFormat): Promise<Outcome<Buffer>> {
+async function treeLines(
+  reader: BatchReader,
+  { id, format, base }: TreeToList,
+  collidingNames: 'refuse' | 'keep',
+): Promise<Outcome<readonly TreeLine[]>> {
   const header = parseHeader(await reader.line());
   if (header?.type !== 'tree' || header.id !== id) {
     return refused(refusal('source-unreachable', `The object cache does not hold the tree ${id}.`));
@@ -128,23 +162,26 @@ async function treeContent(reader: BatchReader, id: string, format: ObjectFormat
   const content = await reader.whole(header.bytes);
   await reader.skip(1);
   // I2: verify the content against its id, because the object cache is not trusted.
-  if (objectId(format, 'tree', content).toString('hex') === id) return ok(content);
+  if (objectId(format, 'tree', content).toString('hex') === id) return parseTree(content, base, format, collidingNames);
   return refused(refusal('source-object-altered', `The object cache returned the wrong content for the tree ${id}.`));
 }
 
 /** Sums the sizes of all files. Git's output ends when its input does. */
-async function measure(reader: BatchReader): Promise<Outcome<'measured'>> {
+async function measure(reader: BatchReader, unmeasured: readonly Directory[]): Promise<Outcome<'measured'>> {
   let total = 0;
-  for (;;) {
+  for (let at = 0; ; at++) {
     const line = await reader.lineOrEnd();
-    if (line === null) return ok('measured');
+    if (line === null) return at < unmeasured.length ? unmeasurable('nothing') : ok('measured');
     const header = parseHeader(line);
-    if (header?.type !== 'blob') {
-      return refused(refusal('source-unreachable', `The object cache answers for a file of the tree: ${line}.`));
-    }
+    if (header?.type !== 'blob') return unmeasurable(line);
+    const directory = unmeasured[at];
+    if (directory !== undefined) directory.bytes += header.bytes;
     total += header.bytes;
     if (total > TREE_LIMIT_BYTES) return tooLarge(`more than ${TREE_LIMIT_BYTES} bytes`);
   }
 }
+
+const unmeasurable = (answer: string): Outcome<never> =>
+  refused(refusal('source-unreachable', `The object cache answers for a file of the tree: ${answer}.`));
 
 const tooLarge = (what: string): Outcome<never> => refused(refusal('source-too-large', `The tree holds ${what}.`));

@@ -13,10 +13,12 @@ import {
   type SourcePort,
   type SourceRequest,
   stagePaths,
+  type TreeListener,
   treeIdOf,
   verifiedTreeDigest,
 } from '@idunn/release';
 import { unlinkIfThere } from '../../system/files.ts';
+import { keepNewest } from '../../system/keep-newest.ts';
 import { type Bubblewrap, pathOf } from '../../system/sandbox/find.ts';
 import { EndedEarly } from './batch.ts';
 import { writeBundle } from './bundle.ts';
@@ -25,7 +27,7 @@ import { Checkout } from './checkout.ts';
 import { transportOf } from './command.ts';
 import { Descent } from './descent.ts';
 import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
-import { ENTRIES_LIMIT, type Listing, listTree } from './listing.ts';
+import { ENTRIES_LIMIT, type KnownDirectories, type Listing, listTree } from './listing.ts';
 import { type CommitView, lookAt } from './look.ts';
 import { formatOf, inspectCommit, isAncestor, type Repository } from './objects.ts';
 import { HEAD, type Origin, readable, unreachable, withdrawn } from './origin.ts';
@@ -36,8 +38,8 @@ import { chooseRecipe } from './recipe.ts';
 import type { CommitSubjects } from './subjects.ts';
 import { resolveSubmodules } from './submodules.ts';
 
-/** A larger listing is not cached in memory between planning and staging. */
-const KEPT_ENTRIES_LIMIT = 10_000;
+/** The directories of a tree stay in memory if it has so many files, for so many targets. */
+const KNOWN = { fromFiles: 2_000, targets: 4 } as const;
 
 export interface GitSourceOptions {
   /** The git program, absolute. */
@@ -95,6 +97,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
   /** Caches the listings from planning for staging, because a tree never changes under its id. */
   let lastListings: { readonly tree: string; readonly listings: readonly Listing[] } | null = null;
 
+  const knownDirectories = new Map<string, KnownDirectories>();
   let lookedAt: string | null = null;
   const descent = new Descent();
   let last: { readonly asked: string; readonly trusting: string; readonly opened: Opened } | null = null;
@@ -151,11 +154,14 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     if (!fetched.ok) return fetched;
     const repository = { git, directory: pushed?.directory ?? directoryOf(target), signal };
     const asked = { head: pushed?.head ?? HEAD, commit: request.commit, minimumRevision, recipePath };
+    // Taken out, so that no other listing changes it meanwhile.
+    const known: KnownDirectories = knownDirectories.get(target) ?? new Map();
+    knownDirectories.delete(target);
     const { tip, commit, subject, recipe, further } = await inspectCommit(repository, asked, (found, tree, contents) =>
       Promise.all([
         found.commit !== null && found.tip !== null && isAncestor(repository, found.commit.id, found.tip),
         descent.proves(repository, minimumRevision, found),
-        listTree(repository, { id: tree, format: formatOf(tree), base: '' }, collidingNames, contents),
+        listTree(repository, { id: tree, format: formatOf(tree), base: '' }, collidingNames, contents, known),
       ]),
     );
     if (signal.aborted) return withdrawn(origin);
@@ -188,7 +194,8 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     if (size > ENTRIES_LIMIT) {
       return refused(refusal('source-too-large', `The tree and its submodules hold more than ${ENTRIES_LIMIT} files.`));
     }
-    lastListings = size > KEPT_ENTRIES_LIMIT ? null : { tree: commit.tree, listings };
+    lastListings = { tree: commit.tree, listings };
+    if (size >= KNOWN.fromFiles) keepNewest(knownDirectories, target, known, KNOWN.targets);
     const facts: SourceFacts = {
       origin,
       ref,
@@ -240,7 +247,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     git: Git,
     parts: readonly Part[],
     facts: SourceFacts,
-    tree: string,
+    { tree, listener }: { readonly tree: string; readonly listener: TreeListener | undefined },
     signal: AbortSignal,
   ): Promise<Outcome<readonly string[]>> {
     const known = lastListings?.tree === facts.tree ? ok(lastListings.listings) : await listParts(git, parts, signal);
@@ -251,9 +258,12 @@ export function createGitSource(options: GitSourceOptions): GitSource {
         .map(({ path, mode }) => ({ path, executable: mode === '100755', isLink: mode === '120000' })),
     );
     if (!fit.ok) return fit;
-    const checkout = new Checkout(tree, facts.lfsPointers);
+    const checkout = new Checkout(tree, facts.lfsPointers, listener);
     for (const [at, { directory, origin }] of parts.entries()) {
-      const copied = await copyPart(checkout, { git, directory, signal }, origin, known.value[at]?.entries ?? []);
+      const entries = (known.value[at]?.entries ?? []).filter(
+        ({ path, id, mode }) => mode === '120000' || listener?.takes(path, id, mode === '100755') !== true,
+      );
+      const copied = await copyPart(checkout, { git, directory, signal }, origin, entries);
       if (!copied.ok) return copied;
     }
     const links = facts.gitlinks.map(({ path }) => path);
@@ -280,9 +290,10 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     { target, facts, parts }: { readonly target: string; readonly facts: SourceFacts; readonly parts: readonly Part[] },
     stageName: string,
     signal: AbortSignal,
+    listener?: TreeListener,
   ) {
     const { tree } = stagePaths(stages, stageName);
-    const copy = () => asOutcome(facts.origin, () => copyParts(git, parts, facts, tree, signal));
+    const copy = () => asOutcome(facts.origin, () => copyParts(git, parts, facts, { tree, listener }, signal));
     let copied = await copy();
     if (!copied.ok && copied.refusal.code === 'source-unreachable' && (await readdir(tree)).length === 0) {
       // A cache may be deleted at any time, so fetch the plan's frozen sources again.
@@ -295,8 +306,8 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     }
     lastListings = null;
     if (!copied.ok) return copied;
-    // I2: verify the tree as it is on disk, rather than trusting the writes.
-    const onDisk = await treeIdOf(tree, facts);
+    // I2: verify the tree as it is on disk, rather than trusting the writes. A listed file is verified when installed.
+    const onDisk = listener !== undefined ? facts.tree : await treeIdOf(tree, facts);
     if (onDisk === facts.tree) {
       for (const link of copied.value) await unlinkIfThere(join(tree, link));
       return ok(verifiedTreeDigest(facts));
@@ -340,10 +351,16 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       opened(request.origin, signal, (now) =>
         pushes.reading(request, signal, (pushed) => resolve(now, request, pushed, signal)),
       ),
-    stage: (target, facts, stageName, signal) =>
+    stage: (target, facts, stageName, signal, listener) =>
       opened(facts.origin, signal, (now) =>
         pushes.reading({ ...facts, target }, signal, (pushed) =>
-          stage(now, { target, facts, parts: partsOf(now, target, facts, pushed?.directory) }, stageName, signal),
+          stage(
+            now,
+            { target, facts, parts: partsOf(now, target, facts, pushed?.directory) },
+            stageName,
+            signal,
+            listener,
+          ),
         ),
       ),
   };

@@ -23,6 +23,7 @@ import {
   type SealedArtifact,
   type StaticPlan,
   syncPath,
+  withAllFiles,
 } from '@idunn/release';
 import { removeEmpty } from '../../system/files.ts';
 import { checkPlaces, makeOpen, makeRelease } from './directories.ts';
@@ -60,7 +61,8 @@ export function createSiteDriver({ releases, routes, digests, clock }: SiteDrive
       (error: unknown) => (isErrno(error, 'ENOENT') ? null : Promise.reject(error)),
     );
     if (text === null) return refused(refusal('release-missing', `The release ${release} is not installed.`));
-    const record = readReleaseRecord(text);
+    const read = readReleaseRecord(text);
+    const record = read && (await withAllFiles(releaseDirectory(releases, release), read));
     const artifact = record?.artifacts.find(({ id }) => id === plan.site.artifact);
     if (record?.release === release && artifact !== undefined) return ok(artifact);
     return refused(refusal('release-altered', `The record of the release ${release} is not what was sealed.`));

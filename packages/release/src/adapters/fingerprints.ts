@@ -1,0 +1,130 @@
+import { closeSync, constants, fstatSync, linkSync, lstatSync, openSync, type Stats, unlinkSync } from 'node:fs';
+import { mkdir, open, readFile, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type Digest, digestBytes, isDigest, parseJsonOrNull } from '@idunn/kernel';
+import type { ArtifactFile } from '../model/sealed-release.ts';
+import { digestFile, readSmall } from './files.ts';
+import { lastUsed } from './last-used.ts';
+import { looksAsSealed } from './windows-tree.ts';
+
+/** An inode as it was when it had this digest. The kernel changes the ctime on every write, and nobody can set it. */
+type Fingerprint = readonly [inode: number, ctimeMs: number, mtimeMs: number, digest: Digest];
+
+/** Beyond this many, the oldest fingerprints of a target are dropped. */
+const FINGERPRINTS_LIMIT = 1_000_000;
+/** How many targets' fingerprints stay in memory. */
+const TARGETS_IN_MEMORY = 4;
+
+/**
+ * What is known about the files of one target's releases. It is a cache: a file without a matching fingerprint is read.
+ * A link and an unlink change the ctime too, so both are made here, where they renew the fingerprint.
+ */
+export class Fingerprints {
+  readonly #file: string;
+  readonly #known: Map<number, Fingerprint>;
+  #releases: readonly Digest[];
+  #isSaved = true;
+  #saving: Promise<void> = Promise.resolve();
+
+  constructor(file: string, text: string) {
+    const { releases, files } = (parseJsonOrNull(text) ?? {}) as Record<string, unknown>;
+    this.#file = file;
+    this.#releases = Array.isArray(releases) ? releases.map(String).filter(isDigest) : [];
+    const read: readonly Fingerprint[] = Array.isArray(files) ? (files.filter(Array.isArray) as never) : [];
+    this.#known = new Map(read.map((one) => [one[0], one]));
+  }
+
+  /** The target's releases, the newest first. */
+  get releases(): readonly Digest[] {
+    return this.#releases;
+  }
+
+  set releases(releases: readonly Digest[]) {
+    this.#releases = releases;
+    this.#isSaved = false;
+  }
+
+  /** Whether the file has these contents, as far as its metadata alone can prove. */
+  proves(found: Stats, file: ArtifactFile): boolean {
+    return this.#digestOf(found) === file.digest && looksAsSealed(found, file);
+  }
+
+  /** Whether the file has these contents. `found` was taken before, so the next check detects a write in between. */
+  async reads(path: string, found: Stats, file: ArtifactFile): Promise<boolean> {
+    if (!looksAsSealed(found, file)) return false;
+    const small = readSmall(path);
+    if ((small === null ? await digestFile(path, found.size) : digestBytes(small)) !== file.digest) return false;
+    this.note(found, file.digest);
+    return true;
+  }
+
+  note({ ino, ctimeMs, mtimeMs }: Stats, digest: Digest): void {
+    this.#known.set(ino, [ino, ctimeMs, mtimeMs, digest]);
+    this.#isSaved = false;
+  }
+
+  /** Links a file that `found` has just proven. Returns false, and leaves no link, if the file changed meanwhile. */
+  link(from: string, to: string, found: Stats, digest: Digest): boolean {
+    linkSync(from, to);
+    if (this.#renew(found, lstatSync(to), digest)) return true;
+    unlinkSync(to);
+    return false;
+  }
+
+  unlink(path: Buffer, found: Stats): void {
+    const digest = found.nlink > 1 ? this.#digestOf(found) : null;
+    if (this.#known.delete(found.ino)) this.#isSaved = false;
+    if (digest === null) return unlinkSync(path);
+    const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    try {
+      unlinkSync(path);
+      this.#renew(found, fstatSync(file), digest);
+    } finally {
+      closeSync(file);
+    }
+  }
+
+  /** Nothing is synced, and errors are ignored. A lost or torn file only makes the next check slower. */
+  save(): Promise<void> {
+    this.#saving = this.#saving.then(() => this.#write()).catch(() => {});
+    return this.#saving;
+  }
+
+  async #write(): Promise<void> {
+    if (this.#isSaved) return;
+    this.#isSaved = true;
+    if (this.#known.size === 0) return rm(this.#file, { force: true });
+    const files = [...this.#known.values()].slice(-FINGERPRINTS_LIMIT);
+    await mkdir(dirname(this.#file), { recursive: true, mode: 0o700 });
+    const bytes = Buffer.from(JSON.stringify({ releases: this.#releases, files }));
+    // Written in place, because freeing the old blocks would wait for the disk.
+    await using file = await open(this.#file, constants.O_WRONLY | constants.O_CREAT, 0o600);
+    await file.writeFile(bytes);
+    await file.truncate(bytes.length);
+  }
+
+  #digestOf({ ino, ctimeMs, mtimeMs }: Stats): Digest | null {
+    const known = this.#known.get(ino);
+    return known?.[1] === ctimeMs && known[2] === mtimeMs ? known[3] : null;
+  }
+
+  #renew(before: Stats, after: Stats, digest: Digest): boolean {
+    const isSame =
+      after.ino === before.ino &&
+      after.mtimeMs === before.mtimeMs &&
+      after.size === before.size &&
+      after.mode === before.mode;
+    if (isSame) this.note(after, digest);
+    return isSame;
+  }
+}
+
+export const fingerprintsFile = (directory: string, target: string): string =>
+  join(directory, `${encodeURIComponent(target)}.json`);
+
+/** Opens the fingerprints of a target. Work that overlaps gets the same object. */
+export function fingerprintsIn(directory: string): (target: string) => Promise<Fingerprints> {
+  const opened = lastUsed<Promise<Fingerprints>>(TARGETS_IN_MEMORY);
+  const read = async (file: string) => new Fingerprints(file, await readFile(file, 'utf8').catch(() => ''));
+  return (target) => opened(target, () => read(fingerprintsFile(directory, target)));
+}

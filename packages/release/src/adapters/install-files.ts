@@ -1,0 +1,180 @@
+import { chmodSync, lstatSync, mkdirSync, type Stats } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { type Digest, ON_WINDOWS } from '@idunn/kernel';
+import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
+import { copyOne, unreadAsFalse } from './artifact-files.ts';
+import { atOnce, FILES_AT_ONCE } from './at-once.ts';
+import { isErrno, unlessAbsent } from './files.ts';
+import type { Fingerprints } from './fingerprints.ts';
+import { eachInTurn } from './give-way.ts';
+
+/** A release below both sizes is cheap to copy, and so shares nothing. */
+const SHARED_FROM = { files: 256, bytes: 16 * 1_048_576 } as const;
+/** A program that runs as root can write to a committed database in place, so each release has its own. */
+export const DATABASE_NAME = /\.(?:db|sqlite3?)$/;
+
+/** An installed release, whose files the next one may share. */
+export interface EarlierRelease {
+  readonly root: string;
+  readonly files: ReadonlyMap<string, ArtifactFile>;
+}
+
+type NamedFiles = ReadonlyMap<string, ArtifactFile>;
+
+const namesOf = new WeakMap<readonly ArtifactFile[], { readonly id: string; readonly named: NamedFiles }>();
+
+/** A release's files by their paths in its directory. */
+export function filesByName({ artifacts }: Pick<SealedRelease, 'artifacts'>): NamedFiles {
+  const parts = artifacts.map(({ id, files }) => {
+    const before = namesOf.get(files);
+    if (before?.id === id) return before.named;
+    const named = new Map<string, ArtifactFile>();
+    for (const file of files) named.set(file.path === '' ? id : `${id}/${file.path}`, file);
+    namesOf.set(files, { id, named });
+    return named;
+  });
+  const [only, second] = parts;
+  return only !== undefined && second === undefined ? only : new Map(parts.flatMap((part) => [...part]));
+}
+
+/** Windows shares nothing, because it cannot delete any link to a file that a program has open. */
+export function isWorthSharing(files: ReadonlyMap<string, Pick<ArtifactFile, 'bytes'>>): boolean {
+  if (ON_WINDOWS) return false;
+  if (files.size >= SHARED_FROM.files) return true;
+  return [...files.values()].reduce((sum, { bytes }) => sum + bytes, 0) >= SHARED_FROM.bytes;
+}
+
+interface Installation {
+  readonly root: string;
+  readonly release: SealedRelease;
+  readonly earlier: EarlierRelease | null;
+  readonly known: Fingerprints;
+  /** Where the build has the file of this name. */
+  readonly sourceOf: (name: string) => string;
+}
+
+/**
+ * Fills a release's directory. A file that the earlier release holds is linked, and any other is copied; each is proven
+ * first (I2). Returns what must be synced, or the source of a file that is nowhere as it was sealed.
+ */
+export async function installFiles(
+  installation: Installation,
+): Promise<{ readonly written: readonly string[] } | { readonly altered: string }> {
+  const { root, release, known, sourceOf } = installation;
+  const files = filesByName(release);
+  const directories = directoriesOf(release, files).map((name) => `${root}/${name}`);
+  await eachInTurn(directories, (path) => mkdirSync(path, 0o700));
+  const lender = new Lender(installation);
+  const rest: (readonly [string, ArtifactFile])[] = [];
+  await eachInTurn(files, (named) => {
+    if (!lender.linksUnchanged(...named)) rest.push(named);
+  });
+  const written: string[] = [];
+  let altered = null as string | null;
+  await atOnce(FILES_AT_ONCE, rest, async ([name, file]) => {
+    if (altered !== null || (await lender.linksEqual(name, file))) return;
+    const to = `${root}/${name}`;
+    if (!(await copied(sourceOf(name), to, file)) && !(await lender.copiesEqual(to, file))) altered ??= sourceOf(name);
+    else if (file.link === undefined) {
+      known.note(lstatSync(to), file.digest);
+      written.push(to);
+    }
+  });
+  if (altered !== null) return { altered };
+  await eachInTurn(directories, (path) => chmodSync(path, 0o555));
+  return { written: [...written, ...directories] };
+}
+
+/** Leaves nothing at `to` unless it has the sealed bytes. */
+export async function copied(from: string, to: string, file: ArtifactFile): Promise<boolean> {
+  if (await copyOne(from, to, file).catch(unreadAsFalse)) return true;
+  await rm(to, { force: true });
+  return false;
+}
+
+/** Each directory comes before those inside it. */
+function directoriesOf({ artifacts }: SealedRelease, files: ReadonlyMap<string, ArtifactFile>): readonly string[] {
+  const directories = new Set(artifacts.flatMap(({ id, kind }) => (kind === 'directory' ? id : [])));
+  const addAbove = (name: string): void => {
+    const above = name.slice(0, Math.max(name.lastIndexOf('/'), 0));
+    if (above === '' || directories.has(above)) return;
+    addAbove(above);
+    directories.add(above);
+  };
+  for (const name of files.keys()) addAbove(name);
+  return [...directories];
+}
+
+/** Lends each file of the earlier release at most once, so an inode has at most one link for each release. */
+class Lender {
+  readonly #installation: Installation;
+  readonly #lent = new Set<ArtifactFile>();
+  readonly #uid = process.geteuid?.();
+  #spare: ReadonlyMap<Digest, string[]> | null = null;
+  #any: ReadonlyMap<Digest, string> | null = null;
+
+  constructor(installation: Installation) {
+    this.#installation = installation;
+  }
+
+  /** Links the file of the same name, if its fingerprint proves it. */
+  linksUnchanged(name: string, file: ArtifactFile): boolean {
+    const { earlier, known } = this.#installation;
+    const before = earlier?.files.get(name);
+    if (earlier === null || before?.digest !== file.digest || !isShareable(name, file)) return false;
+    const from = `${earlier.root}/${name}`;
+    const found = unlessAbsent(() => lstatSync(from));
+    if (found === null || !known.proves(found, file) || !this.#links(from, found, name, file)) return false;
+    this.#lent.add(before);
+    return true;
+  }
+
+  /** Links a file that was moved, or that must be read first. */
+  async linksEqual(name: string, file: ArtifactFile): Promise<boolean> {
+    const { earlier, known } = this.#installation;
+    if (earlier === null || !isShareable(name, file)) return false;
+    this.#spare ??= this.#spareIn(earlier);
+    const other = this.#spare.get(file.digest)?.pop();
+    if (other === undefined) return false;
+    const from = `${earlier.root}/${other}`;
+    const found = unlessAbsent(() => lstatSync(from));
+    if (found === null) return false;
+    const isIntact = known.proves(found, file) || (await known.reads(from, found, file).catch(unreadAsFalse));
+    return isIntact && this.#links(from, found, name, file);
+  }
+
+  /** The build leaves out contents that the earlier release holds, even where they cannot be linked. */
+  async copiesEqual(to: string, file: ArtifactFile): Promise<boolean> {
+    const { earlier } = this.#installation;
+    if (earlier === null) return false;
+    this.#any ??= new Map(
+      [...earlier.files].flatMap(([name, { digest, link }]) => (link === undefined ? [[digest, name] as const] : [])),
+    );
+    const other = this.#any.get(file.digest);
+    return other !== undefined && copied(`${earlier.root}/${other}`, to, file);
+  }
+
+  #spareIn({ files }: EarlierRelease): ReadonlyMap<Digest, string[]> {
+    const spare = new Map<Digest, string[]>();
+    for (const [name, file] of files) {
+      if (this.#lent.has(file) || !isShareable(name, file)) continue;
+      if (spare.get(file.digest)?.push(name) === undefined) spare.set(file.digest, [name]);
+    }
+    return spare;
+  }
+
+  /** Links share their owner and mode, so only a file that is still Idunn's and read-only is linked. */
+  #links(from: string, found: Stats, name: string, { digest, executable }: ArtifactFile): boolean {
+    if (found.uid !== this.#uid || (found.mode & 0o7777) !== (executable ? 0o555 : 0o444)) return false;
+    const { root, known } = this.#installation;
+    try {
+      return known.link(from, `${root}/${name}`, found, digest);
+    } catch (error) {
+      // The file system has no links, or no more for this file. If the disk is at fault, the copy reports that.
+      if (isErrno(error)) return false;
+      throw error;
+    }
+  }
+}
+
+const isShareable = (name: string, { link }: ArtifactFile): boolean => link === undefined && !DATABASE_NAME.test(name);
