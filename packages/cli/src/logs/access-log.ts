@@ -4,6 +4,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { pastInstantMs } from '../program/when.ts';
 import { printJson, printLines } from '../render/print.ts';
+import { endedByInterrupt } from './interrupt.ts';
 import type { LogsOptions } from './logs.ts';
 
 const LINES_DEFAULT = 100;
@@ -44,7 +45,9 @@ export async function accessLog(environment: Environment, target: string, option
     return EXIT.done;
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && error.code === 'ECONNRESET')) throw error;
-    const why = server?.whyDown() ?? { code: 'daemon-unreachable', reason: 'the daemon broke off the log' };
+    const down = server?.whyDown();
+    if (down && (await endedByInterrupt(environment, stop.signal))) return EXIT.done;
+    const why = down ?? { code: 'daemon-unreachable', reason: 'the daemon broke off the log' };
     return refuse(environment, json, { ...why, remedy: 'Run the command again; the router goes on writing the log.' });
   } finally {
     forget();

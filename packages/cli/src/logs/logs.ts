@@ -4,6 +4,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { pastInstantMs } from '../program/when.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
+import { endedByInterrupt } from './interrupt.ts';
 
 export interface LogsOptions extends CommonOptions {
   readonly lines?: number;
@@ -50,6 +51,7 @@ export async function logs(environment: Environment, target: string, options: Lo
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && error.code === 'ECONNRESET')) throw error;
     const down = opened.value.server?.whyDown();
+    if (down && (await endedByInterrupt(environment, stop.signal))) return EXIT.done;
     if (down) return refuse(environment, json, { ...down, remedy: 'Run the command again.' });
     const listed = await client.machines();
     const machine = listed.ok ? listed.value.machines.find(({ targets }) => targets.includes(target)) : undefined;
