@@ -21,8 +21,8 @@ export async function takeover(environment: Environment, target: string, options
     options.confirm ??
     (await environment.ask(
       `A takeover sets aside what blocks ${target}, as named by idunn status or idunn up:\n- another owner that ` +
-        'claims the state: none of its programs may still use the state;\n- an unrecorded process (act-…) that runs or ' +
-        'holds the lease: Idunn stops its processes on this machine.\nType FLEET/TARGET or the act-… id: ',
+        'claims the state: none of its programs may still use the state;\n- an unrecorded process (act-…) that runs ' +
+        'or holds the lease: Idunn stops its processes on this machine.\nType FLEET/TARGET or the act-… id: ',
     ));
   if (confirm === null || confirm.trim() === '') {
     refuse(environment, options.json ?? false, {

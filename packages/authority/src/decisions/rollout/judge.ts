@@ -85,7 +85,7 @@ export function judge(
   }
   const doubt = measures.find((one) => exceeds(one) || one.bad / one.of > one.allowed + FORGIVEN_PART);
   if (doubt !== undefined) return { verdict: 'too-few', because: `${doubt.says}; that may still be chance` };
-  const requests = `${answered(candidate)} requests of the new version and ${answered(tally.incumbent)} of the old version`;
+  const requests = `${answered(candidate)} requests of the new version and ${answered(tally.incumbent)} of the old`;
   return { verdict: 'pass', because: `every rule holds over ${requests}` };
 }
 
