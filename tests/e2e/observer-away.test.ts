@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { on, once } from 'node:events';
 import { appendFile, copyFile, rename } from 'node:fs/promises';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { until } from './lib/until.ts';
 import { ask, journal, json, type VersionAnswer } from './lib/world.ts';
@@ -56,11 +58,23 @@ async function takeObserverAway(fleet: Fleet, { observerPid }: { observerPid: nu
   );
 }
 
-/** It takes its time from the grant to its first `active`. */
-const SLOW = `idunn.onGrant(async () => {
-  await new Promise((resolve) => setTimeout(resolve, 3_000));
+/** Keeps each later build between its grant and its first `active`, until the returned function lets it go. */
+async function holdAtGrant(t: TestContext, fleet: Fleet): Promise<() => Promise<void>> {
+  const server = createServer().listen(0, '127.0.0.1');
+  const callers = on(server, 'connection');
+  t.after(() => void server.close());
+  await once(server, 'listening');
+  const waiting = `idunn.onGrant(async () => {
+  const held = (await import('node:net')).connect(${(server.address() as AddressInfo).port}, '127.0.0.1');
+  await new Promise((resolve) => held.resume().on('close', resolve));
   return journal.create();
 });`;
+  await fleet.edit('src/main.js', (text) => text.replace(/^idunn\.onGrant\(.*$/m, waiting));
+  return async () => {
+    const [held] = (await callers.next()).value as [Socket];
+    held.end();
+  };
+}
 
 test('the observer kept away: what runs goes on, and nothing begins that changes the graph', async (t) => {
   const fleet = await makeFleet(t);
@@ -149,12 +163,13 @@ test('the observer kept away: what runs goes on, and nothing begins that changes
     assert.deepEqual(incarnations.find(({ role }) => role === 'admitted')?.disagreements, []);
   });
 
+  const letGo = await holdAtGrant(t, fleet);
+
   await t.test('I4: past its fence a deployment without a Ready receipt returns', async () => {
-    await fleet.edit('src/main.js', (text) => text.replace(/^idunn\.onGrant\(.*$/m, SLOW));
     const before = await version(fleet);
     const helpers = await helpersOf(fleet);
     const outcome = await follow(fleet, await begin(fleet, 'without'), async (phase) => {
-      if (phase === 'write-lease-granted') await takeObserverAway(fleet, helpers);
+      if (phase === 'write-lease-granted') await takeObserverAway(fleet, helpers).then(letGo);
     });
     assert.equal(outcome, 'rolled-back');
     const { incarnation, revision } = await version(fleet);
@@ -168,7 +183,10 @@ test('the observer kept away: what runs goes on, and nothing begins that changes
     const before = await version(fleet);
     const outcome = await follow(fleet, await begin(fleet, 'with'), async (phase) => {
       // The proxy stands still, so that the receipt is there and the route is not yet published.
-      if (phase === 'write-lease-granted') process.kill(helpers.routerPid, 'SIGSTOP');
+      if (phase === 'write-lease-granted') {
+        process.kill(helpers.routerPid, 'SIGSTOP');
+        await letGo();
+      }
       if (phase !== 'route-published') return;
       await takeObserverAway(fleet, helpers).finally(() => process.kill(helpers.routerPid, 'SIGCONT'));
     });

@@ -178,7 +178,7 @@ export function podsText({ wanted, ready, each }: DeepReadonly<NonNullable<Targe
 /** The namespace of a plan for a cluster; `null` for any other plan. */
 export function namespaceOf(plan: AnyPlanAnswer): string | null {
   const manager = 'launch' in plan ? plan.launch.manager : undefined;
-  return manager !== undefined && 'stopMs' in manager ? manager.namespace : null;
+  return manager?.driver === 'kubernetes' ? manager.namespace : null;
 }
 
 export const HOLD_IN_CLUSTER = 'Kubernetes goes on restarting and replacing pods. Only idunn down stops that.';

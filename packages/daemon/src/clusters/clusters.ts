@@ -76,6 +76,7 @@ export class Clusters {
     return this.#inTurn('', async () => {
       const { clusters } = this.#context.fleet.last.fleet;
       if (this.#followed === 'closed' || (this.#followed === clusters && this.#pinned.size === 0)) return;
+      // Also without a cluster in the file: one may have left it while no daemon ran, and only the records tell.
       const uses = await clusterUses(this.#context);
       for (const name of new Set([...(clusters?.keys() ?? []), ...uses.keys(), ...this.#byName.keys()])) {
         // A machine with an agent keeps its name. Planning refuses the clash.

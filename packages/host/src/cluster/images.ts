@@ -49,6 +49,8 @@ export class ClusterImages {
   readonly #options: ClusterImagesOptions;
   readonly #records: string;
   readonly #turns = new Turns();
+  /** The target of each release whose record has been read. It never changes. */
+  readonly #targets = new Map<Digest, string>();
 
   constructor(options: ClusterImagesOptions) {
     this.#options = options;
@@ -105,6 +107,7 @@ export class ClusterImages {
     for (const release of await this.#releases()) {
       if (existsSync(releaseDirectory(this.#options.host.directories.releases, release))) continue;
       await rm(releaseDirectory(this.#records, release), { force: true });
+      this.#targets.delete(release);
     }
   }
 
@@ -137,7 +140,9 @@ export class ClusterImages {
   async #layersOf(target: string): Promise<PushedImage['layers']> {
     const layers = {};
     for (const release of await this.#releases()) {
+      if ((this.#targets.get(release) ?? target) !== target) continue;
       const image = await this.recorded(release);
+      if (image !== null) this.#targets.set(release, image.target);
       if (image?.target === target) Object.assign(layers, image.layers);
     }
     return layers;

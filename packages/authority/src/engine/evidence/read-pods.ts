@@ -1,4 +1,4 @@
-import { absent, type Evidence, unknown } from '@idunn/kernel';
+import { absent, type Evidence, messageOf, unknown } from '@idunn/kernel';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { rethrowSilence } from '../../ports/machine-link.ts';
 import type { PodSetReport } from '../../ports/pod-port.ts';
@@ -16,6 +16,6 @@ export async function readPods(
     return await readOn(core, target, async () => workload.pods?.(target, activation) ?? absent);
   } catch (fault) {
     rethrowSilence(fault);
-    return unknown(fault instanceof Error ? fault.message : String(fault));
+    return unknown(messageOf(fault));
   }
 }

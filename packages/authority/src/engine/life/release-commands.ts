@@ -116,7 +116,7 @@ export class ReleaseCommands implements ReleasesApi {
     return this.#inTurn(async () => {
       for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
         const answer = await this.#tryChange(command);
-        if (answer !== null) return answer.ok ? ok(await withLeftoverPods(this.#at.core, answer.value)) : answer;
+        if (answer !== null) return answer;
       }
       return refused(refusal('intake-uncertain', `The command met ${INTAKE_ATTEMPTS} conflicts.`));
     });

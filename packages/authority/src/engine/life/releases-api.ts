@@ -55,7 +55,10 @@ export interface ReleasesApi {
   list(): Promise<readonly ReleaseView[]>;
   /** Waits at most `withinMs` for `unseen` to become empty, and not for a machine that is silent. */
   show(build: string, withinMs?: number): Promise<Outcome<ReleaseView>>;
-  /** Resolves once the change is durable. Idunn then completes it, even after a crash. Idempotent. */
+  /**
+   * Resolves once the change is durable. Idunn then completes it, even after a crash. Idempotent. It asks no cluster,
+   * so only `show` and `list` tell whether the build is gone.
+   */
   change(command: ReleaseCommand): Promise<Outcome<ReleaseView & { readonly changed: boolean }>>;
   /** For a grant outside a transaction: the record that its commit must require. Refuses if the build is revoked. */
   permit(build: Digest): Outcome<RequiredRecord>;

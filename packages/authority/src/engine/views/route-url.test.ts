@@ -10,3 +10,10 @@ test('a route’s URL has its name, its scheme, its prefix, and a port unless th
   assert.equal(urlOf({ ...secure, names: ['*.example.org', 'example.org'] }), 'https://example.org');
   assert.equal(urlOf({ ...secure, protocol: 'tcp' }), 'tcp://0.0.0.0:443');
 });
+
+test('in a cluster, only the Service’s own address has the Service’s port', () => {
+  const route = { listen: { host: 'web.shop.svc', port: 8100 }, names: [], protocol: 'http', tls: null } as const;
+  assert.equal(urlOf(route, true), 'http://web.shop.svc:8100');
+  assert.equal(urlOf({ ...route, names: ['example.org'] }, true), 'http://example.org');
+  assert.equal(urlOf({ ...route, names: ['example.org'] }), 'http://example.org:8100');
+});

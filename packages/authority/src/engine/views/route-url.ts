@@ -3,12 +3,12 @@ import type { RouteContract } from '@idunn/release';
 type Reached = Pick<RouteContract, 'listen' | 'names' | 'prefixes' | 'protocol' | 'tls'>;
 
 /** A route's URL for clients. Uses the first name without a wildcard, or else the listen address. */
-export function urlOf({ listen, names, prefixes, protocol, tls }: Reached): string {
+export function urlOf({ listen, names, prefixes, protocol, tls }: Reached, isInCluster = false): string {
   const scheme = protocol === 'tcp' ? 'tcp' : tls === null ? 'http' : 'https';
   const address = listen.host.includes(':') ? `[${listen.host}]` : listen.host;
   const host = names.find((name) => !name.startsWith('*')) ?? names[0] ?? address;
   // The port of a cluster's Service is not the one on which its ingress answers for the names.
-  const hasIngress = names.length > 0 && listen.host.endsWith('.svc');
+  const hasIngress = names.length > 0 && isInCluster;
   const isDefault = (scheme === 'http' && listen.port === 80) || (scheme === 'https' && listen.port === 443);
   return `${scheme}://${host}${isDefault || hasIngress ? '' : `:${listen.port}`}${prefixes?.[0] ?? ''}`;
 }

@@ -142,7 +142,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   const routed = admitted === null ? (site?.route ?? null) : contract;
   return {
     target,
-    ...(routed === null ? {} : { url: urlOf(routed) }),
+    ...(routed === null ? {} : { url: urlOf(routed, podContractOf(plan?.launch) !== null) }),
     desired: desired?.value.desired ?? 'down',
     generation: desired?.generation ?? 0,
     admitted:

@@ -77,13 +77,13 @@ async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<Migr
   const { migrationMs, changesDatabase, changesFiles } = migrated.value;
   if (changesDatabase && hasLarger) return ok(null);
 
-  const hasMigrated = await watchStart(trial);
+  const endStart = await watchStart(trial);
   const started = await start(trial, change);
   if (!started.ok) return started;
-  await endCopySessions(database, databasesOf(deps).timers);
+  const hasMigrated = await endStart();
   const after = await inSession(database.url, readCatalog);
   const { changes, breaks, breaksRunning } = compareCatalogs(before, after);
-  const isChanged = changes.length > 0 || (await hasMigrated());
+  const isChanged = changes.length > 0 || hasMigrated;
   if (isChanged && hasLarger) return ok(null);
 
   const changesState = changesDatabase || changesFiles || isChanged;
@@ -140,12 +140,14 @@ async function migrate({ deps, id, change, database, files, signal, spent }: Tri
 
 /**
  * Without a release command, a write at the start may be a migration of rows. Reads do not count, because every service
- * reads its large tables, and a migration tool records its work in a small one.
+ * reads its large tables, and a migration tool records its work in a small one. The returned function also ends the
+ * program's sessions.
  */
 async function watchStart({ deps, change, database }: Trial): Promise<() => Promise<boolean>> {
+  const { timers } = databasesOf(deps);
   const { migrations = [], everyRelease = -1 } = change.plan.transition ?? {};
-  if (migrations[everyRelease]?.run) return async () => false;
-  return watchActivity(database, databasesOf(deps).timers, new Set());
+  if (migrations[everyRelease]?.run) return () => endCopySessions(database, timers).then(() => false);
+  return watchActivity(database, timers, new Set());
 }
 
 async function start(
