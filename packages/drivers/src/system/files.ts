@@ -12,10 +12,10 @@ import {
   writeFile,
   writeFileSync,
 } from 'node:fs';
-import { lstat, mkdir, readdir, rmdir, unlink } from 'node:fs/promises';
+import { lstat, mkdir, readdir, rename, rmdir, unlink } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { isErrno, ON_WINDOWS, readPlainFile, readPlainFileSync, renameOver } from '@idunn/kernel';
-import { libc, makePrivate } from '@idunn/kernel/ownership';
+import { libc, makePrivate, removeTree } from '@idunn/kernel/ownership';
 import { SMALL_FILE_BYTES } from '@idunn/release';
 
 /** The suffix of a file that is still being written. A leftover one comes from a daemon that died. */
@@ -148,3 +148,11 @@ const isFifo = async (path: string): Promise<boolean> => (await lstat(path)).isF
 /** Does not follow symbolic links. */
 export const isDirectory = (path: string): boolean =>
   lstatSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
+
+/** Removes a directory so that no reader finds it with only some of its files. */
+export async function removeAtOnce(directory: string): Promise<void> {
+  const aside = `${directory}.deleted`;
+  await removeTree(aside);
+  if (isDirectory(directory)) await rename(directory, aside);
+  await removeTree(aside);
+}

@@ -1,8 +1,6 @@
 import type { JobRequest } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { prepareStart } from '../../runtime/activations/driver.ts';
-import { logPathIn } from '../../runtime/activations/log-names.ts';
-import { withHolderLogin } from '../../runtime/activations/logins.ts';
+import { prepareJoin } from '../../runtime/activations/driver.ts';
 import type { PodLogs } from '../logs/pod-logs.ts';
 import { labelsOf, type PodOwner } from '../names.ts';
 import { type PodTemplate, podTemplate } from '../pods/template.ts';
@@ -21,24 +19,20 @@ export interface PodJoin extends Omit<JobRequest, 'job'> {
 /** Makes the Secret and the pod template of a job or companion, and lets `create` start it. Its role is the lease's. */
 export async function joinPod(
   context: ClusterContext,
-  { name, environment, ...asked }: PodJoin,
+  asked: PodJoin,
   create: (owner: PodOwner, template: PodTemplate) => Promise<Outcome<unknown>>,
 ): Promise<Outcome<'started'>> {
   const { cluster, notes, options } = context;
-  const [{ target, release, launch }, { activation }] = [asked, asked.activation];
+  const [{ name, target, release, launch }, { activation }] = [asked, asked.activation];
   const owner = { fleet: cluster.fleet, target, activation, process: name };
   const closed = refused(refusal('join-closed', `${name} cannot start in ${activation}: its set is gone.`));
   if ((await notes.load(activation)) === null || setOf(cluster, { target, activation }) === null) return closed;
-  const log = logPathIn(options.roots.logs, target, activation, name);
-  const filled = await prepareStart(options, { ...asked, requestId: name, start: 'overlapping' }, log);
-  const prepared = filled.ok ? await withHolderLogin(filled.value, options) : filled;
-  if (!prepared.ok) return prepared;
+  const program = await prepareJoin(options, asked);
+  if (!program.ok) return program;
   const image = await context.imageOf(release, launch);
   if (!image.ok) return image;
-  const own = prepared.value.command;
-  const program = { ...prepared.value, command: { ...own, environment: { ...own.environment, ...environment } } };
-  const secret = await createSecret(context, owner, program);
-  const created = secret.ok ? await create(owner, podTemplate(owner, program, image.value)) : secret;
+  const secret = await createSecret(context, owner, program.value);
+  const created = secret.ok ? await create(owner, podTemplate(owner, program.value, image.value)) : secret;
   if (created.ok && setOf(cluster, { target, activation }) !== null) return ok('started');
   // A stop of the activation may have come too early to find these objects.
   await deleteAll(cluster, labelsOf(owner), 0);

@@ -2,7 +2,7 @@ import { appendFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { sideBySide, Turns } from '@idunn/kernel';
 import { activationFiles } from '../../runtime/activations/activation-directory.ts';
-import { rotateIfLarge } from '../../runtime/activations/log-file.ts';
+import { redactText, rotateIfLarge } from '../../runtime/activations/log-file.ts';
 import { logPathIn } from '../../runtime/activations/log-names.ts';
 import { notedSpans, thinned, writeSpans } from '../../runtime/activations/log-times.ts';
 import { Redactors } from '../../runtime/activations/redactors.ts';
@@ -49,14 +49,12 @@ export class PodLogs {
     const { name, uid } = pod.metadata;
     const [activation, process] = [labelOf(pod, 'activation'), labelOf(pod, 'process')];
     const redactor = await this.#redactors.of(activation);
-    // A migration has its secrets, but no note.
+    // Checked after the secrets were read, because a retirement may have begun meanwhile. A migration has no note.
     const { keptSecrets } = activationFiles(this.#context.options.roots.runtime, activation);
     const note = await notes.load(activation);
     if (note === null ? !isDirectory(keptSecrets) : note.isRetiring) return;
     const isOneOfMany = cluster.pods(labelOf(pod, 'target'), activation, process).length > 1;
     const prefix = isOneOfMany ? `[${name.slice(name.lastIndexOf('-') + 1)}] ` : '';
-    const redact = (text: string): string =>
-      Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString();
     const call = {
       path: cluster.api.path('pods', name, 'log'),
       query: { container: MAIN, timestamps: 'true', ...query },
@@ -69,7 +67,8 @@ export class PodLogs {
       yield lines.flatMap((text) => {
         const stamp = /^\d{4}-\S+/.exec(text)?.[0];
         if (stamp === undefined) return [];
-        const line = prefix + (text.length > LINE_LIMIT_BYTES ? TOO_LONG : redact(text.slice(stamp.length + 1)));
+        const line =
+          prefix + (text.length > LINE_LIMIT_BYTES ? TOO_LONG : redactText(redactor, text.slice(stamp.length + 1)));
         const atMs = Date.parse(stamp);
         return [{ activation, process, line, fromMs: atMs, toMs: atMs, pod: uid, stamp }];
       });

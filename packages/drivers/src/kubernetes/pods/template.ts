@@ -10,11 +10,18 @@ import { authorityFileOf } from '../postgres/logins.ts';
 /** The activation directory, as a pod sees it. */
 export const POD_DIRECTORY = '/run/idunn';
 /** The user `nobody`, for an image whose own is root or only a name. */
-export const NOBODY = 65_534;
+const NOBODY = 65_534;
 /** How long a pod stays on a node that does not answer. Kubernetes' default is 300. */
 const LOST_NODE_SECONDS = 10;
 /** Where the Secret has the CA certificate of the PostgreSQL server. */
 const AUTHORITY = { key: 'postgres-authority', path: '.postgres-authority' } as const;
+
+/** The `restricted` Pod Security level, and no API token. `pod` and `container` are security contexts. */
+export const RESTRICTED = {
+  spec: { automountServiceAccountToken: false, enableServiceLinks: false },
+  pod: { runAsNonRoot: true, runAsUser: NOBODY, seccompProfile: { type: 'RuntimeDefault' } },
+  container: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
+} as const;
 
 export interface PodImage {
   /** By digest (K1). */
@@ -101,16 +108,11 @@ export function podTemplate(
       ...(authority === null ? [] : [{ name: 'secrets', mountPath: authority, subPath: AUTHORITY.path }]),
     ],
     resources: resourcesOf(launch),
-    securityContext: {
-      allowPrivilegeEscalation: false,
-      readOnlyRootFilesystem: contract.writable !== true,
-      capabilities: { drop: ['ALL'] },
-    },
+    securityContext: { ...RESTRICTED.container, readOnlyRootFilesystem: contract.writable !== true },
     ...more.container,
   };
   const spec = {
-    automountServiceAccountToken: false,
-    enableServiceLinks: false,
+    ...RESTRICTED.spec,
     // As process 1, a program without a handler would ignore SIGTERM, and nobody would reap its orphans.
     shareProcessNamespace: true,
     terminationGracePeriodSeconds: Math.ceil(contract.stopMs / 1_000),
@@ -153,11 +155,10 @@ function securityOf({ endpoint }: LaunchContract, { config }: PodImage): object 
   const [user, group] = (config.User ?? '').split(':').map(Number);
   const hasLowPort = endpoint !== null && endpoint.fromPort < 1_024;
   return {
-    runAsNonRoot: true,
+    ...RESTRICTED.pod,
     runAsUser: user || NOBODY,
     runAsGroup: group || IMAGE_GROUP,
     fsGroup: IMAGE_GROUP,
-    seccompProfile: { type: 'RuntimeDefault' },
     ...(hasLowPort && { sysctls: [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '0' }] }),
   };
 }

@@ -11,7 +11,7 @@ import { wholeLog } from '../../runtime/logs/failure-log.ts';
 import { lastWordsOf } from '../../runtime/process/tasks/migration-programs.ts';
 import { activationOf } from '../../runtime/process/tasks/words.ts';
 import { type LiveTasks, programStepsOf, type TaskRun, type TasksEnd } from '../../state/migration/tasks.ts';
-import { makeDirectory, namesIn, readOwnIfThere } from '../../system/files.ts';
+import { makeDirectory, namesIn, readOwnIfThere, removeAtOnce } from '../../system/files.ts';
 import { gatherSecrets, variablesOf } from '../../system/secrets/gather.ts';
 import type { PodLogs } from '../logs/pod-logs.ts';
 import { LABEL, objectName } from '../names.ts';
@@ -101,6 +101,8 @@ export function createPodMigrations(context: ClusterContext, logs: PodLogs, dire
         await logs.save({ target, activation: id });
         if (!(await deleteAll(cluster, { [LABEL.activation]: id }, 1)).ok) return;
         const files = activationFiles(options.roots.runtime, id);
+        // All at once, because a log that is read with only some of its secrets would show the others (F30).
+        await removeAtOnce(files.keptSecrets);
         for (const path of [files.directory, files.own, join(directory, id)]) await removeTree(path);
       })
       .catch(() => {});

@@ -4,7 +4,7 @@ import type { Ask } from '@idunn/router';
 import { ownNode } from '../../runtime/containers/own-node.ts';
 import { labelsOf, MAIN, type PodOwner } from '../names.ts';
 import { PRE_STOP_SECONDS } from '../pods/serving.ts';
-import { literal, NOBODY, type PodImage, type PodTemplate, placementOf } from '../pods/template.ts';
+import { literal, type PodImage, type PodTemplate, placementOf, RESTRICTED } from '../pods/template.ts';
 import { ROUTER_IN_IMAGE } from './image.ts';
 
 export const CONTROL_SOCKET = '/tmp/control.sock';
@@ -34,15 +34,14 @@ export function routerTemplate(owner: PodOwner, image: PodImage, route: Ask<'sta
     lifecycle: { preStop: { sleep: { seconds: PRE_STOP_SECONDS } } },
     resources: { requests: { cpu: '100m', memory: '96Mi' }, limits: { cpu: '2', memory: '512Mi' } },
     volumeMounts: [{ name: 'scratch', mountPath: '/tmp' }],
-    securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
+    securityContext: RESTRICTED.container,
   };
   return {
     metadata: { labels },
     spec: {
-      automountServiceAccountToken: false,
-      enableServiceLinks: false,
+      ...RESTRICTED.spec,
       terminationGracePeriodSeconds: PRE_STOP_SECONDS + DRAIN_SECONDS,
-      securityContext: { runAsNonRoot: true, runAsUser: NOBODY, seccompProfile: { type: 'RuntimeDefault' } },
+      securityContext: RESTRICTED.pod,
       ...placementOf(labels, image),
       volumes: [{ name: 'scratch', emptyDir: {} }],
       containers: [container],

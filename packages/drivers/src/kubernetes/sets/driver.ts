@@ -5,13 +5,12 @@ import { podContractOf } from '@idunn/release';
 import { createWorkloadDriver, type WorkloadDriver } from '../../runtime/activations/driver.ts';
 import { fillWords } from '../../runtime/activations/launch-words.ts';
 import { PodLogs } from '../logs/pod-logs.ts';
-import { LABEL, labelOf, ROUTER } from '../names.ts';
+import { labelOf, ROUTER } from '../names.ts';
 import type { PodHealth } from '../pods/serving.ts';
 import { hasEnded } from '../pods/status.ts';
 import { POD_DIRECTORY } from '../pods/template.ts';
 import type { ClusterContext } from './context.ts';
 import { livingOf, type SetHandle, setOf, setReportOf } from './read.ts';
-import { deleteAll } from './stop.ts';
 import { createSetSupervisor } from './supervisor.ts';
 
 export type SetDriver = WorkloadDriver<SetHandle> & PodPort<SetHandle> & { readonly podLogs: PodLogs };
@@ -19,15 +18,11 @@ export type SetDriver = WorkloadDriver<SetHandle> & PodPort<SetHandle> & { reado
 /** The workload driver of a cluster. */
 export function createSetDriver(context: ClusterContext): SetDriver {
   const { cluster, notes, options } = context;
-  const supervisor = createSetSupervisor(context);
-  // The generic driver retires nothing that `find` sees. Here a pod on a lost node must not prevent that: it stays
-  // listed by its labels, and ends when the node returns.
-  const driver = createWorkloadDriver(options, { ...supervisor, find: async () => absent });
+  const driver = createWorkloadDriver(options, createSetSupervisor(context));
   const podLogs = new PodLogs(context);
   return {
     ...driver,
     podLogs,
-    find: (target, activation) => supervisor.find(target, activation),
     async mint(request) {
       const { activation, expected, launch } = request;
       const { namespace } = cluster.api;
@@ -60,14 +55,6 @@ export function createSetDriver(context: ClusterContext): SetDriver {
     async stop(handle, graceMs) {
       await podLogs.save(handle);
       return driver.stop(handle, graceMs);
-    },
-    async retire(target, activation) {
-      await supervisor.find(target, activation);
-      if (setOf(cluster, { target, activation })) throw new Error(`activation ${activation} is retired while it lives`);
-      const deleted = await deleteAll(cluster, { [LABEL.activation]: activation });
-      if (!deleted.ok) throw new Error(deleted.refusal.reason);
-      await notes.add(activation, { isRetiring: true });
-      await driver.retire(target, activation);
     },
     async logTail(target, activation, lines, process) {
       const saved = await driver.logTail(target, activation, lines, process);

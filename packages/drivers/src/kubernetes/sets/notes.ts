@@ -70,6 +70,15 @@ export class SetNotes {
     });
   }
 
+  /** It deletes the stored copy instead of changing it, which needs no key. So a lost key stops no retirement. */
+  markRetiring(activation: string): Promise<void> {
+    return this.#turns.take(activation, async () => {
+      const note = this.of(activation);
+      await this.#options.secretStore?.given?.forget(ownerOf(activation));
+      if (note !== null) await this.#place(activation, { ...note, isRetiring: true });
+    });
+  }
+
   forget(activation: string): Promise<void> {
     return this.#turns.take(activation, async () => {
       await this.#options.secretStore?.given?.forget(ownerOf(activation));
@@ -83,10 +92,13 @@ export class SetNotes {
     const textOf = (name: string): string => (name === NOTE ? text : (this.#read(activation, name) ?? ''));
     const values = names.map((name) => ({ name, bytes: Buffer.from(textOf(name)) }));
     const kept = await rememberSecrets(this.#options, note.target, ownerOf(activation), values);
-    if (!kept.ok) return kept;
-    await placePrivate(this.#file(activation, NOTE), text);
-    this.#known.set(activation, note);
+    if (kept.ok) await this.#place(activation, note);
     return kept;
+  }
+
+  async #place(activation: string, note: SetNote): Promise<void> {
+    await placePrivate(this.#file(activation, NOTE), JSON.stringify(note));
+    this.#known.set(activation, note);
   }
 
   async #restore(activation: string): Promise<void> {

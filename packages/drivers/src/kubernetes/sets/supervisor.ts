@@ -1,7 +1,7 @@
 import { absent, type Evidence, isDigest, seen, Turns, unknown } from '@idunn/kernel';
 import { exitOf } from '../../runtime/containers/manager.ts';
 import type { Supervisor } from '../../runtime/supervisor/port.ts';
-import { labelOf } from '../names.ts';
+import { LABEL, labelOf } from '../names.ts';
 import type { KubeObject, KubeSet } from '../objects.ts';
 import { lastEndOf } from '../pods/status.ts';
 import type { ClusterContext } from './context.ts';
@@ -19,7 +19,7 @@ import {
   templateDigest,
 } from './read.ts';
 import { startSet } from './start.ts';
-import { stopSet } from './stop.ts';
+import { deleteAll, stopSet } from './stop.ts';
 
 function ownersOf(objects: readonly KubeObject[]): readonly SetOwner[] {
   const targets = new Map(objects.map((one) => [labelOf(one, 'activation'), labelOf(one, 'target')]));
@@ -63,6 +63,16 @@ export function createSetSupervisor(context: ClusterContext): Supervisor<SetHand
       if (because !== null) return unknown(because);
       if (found === undefined) return absent;
       return seen(handleOf({ target, activation }, found));
+    },
+    // A pod on a lost node prevents no retirement. It stays listed by its labels, and ends when the node returns.
+    async beginRetirement(target, activation) {
+      await turns.take(activation, () => notes.load(activation));
+      const set = setOf(cluster, { target, activation });
+      if (set !== null) return seen(handleOf({ target, activation }, set));
+      const deleted = await deleteAll(cluster, { [LABEL.activation]: activation });
+      if (!deleted.ok) throw new Error(deleted.refusal.reason);
+      await notes.markRetiring(activation);
+      return absent;
     },
     running: async (target) =>
       seen(ownersOf(livingOf(cluster, target)).map(({ activation }) => ({ activation, pid: null }))),

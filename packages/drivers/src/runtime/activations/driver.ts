@@ -15,7 +15,7 @@ import type { StartRequest, Supervisor } from '../supervisor/port.ts';
 import { activationFiles } from './activation-directory.ts';
 import { Companions } from './companions.ts';
 import { type LaunchInput, launchWords } from './launch-words.ts';
-import { type LogLimits, tailOf } from './log-file.ts';
+import { type LogLimits, redactText, tailOf } from './log-file.ts';
 import { LogKeeper, scrubLogs } from './log-keeper.ts';
 import { joinedLogs, logPathIn } from './log-names.ts';
 import { forgetOldLogs } from './log-retention.ts';
@@ -96,17 +96,12 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
 
   const join = (request: JoinRequest) => withUsers(request.target, request, joinAs);
 
-  async function joinAs({ name, argv, environment, stdio, ...asked }: JoinRequest): Promise<Outcome<JoinedProcess>> {
+  async function joinAs({ stdio, ...asked }: JoinRequest): Promise<Outcome<JoinedProcess>> {
     if (supervisor.startJoined === undefined) throw new TypeError('this supervisor runs one program in an activation');
-    const log = logPath(asked.target, asked.activation.activation, name);
-    const filled = await prepareStart(options, { ...asked, requestId: name, start: 'overlapping' }, log);
-    const prepared = filled.ok ? await withHolderLogin(filled.value, options) : filled;
+    const prepared = await prepareJoin(options, asked);
     if (!prepared.ok) return prepared;
-    const own = prepared.value.command;
-    const words = argv === undefined ? own : { argv, entry: null, cwd: own.cwd };
-    const command = { ...words, environment: { ...own.environment, ...environment } };
-    const joined = await supervisor.startJoined({ ...prepared.value, name, command, ...(stdio && { stdio }) });
-    if (joined.ok && stdio === undefined) logs.keep(log, prepared.value.logLimits);
+    const joined = await supervisor.startJoined({ ...prepared.value, name: asked.name, ...(stdio && { stdio }) });
+    if (joined.ok && stdio === undefined) logs.keep(prepared.value.log, prepared.value.logLimits);
     return joined;
   }
 
@@ -124,7 +119,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
 
   /** Throws if the activation's processes still run, because retiring deletes the records needed to find them. */
   async function retire(target: string, activation: string): Promise<void> {
-    const found = await supervisor.find(target, activation);
+    const found = await (supervisor.beginRetirement?.(target, activation) ?? supervisor.find(target, activation));
     if (found.kind === 'seen') throw new Error(`activation ${activation} is retired while it lives`);
     const started = supervisor.recall(activation);
     const log = logPath(target, activation);
@@ -151,10 +146,8 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     }
   }
 
-  async function redact(activation: string, text: string): Promise<string> {
-    const redactor = await redactorOf(activation);
-    return Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
-  }
+  const redact = async (activation: string, text: string): Promise<string> =>
+    redactText(await redactorOf(activation), text);
 
   function watch(handle: Handle): void {
     supervisor.watch(handle);
@@ -235,6 +228,20 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
       logs.close();
     },
   };
+}
+
+/** Prepares the start of a process beside the service. Its login is the lease's. */
+export async function prepareJoin(
+  options: WorkloadDriverOptions,
+  { name, argv, environment, ...asked }: Omit<JoinRequest, 'stdio'>,
+): Promise<Outcome<StartRequest>> {
+  const log = logPathIn(options.roots.logs, asked.target, asked.activation.activation, name);
+  const filled = await prepareStart(options, { ...asked, requestId: name, start: 'overlapping' }, log);
+  const prepared = filled.ok ? await withHolderLogin(filled.value, options) : filled;
+  if (!prepared.ok) return prepared;
+  const own = prepared.value.command;
+  const words = argv === undefined ? own : { argv, entry: null, cwd: own.cwd };
+  return ok({ ...prepared.value, command: { ...words, environment: { ...own.environment, ...environment } } });
 }
 
 /** Fills the slots and secret variables of a minted activation's command, and makes the directory of its log. */

@@ -126,6 +126,10 @@ export interface Redactor {
   redact(text: string): string;
 }
 
+/** Redacts text that is already decoded. */
+export const redactText = (redactor: Redactor, text: string): string =>
+  Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
+
 /** Reads the values to hide from an activation's `secrets` directory. */
 export const redactorFor = async (secrets: string): Promise<Redactor> => redactorOf(await keptValues(secrets));
 

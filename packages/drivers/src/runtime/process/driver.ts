@@ -71,7 +71,7 @@ export function createProcessDriver(options: ProcessDriverOptions): ProcessDrive
 export function createProcessSupervisor(
   options: ProcessDriverOptions,
   ports: () => Ports,
-): Required<Supervisor<ProcessHandle>> & { readonly context: MigrationContext } {
+): Required<Omit<Supervisor<ProcessHandle>, 'beginRetirement'>> & { readonly context: MigrationContext } {
   const { fleet, roots, clock, timers, rehearsal, killMs = KILL_MS } = options;
   const hierarchies = parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8'));
   const from = ownStandpoint(clock.bootId);

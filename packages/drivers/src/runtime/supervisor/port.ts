@@ -1,5 +1,5 @@
 import type { DriverHandle, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
-import type { Outcome } from '@idunn/kernel';
+import type { Evidence, Outcome } from '@idunn/kernel';
 import type { LaunchContract, WorkloadIdentity } from '@idunn/release';
 import type { MemberProcess } from '@idunn/router';
 import type { LogLimits } from '../activations/log-file.ts';
@@ -36,6 +36,8 @@ export interface Supervisor<Handle extends DriverHandle = DriverHandle>
   collectLogs?(activation: string, last: boolean): Promise<void>;
   /** Reads local records synchronously; `null` if no start is recorded. */
   recall(activation: string): RecalledStart | null;
+  /** Runs in place of `find` before an activation's secrets are deleted. If it answers `seen`, they stay. */
+  beginRetirement?(target: string, activation: string): Promise<Evidence<Handle>>;
   /** Deletes the record of a start. `found` is the latest result of `find`, which must not change afterwards. */
   forget(activation: string, found: 'absent' | 'unknown'): Promise<void>;
   /** Stops watching. The programs keep running. */
