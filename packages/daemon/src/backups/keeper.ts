@@ -1,4 +1,3 @@
-import { basename } from 'node:path';
 import {
   askedEntry,
   type EngineApi,
@@ -8,7 +7,7 @@ import {
   onDuty,
   type Requester,
 } from '@idunn/authority';
-import { type BackupFile, fileNameOf, hasSoundDatabases } from '@idunn/drivers';
+import { type BackupFile, hasOwnName, hasSoundDatabases } from '@idunn/drivers';
 import type { HostBackups, LocatedBackups } from '@idunn/host';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
@@ -125,7 +124,7 @@ export class BackupKeeper {
    */
   async scheduled(target: string, settings: BackupSettings, kind = 'scheduled'): Promise<readonly BackupFile[]> {
     const isOurs = ({ file, manifest }: BackupFile): boolean =>
-      basename(file) === fileNameOf(manifest) &&
+      hasOwnName({ file, manifest }) &&
       manifest.kind === kind &&
       manifest.fleet === this.#context.fleet.last.fleet.id &&
       manifest.target === target;

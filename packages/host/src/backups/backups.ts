@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs';
-import { mkdir, stat, unlink } from 'node:fs/promises';
+import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type RestorePort } from '@idunn/authority';
 import {
@@ -11,6 +11,7 @@ import {
   fileNameOf,
   listBackups,
   type PostgresServers,
+  removeBackup,
   type SqliteLease,
 } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
@@ -57,7 +58,7 @@ export function openBackups(
     },
     async remove(target, file) {
       await assertBackupOf(target, file);
-      await unlink(file);
+      await removeBackup(file);
     },
     discard: async (transaction) => driver.discard(transaction),
   };

@@ -8,7 +8,7 @@ export interface BackupLocation {
   readonly backupRoot?: string;
 }
 
-export interface HostBackupRequest extends Omit<TakeRequest, 'file' | 'mayBeEmpty'>, BackupLocation {
+export interface HostBackupRequest extends Omit<TakeRequest, 'file' | 'mayBeEmpty' | 'shared'>, BackupLocation {
   /** A new file, or a directory for one. Without it, the backup goes to the target's location. */
   readonly to?: string;
 }
@@ -24,7 +24,7 @@ export interface HostBackups {
   /** Checks a file as a restore would, and keeps nothing of it. */
   check(target: string, request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   list(location: BackupLocation): Promise<Outcome<LocatedBackups>>;
-  /** The bytes of a backup. Reading throws if the file is not a backup of this target. */
+  /** The bytes of a backup. Reading throws if the file is not a backup of this target, or is in parts. */
   read(target: string, file: string): AsyncGenerator<Uint8Array>;
   /** Deletes a backup. Throws if the file is not a backup of this target. */
   remove(target: string, file: string): Promise<void>;

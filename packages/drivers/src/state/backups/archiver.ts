@@ -1,14 +1,15 @@
 import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
-import type { BackupManifest } from './manifest.ts';
+import { findChanges, packChanges } from './parts/changes.ts';
+import { packPart, planPart } from './parts/new-part.ts';
 import { NOWHERE, readArchive } from './read-archive.ts';
-import type { ArchiverAnswer, ArchiverOrders } from './run-archiver.ts';
+import type { ArchiverAnswer, ArchiverOrders, ArchiverResult } from './run-archiver.ts';
 import { unpack, writeNewRows } from './unpack.ts';
 import { writeArchive } from './write-archive.ts';
 
 /** Packs and unpacks backups in a separate process, to spare the daemon's time and memory. */
-async function follow(orders: ArchiverOrders): Promise<Outcome<BackupManifest | 'written'>> {
+async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<ArchiverOrders>>> {
   switch (orders.kind) {
     case 'pack':
       await writeArchive(orders.copy, orders.file, orders.facts);
@@ -18,6 +19,15 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<BackupManifest | 
     case 'rows':
       writeNewRows(orders.copy, orders.state, orders.row);
       return ok('written');
+    case 'plan-part':
+      return ok(await planPart(orders));
+    case 'pack-part':
+      await packPart(orders, orders.copy, orders.name);
+      return ok('written');
+    case 'find-changes':
+      return ok(findChanges(orders));
+    case 'pack-changes':
+      return ok(await packChanges(orders, orders.copy, orders.file, orders.facts));
   }
 }
 

@@ -1,12 +1,15 @@
-import { stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { stat, unlink } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { isErrno, messageOf } from '@idunn/kernel';
-import { namesIn } from '../../system/files.ts';
-import type { BackupManifest } from './manifest.ts';
+import { isDirectory, namesIn, removeEmpty } from '../../system/files.ts';
+import { syncDirectory } from '../sqlite-lease/claim-file.ts';
+import { type BackupManifest, MANIFEST } from './manifest.ts';
+import { inParts, PART_LIST, PARTS_ENDING } from './parts/layout.ts';
 
 const ENDING = '.tar.gz';
 
 export interface BackupFile {
+  /** A directory if the backup is in parts. Its `bytes` then include those that it shares with others. */
   readonly file: string;
   readonly bytes: number;
   readonly manifest: BackupManifest;
@@ -23,11 +26,17 @@ export interface BackupListing {
 export const fileNameOf = ({ target, takenAt, kind }: Pick<BackupManifest, 'target' | 'takenAt' | 'kind'>): string =>
   `${target}_${takenAt.replaceAll(':', '-')}_${kind}${ENDING}`;
 
+/** Whether a backup still has the name that Idunn gave it. */
+export const hasOwnName = ({ file, manifest }: Omit<BackupFile, 'bytes'>): boolean =>
+  [fileNameOf(manifest), inParts(fileNameOf(manifest))].includes(basename(file));
+
 /** The backups of a target in a directory, by their manifests alone. Throws if the directory cannot be read. */
 export async function listBackups(directory: string, target: string): Promise<BackupListing> {
   const backups: BackupFile[] = [];
   const unreadable: { file: string; because: string }[] = [];
-  const names = (await namesIn(directory)).filter((name) => name.startsWith(`${target}_`) && name.endsWith(ENDING));
+  const names = (await namesIn(directory)).filter(
+    (name) => name.startsWith(`${target}_`) && (name.endsWith(ENDING) || name.endsWith(PARTS_ENDING)),
+  );
   for (const file of names.map((name) => join(directory, name))) {
     try {
       backups.push(await backupAt(file));
@@ -39,10 +48,29 @@ export async function listBackups(directory: string, target: string): Promise<Ba
   return { backups: backups.toSorted((a, b) => timeOf(b) - timeOf(a)), unreadable };
 }
 
-/** Throws unless the path is a regular file with a manifest. */
+/** Throws unless the path is a backup with a manifest. */
 export async function backupAt(file: string): Promise<BackupFile> {
-  const status = await stat(file);
-  if (!status.isFile()) throw new Error('it is not a regular file');
+  const bytes = await bytesOf(file);
   const { readManifest } = await import('./read-archive.ts');
-  return { file, bytes: status.size, manifest: await readManifest(file) };
+  return { file, bytes, manifest: await readManifest(file) };
+}
+
+/** Throws unless the path is a regular file, or the directory of a backup in parts. */
+export async function bytesOf(file: string): Promise<number> {
+  const status = await stat(file);
+  if (status.isFile()) return status.size;
+  const names = status.isDirectory() ? await namesIn(file) : [];
+  if (!names.includes(PART_LIST)) throw new Error('it is not a regular file');
+  const sizes = await Promise.all(names.map(async (name) => (await stat(join(file, name))).size));
+  return sizes.reduce((sum, size) => sum + size, 0);
+}
+
+/** The manifest of a backup in parts goes first, so that what a crash leaves is listed as unreadable. */
+export async function removeBackup(file: string): Promise<void> {
+  if (!isDirectory(file)) return unlink(file);
+  await unlink(join(file, MANIFEST));
+  syncDirectory(file);
+  const archives = (await namesIn(file)).filter((name) => name.endsWith(ENDING));
+  for (const name of [...archives, PART_LIST]) await unlink(join(file, name));
+  await removeEmpty(file);
 }

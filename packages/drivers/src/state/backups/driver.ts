@@ -4,6 +4,7 @@ import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { BackupFile } from './directory.ts';
 import { withWarnings } from './manifest.ts';
 import { obstaclesTo } from './obstacles.ts';
+import { type PrepareRequest, prepareParts } from './prepare.ts';
 import { type RestoreDeps, Restorer, stateOf } from './restore.ts';
 import { Scratch } from './scratch.ts';
 import { RestoreStaging } from './staging.ts';
@@ -28,6 +29,8 @@ export interface BackupDriver extends RestorePort {
     request: Omit<TakeRequest, 'file'> & { readonly file: string | Promise<string> },
     signal: AbortSignal,
   ): Promise<Outcome<BackupFile>>;
+  /** Does ahead of a backup with `shared` parts all that can be done while the program runs. */
+  prepare(request: PrepareRequest, signal: AbortSignal): Promise<Outcome<unknown>>;
   /** Checks a file as a restore would, and keeps nothing of it. */
   check(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   /** Like `verify`, for a rehearsal, which needs no room beside the state. */
@@ -66,6 +69,7 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
         await staging.sweep(request.state);
         return takeBackup({ scratch, ...deps }, { ...request, file: await request.file }, orClosed(signal));
       }),
+    prepare: (request, signal) => inTurn(request.state.root, () => prepareParts(scratch, request, orClosed(signal))),
     async check(request, signal) {
       await swept;
       const verified = await verifyBackup(scratch, request, orClosed(signal));

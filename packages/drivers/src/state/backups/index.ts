@@ -2,7 +2,15 @@ export type { CopyContext } from '@idunn/kernel/helper';
 export { runCopier } from '../copy/run-copier.ts';
 export { CLAIM_FILE, syncDirectory } from '../sqlite-lease/claim-file.ts';
 export { type AssembleRequest, assembleBackup } from './assemble.ts';
-export { type BackupFile, type BackupListing, backupAt, fileNameOf, listBackups } from './directory.ts';
+export {
+  type BackupFile,
+  type BackupListing,
+  backupAt,
+  fileNameOf,
+  hasOwnName,
+  listBackups,
+  removeBackup,
+} from './directory.ts';
 export { type BackupDriver, createBackupDriver } from './driver.ts';
 export { type BackupFacts, type BackupManifest, hasSoundDatabases } from './manifest.ts';
 export { isObstacle } from './obstacles.ts';

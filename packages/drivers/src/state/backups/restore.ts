@@ -1,18 +1,20 @@
 import { execFile } from 'node:child_process';
 import { mkdir, realpath, rename, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { OwnerClaim, Replaced, ReplaceRequest } from '@idunn/authority';
 import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
 import { hasOwnUser } from '@idunn/release';
+import { isDirectory } from '../../system/files.ts';
 import { takeBack } from '../../system/user/give.ts';
 import type { DatabaseRestore } from '../postgres/restore.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
 import { backupAt, fileNameOf } from './directory.ts';
 import { whyImmovable } from './obstacles.ts';
+import { inParts, sharedIn } from './parts/layout.ts';
 import { databaseRestoreOf, type RestoreStaging, type StagingDeps } from './staging.ts';
 import { replacedPartOf, restoresOnly, stateOf } from './stores.ts';
 import { isComplete, serversOf, takeBackup } from './take.ts';
@@ -59,9 +61,9 @@ export class Restorer {
     if (!replaced.ok && (await mayBeSwapped(database))) return unfinished(replaced.refusal);
     if (!isRestoring(state)) await removeTree(join(state.root, INCOMING));
     if (!replaced.ok) return replaced;
-    const kept = (await database?.finish(!isThere(oldFile))) ?? ok([]);
+    const kept = (await database?.finish(!isThere(takenAs(oldFile)))) ?? ok([]);
     if (!kept.ok) return unfinished(kept.refusal);
-    return ok({ keptIn: [...[oldFile, replacedIn(state, id)].filter(isThere), ...kept.value] });
+    return ok({ keptIn: [...[takenAs(oldFile), replacedIn(state, id)].filter(isThere), ...kept.value] });
   }
 
   async #put(
@@ -97,7 +99,9 @@ export class Restorer {
     await carry(unpackedIn(this.#deps.scratch, id), join(state.root, INCOMING), id);
     // If the old state cannot be backed up, as when it is damaged, its files and its database are kept as they are.
     const old = { id: `${id}-old`, state, launch: plan.launch, file: oldFile, about: aboutOld(request) };
-    await takeBackup(this.#deps, old, signal);
+    // A restore from parts most often undoes a migration, and then nearly all files are in the shared parts.
+    const shared = isDirectory(request.file) && { shared: sharedIn(dirname(oldFile), plan) };
+    if (!isThere(takenAs(oldFile))) await takeBackup(this.#deps, { ...old, ...shared }, signal);
     signal.throwIfAborted();
     const immovable = whyImmovable(replacedPartOf(plan, request));
     if (immovable !== null) return refused(immovable);
@@ -131,9 +135,12 @@ async function mayBeSwapped(database: DatabaseRestore | null): Promise<boolean> 
   return !swapped.ok || swapped.value;
 }
 
+const takenAs = (file: string): string => (isThere(inParts(file)) ? inParts(file) : file);
+
 /** Whether the old files must stay, because no backup holds all of them. */
 const keepsFiles = async (request: ReplaceRequest, oldFile: string): Promise<boolean> =>
-  replacedPartOf(request.plan, request).stores.length > 0 && !(await backupAt(oldFile).then(isComplete, () => false));
+  replacedPartOf(request.plan, request).stores.length > 0 &&
+  !(await backupAt(takenAs(oldFile)).then(isComplete, () => false));
 
 /** Deterministic, so that a retried restore makes only one backup of the old state. */
 const aboutOld = ({ id, plan, actor, askedAtMs }: ReplaceRequest) =>

@@ -2,6 +2,7 @@ import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
 import type { StateContract } from '@idunn/release';
 import type { BackupFacts, BackupManifest } from './manifest.ts';
+import type { PartsOrders } from './parts/changes.ts';
 import type { NewRow } from './unpack.ts';
 
 const ARCHIVER = new URL(import.meta.url.endsWith('.ts') ? './archiver.ts' : './archiver.js', import.meta.url);
@@ -10,10 +11,28 @@ export type ArchiverOrders =
   /** Writes the empty `file`, then reads it back. */
   | { readonly kind: 'pack'; readonly file: string; readonly copy: string; readonly facts: BackupFacts }
   | { readonly kind: 'unpack'; readonly file: string; readonly to: string; readonly state: StateContract }
-  | { readonly kind: 'rows'; readonly copy: string; readonly state: StateContract; readonly row: NewRow };
+  | { readonly kind: 'rows'; readonly copy: string; readonly state: StateContract; readonly row: NewRow }
+  | ({ readonly kind: 'plan-part' } & PartsOrders)
+  | ({ readonly kind: 'pack-part'; readonly copy: string; readonly name: string } & PartsOrders)
+  | ({ readonly kind: 'find-changes' } & PartsOrders)
+  /** Fills the empty directory `file`. */
+  | ({
+      readonly kind: 'pack-changes';
+      readonly file: string;
+      readonly copy: string;
+      readonly facts: BackupFacts;
+    } & PartsOrders);
 
-/** `pack` and `unpack` return the manifest after checking the whole content against it. */
-export type ArchiverResult<Orders extends ArchiverOrders> = Orders['kind'] extends 'rows' ? 'written' : BackupManifest;
+/** A manifest is returned after all that was packed or unpacked has been checked against it. */
+export type ArchiverResult<Orders extends ArchiverOrders> = {
+  pack: BackupManifest;
+  unpack: BackupManifest;
+  rows: 'written';
+  'plan-part': 'changed' | 'unchanged' | 'none';
+  'pack-part': 'written';
+  'find-changes': 'changed' | 'none';
+  'pack-changes': BackupManifest;
+}[Orders['kind']];
 
 export type ArchiverAnswer<Result> = { readonly kind: 'done'; readonly outcome: Outcome<Result> } | Failed;
 
@@ -21,6 +40,10 @@ const FAILURES = {
   pack: ['backup-failed', 'The backup could not be packed'],
   unpack: ['backup-unreadable', 'The backup could not be unpacked'],
   rows: ['restore-failed', 'The lease rows could not be written into the backup’s databases'],
+  'plan-part': ['backup-failed', 'The files could not be compared with the last backup'],
+  'pack-part': ['backup-failed', 'The backup could not be packed'],
+  'find-changes': ['backup-failed', 'The files could not be compared with the last backup'],
+  'pack-changes': ['backup-failed', 'The backup could not be packed'],
 } as const;
 
 export async function runArchiver<Orders extends ArchiverOrders>(

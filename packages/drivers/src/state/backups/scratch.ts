@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import type { Timers } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
+import { makeDirectory, namesIn } from '../../system/files.ts';
 import { letPass } from '../../system/user/give.ts';
 import { removeTrialCopy } from '../trial/trial-copy.ts';
 
 /** The time limit for each of copying, packing and unpacking. */
 const LIMIT_MS = 6 * 3_600_000;
-/** A link to the partial file that a job writes elsewhere, so that cleanup finds it. */
+/** A link to the partial backup that a job writes elsewhere, so that cleanup finds it. */
 const DRAFT_LINK = 'draft';
 
 /** One private directory for each running backup or restore. The next daemon deletes whatever is left. */
@@ -30,7 +30,7 @@ export class Scratch {
     return { activation: id, timers: this.#timers, signal, limitMs: LIMIT_MS };
   }
 
-  /** Makes an empty directory. The file `draft` is removed with it. */
+  /** Makes an empty directory. `draft` is removed with it. */
   async begin(id: string, draft?: string): Promise<string> {
     await makeDirectory(this.#root);
     await letPass(this.#root);
@@ -43,7 +43,7 @@ export class Scratch {
   async end(id: string): Promise<void> {
     const draft = await readlink(join(this.pathOf(id), DRAFT_LINK)).catch(() => null);
     // Ignore errors: if the draft could not be created, deleting it may fail too.
-    if (draft !== null) await unlinkIfThere(draft).catch(() => {});
+    if (draft !== null) await removeTree(draft).catch(() => {});
     await removeTrialCopy(this.pathOf(id));
     await removeTree(this.pathOf(id));
   }

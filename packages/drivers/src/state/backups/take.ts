@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { open, realpath, rename, stat } from 'node:fs/promises';
+import { mkdir, open, readFile, realpath, rename, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
 import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -7,15 +7,19 @@ import type { CopyContext } from '@idunn/kernel/helper';
 import { CopyFindings, OMISSIONS, OWN_FILES } from '@idunn/kernel/state-files';
 import type { LaunchContract, StateContract } from '@idunn/release';
 import { namesIn } from '../../system/files.ts';
+import type { CopyAnswer } from '../copy/copy-orders.ts';
 import { makeCopy } from '../copy/make-copy.ts';
 import { outermost } from '../copy/stores.ts';
+import type { NameListing } from '../copy/walk.ts';
 import type { PostgresServers } from '../postgres/port.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { isRestoring } from '../sqlite-lease/exchange.ts';
 import { addDump, dumpState } from './database-dump.ts';
-import type { BackupFile } from './directory.ts';
+import { type BackupFile, bytesOf } from './directory.ts';
 import { type BackupFacts, withWarnings } from './manifest.ts';
 import { obstaclesTo } from './obstacles.ts';
+import type { PartsOrders } from './parts/changes.ts';
+import { inParts, LISTING } from './parts/layout.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
 import { backedUpStores } from './stores.ts';
@@ -33,6 +37,8 @@ export interface TakeRequest {
   readonly launch: LaunchContract;
   /** A new file in a directory that exists. */
   readonly file: string;
+  /** The directory of the shared parts. If they hold some of the state, the backup is `inParts(file)` instead. */
+  readonly shared?: string;
   /** Back up the state even if none of its stores exists yet. */
   readonly mayBeEmpty?: boolean;
   /** Whether its programs may be running, possibly with a database server in a file store. */
@@ -62,12 +68,12 @@ export async function takeBackup(
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
   const { scratch } = deps;
-  const { id, file, state } = request;
-  const draft = join(dirname(file), `.${id}.partial`);
+  const { id, state } = request;
+  const draft = join(dirname(request.file), `.${id}.partial`);
   try {
     const copy = join(await scratch.begin(id, draft), 'copy', 'state');
     const unusable = await beginDraft(request, draft);
-    if (unusable !== null) return unwritable(file, unusable);
+    if (unusable !== null) return unwritable(request.file, unusable);
     if (isRestoring(state)) return failed(request, 'a restore is exchanging its stores');
     const hasStore =
       state.postgres !== undefined || state.stores.some(({ path }) => existsSync(join(state.root, path)));
@@ -75,15 +81,19 @@ export async function takeBackup(
       return refused(refusal('nothing-to-back-up', `No store of ${request.about.target} is in ${state.root}.`));
     }
     const context = scratch.contextOf(id, signal);
-    const facts = await copyWithFacts(deps, request, copy, context);
-    if (!facts.ok) return facts;
-    const packed = await runArchiver({ kind: 'pack', copy, file: draft, facts: facts.value }, context);
+    const copied = await copyWithFacts(deps, request, copy, context);
+    if (!copied.ok) return copied;
+    const { facts, parts } = copied.value;
+    if (parts !== null) await unlink(draft).then(() => mkdir(draft, { mode: 0o700 }));
+    const how = parts === null ? ({ kind: 'pack' } as const) : ({ kind: 'pack-changes', ...parts } as const);
+    const packed = await runArchiver({ ...how, copy, file: draft, facts }, context);
     if (!packed.ok) return packed;
+    const file = parts === null ? request.file : inParts(request.file);
     if (existsSync(file)) return unwritable(file, EXISTS);
     await rename(draft, file);
     syncDirectory(dirname(file));
     const manifest = withWarnings(packed.value, await obstaclesTo(deps, request, packed.value));
-    return ok({ file, bytes: (await stat(file)).size, manifest });
+    return ok({ file, bytes: await bytesOf(file), manifest });
   } catch (error) {
     return failed(request, messageOf(error));
   } finally {
@@ -94,8 +104,8 @@ export async function takeBackup(
 const EXISTS = 'it exists, and a backup replaces nothing';
 
 /** Creates the empty draft before any long work. Returns the reason if that fails. */
-async function beginDraft({ file, state }: TakeRequest, draft: string): Promise<string | null> {
-  if (existsSync(file)) return EXISTS;
+async function beginDraft({ file, state, shared }: TakeRequest, draft: string): Promise<string | null> {
+  if (existsSync(file) || (shared !== undefined && existsSync(inParts(file)))) return EXISTS;
   try {
     const place = join(await realpath(dirname(file)), basename(file));
     const root = await realpath(state.root).catch(() => state.root);
@@ -112,7 +122,7 @@ async function copyWithFacts(
   request: TakeRequest,
   copy: string,
   context: CopyContext,
-): Promise<Outcome<BackupFacts>> {
+): Promise<Outcome<{ readonly facts: BackupFacts; readonly parts: PartsOrders | null }>> {
   const { lease, scratch } = deps;
   const { id, state, launch, about } = request;
   const before = await positionOf(lease, state);
@@ -120,12 +130,14 @@ async function copyWithFacts(
   const dumped =
     state.postgres && (await dumpState(serversOf(deps), state, join(scratch.pathOf(id), 'dump'), context.signal));
   if (dumped?.ok === false) return dumped;
-  const copied = await makeCopy({ state, launch, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true }, copy, context);
-  if (copied.kind === 'no-space' || copied.kind === 'too-large') {
-    const reason = `The state has ${copied.bytes} bytes, more than is free for its copy in ${dirname(copy)}.`;
-    return refused(refusal('backup-no-space', reason));
-  }
-  if (copied.kind !== 'copied') return failed(request, copied.because);
+  const parts = await compareWithParts(request, scratch.pathOf(id), context);
+  const how = {
+    limitBytes: Number.MAX_SAFE_INTEGER,
+    isKept: true,
+    ...(parts && { only: await listingIn(parts.work) }),
+  };
+  const copied = await makeCopy({ state, launch, ...how }, copy, context);
+  if (copied.kind !== 'copied') return notCopied(about.target, copied, copy);
   if (dumped !== undefined) await addDump(dumped.value, copy);
   const position = await positionOf(lease, state);
   if (position.stateSchema !== before.stateSchema) return failed(request, 'a deployment changed its schema meanwhile');
@@ -139,7 +151,32 @@ async function copyWithFacts(
     ...(flaws.length > 0 && { losses: [...losses] }),
   };
   const facts: BackupFacts = { schema: 'idunn.backup-manifest/v1', ...about, ...position, ...content };
-  return ok(withWarnings(servers.length === 0 ? facts : { ...facts, unverified: true }, copied.warnings ?? []));
+  const warned = withWarnings(servers.length === 0 ? facts : { ...facts, unverified: true }, copied.warnings ?? []);
+  return ok({ facts: warned, parts });
+}
+
+/** `null` if the whole state must be copied. That is also the answer to any failure of the comparison. */
+async function compareWithParts(
+  { state, shared }: TakeRequest,
+  work: string,
+  context: CopyContext,
+): Promise<PartsOrders | null> {
+  if (shared === undefined || !existsSync(shared)) return null;
+  const found = await runArchiver({ kind: 'find-changes', state, shared, work }, context);
+  return found.ok && found.value === 'changed' ? { state, shared, work } : null;
+}
+
+export const listingIn = async (work: string): Promise<NameListing> =>
+  JSON.parse(await readFile(join(work, LISTING), 'utf8')) as NameListing;
+
+export function notCopied(
+  target: string,
+  answer: Exclude<CopyAnswer, { kind: 'copied' }>,
+  copy: string,
+): Outcome<never> {
+  if ('because' in answer) return failed({ about: { target } }, answer.because);
+  const reason = `The state has ${answer.bytes} bytes, more than is free for its copy in ${dirname(copy)}.`;
+  return refused(refusal('backup-no-space', reason));
 }
 
 /** Lists files beside the stores. No backup holds them, and the operator should know that before a restore. */
@@ -170,5 +207,5 @@ async function positionOf(
 const unwritable = (file: string, because: string): Outcome<never> =>
   refused(refusal('backup-unwritable', `${file} cannot be written: ${because}.`));
 
-const failed = ({ about }: TakeRequest, because: string): Outcome<never> =>
+const failed = ({ about }: { readonly about: { readonly target: string } }, because: string): Outcome<never> =>
   refused(refusal('backup-failed', `The state of ${about.target} could not be backed up: ${because}.`));

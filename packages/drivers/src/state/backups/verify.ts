@@ -1,8 +1,8 @@
-import { access, constants, stat } from 'node:fs/promises';
+import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import type { BackupFile } from './directory.ts';
+import { type BackupFile, bytesOf } from './directory.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
 
@@ -36,8 +36,7 @@ async function sizeOf(file: string): Promise<Outcome<number>> {
     refused(refusal('backup-unreadable', `${file} cannot be read: ${because}.`));
   try {
     await access(file, constants.R_OK);
-    const status = await stat(file);
-    return status.isFile() ? ok(status.size) : unreadable('it is not a regular file');
+    return ok(await bytesOf(file));
   } catch (error) {
     return unreadable(isErrno(error, 'ENOENT') ? 'it does not exist' : messageOf(error));
   }

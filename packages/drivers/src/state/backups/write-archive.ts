@@ -7,16 +7,7 @@ import { type Pack, pack } from 'tar-stream';
 import { keptMode } from '../copy/copy-file.ts';
 import { holesIn, isSparse } from '../copy/sparse.ts';
 import { walk } from '../copy/walk.ts';
-import {
-  type ArchiveEntry,
-  type BackupFacts,
-  type BackupManifest,
-  ContentDigest,
-  type EntryDetails,
-  MANIFEST,
-  SPARSE,
-  STATE,
-} from './manifest.ts';
+import { type ArchiveEntry, ContentDigest, type EntryDetails, MANIFEST, SPARSE, STATE } from './manifest.ts';
 
 /** A restore waits for the backup of the old state, so speed matters more than size. */
 const GZIP = { level: 1, chunkSize: 131_072 };
@@ -24,6 +15,9 @@ const GZIP = { level: 1, chunkSize: 131_072 };
  * Files up to this size are read whole, and gzip gets chunks of this size, because each asynchronous step is costly.
  */
 const PIECE_BYTES = 1_048_576;
+
+/** What the manifest says besides the content. */
+type Facts = { readonly schema: string; readonly takenAt: string };
 
 interface Source {
   readonly entry: ArchiveEntry;
@@ -33,7 +27,7 @@ interface Source {
 }
 
 /** Packs a private copy of a state into an empty file, and makes that durable. */
-export async function writeArchive(copy: string, to: string, facts: BackupFacts): Promise<void> {
+export async function writeArchive(copy: string, to: string, facts: Facts): Promise<void> {
   const content = new ContentDigest();
   let holeBytes = 0;
   for (const { entry, details, file } of sourcesIn(copy)) {
@@ -57,7 +51,7 @@ export async function writeArchive(copy: string, to: string, facts: BackupFacts)
   await archive.sync();
 }
 
-async function feed(tar: Pack, copy: string, manifest: BackupManifest): Promise<void> {
+async function feed(tar: Pack, copy: string, manifest: Facts): Promise<void> {
   const about = { name: MANIFEST, mode: 0o600, mtime: new Date(manifest.takenAt) };
   tar.entry(about, `${JSON.stringify(manifest, null, 2)}\n`);
   for (const { entry, details, file } of sourcesIn(copy)) {

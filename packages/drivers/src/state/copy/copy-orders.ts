@@ -1,6 +1,7 @@
 import type { CopyFinding, LossKind, SourceFile } from '@idunn/kernel/state-files';
 import type { StateStore } from '@idunn/release';
 import type { RunsAs } from '../../system/user/words.ts';
+import type { NameListing } from './walk.ts';
 
 /** The copier's instructions, sent as one JSON text on stdin. */
 export interface CopyOrders {
@@ -12,6 +13,8 @@ export interface CopyOrders {
   readonly limitBytes: number;
   /** The copy is a backup and no program runs on it. Its databases are checked and all links are kept. */
   readonly isKept?: boolean;
+  /** Limits the copy of the file stores to these entries. */
+  readonly only?: NameListing;
   /** Copy nothing, and only check the databases in `from`, which must not be in use. */
   readonly checksOnly?: boolean;
   /** Idunn keeps its lease row in the declared databases, so none of them can be encrypted. */

@@ -17,7 +17,7 @@ import { type CopyAnswer, type CopyOrders, sourceAt } from './copy-orders.ts';
 import { copyTree } from './copy-tree.ts';
 import { roomOf } from './sparse.ts';
 import { outermost, RESERVE_BYTES } from './stores.ts';
-import { walk } from './walk.ts';
+import { onlyIn, walk } from './walk.ts';
 
 /** Copies the existing stores of a state. Checks their size and the free space before writing anything. */
 export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
@@ -90,7 +90,7 @@ async function copyStore({ kind, path }: StateStore, orders: CopyOrders, report:
 /** The sizes of all files, and the room that their copies need. Stops counting past the limit. */
 function measure(stores: readonly StateStore[], orders: CopyOrders): { bytes: number; roomBytes: number } {
   const sum = { bytes: 0, roomBytes: 0 };
-  for (const status of entriesOf(stores, orders.from)) {
+  for (const status of entriesOf(stores, orders)) {
     if (status?.isFile() !== true) continue;
     sum.bytes += status.size;
     sum.roomBytes += roomOf(status);
@@ -99,12 +99,12 @@ function measure(stores: readonly StateStore[], orders: CopyOrders): { bytes: nu
   return sum;
 }
 
-function* entriesOf(stores: readonly StateStore[], root: string): Generator<Stats | undefined> {
+function* entriesOf(stores: readonly StateStore[], { from: root, only }: CopyOrders): Generator<Stats | undefined> {
   for (const { kind, path } of stores) {
     using directory = pinDirectory(root, kind === 'files' ? path : dirname(path));
     if (directory === null) continue;
     const name = `${directory.path}/${basename(path)}`;
-    if (kind === 'files') for (const { status } of walk(directory)) yield status;
+    if (kind === 'files') for (const { status } of walk(directory, undefined, onlyIn(path, only))) yield status;
     else for (const ending of ['', '-wal']) yield lstatSync(`${name}${ending}`, { throwIfNoEntry: false });
   }
 }

@@ -21,7 +21,7 @@ import {
 import { copyDatabase } from './copy-database.ts';
 import { copyBytes, copySettled, keptMode, makeLike } from './copy-file.ts';
 import { type CopyOrders, sourceAt } from './copy-orders.ts';
-import { about, type WalkedEntry, walk } from './walk.ts';
+import { about, onlyIn, type WalkedEntry, walk } from './walk.ts';
 
 /** What to do with an entry. `stop` also leaves out all that follow. */
 export type EntryChoice = 'copy' | 'skip' | 'stop';
@@ -48,8 +48,9 @@ export async function copyTree(
 ): Promise<void> {
   const tree: TreeCopy = { orders, report, sideFiles: new Set() };
   const directories: (readonly [status: Stats, target: string])[] = [];
+  const only = onlyIn(store, orders.only);
   let left = orders.limitBytes;
-  for (const entry of walk(top, (odd) => report.losses.add(join(store, odd), 'odd-name'))) {
+  for (const entry of walk(top, (odd) => report.losses.add(join(store, odd), 'odd-name'), only)) {
     const { status } = entry;
     const path = join(store, entry.path);
     const selection = select?.(path, status) ?? 'copy';

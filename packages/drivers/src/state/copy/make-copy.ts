@@ -9,7 +9,7 @@ import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
 import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 import { runCopier } from './run-copier.ts';
 
-export interface CopyRequest extends Pick<CopyOrders, 'limitBytes' | 'isKept' | 'trial'> {
+export interface CopyRequest extends Pick<CopyOrders, 'limitBytes' | 'isKept' | 'trial' | 'only'> {
   readonly state: StateContract;
   readonly launch: LaunchContract;
 }

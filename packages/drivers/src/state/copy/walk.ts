@@ -1,10 +1,17 @@
 import { isUtf8 } from 'node:buffer';
 import { readdirSync, readlinkSync, type Stats } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
 
 /** The limit on entries in one `files` store. */
-const ENTRIES_LIMIT = 1_000_000;
+export const ENTRIES_LIMIT = 1_000_000;
+
+/** Directories below a state root, each with the only names to take from it. Any other directory is taken whole. */
+export type NameListing = readonly (readonly [directory: string, names: readonly string[]])[];
+
+/** The listing for a walk of one store. */
+export const onlyIn = (store: string, listing: NameListing = []): ReadonlyMap<string, readonly string[]> =>
+  new Map(listing.map(([directory, names]) => [posix.relative(`/${store}`, `/${directory}`) || '.', names]));
 
 export interface WalkedEntry {
   /** A path through the pinned directory, valid until the walk continues. */
@@ -18,10 +25,15 @@ export interface WalkedEntry {
  * Yields every entry, parents first, sorted by name. Each directory is read through its descriptor, so it cannot be
  * swapped for a link. Names that are not UTF-8 are skipped and reported to `onOddName`.
  */
-export function* walk(top: SyncPinned, onOddName?: (path: string) => void): Generator<WalkedEntry> {
+export function* walk(
+  top: SyncPinned,
+  onOddName?: (path: string) => void,
+  only?: ReadonlyMap<string, readonly string[]>,
+): Generator<WalkedEntry> {
   let entries = 0;
   function* below(directory: SyncPinned, above: string): Generator<WalkedEntry> {
-    for (const own of namesOf(directory)) {
+    const listed = only?.get(above)?.toSorted();
+    for (const own of listed?.map((name) => Buffer.from(name)) ?? namesOf(directory)) {
       entries += 1;
       if (entries > ENTRIES_LIMIT) throw new Error(`${readlinkSync(top.path)} has more than ${ENTRIES_LIMIT} entries`);
       const [name, path] = [`${directory.path}/${own.toString()}`, join(above, own.toString())];

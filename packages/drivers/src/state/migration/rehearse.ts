@@ -3,7 +3,7 @@ import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { backUpFor } from '../backups/before-migration.ts';
+import { backUpFor, prepareFor } from '../backups/before-migration.ts';
 import { whyImmovable } from '../backups/obstacles.ts';
 import { stateOf } from '../backups/restore.ts';
 import { inspectRoot } from '../sqlite-lease/store-file.ts';
@@ -32,11 +32,19 @@ export async function rehearseChange(
   const directory = await deps.directoryOf(target, change.backupRoot);
   const closed = await access(directory, constants.W_OK).then(() => null, messageOf);
   if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
-  if (state.postgres !== undefined) return rehearseDatabase(deps, change, signal);
+  if (state.postgres !== undefined) {
+    const rehearsed = await rehearseDatabase(deps, change, signal);
+    if (!rehearsed.ok) return rehearsed;
+    const isBackedUp = rehearsed.value.database?.changesState || state.postgres.backupOnDeploy || from !== state.schema;
+    const prepared = isBackedUp ? await prepareFor(backup, plan, directory, signal) : ok(null);
+    return prepared.ok ? rehearsed : prepared;
+  }
+  const prepared = await prepareFor(backup, plan, directory, signal);
+  if (!prepared.ok) return prepared;
   const id = `rehearsal-${randomUUID()}`;
   const kept = await backup.inTurn(state.root, () => backup.scratch.begin(`${id}-files`));
   try {
-    const order = { id, directory: kept, atMs: clock.wallMs(), revision: plan.source.commit };
+    const order = { id, directory: kept, preparedIn: directory, atMs: clock.wallMs(), revision: plan.source.commit };
     const beganMs = clock.monotonicMs();
     const taken = await backUpFor(backup, { plan, from, keepsSchema: false }, order, signal);
     if (!taken.ok) return taken;

@@ -35,6 +35,8 @@ export function backupContext(t: TestContext, prepare?: (root: string) => () => 
   return {
     top,
     root,
+    plan,
+    driver,
     uploads: join(root, 'uploads'),
     take: async (isLive = true) => {
       const id = `backup-${++count}`;

@@ -1,0 +1,52 @@
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseJsonOrNull, replaceFile } from '@idunn/kernel';
+
+const INDEX_SCHEMA = 'idunn.backup-part-index/v1';
+export const INDEX_ENDING = '.json';
+
+/** What a restore reproduces of an entry, then what tells that its original has not been written since. */
+export type Stamp = readonly [mode: number, size: number, mtimeMs: number, inode: number, ctimeMs: number];
+
+/** An entry of a part. It is an array because an index of objects takes twice as long to read. */
+export type IndexEntry = readonly [path: string, stamp: Stamp, digest: string];
+
+/** A shared part. Its index is written last, so a part without one is unfinished. */
+export interface SharedPart {
+  readonly name: string;
+  /** Rises with each new part. */
+  readonly sequence: number;
+  readonly digest: string;
+  /** The archive's size and time after it was verified. */
+  readonly seal: string;
+  readonly holeBytes: number;
+  readonly entries: readonly IndexEntry[];
+}
+
+export function sealOf(archive: string): string | null {
+  const status = statSync(archive, { throwIfNoEntry: false });
+  return status === undefined ? null : `${status.size} ${status.mtimeMs}`;
+}
+
+/** The parts that are finished and untouched, newest first. */
+export function readShared(shared: string): readonly SharedPart[] {
+  return readdirSync(shared)
+    .filter((name) => name.endsWith(INDEX_ENDING))
+    .map(
+      (name) => parseJsonOrNull(readFileSync(join(shared, name), 'utf8')) as (SharedPart & { schema: string }) | null,
+    )
+    .flatMap((part) => (part?.schema === INDEX_SCHEMA && part.seal === sealOf(join(shared, part.name)) ? [part] : []))
+    .toSorted((a, b) => b.sequence - a.sequence);
+}
+
+export async function writeIndex(shared: string, part: SharedPart): Promise<void> {
+  const text = JSON.stringify({ schema: INDEX_SCHEMA, ...part });
+  const written = await replaceFile(join(shared, `${part.name}${INDEX_ENDING}`), text);
+  if (written.kind === 'failed') throw new Error(written.because);
+}
+
+/** Deletes all other files. Backups keep their own links to the archives. */
+export function keepOnly(shared: string, parts: readonly SharedPart[]): void {
+  const kept = new Set(parts.flatMap(({ name }) => [name, `${name}${INDEX_ENDING}`]));
+  for (const name of readdirSync(shared)) if (!kept.has(name)) rmSync(join(shared, name));
+}
