@@ -1,5 +1,6 @@
 import { mkdir, open, rename } from 'node:fs/promises';
 import type { Clock, Timers } from '@idunn/kernel';
+import { NO_BYTES } from '../http/input.ts';
 import { type Log, whereOf } from '../log.ts';
 import { accessFiles } from './format.ts';
 
@@ -21,10 +22,19 @@ export interface AccessLogOptions {
   readonly limits?: typeof ACCESS_LIMITS;
 }
 
+/** The lines are kept as bytes: as strings they would keep the head of each request in memory. */
 interface Waiting {
-  text: string;
+  bytes: Buffer;
+  length: number;
   lines: number;
   dropped: number;
+}
+
+function append(waiting: Waiting, line: string): void {
+  const length = waiting.length + line.length;
+  if (length > waiting.bytes.length) waiting.bytes = Buffer.concat([waiting.bytes], 2 * length);
+  waiting.bytes.write(line, waiting.length, 'latin1');
+  waiting.length = length;
 }
 
 /**
@@ -52,7 +62,7 @@ export class AccessLog {
       waiting.dropped++;
       return;
     }
-    waiting.text += line;
+    append(waiting, line);
     waiting.lines++;
     this.#bytes += line.length;
     this.#schedule();
@@ -67,7 +77,7 @@ export class AccessLog {
   #of(target: string): Waiting {
     const known = this.#waiting.get(target);
     if (known !== undefined) return known;
-    const waiting = { text: '', lines: 0, dropped: 0 };
+    const waiting = { bytes: NO_BYTES, length: 0, lines: 0, dropped: 0 };
     this.#waiting.set(target, waiting);
     return waiting;
   }
@@ -94,9 +104,11 @@ export class AccessLog {
   async #writeAll(batch: ReadonlyMap<string, Waiting>): Promise<void> {
     const { clock, log } = this.#options;
     const atMs = Math.trunc(clock.wallMs());
-    for (const [target, { text, lines, dropped }] of batch) {
+    for (const [target, waiting] of batch) {
+      const { lines, dropped } = waiting;
+      if (dropped > 0) append(waiting, `${atMs}\tdropped ${dropped}\n`);
       try {
-        await this.#append(target, dropped === 0 ? text : `${text}${atMs}\tdropped ${dropped}\n`);
+        await this.#append(target, waiting.bytes.subarray(0, waiting.length));
         this.#isFailing = false;
       } catch (error) {
         if (!this.#isFailing) log.write('access-log-not-written', { target, error: whereOf(error) });
@@ -107,7 +119,7 @@ export class AccessLog {
   }
 
   /** Opens the file for each batch, because a successor also writes it for a while and a removal deletes it. */
-  async #append(target: string, text: string): Promise<void> {
+  async #append(target: string, bytes: Buffer): Promise<void> {
     const { directory } = this.#options;
     const [current, earlier] = accessFiles(directory, target);
     const file = await open(current, 'a', 0o600).catch(async () => {
@@ -115,7 +127,7 @@ export class AccessLog {
       return open(current, 'a', 0o600);
     });
     try {
-      await file.appendFile(text, 'latin1');
+      await file.appendFile(bytes);
       if ((await file.stat()).size >= this.#limits.fileBytes) await rename(current, earlier);
     } finally {
       await file.close();

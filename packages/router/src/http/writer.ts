@@ -1,4 +1,5 @@
 import type { Writable } from 'node:stream';
+import { writeAndFree } from './large-pieces.ts';
 
 /** Below this a copy is cheaper than a second buffer for the kernel. */
 export const SMALL_BYTES = 4_096;
@@ -6,7 +7,7 @@ export const SMALL_BYTES = 4_096;
 /** A small piece that has to queue is copied: it is a slice, and would keep a large buffer in memory. */
 export function writePiece(to: Writable, piece: Buffer): boolean {
   if (piece.length === 0) return true;
-  if (to.writableLength === 0 || piece.length > SMALL_BYTES) return to.write(piece);
+  if (to.writableLength === 0 || piece.length > SMALL_BYTES) return writeAndFree(to, piece);
   return to.write(piece.toString('latin1'), 'latin1');
 }
 
@@ -42,7 +43,7 @@ export class Writer {
     if (piece.length <= SMALL_BYTES) return socket.write(before + piece.toString('latin1') + after, 'latin1');
     socket.cork();
     socket.write(before, 'latin1');
-    socket.write(piece);
+    writeAndFree(socket, piece);
     if (after !== '') socket.write(after, 'latin1');
     socket.uncork();
     return socket.writableLength < socket.writableHighWaterMark;

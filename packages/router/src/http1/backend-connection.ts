@@ -2,9 +2,10 @@ import type { Socket } from 'node:net';
 import { type AnswerHead, isBodiless, readAnswerHead } from '../http/answer-head.ts';
 import { BodyReader } from '../http/body-reader.ts';
 import { Input, NO_BYTES } from '../http/input.ts';
+import { handOver } from '../http/large-pieces.ts';
 import { BODILESS } from '../http/registry.ts';
 import { type RequestHead, requestText } from '../http/request-head.ts';
-import { Writer } from '../http/writer.ts';
+import { SMALL_BYTES, Writer } from '../http/writer.ts';
 import { LIMITS } from '../limits.ts';
 import type { FaultBarrier } from '../proxy/fault-barrier.ts';
 import type { Backend, BackendEvents, BackendFailure } from '../proxy/sides.ts';
@@ -82,7 +83,19 @@ export class BackendConnection implements Backend {
 
   write(piece: Buffer, trailers: string | null): boolean {
     this.#sentWhole = trailers !== null;
-    return this.#writer.write(piece, trailers);
+    const socket = this.#socket;
+    // A client's large body arrives in several reads at once. They go out together, at the latest when this turn ends.
+    const fits = socket.writableLength + piece.length <= socket.writableHighWaterMark;
+    const gathers = trailers === null && piece.length > SMALL_BYTES && fits;
+    if (gathers && socket.writableCorked === 0) {
+      socket.cork();
+      setImmediate(this.#barrier(() => socket.uncork()));
+    }
+    const takesMore = this.#writer.write(piece, trailers);
+    if (gathers) return true;
+    if (socket.writableCorked === 0) return takesMore;
+    socket.uncork();
+    return socket.writableLength < socket.writableHighWaterMark;
   }
 
   halfClose(): void {
@@ -111,7 +124,7 @@ export class BackendConnection implements Backend {
     this.#mayBeStale = false;
     this.#input.add(bytes);
     while (this.#events === events) {
-      if (this.#body !== null) return this.#readBody(this.#body, events);
+      if (this.#body !== null) return this.#readBody(this.#body, events, bytes);
       const text = this.#input.takeHead(LIMITS.backendHeaderBytes);
       if (typeof text !== 'string') {
         if (text.because !== 'incomplete') this.#fail('malformed', `${text.because} header`);
@@ -135,9 +148,10 @@ export class BackendConnection implements Backend {
     events.answered(head);
   }
 
-  #readBody(body: BodyReader, events: BackendEvents): void {
+  #readBody(body: BodyReader, events: BackendEvents, read: Buffer): void {
     const piece = body.read(this.#input);
     if (piece === null) return this.#fail('malformed', 'malformed chunk');
+    if (piece.length > SMALL_BYTES && this.#input.length === 0) handOver(read, piece);
     if (body.trailers !== null) this.#release();
     events.answerBody(piece, body.trailers);
   }

@@ -6,15 +6,15 @@ import { faultBarrier } from '../proxy/fault-barrier.ts';
 import { PhaseClock } from '../proxy/phase-clock.ts';
 import type { Connection, ConnectionHost } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
-import { ClientStream } from './client-stream.ts';
+import { ClientStream, type StreamOwner } from './client-stream.ts';
 import { http2, SESSION_OPTIONS } from './session-options.ts';
 
 /** A client's connection in HTTP/2. Node's server reads the frames; each stream becomes an exchange. */
-export class ClientSession implements Connection {
+export class ClientSession implements Connection, StreamOwner {
   readonly #socket: Socket;
   readonly #session: ServerHttp2Session;
   readonly #phaseClock = new PhaseClock();
-  #streams = 0;
+  readonly #streams: ClientStream[] = [];
   #closing = false;
   #closingSinceMs: number | null = null;
 
@@ -30,12 +30,11 @@ export class ClientSession implements Connection {
       socket.destroy();
       host.faulted(error);
     });
-    const answering = (): void => {
-      if (this.#closing && this.#streams === 1) this.#session.close();
-    };
     const begin = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _: number, raw: string[] = []): void => {
-      this.#count(stream);
-      new ClientStream(stream, host, answering).begin(headers, raw, peer);
+      const client = new ClientStream(stream, host, this);
+      this.#streams.push(client);
+      this.#phaseClock.restart();
+      client.begin(headers, raw, peer);
     };
     this.#session.on('stream', barrier(begin));
   }
@@ -51,7 +50,8 @@ export class ClientSession implements Connection {
 
   sweep(nowMs: number): void {
     if (this.#closing && nowMs - (this.#closingSinceMs ??= nowMs) >= LIMITS.http2GoawayMs) this.#session.close();
-    if (this.#streams > 0) return;
+    for (const stream of this.#streams) stream.sweep();
+    if (this.#streams.length > 0) return;
     // A stream is closed once the kernel has its last byte, but a slow client may read for long after that.
     const phase = this.#session.closed || this.#session.destroyed ? 'lingering' : 'idle';
     if (this.#phaseClock.elapsedMs(phase, nowMs) <= LIMITS.clientIdleMs) return;
@@ -59,9 +59,12 @@ export class ClientSession implements Connection {
     else this.#socket.destroy();
   }
 
-  #count(stream: ServerHttp2Stream): void {
-    this.#streams++;
-    this.#phaseClock.restart();
-    stream.on('close', () => this.#streams--);
+  answering(): void {
+    if (this.#closing && this.#streams.length === 1) this.#session.close();
+  }
+
+  closed(stream: ClientStream): void {
+    const last = this.#streams.pop() ?? stream;
+    if (last !== stream) this.#streams[this.#streams.indexOf(stream)] = last;
   }
 }

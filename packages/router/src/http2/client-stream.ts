@@ -9,8 +9,15 @@ import { type FaultBarrier, faultBarrier } from '../proxy/fault-barrier.ts';
 import { refuse } from '../proxy/own-answer.ts';
 import type { ClientEvents, ClientSide, ConnectionHost } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
-import { headersOf, requestTextOf } from './headers.ts';
+import { headersOf, requestTextOf, responseOf } from './headers.ts';
 import { readBody, resetStream, writeBody } from './stream-body.ts';
+
+/** A stream's callbacks to its session. */
+export interface StreamOwner {
+  /** The head of a response goes out. */
+  answering(): void;
+  closed(stream: ClientStream): void;
+}
 
 /** One request of a client in HTTP/2. */
 export class ClientStream implements ClientSide {
@@ -18,21 +25,24 @@ export class ClientStream implements ClientSide {
   isCall = false;
   readonly #stream: ServerHttp2Stream;
   readonly #host: ConnectionHost;
-  readonly #answering: () => void;
+  readonly #owner: StreamOwner;
   readonly #barrier: FaultBarrier = faultBarrier((error) => this.#faulted(error));
   #events: ClientEvents | null = null;
   #bodyPending = false;
   #restUnwanted = false;
   #unsent: AnswerHead | null = null;
+  #needsTimeout = false;
 
-  /** `answering` is called when the head of the answer goes out. */
-  constructor(stream: ServerHttp2Stream, host: ConnectionHost, answering: () => void) {
-    this.#answering = answering;
+  constructor(stream: ServerHttp2Stream, host: ConnectionHost, owner: StreamOwner) {
+    this.#owner = owner;
     this.#stream = stream;
     this.#host = host;
     const gone = this.#barrier(() => this.#gone());
-    const drained = this.#barrier(() => this.#events?.clientDrained());
-    stream.on('error', ignore).on('aborted', gone).on('close', gone).on('drain', drained);
+    const closed = (): void => {
+      owner.closed(this);
+      gone();
+    };
+    stream.on('error', ignore).on('aborted', gone).on('close', closed);
   }
 
   begin(headers: IncomingHttpHeaders, raw: readonly string[], peer: Peer): void {
@@ -85,9 +95,17 @@ export class ClientStream implements ClientSide {
   write(piece: Buffer, trailers: string | null): boolean {
     if (trailers !== null) this.#events = null;
     if (!this.#isOpen) return true;
-    if (this.#unsent !== null) this.#respond(this.#unsent, piece.length === 0 && trailers === '');
+    const inOneWrite = piece.length > 0 && trailers !== null && typeof this.#unsent?.framing === 'number';
+    if (this.#unsent !== null) {
+      if (trailers === null)
+        this.#stream.on(
+          'drain',
+          this.#barrier(() => this.#events?.clientDrained()),
+        );
+      this.#respond(this.#unsent, piece.length === 0 && trailers === '');
+    }
     const takesMore = writeBody(this.#stream, piece, trailers, this.#barrier);
-    if (trailers !== null) this.#answered();
+    if (trailers !== null) this.#answered(inOneWrite);
     return takesMore;
   }
 
@@ -96,28 +114,35 @@ export class ClientStream implements ClientSide {
     resetStream(this.#stream);
   }
 
+  /** Limits how long the stream outlives its response. Most have closed before a sweep, and so never need a timer. */
+  sweep(): void {
+    if (!this.#needsTimeout) return;
+    this.#needsTimeout = false;
+    const giveUp = this.#barrier(() => this.abort());
+    this.#stream.setTimeout(this.#bodyPending ? LIMITS.clientIdleMs : LIMITS.clientFlushMs, giveUp);
+  }
+
   get #isOpen(): boolean {
     return !this.#stream.closed && !this.#stream.destroyed;
   }
 
   /** Sends a response without a body as one frame, because gRPC reads the status of a failed call only from there. */
-  #respond({ status, lines, framing }: AnswerHead, endStream: boolean): void {
+  #respond(head: AnswerHead, endStream: boolean): void {
     this.#unsent = null;
-    const headers = headersOf(lines);
-    // Node cannot send a status above 599. A client would treat one as a server error anyway (RFC 9110, 15).
-    headers[':status'] = status > 599 ? 502 : status;
-    if (typeof framing === 'number') headers['content-length'] = framing;
-    this.#answering();
-    this.#stream.respond(headers, { endStream, waitForTrailers: !endStream && typeof framing !== 'number' });
+    this.#owner.answering();
+    const waitForTrailers = !endStream && typeof head.framing !== 'number';
+    this.#stream.respond(responseOf(head), { endStream, waitForTrailers });
   }
 
   /**
    * Reads and drops the rest of the body, or asks the client to stop sending once it has the response (RFC 9113, 8.1).
    */
-  #answered(): void {
-    const stream = this.#stream.resume();
-    const giveUp = this.#barrier(() => this.abort());
-    stream.setTimeout(this.#bodyPending ? LIMITS.clientIdleMs : LIMITS.clientFlushMs, giveUp);
+  #answered(inOneWrite: boolean): void {
+    const stream = this.#stream;
+    this.#needsTimeout = true;
+    // Node finishes such a stream by itself. If it is read first, Node builds an error with a stack when it closes.
+    if (inOneWrite && stream.endAfterHeaders && stream.readableFlowing === null) return;
+    stream.resume();
     if (this.#bodyPending && this.#restUnwanted) stream.close();
   }
 
@@ -125,7 +150,7 @@ export class ClientStream implements ClientSide {
     this.#events?.clientGone();
     this.#events = null;
     // Node keeps a closed stream until all of it was read.
-    this.#stream.resume();
+    if (!this.#stream.destroyed) this.#stream.resume();
   }
 
   #faulted(error: unknown): void {

@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http2';
+import type { AnswerHead } from '../http/answer-head.ts';
 import { readTrailers } from '../http/body-reader.ts';
 import { trimmed } from '../http/grammar.ts';
 
@@ -37,16 +38,42 @@ export function requestTextOf(headers: IncomingHttpHeaders, raw: readonly string
 /** Returns `null` if the trailers are malformed. */
 export const trailersOf = (raw: readonly string[]): string | null => readTrailers(`${linesOf(raw)}\r\n`);
 
-/** Converts field lines to Node's header object. */
-export function headersOf(lines: string): OutgoingHttpHeaders {
-  const headers = Object.create(null) as Record<string, string[]>;
+/** Converts field lines to alternating names and values. */
+function listOf(lines: string): string[] {
+  const list: string[] = [];
   for (let at = 0; at < lines.length; ) {
     const colon = lines.indexOf(':', at);
     const next = lines.indexOf('\n', colon) + 1;
     const name = lines.slice(at, colon).toLowerCase();
     // The only connection-specific field that can remain at this point (RFC 9113, 8.2.2).
-    if (name !== 'http2-settings') (headers[name] ??= []).push(trimmed(lines, colon + 1, next - 2));
+    if (name !== 'http2-settings') list.push(name, trimmed(lines, colon + 1, next - 2));
     at = next;
   }
+  return list;
+}
+
+function objectOf(list: readonly string[]): OutgoingHttpHeaders {
+  const headers = Object.create(null) as Record<string, string | string[]>;
+  for (let at = 0; at < list.length; at += 2) {
+    const [name = '', value = ''] = [list[at], list[at + 1]];
+    const before = headers[name];
+    if (Array.isArray(before)) before.push(value);
+    else headers[name] = before === undefined ? value : [before, value];
+  }
   return headers;
+}
+
+/** Converts field lines to Node's header object. */
+export const headersOf = (lines: string): OutgoingHttpHeaders => objectOf(listOf(lines));
+
+/** `respond` takes a list in every Node from 25 on, and spends much less on it than on an object. */
+const RESPONDS_WITH_LIST = Number.parseInt(process.versions.node, 10) >= 25;
+
+/** The head of a response, for `respond`. */
+export function responseOf({ status, lines, framing }: AnswerHead): OutgoingHttpHeaders | readonly string[] {
+  const list = listOf(lines);
+  // Node cannot send a status above 599. A client would treat one as a server error anyway (RFC 9110, 15).
+  list.push(':status', String(status > 599 ? 502 : status));
+  if (typeof framing === 'number') list.push('content-length', String(framing));
+  return RESPONDS_WITH_LIST ? list : objectOf(list);
 }

@@ -1,6 +1,7 @@
 import type { Http2Stream } from 'node:http2';
 import type { Framing } from '../http/grammar.ts';
 import { NO_BYTES } from '../http/input.ts';
+import { writeAndFree } from '../http/large-pieces.ts';
 import { writePiece } from '../http/writer.ts';
 import type { FaultBarrier } from '../proxy/fault-barrier.ts';
 import { headersOf, trailersOf } from './headers.ts';
@@ -54,10 +55,14 @@ export function onEndStream(stream: Http2Stream, tell: () => void): void {
 export function writeBody(stream: Http2Stream, piece: Buffer, trailers: string | null, barrier: FaultBarrier): boolean {
   if (!stream.writable) return true;
   if (trailers === null) return writePiece(stream, piece);
-  const send = (): void => stream.sendTrailers(headersOf(trailers));
-  stream.once('wantTrailers', barrier(send));
-  if (piece.length === 0) stream.end();
-  else stream.end(piece);
+  // Without a listener, Node ends the stream with no trailers.
+  if (trailers !== '')
+    stream.once(
+      'wantTrailers',
+      barrier(() => stream.sendTrailers(headersOf(trailers))),
+    );
+  if (piece.length > 0) writeAndFree(stream, piece);
+  stream.end();
   return true;
 }
 

@@ -7,6 +7,7 @@ export class MemorySocket extends EventEmitter {
   destroyed = false;
   writableEnded = false;
   writableLength = 0;
+  writableCorked = 0;
   writableNeedDrain = false;
   #paused = false;
 
