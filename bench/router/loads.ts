@@ -76,7 +76,7 @@ const websocket: Load = async (port, seconds, connections) => {
   return { requests: latenciesMs.length, failed, seconds, medianUs: median(latenciesMs) * 1_000 };
 };
 
-export const median = (values: readonly number[]): number =>
+const median = (values: readonly number[]): number =>
   values.toSorted((one, other) => one - other)[Math.floor(values.length / 2)] ?? Number.NaN;
 
 export const LOADS = {

@@ -4,12 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { NO_RELEASE, RELEASE, releasedRouter } from '../../tests/e2e/lib/released.ts';
+import { pairVersions } from '../deploy/pairs.ts';
+import type { Figure, Outcome } from '../lib/benchmark.ts';
+import { resultOf } from '../lib/result.ts';
+import { tablesOf } from '../lib/tables.ts';
 import { LOADS, type LoadName } from './loads.ts';
-import { type Contender, type Cost, costsOf, type Switching, switchingOf } from './measure.ts';
-import { isInstalled, ON_LOAD_CORE, residentMib, run } from './programs.ts';
-import { haproxy, haproxyDriver, idunn, kamalProxy, nginx, nginxDriver, type Starter } from './proxies.ts';
+import { type Contender, costsOf, switchingOf } from './measure.ts';
+import { isInstalled, lack, ON_LOAD_CORE, residentMib, run } from './programs.ts';
+import { floor, haproxy, haproxyDriver, idunn, kamalProxy, nginx, nginxDriver, type Starter } from './proxies.ts';
 import { startServices } from './services.ts';
-import { tablesOf } from './tables.ts';
 
 const PEERS: Readonly<Record<string, Starter>> = {
   nginx,
@@ -17,12 +20,13 @@ const PEERS: Readonly<Record<string, Starter>> = {
   haproxy,
   'haproxy-driver': haproxyDriver,
   'kamal-proxy': kamalProxy,
+  floor,
   [RELEASE]: idunn(releasedRouter),
 };
 const PARTS = [...Object.keys(LOADS), 'switch'];
 const USAGE = `Measures the router beside its peers. Needs root and two cores.
 usage: npm run bench:router -- [--loads ${PARTS.join()}]
-         [--peers ${Object.keys(PEERS).join()}] [--rounds 5] [--unpinned] [--json]`;
+         [--peers ${Object.keys(PEERS).join()}] [--rounds 3] [--unpinned] [--json]`;
 
 function stop(message: string, code: number = 2): never {
   console.error(message);
@@ -34,8 +38,8 @@ function readOptions(): { loads: string[]; peers: string[]; rounds: number; json
     const { values } = parseArgs({
       options: {
         loads: { type: 'string', default: PARTS.join() },
-        peers: { type: 'string', default: Object.keys(PEERS).join() },
-        rounds: { type: 'string', default: '5' },
+        peers: { type: 'string', default: 'nginx,haproxy,kamal-proxy,floor' },
+        rounds: { type: 'string', default: '3' },
         unpinned: { type: 'boolean', default: false },
         json: { type: 'boolean', default: false },
         help: { type: 'boolean', default: false },
@@ -52,10 +56,8 @@ function readOptions(): { loads: string[]; peers: string[]; rounds: number; json
 
 /** kamal-proxy listens on every address, so all runs in a network of its own; every process ends with the first. */
 function runInNamespaces(): never {
-  if (process.getuid?.() !== 0) stop('The benchmark makes namespaces: run it as root.');
-  if (!['wrk', 'h2load', 'haproxy', 'ip'].every(isInstalled)) {
-    stop('Programs are missing: apt-get install wrk nghttp2-client haproxy nginx-light iproute2');
-  }
+  const lacking = lack();
+  if (lacking !== undefined) stop(`The benchmark cannot run: ${lacking}`);
   const directory = mkdtempSync(join(tmpdir(), 'idunn-bench-'));
   const again = [...ON_LOAD_CORE, process.execPath, ...process.execArgv, ...process.argv.slice(1)];
   // The benchmark inside ends at an interrupt; this process stays to remove its files.
@@ -68,40 +70,57 @@ function runInNamespaces(): never {
   process.exit(status ?? 1);
 }
 
+const RUN_ON_NODE = ['Idunn', 'floor', RELEASE];
+
+/** Why this peer cannot take part, if so. */
+function lackOf(peer: string): string | false {
+  if (peer === RELEASE) return NO_RELEASE;
+  return peer !== 'floor' && !isInstalled(peer.replace('-driver', '')) && 'it is not on the PATH';
+}
+
 async function startProxies(peers: readonly string[]): Promise<readonly Contender[]> {
   // What is built, as it is installed: the reader of TypeScript takes memory of its own.
   const built = new URL('../../packages/router/dist/program.js', import.meta.url).href;
   const { routerProgram } = (await import(built)) as { routerProgram: () => readonly string[] };
-  const chosen = Object.entries(PEERS).filter(([name]) => {
-    const lack = name === RELEASE ? NO_RELEASE : !isInstalled(name.replace('-driver', '')) && 'it is not on the PATH';
-    if (peers.includes(name) && lack !== false) console.error(`${name} is left out: ${lack}`);
-    return peers.includes(name) && lack === false;
-  });
+  const chosen = Object.entries(PEERS).filter(([name]) => peers.includes(name));
+  // nginx comes first, so that each ratio is a multiple of nginx.
+  const order = chosen.toSpliced(peers.includes('nginx') ? 1 : 0, 0, ['Idunn', idunn(routerProgram)]);
   const all: Contender[] = [];
-  for (const [name, starter] of [['router', idunn(routerProgram)] as const, ...chosen]) {
+  for (const [name, starter] of order) {
     const port = 8_000 + 10 * all.length;
-    all.push({ name, port, ...(await starter(mkdtempSync(join(tmpdir(), 'proxy-')), port)) });
+    const running = await starter(mkdtempSync(join(tmpdir(), 'proxy-')), port);
+    all.push({ name, port, warmsUp: RUN_ON_NODE.includes(name), ...running });
   }
   return all;
+}
+
+async function contest(): Promise<Outcome> {
+  await run(['ip', 'link', 'set', 'lo', 'up']);
+  await startServices(tmpdir());
+  const absent = peers.filter((peer) => lackOf(peer) !== false);
+  const all = await startProxies(peers.filter((peer) => !absent.includes(peer)));
+  const figures: Figure[] = [];
+  for (const load of loads.filter((name): name is LoadName => name !== 'switch')) {
+    console.error(`load ${load}`);
+    figures.push(...(await costsOf(all, load, rounds)));
+  }
+  const proxies = all.filter(({ switchTo }) => switchTo !== null);
+  for (const { name: of, pid } of proxies) {
+    figures.push({ name: 'resident memory after the loads', of, unit: 'MiB', samples: [residentMib(pid)] });
+  }
+  for (const proxy of loads.includes('switch') ? proxies : []) {
+    console.error(`switches of ${proxy.name}`);
+    figures.push(...(await switchingOf(proxy)));
+  }
+  const HAProxy = /version ([\d.]+)/.exec(await run(['haproxy', '-v']))?.[1] ?? 'unknown';
+  const conditions = absent.map((peer) => `${peer} is left out: ${lackOf(peer)}.`);
+  return { figures, versions: { ...pairVersions(), HAProxy }, conditions };
 }
 
 const { loads, peers, rounds, json } = readOptions();
 if (process.env['IDUNN_BENCH_INSIDE'] === undefined) runInNamespaces();
 process.on('SIGINT', () => process.exit(130));
-await run(['ip', 'link', 'set', 'lo', 'up']);
-await startServices(tmpdir());
-const all = await startProxies(peers);
-const costs: Record<string, readonly (Cost | null)[]> = {};
-for (const load of loads.filter((name): name is LoadName => name !== 'switch')) {
-  console.error(`load ${load}`);
-  costs[load] = await costsOf(all, load, rounds);
-}
-const memory = all.map(({ pid }) => residentMib(pid));
-const switching: Switching[] = [];
-for (const proxy of loads.includes('switch') ? all : []) {
-  console.error(`switches of ${proxy.name}`);
-  switching.push(await switchingOf(proxy));
-}
-const results = { proxies: all.map(({ name }) => name), costs, residentMib: memory, switching };
-console.log(json ? JSON.stringify(results) : tablesOf(results));
+const asTables = async (): Promise<string> =>
+  tablesOf(await resultOf('router', { about: USAGE, run: contest }, { quick: false, note: console.error }));
+console.log(json ? JSON.stringify(await contest()) : await asTables());
 process.exit(0);

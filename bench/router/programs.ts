@@ -14,6 +14,13 @@ export const ON_LOAD_CORE = onCore('1');
 
 export const isInstalled = (program: string): boolean => spawnSync(program, ['-h']).error === undefined;
 
+/** Why this machine cannot run the benchmark, if so. */
+export function lack(): string | undefined {
+  if (process.getuid?.() !== 0) return 'it makes namespaces: run it as root';
+  if (['wrk', 'h2load', 'haproxy', 'ip'].every(isInstalled)) return undefined;
+  return 'programs are missing: apt-get install wrk nghttp2-client haproxy nginx-light iproute2';
+}
+
 /** It ends with the benchmark's namespace. */
 export const start = ([program = '', ...words]: readonly string[], env = process.env): ChildProcess =>
   spawn(program, words, { env, stdio: ['ignore', 'ignore', 'inherit'] });

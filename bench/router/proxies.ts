@@ -15,16 +15,19 @@ import { SERVICES, type Service } from './services.ts';
 /** Each proxy serves this name: plain on its port, over TLS on the next. */
 export const HOST = 'localhost';
 
+/** In the proxy's own best way; answers the longest hold, where it holds requests and says so. */
+export type Switch = (service: Service) => Promise<number | null>;
+
 export interface Running {
   readonly pid: number;
-  /** In the proxy's own best way; answers the longest hold, where it holds requests and says so. */
-  switchTo(service: Service): Promise<number | null>;
+  /** `null` for the floor, which serves only the load `http2`. */
+  readonly switchTo: Switch | null;
 }
 
 export type Starter = (directory: string, port: number) => Promise<Running>;
 
 /** A switch as a deployment makes it: staged on disk, held, published. */
-async function driven(driver: RoutePort, directory: string, port: number): Promise<Running['switchTo']> {
+async function driven(driver: RoutePort, directory: string, port: number): Promise<Switch> {
   const plain = await contractOf({ listen: { host: '127.0.0.1', port }, names: [HOST] });
   const tls = { certificates: [pairIn(directory)] };
   const secure = { ...plain, name: 'secure', listen: { host: '127.0.0.1', port: port + 1 }, tls };
@@ -51,6 +54,14 @@ export const idunn =
     return { pid: await router.pid(), switchTo: await driven(router.driver, directory, port) };
   };
 
+export const floor: Starter = async (directory, port) => {
+  const { certificate, key } = pairIn(directory);
+  const program = [process.execPath, '--max-semi-space-size=1', join(import.meta.dirname, 'floor.ts')];
+  const { pid = 0 } = start([...ON_PROXY_CORE, ...program, `${port + 1}`, `${SERVICES.a}`, certificate, key]);
+  await listening(port + 1);
+  return { pid, switchTo: null };
+};
+
 /** One worker and no log, with the fragments that the driver writes. */
 export const nginxDriver: Starter = async (directory, port) => {
   // Its worker is another user.
@@ -67,7 +78,7 @@ export const haproxyDriver: Starter = async (directory, port) => {
   return { pid: await own.haproxy.worker(), switchTo };
 };
 
-/** One worker, kept connections, bodies streamed, no log. A switch is a reload. */
+/** One worker, kept connections, bodies streamed, and a log in batches like the router's. A switch is a reload. */
 export const nginx: Starter = async (directory, port) => {
   const { certificate, key } = pairIn(directory);
   const file = join(directory, 'nginx.conf');
@@ -79,7 +90,7 @@ export const nginx: Starter = async (directory, port) => {
 events { worker_connections 1024; }
 http {
   ${temporary.join(' ')}
-  access_log off; keepalive_requests 100000000;
+  access_log access.log combined buffer=64k flush=200ms; keepalive_requests 100000000;
   map $http_upgrade $upgrading { default upgrade; '' ''; }
   upstream service { server 127.0.0.1:${SERVICES[service]}; keepalive 256; keepalive_requests 100000000; }
   server {
