@@ -69,7 +69,7 @@ export function rehearseDatabase(
 
 /** Answers `null` as soon as the result is seen to depend on the rows, if a larger copy can be had. */
 async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<MigrationRehearsal | null>> {
-  const { deps, change, database, files, signal } = trial;
+  const { change, database, files, signal } = trial;
   const whyBusy = await watchForeignTransactions(database.source);
   const before = await inSession(database.url, readCatalog);
   const migrated = await migrate(trial);
