@@ -26,11 +26,12 @@ export function sharesBlocks(from: SourceFile, to: string): boolean {
 /**
  * Clones a WAL database, then copies its log. The caller holds a read transaction, so every page that a checkpoint
  * writes meanwhile stays in the log. The log can then restart only once, and only if the database needs none of it.
+ * Returns false if the file system refuses, as ZFS does for blocks that it has not written yet.
  */
-export function cloneLogged(from: SourceFile, to: string): void {
+export function cloneLogged(from: SourceFile, to: string): boolean {
   using file = pinSource(from);
   // The descriptor stays open until this process is killed.
-  if (file === null || !clone(openSync(file.path, 'r'), to, WHOLE_FILE)) throw new Error(`${to} cannot be cloned`);
+  if (file === null || !clone(openSync(file.path, 'r'), to, WHOLE_FILE)) return false;
   const log = beside(from, '-wal');
   const head = (): string | undefined => bytesAt(log, LOG_HEAD_BYTES)?.toString('hex');
   for (let before: string | undefined; before !== head(); ) {
@@ -38,6 +39,7 @@ export function cloneLogged(from: SourceFile, to: string): void {
     using pinned = pinSource(log);
     if (pinned !== null) copyFileSync(pinned.path, `${to}-wal`, constants.COPYFILE_FICLONE);
   }
+  return true;
 }
 
 function clone(source: number, to: string, bytes: bigint): boolean {

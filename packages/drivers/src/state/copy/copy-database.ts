@@ -48,16 +48,16 @@ async function capture(from: SourceFile, to: string, encrypted: boolean): Promis
 
 /** Returns false if the program holds an exclusive lock. */
 async function backUp(from: SourceFile, to: string): Promise<boolean> {
-  const isCloned = sharesBlocks(from, to);
+  const mayClone = sharesBlocks(from, to);
   const database = openAnySchema(from.name, PATIENCE_FOR_READING_MS);
   held.push(database);
   database.exec('PRAGMA query_only = ON; PRAGMA wal_autocheckpoint = 0;');
   if (!isReadable(database)) return false;
   database.exec(`PRAGMA busy_timeout = ${PATIENCE_MS}`);
-  if (!isCloned) return backup(database, to, { rate: ALL_PAGES }).then(() => true);
   database.exec('BEGIN; SELECT count(*) FROM sqlite_schema');
-  cloneLogged(from, to);
+  const isCloned = mayClone && cloneLogged(from, to);
   database.exec('COMMIT');
+  if (!isCloned) await backup(database, to, { rate: ALL_PAGES });
   return true;
 }
 

@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -9,9 +18,9 @@ import { type TestContext, test } from 'node:test';
 import type { MigrationGrant, MigrationPort } from '@idunn/authority';
 import { digestBytes, ok, refusal, refused, systemTimers } from '@idunn/kernel';
 import { asProgram, PECULIAR } from '@idunn/kernel/testing';
-import type { Plan, SealedRelease } from '@idunn/release';
+import type { Plan, Probe, SealedRelease } from '@idunn/release';
 import { createSandboxFinder, type FindSandbox } from '../../runtime/process/rehearsal/sandbox.ts';
-import { http, RehearsalBench } from '../../runtime/process/rehearsal/testing/rehearsal-bench.ts';
+import { attended, http, RehearsalBench } from '../../runtime/process/rehearsal/testing/rehearsal-bench.ts';
 import { createMigrationDriver } from '../../runtime/process/tasks/migration-driver.ts';
 import { codeOf, GROUPS, must, RELEASE } from '../../runtime/process/testing/bench.ts';
 import { findBubblewrap } from '../../system/sandbox/find.ts';
@@ -275,3 +284,27 @@ test('I6: the next daemon finishes a fresh root that had begun to move, and no o
     if (!hasBegun) assert.equal(bench.starts(), 1);
   }
 });
+
+for (const [name, change] of [
+  ['under an overlay', "rmSync('old/1'); rmSync('old/2'); assert.equal(statfsSync('.').type, 0x794c7630)"],
+  ['on a copy, if it renames a directory', "renameSync('old', 'new')"],
+] as const) {
+  const skip = SANDBOX.skip || process.getuid?.() !== 0;
+  test(`I7: a migration of many uploads is rehearsed ${name}, and the start sees its result`, { skip }, async (t) => {
+    const text = `import assert from 'node:assert'; import { renameSync, rmSync, statfsSync } from 'node:fs';
+      ${ADDS} process.chdir(process.argv[2].replace('app.db', 'uploads')); ${change}`;
+    const { bench, grant, port } = await fenced(t, text, { sandbox: withSandbox });
+    const old = join(bench.state.root, 'uploads/old');
+    mkdirSync(old, { recursive: true });
+    for (let n = 0; n < 150; n++) writeFileSync(join(old, `${n}`), '');
+    const state = {
+      ...grant.plan.state,
+      stores: [...bench.state.stores, { id: 'uploads', kind: 'files', path: 'uploads' }],
+    };
+    const words = ['/bin/sh', '-c', `cd ${old}/.. && test -e */3 && test ! -e old/1`];
+    const health = attended({ kind: 'command', argv: words.map((literal) => ({ literal })) } as unknown as Probe);
+    const plan = { ...grant.plan, state, health, rehearsal: { timeoutMs: 20_000, copyLimitBytes: 1e9 } } as Plan;
+    must(await port.rehearse({ ...grant, plan }, signal));
+    assert.deepEqual([bench.starts(), readdirSync(old).length, readdirSync(join(bench.root, 's'))], [1, 150, []]);
+  });
+}

@@ -5,13 +5,15 @@ import type { Outcome } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
 import { withOwnerFirst } from '../../system/user/choose.ts';
 import { stateOf } from '../backups/restore.ts';
+import type { OverlayUse } from '../trial/fallback.ts';
 import { onTrialCopy, type TrialCopy } from '../trial/trial-copy.ts';
 import type { MigrationDeps } from './deps.ts';
 
 export interface CopyOrder {
-  /** Names a scratch directory, which the caller begins and ends. */
+  /** Names a scratch directory, which the caller ends. */
   readonly id: string;
   readonly change: StateChange;
+  readonly overlayUse: OverlayUse;
   /** The change begins with empty stores. */
   readonly isFresh?: boolean;
 }
@@ -19,7 +21,7 @@ export interface CopyOrder {
 /** Tries a change on a copy of the stores. `attempt` gets the change with the user that owns the copy. */
 export async function onCopyOfFiles<T>(
   { programs, backup: { scratch } }: MigrationDeps,
-  { id, change, isFresh = false }: CopyOrder,
+  { id, change, overlayUse, isFresh = false }: CopyOrder,
   signal: AbortSignal,
   attempt: (copy: TrialCopy, change: StateChange) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
@@ -35,9 +37,10 @@ export async function onCopyOfFiles<T>(
     // The plan of a program that embeds Idunn has no limit.
     limitBytes: plan.rehearsal?.copyLimitBytes ?? Number.MAX_SAFE_INTEGER,
     confinement,
+    overlayUse,
     runs: runs.value,
     keepsLinks: confinement !== 'nothing',
-    directory: scratch.pathOf(id),
+    directory: await scratch.begin(id),
   };
   return onTrialCopy(request, scratch.contextOf(id, signal), (copy) => attempt(copy, { ...change, plan }));
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
-import { type Outcome, ok, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, RehearsalContract } from '@idunn/release';
 import { stateOf } from '../backups/restore.ts';
 import { inSession } from '../postgres/connection.ts';
@@ -14,6 +14,7 @@ import { rememberCatalog } from '../postgres/rehearsal/release-catalogs.ts';
 import { bytesOf } from '../postgres/rehearsal/selection.ts';
 import { LIVE_SESSION } from '../postgres/rehearsal/source.ts';
 import { inStages, leftOutOf } from '../postgres/rehearsal/stages.ts';
+import { orWithoutOverlays } from '../trial/fallback.ts';
 import type { TrialCopy } from '../trial/trial-copy.ts';
 import { databasesOf, type MigrationDeps } from './deps.ts';
 import { fingerprintOf, onCopyOfFiles } from './files-copy.ts';
@@ -47,23 +48,20 @@ export function rehearseDatabase(
   const { backup } = deps;
   const state = stateOf(change.plan);
   const spent = { programMs: 0 };
-  return inStages(
-    databasesOf(deps),
-    { state, rehearsal: rehearsalOf(change.plan) },
-    signal,
-    async (database, hasLarger) => {
+  const copies = { state, rehearsal: rehearsalOf(change.plan) };
+  return orWithoutOverlays(signal, (overlayUse) =>
+    inStages(databasesOf(deps), copies, signal, async (database, hasLarger) => {
       const id = `rehearsal-${randomUUID()}`;
       try {
         // A turn begins after the scratch directory is swept. Under its own name it waits for no backup.
         await backup.inTurn(id, () => backup.scratch.begin(`${id}-files`));
-        await backup.scratch.begin(id);
-        return await onCopyOfFiles(deps, { id, change }, signal, (files, owned) =>
+        return await onCopyOfFiles(deps, { id, change, overlayUse }, signal, (files, owned) =>
           tryChange({ deps, id, change: owned, database, files, signal, spent }, hasLarger),
         );
       } finally {
         for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
       }
-    },
+    }),
   );
 }
 
@@ -128,13 +126,21 @@ async function migrate({ deps, id, change, database, files, signal, spent }: Tri
   const how = { runs: runs.value, wasSound: false, isCopy: true };
   const context = deps.backup.scratch.contextOf(id, signal);
   const checked = await checkDatabases({ ...stateOf(change.plan), root: files.path }, how, context);
+  if ('because' in checked) {
+    return refused(
+      refusal('rehearsal-failed', `The data of ${change.plan.target} cannot be used: ${checked.because}.`),
+    );
+  }
   const wasSound = checked.kind === 'copied' && (checked.warnings ?? []).length === 0;
   const fingerprint = await fingerprintOf(files.path);
   const log = join(deps.backup.scratch.pathOf(`${id}-files`), 'migration.log');
   const ran = await migrateCopy(deps, { id, change, copy: files, log, wasSound, database: database.access }, signal);
   if (!ran.ok) return ran;
   spent.programMs += ran.value.programMs;
-  const changesFiles = stateOf(change.plan).stores.length > 0 && fingerprint !== (await fingerprintOf(files.path));
+  // The real run may change what the copy lacked.
+  const changesFiles =
+    files.warnings.length > 0 ||
+    (stateOf(change.plan).stores.length > 0 && fingerprint !== (await fingerprintOf(files.path)));
   return ok({ migrationMs: Math.round(ran.value.tookMs), changesDatabase: await wasActive(), changesFiles });
 }
 

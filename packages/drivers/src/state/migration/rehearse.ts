@@ -7,6 +7,7 @@ import { backUpFor, prepareFor } from '../backups/before-migration.ts';
 import { whyImmovable } from '../backups/obstacles.ts';
 import { stateOf } from '../backups/restore.ts';
 import { inspectRoot } from '../sqlite-lease/store-file.ts';
+import { orWithoutOverlays } from '../trial/fallback.ts';
 import type { TrialCopy } from '../trial/trial-copy.ts';
 import type { MigrationDeps } from './deps.ts';
 import { onCopyOfFiles } from './files-copy.ts';
@@ -54,10 +55,11 @@ export async function rehearseChange(
     if (immovable !== null) return refused(immovable);
     const wasSound = taken.value.manifest.warnings === undefined;
     const trial = { id, log: join(kept, 'migration.log'), wasSound };
-    await backup.scratch.begin(id);
     const isFresh = change.migrations.length === 0;
-    const tried = await onCopyOfFiles(deps, { id, change, isFresh }, signal, (copy, owned) =>
-      tryOnCopy(deps, { ...trial, change: owned, copy }, signal),
+    const tried = await orWithoutOverlays(signal, (overlayUse) =>
+      onCopyOfFiles(deps, { id, change, overlayUse, isFresh }, signal, (copy, owned) =>
+        tryOnCopy(deps, { ...trial, change: owned, copy }, signal),
+      ),
     );
     if (!tried.ok) return tried;
     return ok({ ...tried.value, expectedGapMs: Math.ceil(backupMs + tried.value.expectedGapMs) });

@@ -9,7 +9,8 @@ import { giveTo, letPass } from '../../system/user/give.ts';
 import type { RunsAs } from '../../system/user/words.ts';
 import type { TrialOrders } from '../copy/copy-orders.ts';
 import { makeCopy } from '../copy/make-copy.ts';
-import { type ConfinedBy, mayOverlay, mountsBelow, NOT_MOUNTED, type OverlaidCopy, unmountBelow } from './overlays.ts';
+import type { OverlayUse } from './fallback.ts';
+import { type ConfinedBy, mayOverlay, mountsBelow, type OverlaidCopy, unmountBelow } from './overlays.ts';
 
 /** The file systems that can share blocks, by the magic of statfs(2): XFS, Btrfs, ZFS and bcachefs. */
 const SHARING = new Set([0x5846_5342, 0x9123_683e, 0x2fc1_2fc1, 0xca45_1a4e]);
@@ -17,14 +18,6 @@ const SHARING = new Set([0x5846_5342, 0x9123_683e, 0x2fc1_2fc1, 0xca45_1a4e]);
 const BESIDE = '.idunn-rehearsals';
 /** A link to such a copy. It is made first, so that the next daemon finds the copy (I6). */
 const LINK = 'elsewhere';
-/**
- * Failures that an overlay may have caused. It cannot rename a directory of the live store, and it copies a database
- * that the survey missed while the incumbent writes.
- */
-const OVERLAY_TROUBLE = new RegExp(
-  `${NOT_MOUNTED}|bwrap: |nsenter: |EXDEV|cross-device|ESTALE|stale file|EOVERFLOW|too large for defined|malformed`,
-  'i',
-);
 
 export interface TrialRequest {
   readonly target: string;
@@ -32,6 +25,7 @@ export interface TrialRequest {
   readonly launch: LaunchContract;
   readonly limitBytes: number;
   readonly confinement: ConfinedBy;
+  readonly overlayUse: OverlayUse;
   /** The user that will run on the copy; `null` for the daemon's own. */
   readonly runs: RunsAs | null;
   /** Keep the links that lead out of the stores. */
@@ -46,22 +40,17 @@ export interface TrialCopy extends OverlaidCopy {
   readonly warnings: readonly string[];
 }
 
-/** Makes a copy and tries something on it. If an overlay may have caused a failure, tries again without overlays. */
+/** Makes a copy and tries something on it. A refusal says what the copy lacked. */
 export async function onTrialCopy<T>(
   request: TrialRequest,
   context: CopyContext,
   attempt: (copy: TrialCopy) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
-  for (let confinement = request.confinement; ; confinement = 'nothing') {
-    const copy = await makeTrialCopy({ ...request, confinement }, context);
-    if (!copy.ok) return copy;
-    const outcome = await attempt(copy.value);
-    if (outcome.ok || context.signal.aborted) return outcome;
-    const { reason, detail } = outcome.refusal;
-    const isDoubtful = copy.value.overlays.length > 0 && OVERLAY_TROUBLE.test(JSON.stringify([reason, detail]));
-    if (!isDoubtful) return refused(withWarnings(outcome.refusal, copy.value));
-    await removeTrialCopy(request.directory);
-  }
+  const copy = await makeTrialCopy(request, context);
+  if (!copy.ok) return copy;
+  if (copy.value.overlays.length > 0) request.overlayUse.note();
+  const outcome = await attempt(copy.value);
+  return outcome.ok ? outcome : refused(withWarnings(outcome.refusal, copy.value));
 }
 
 const withWarnings = (why: Refusal, { warnings }: TrialCopy): Refusal => ({
@@ -108,8 +97,8 @@ function warningsOf(leftOut: readonly string[] = []): readonly string[] {
   return [`The data is too large to copy, so the rehearsal ran on a part of it: ${listed.join('; ')}. ${FOR_ALL}`];
 }
 
-function overlayFor({ state, confinement, runs }: TrialRequest): Pick<TrialOrders, 'overlay'> {
-  if (!mayOverlay(confinement)) return {};
+function overlayFor({ state, confinement, overlayUse, runs }: TrialRequest): Pick<TrialOrders, 'overlay'> {
+  if (!overlayUse.isAllowed || !mayOverlay(confinement)) return {};
   // An overlay does not show what is mounted inside its store.
   const plain = state.stores.filter(({ kind, path }) => kind === 'files' && !mountsBelow(join(state.root, path))[0]);
   // A user namespace knows only its own user and group.

@@ -38,7 +38,8 @@ function place(t: TestContext, disk?: string) {
     const state = { root, stores: STORES, lease: 'file' } as unknown as StateContract;
     const request = { target: 'shop', state, launch: {} as LaunchContract, limitBytes, runs: null, directory };
     const context = { activation: 'none', timers: systemTimers, signal: t.signal };
-    const made = await onTrialCopy({ ...request, confinement: 'nothing' }, context, async (one) => ok(one));
+    const overlayUse = { isAllowed: true, note: () => assert.fail('an unconfined program got an overlay') };
+    const made = await onTrialCopy({ ...request, confinement: 'nothing', overlayUse }, context, async (one) => ok(one));
     return made.ok ? made.value : assert.fail(made.refusal.reason);
   };
   return { top, volume, root, directory, file: join(root, 'app.db'), copy };

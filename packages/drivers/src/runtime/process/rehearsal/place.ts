@@ -63,8 +63,8 @@ export class RehearsalDirectories {
   }
 }
 
-/** Removes a rehearsal's directories. Call it only when none of its processes is left. */
-export async function removePlace({ directory, copies }: RehearsalPaths): Promise<void> {
+/** Removes a rehearsal's files. Call it only when none of its processes is left. */
+export async function removePlace({ directory, copies, files }: RehearsalPaths): Promise<void> {
   await removeTrialCopy(copies);
-  for (const path of [copies, directory]) await removeTree(path);
+  for (const path of [files.directory, files.own, copies, directory]) await removeTree(path);
 }

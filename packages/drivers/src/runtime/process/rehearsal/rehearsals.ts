@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import type { RehearsalPass, RehearsalRequest } from '@idunn/authority';
 import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { removeTree } from '@idunn/kernel/ownership';
 import { longestSettleMs, type ManagerContract } from '@idunn/release';
+import { type OverlayUse, orWithoutOverlays } from '../../../state/trial/fallback.ts';
 import { onTrialCopy } from '../../../state/trial/trial-copy.ts';
 import { readOwnIfThere } from '../../../system/files.ts';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
@@ -56,11 +56,15 @@ export class Rehearsals {
 
   async run(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<RehearsalPass>> {
     await this.sweep();
+    return orWithoutOverlays(signal, (overlayUse) => this.#attempt(request, overlayUse, signal));
+  }
+
+  async #attempt(request: RehearsalRequest, use: OverlayUse, signal: AbortSignal): Promise<Outcome<RehearsalPass>> {
     const place = this.#places.of(randomUUID());
     this.#running.add(place.id);
     try {
       await this.#places.begin(place);
-      const outcome = await this.#onCopy(request, place, signal);
+      const outcome = await this.#onCopy(request, place, use, signal);
       const left = await this.#end(place);
       return left === null || !outcome.ok ? outcome : failed(request, left);
     } finally {
@@ -83,6 +87,7 @@ export class Rehearsals {
   async #onCopy(
     request: RehearsalRequest,
     place: RehearsalPaths,
+    overlayUse: OverlayUse,
     signal: AbortSignal,
   ): Promise<Outcome<RehearsalPass>> {
     const { target, rehearsal } = request;
@@ -99,27 +104,25 @@ export class Rehearsals {
     const kept = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);
     if (!kept.ok) return kept;
     const means = { manager: manager.value, sandbox: sandbox.ok ? sandbox.value : null, secrets: secrets.value };
-    if (request.migrated !== undefined) return this.#play(request, place, { ...means, copy: request.migrated }, signal);
     const launch = withOwnerFirst(request.launch, request.state);
+    const playOn = (copy: Staging['copy']) => this.#play({ ...request, launch }, place, { ...means, copy }, signal);
+    if (request.migrated !== undefined) return playOn(request.migrated);
     const wanted = {
       target,
       launch,
       state: { ...request.state, root: request.copyOf ?? request.state.root },
       limitBytes: rehearsal.copyLimitBytes,
       confinement: confinementBy(means.manager, sandbox),
+      overlayUse,
       runs: chooseUser(launch, request.state, []),
       directory: place.copies,
     };
     const context = { activation: place.id, timers: this.#context.options.timers, signal };
     return onTrialCopy(wanted, context, async (copy): Promise<Outcome<RehearsalPass>> => {
-      const played = await this.#play({ ...request, launch }, place, { ...means, copy }, signal);
-      if (played.ok) {
-        const pass = played.value === 'passed' ? { warnings: [] } : played.value;
-        return copy.warnings.length === 0 ? played : ok({ ...pass, warnings: [...copy.warnings, ...pass.warnings] });
-      }
-      // Another attempt may follow.
-      const left = await this.#stop(place);
-      return left === null ? played : failed(request, left);
+      const played = await playOn(copy);
+      if (!played.ok || copy.warnings.length === 0) return played;
+      const pass = played.value === 'passed' ? { warnings: [] } : played.value;
+      return ok({ ...pass, warnings: [...copy.warnings, ...pass.warnings] });
     });
   }
 
@@ -204,13 +207,6 @@ export class Rehearsals {
    * reason.
    */
   async #end(place: RehearsalPaths): Promise<string | null> {
-    const left = await this.#stop(place);
-    if (left === null) await removePlace(place);
-    return left;
-  }
-
-  /** Ends one run of the program, and keeps the copy. */
-  async #stop(place: RehearsalPaths): Promise<string | null> {
     const { options, machine, ports } = this.#context;
     const { id, files } = place;
     const contract = readOwnIfThere(place.contract);
@@ -220,7 +216,7 @@ export class Rehearsals {
     if (left !== null) return `rehearsal ${id} cannot be ended: ${left}`;
     await closeOutput(files, options.timers);
     await removeScratch(options.roots, id);
-    for (const path of [files.directory, files.own, place.log]) await removeTree(path);
+    await removePlace(place);
     ports().forget(id);
     return null;
   }
