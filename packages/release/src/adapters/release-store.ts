@@ -15,7 +15,7 @@ import { fingerprintsIn } from './fingerprints.ts';
 import { copied, type EarlierRelease, filesByName, installFiles, isWorthSharing } from './install-files.ts';
 import { compareFiles, type Damage, databaseAmong, setAside } from './release-check.ts';
 import { compressedList, listFile, PROVENANCE, RECORD, recordIn, withAllFiles } from './release-record.ts';
-import { syncAll } from './sync-all.ts';
+import { SINGLE_SYNCS_LIMIT, syncAll } from './sync-all.ts';
 
 /** Maps each plan to the release that it was sealed as. This is only a cache, and is rebuilt if lost. */
 const PLANS = 'plans';
@@ -87,8 +87,11 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       const files = await installFiles({ root, release, earlier, known, sourceOf });
       if ('altered' in files) return changedInStage(files.altered);
       const documents = await writeDocuments(root, release, provenance);
+      const unsynced = [...documents, ...files.written, root, directory];
+      // A sync of the whole file system would write the stage to the disk too, only for it to be deleted.
+      if (unsynced.length > SINGLE_SYNCS_LIMIT) await removeTree(stagePaths(stages, stage).root);
       // F27: make every byte and name durable before writing the record, because the record is what makes it a release.
-      await syncAll([...documents, ...files.written, root, directory]);
+      await syncAll(unsynced);
       await writeDurably(join(root, RECORD), `${canonicalJson(abridged(release))}\n`, 0o444);
       await chmod(root, 0o555);
       known.releases = [...new Set([release.release, ...known.releases])].slice(0, LENDERS_LIMIT);

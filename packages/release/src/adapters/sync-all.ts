@@ -4,7 +4,7 @@ import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import { syncPath } from './files.ts';
 
 /** Each sync waits for the disk. Beyond so many, it is faster to write out the whole file system once. */
-const SINGLE_SYNCS_LIMIT = 256;
+export const SINGLE_SYNCS_LIMIT = 256;
 
 /** Makes files and directories of one file system durable. */
 export async function syncAll(paths: readonly string[]): Promise<void> {

@@ -39,6 +39,7 @@ export interface ReleaseStorePort {
   /**
    * Links the files that the target's newest release holds, and copies the rest out of the stage. All are verified,
    * read-only and durable; the completion record is written last (F27). `treeOf` names another tree that holds a path.
+   * It may delete the stage once the files are installed.
    */
   install(
     release: SealedRelease,
