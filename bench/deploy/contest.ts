@@ -9,9 +9,9 @@ import type { Measured, Samples } from './outcome.ts';
 import { pairEntries, pairVersions } from './pairs.ts';
 import { killedMs, underLoad, upMs } from './trials.ts';
 
-/** Beyond the least, a round begins only if it should end within `untilMs` of the start. A second kill is slow. */
-const FULL = { leastRounds: 10, mostRounds: 100, untilMs: 390_000, secondKills: 2 };
-const QUICK = { leastRounds: 1, mostRounds: 1, untilMs: 0, secondKills: 1 };
+/** Beyond the least, a round begins only if it should end within `untilMs` of the start. */
+const FULL = { leastRounds: 10, mostRounds: 100, untilMs: 220_000 };
+const QUICK = { leastRounds: 1, mostRounds: 1, untilMs: 0 };
 const form = process.argv.includes('--quick') ? QUICK : FULL;
 
 async function playRound(one: Contestant, samples: Samples, round: number): Promise<void> {
@@ -19,7 +19,7 @@ async function playRound(one: Contestant, samples: Samples, round: number): Prom
   samples.deployments.push(await underLoad(one, 2 * round + 3));
   if (samples.noRestart !== undefined) return;
   samples.killedMs.push(await killedMs(one));
-  if (round < form.secondKills) samples.killedAgainMs.push(await killedMs(one));
+  samples.killedAgainMs.push(await killedMs(one));
 }
 
 /** A contestant that fails leaves the contest, and takes no other's figures with it. */

@@ -14,10 +14,11 @@ function withDeploy(scenario: Scenario, more: Partial<Scenario['deploys'][number
   return { ...scenario, deploys: [...scenario.deploys, third] };
 }
 
+const UNMODIFIED = twoDeploys('good', { ...ROUTED, attended: true });
 const SCENARIOS: readonly Scenario[] = [
   withDeploy(twoDeploys('good'), { revision: 1, rollback: true }),
   withDeploy(twoDeploys('good', { ...ROUTED, migration: {} }), { newSchema: true }),
-  twoDeploys('good', { ...ROUTED, attended: true }),
+  UNMODIFIED,
   {
     ...twoDeploys('good', { stores: 0, routed: true, rollout: { ...ROLLOUT, pass: PASS } }),
     answering: { 'good/2': { errorRate: 1 } },
@@ -45,6 +46,12 @@ const troubled = ({ route, ...ports }: EnginePorts): EnginePorts => ({
     share: async (name, order) =>
       order === null || route.share === undefined ? refused(refusal('driver-fault', 'No.')) : route.share(name, order),
   },
+});
+
+/** A request that never ends, behind a proxy that holds the others. */
+const busy = ({ route, ...ports }: EnginePorts): EnginePorts => ({
+  ...ports,
+  route: { ...route, open: async () => seen(1) },
 });
 
 /** The same evidence, with some values in one part replaced. */
@@ -88,6 +95,7 @@ test('the command recognizes only sentences that the daemon says', async () => {
     await run(scenario, { decide: listening });
     await run(scenario, { decide: listening, ports: troubled });
   }
+  await run(UNMODIFIED, { decide: listening, ports: busy });
   const unsaid = (['wait', 'endsAlone', 'note'] as const).flatMap((kind) =>
     Object.entries(SENTENCES[kind])
       .filter(([, pattern]) => ![...said[kind]].some((sentence) => pattern.test(sentence)))

@@ -9,7 +9,7 @@ import { eventually, rig, value } from './lib/rig.ts';
 import { signal } from './lib/signal.ts';
 
 /** One router for all tests of this file; each has a route of its own. */
-const router = await rig({ after });
+const router = await rig({ after }, { takesIdleConnections: (id) => Promise.resolve(id === 'activation-candidate') });
 
 let routes = 0;
 const ownContract = (more: Partial<RouteContract> = {}): Promise<RouteContract> =>
@@ -381,3 +381,29 @@ async function heldNow(contract: RouteContract, count: number): Promise<void> {
 async function openNow(contract: RouteContract, count: number): Promise<void> {
   await eventually(`${count} are open`, async () => (await metricsOf(contract))?.members[0]?.open === count);
 }
+
+test('I3: a staged member gets connections ahead, and the held requests on those after the switch', async () => {
+  const clients = 4;
+  const waiting: ServerResponse[] = [];
+  const incumbent = await router.backend('incumbent', (_, response) => {
+    if (waiting.push(response) === clients) for (const one of waiting) one.end();
+  });
+  const candidate = await router.backend('candidate');
+  let connections = 0;
+  candidate.server.on('connection', () => {
+    connections += 1;
+  });
+  const contract = await ownContract();
+  const askAll = () => Promise.all(Array.from({ length: clients }, () => ask(contract.listen.port)));
+  await router.serve(contract, [incumbent.member]);
+  await askAll();
+  const staged = value(await router.driver.stage('web', contract, [candidate.member]));
+  await eventually('the candidate has its connections', () => connections === clients);
+  value(await router.driver.hold(contract.name, 2_000));
+  const held = askAll();
+  await eventually('the requests are held', async () => (await metricsOf(contract))?.heldNow === clients);
+  assert.equal(candidate.seen.length, 0);
+  value(await router.driver.publish(staged));
+  await held;
+  assert.deepEqual([candidate.seen.length, connections], [clients, clients]);
+});

@@ -21,6 +21,8 @@ export const LIMITS = {
 
   /** The first probe interval while a program starts. It grows by `growth` up to the program's normal interval. */
   quickMs: { connection: 10, command: 100, growth: 1.2 },
+  /** The probe interval from a grant until the program first answers: this share of the time so far. */
+  afterGrant: { leastMs: 2, shareOfStart: 0.02 },
   /** After the attendant restarts, the first probes are spread over this period. */
   spreadMs: 1_000,
   /**

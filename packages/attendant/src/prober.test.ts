@@ -145,6 +145,19 @@ test('I1, I3: with state it warms unprobed until the grant, and is active under 
   assert.equal(stage.prober.record.epoch, 7);
 });
 
+test('after its grant a program is probed every few milliseconds, but only until it answers', async (t) => {
+  const stage = new ProberFixture(t, { stateful: true });
+  stage.finds = bad('GET /: ECONNREFUSED');
+  stage.prober.begin(0);
+  stage.prober.grant(7);
+  await stage.pass(100, 1);
+  const refused = stage.probes;
+  assert.ok(refused >= 40, `${refused} probes in 100 ms`);
+  stage.goesBad();
+  await stage.pass(100, 1);
+  assert.ok(stage.probes - refused < 10, `${stage.probes - refused} requests in 100 ms`);
+});
+
 test('F12: nothing is signed for a process that is gone, whoever answers in its place', async (t) => {
   const stage = new ProberFixture(t, { record: { startTime: String(BigInt(ownStartTime()) + 1n) } });
   stage.prober.begin(0);

@@ -69,6 +69,8 @@ export class Prober {
   /** How many probes in a row found that the probe server or the port relay has ended. */
   #withoutHelper = 0;
   #quickMs: number;
+  /** When this attendant let a waiting launcher's program start. */
+  #grantedAtMs: number | null = null;
   #cancel = (): void => undefined;
   #stopped = false;
 
@@ -112,7 +114,10 @@ export class Prober {
     if (this.#epoch === epoch) return 'granted';
     this.#epoch = epoch;
     this.#speak();
-    if (waited) this.#later(0);
+    if (waited) {
+      this.#grantedAtMs = this.#parts.machine.monotonicMs();
+      this.#later(0);
+    }
     return 'granted';
   }
 
@@ -185,7 +190,7 @@ export class Prober {
       : finding;
     if (this.#stopped) return;
     await this.#take(judged, fromMs);
-    this.#later(this.#pauseMs(judged.good));
+    this.#later(this.#pauseMs(judged));
   }
 
   async #take({ isHelperGone, ...finding }: ProbeResult, fromMs: number): Promise<void> {
@@ -200,9 +205,15 @@ export class Prober {
   }
 
   /** Probe frequently while the program starts, then at its normal interval. */
-  #pauseMs(wasGood: boolean): number {
+  #pauseMs({ good: wasGood, status }: ProbeResult): number {
     const { intervalMs } = this.#contract;
     if (this.#health.verdict !== 'unproven' || wasGood) return intervalMs;
+    // Requests are held while a granted program starts, and a refused connection costs it nothing.
+    if (this.#grantedAtMs !== null && this.#kind === 'connection' && status === null) {
+      const { leastMs, shareOfStart } = LIMITS.afterGrant;
+      const startingMs = this.#parts.machine.monotonicMs() - this.#grantedAtMs;
+      return Math.min(Math.max(leastMs, startingMs * shareOfStart), intervalMs);
+    }
     const pauseMs = Math.min(this.#quickMs, intervalMs);
     this.#quickMs *= LIMITS.quickMs.growth;
     return pauseMs;

@@ -43,6 +43,10 @@ export const LIMITS = {
   /** Idle backend connections are dropped before a usual backend would drop them, which would race with a request. */
   backendIdleMs: 1_000,
   backendIdleConnections: 256,
+  /** The most connections that are opened to a staged member before its switch. */
+  connectionsAhead: 64,
+  /** A former member's idle connections close this long after a switch, so that the held requests go out first. */
+  leaveMs: 10,
   /**
    * A new connection that is silent this long may be waiting for others to close: a backend may serve one at a time.
    */

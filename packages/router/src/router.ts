@@ -231,6 +231,11 @@ export class Router {
     return ok('released');
   }
 
+  connectAhead(name: string): Outcome<'connecting'> {
+    this.#routes.get(name)?.connectAhead();
+    return ok('connecting');
+  }
+
   /** Durably forgets the route, then stops listening. Removing a route that does not exist succeeds. */
   remove(name: string): Promise<Outcome<'removed'>> {
     return this.#inLane(name, async () => {

@@ -3,6 +3,7 @@ import { ChannelServer } from './channel/server.ts';
 import type { Commands } from './channel/session.ts';
 import { type Machine, realMachine } from './edge/machine.ts';
 import { type Program, realProgram } from './edge/program.ts';
+import { warmHttp } from './edge/warm-http.ts';
 import { IdunnError, messageOf } from './errors.ts';
 import { type Handler, runHandlers, within } from './handlers.ts';
 import { type LoadedActivation, readActivation } from './launch/directory.ts';
@@ -41,6 +42,8 @@ const REAL: SystemPorts = { machine: realMachine, program: realProgram };
 
 /** How long asynchronous onRelinquish handlers may delay the reply. The authority continues without it anyway. */
 const RELINQUISH_LIMIT_MS = 1_000;
+/** Nobody waits for the presence that reports a lost lease. Verifying it at once would delay the successor's grant. */
+const LOST_LEASE_SAID_MS = 50;
 
 /** A program's side of Idunn: its identity, its health, and whether it may write. Use one for each process. */
 export class Idunn {
@@ -112,7 +115,8 @@ export class Idunn {
     const identity = { activation: launch.activation, stateId: launch.state?.stateId ?? null };
     this.#lease = new LeaseHolder(identity, this.#shelf.open, machine, {
       granted: (grant) => this.#granted(grant),
-      changed: () => queueMicrotask(() => this.#say()), // After the answer that the change belongs to.
+      // After the answer that the change belongs to.
+      changed: () => queueMicrotask(() => this.#say(this.#lease.epoch === null ? LOST_LEASE_SAID_MS : 0)),
       firstWrite: (epoch, atMs) => this.#firstWrite(epoch, atMs),
       log,
     });
@@ -186,6 +190,8 @@ export class Idunn {
     else server.listen(endpoint.port, endpoint.host, resolve);
     await promise;
     server.off('error', reject);
+    // Only a program with state has a pause, and only an HTTP server has this setting.
+    if (this.#launch.state !== null && 'requestTimeout' in server) warmHttp().catch(() => undefined);
     const address = server.address();
     const port = typeof address === 'object' && address !== null ? address.port : endpoint.port;
     this.listening({ host: endpoint.host, port });
@@ -339,15 +345,16 @@ export class Idunn {
     this.#say();
   }
 
-  #say(): void {
+  #say(afterMs = 0): void {
     if (this.#health === 'starting') return;
-    this.#presenter.say({
+    const word = {
       state: this.#health,
       epoch: this.#lease.epoch,
       endpoint: this.#endpoint,
       stateSchema: this.#launch.state === null ? null : (this.#options.stateSchema ?? null),
       capabilities: this.#options.capabilities ?? [],
       detail: this.#detail,
-    });
+    };
+    this.#presenter.say(word, afterMs);
   }
 }

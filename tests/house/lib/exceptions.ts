@@ -77,6 +77,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     because: 'gives private sockets their mode, and removes dead ones',
   },
   { path: `${kernel}/system/replace-file.ts`, rule: 'write', because: 'replaces files atomically' },
+  { path: `${kernel}/ownership/socket-diagnostics.ts`, rule: 'write', because: 'asks the kernel over a socket' },
   { path: `${kernel}/ownership/tree.ts`, rule: 'write', because: 'removes trees that programs wrote' },
   { path: `${kernel}/store/sqlite/files.ts`, rule: 'write', because: 'gives the store’s files their names and modes' },
   { path: `${attendant}/rehearser.ts`, rule: 'write', because: 'writes what came of a rehearsal' },

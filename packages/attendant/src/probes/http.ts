@@ -1,4 +1,5 @@
-import { request } from 'node:http';
+import { type ClientRequest, type IncomingMessage, request } from 'node:http';
+import type { Socket } from 'node:net';
 import type { AttendedProbe, Machine } from '@idunn/workload/attending';
 import { LIMITS } from '../limits.ts';
 import { bad, good, type ProbeResult } from '../model/reading.ts';
@@ -11,34 +12,21 @@ type HttpProbe = Extract<AttendedProbe, { kind: 'http' }>;
  * at a time. A redirect counts as an ordinary response: it is not followed, and its location is shown (F5).
  */
 export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, machine: Machine): Promise<ProbeResult> {
-  const { method, path } = probe;
-  const asked = `${method} ${path}`;
-  return new Promise((resolve) => {
+  const asked = `${probe.method} ${probe.path}`;
+  return new Promise((resolve, reject) => {
     let seen: { readonly status: number; readonly location: string } | null = null;
     let body = '';
+    const socket = connectTo(at);
     const withdraw = machine.after(timeoutMs, () => finish(`${asked} did not answer within ${timeoutMs} ms`));
-    const outgoing = request({
-      host: at.host,
-      port: at.port,
-      method,
-      path,
-      createConnection: () => connectTo(at),
-      headers: {
-        'user-agent': 'idunn-attendant',
-        accept: '*/*',
-        ...probe.headers,
-        ...(method === 'POST' ? { 'content-length': 0 } : {}),
-      },
-    });
     const finish = (without: string): void => {
       withdraw();
-      outgoing.destroy();
+      socket.destroy();
       resolve(
         seen === null ? bad(without) : judged(probe, `${asked} answered ${seen.status}${seen.location}`, seen, body),
       );
     };
-    outgoing.on('error', (error) => finish(`${asked}: ${reasonOf(error)}`));
-    outgoing.on('response', (answer) => {
+    const failed = (error: Error): void => finish(`${asked}: ${reasonOf(error)}`);
+    const read = (answer: IncomingMessage): void => {
       const { location } = answer.headers;
       seen = {
         status: answer.statusCode ?? 0,
@@ -51,10 +39,33 @@ export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, mach
       });
       answer.on('error', () => undefined); // Its close follows.
       answer.on('close', () => finish(asked));
+    };
+    // A starting program refuses many probes. Each costs half as much without a request.
+    socket.on('error', failed).once('connect', () => {
+      try {
+        requestOn(socket, probe, at).on('error', failed).on('response', read).end();
+      } catch (error) {
+        reject(error);
+        finish(asked);
+      }
     });
-    outgoing.end();
   });
 }
+
+const requestOn = (socket: Socket, { method, path, headers }: HttpProbe, { host, port }: Address): ClientRequest =>
+  request({
+    host,
+    port,
+    method,
+    path,
+    createConnection: () => socket,
+    headers: {
+      'user-agent': 'idunn-attendant',
+      accept: '*/*',
+      ...headers,
+      ...(method === 'POST' ? { 'content-length': 0 } : {}),
+    },
+  });
 
 /** A startup page goes away by itself. A wrong path or an unknown host does not. */
 const NAME_ANOTHER =

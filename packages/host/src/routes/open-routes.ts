@@ -47,6 +47,8 @@ export async function openRoutes(host: HostOptions, { workload, linux, onHelper 
     redact,
     processOf: async (activation) =>
       fileServer.processOf(activation) ?? linux?.workload.processOf(activation) ?? 'gone',
+    // A program with the SDK reports its health itself.
+    takesIdleConnections: async (activation) => !isFileServer(activation) && !(await workload.isAttended(activation)),
   });
   const routes = await withFirewall(host, await dispatchRoutes(host, router.port, redact));
   const siteRoutes = new SiteRoutes({

@@ -16,7 +16,7 @@ export type HostRouter = ReturnType<typeof createHostRouter>;
 /** The built-in router of this machine. It starts at its first use, so a machine without routes runs none. */
 export function createHostRouter(
   { name, directories, clock, timers, ids }: HostOptions,
-  members: Pick<RouterDriverOptions, 'onSpawn' | 'processOf' | 'redact'>,
+  members: Pick<RouterDriverOptions, 'onSpawn' | 'processOf' | 'redact' | 'takesIdleConnections'>,
 ) {
   const paths = { stateFile: join(directories.state, 'router.json'), logFile: join(directories.logs, 'router.log') };
   const controlSocket = join(directories.runtime, 'router.sock');

@@ -11,6 +11,7 @@ const CALLS = {
   renameat2: { arguments: ['int32', 'string', 'int32', 'string', 'uint32'], return: 'int32' },
   setxattr: { arguments: ['string', 'string', 'buffer', 'uint64', 'int32'], return: 'int32' },
   umount2: { arguments: ['string', 'int32'], return: 'int32' },
+  socket: { arguments: ['int32', 'int32', 'int32'], return: 'int32' },
   unlockpt: { arguments: ['int32'], return: 'int32' },
 } as const;
 
@@ -25,6 +26,7 @@ interface Libc {
   renameat2(fromDirectory: number, from: string, toDirectory: number, to: string, flags: number): number;
   setxattr(path: string, name: string, value: Buffer, size: bigint, flags: number): number;
   umount2(target: string, flags: number): number;
+  socket(domain: number, type: number, protocol: number): number;
   unlockpt(descriptor: number): number;
 }
 

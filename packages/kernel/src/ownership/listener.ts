@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { ON_WINDOWS } from '../system/platform.ts';
 import { statFields } from './process.ts';
 import { sharedRead } from './shared-read.ts';
+import { askForListeners, type ListeningSocket } from './socket-diagnostics.ts';
 import { windowsListener } from './windows-process.ts';
 
 /** A socket among the descriptors of a process. */
@@ -27,15 +28,6 @@ export type Listener =
 export interface ExpectedListener {
   readonly pid: number;
   readonly activation: string;
-}
-
-/** A row of /proc/net/tcp or tcp6. */
-interface ListeningSocket {
-  readonly socket: string;
-  /** In hexadecimal, each four bytes in the machine's order. */
-  readonly address: string;
-  readonly port: number;
-  readonly uid: number;
 }
 
 /**
@@ -84,9 +76,11 @@ export async function listenerOf(program: ExpectedListener, port: number): Promi
 
 /** The sockets that listen on a port, at any address. */
 export const listeningOn = async (port: number): Promise<readonly ListeningSocket[]> =>
-  (await listening()).filter((socket) => socket.port === port);
+  askForListeners(port) ?? (await listedInProc()).filter((socket) => socket.port === port);
 
-const listening = sharedRead(async () => (await Promise.all(['tcp', 'tcp6'].map(listeningIn))).flat());
+export const listedInProc = sharedRead(
+  async (): Promise<readonly ListeningSocket[]> => (await Promise.all(['tcp', 'tcp6'].map(listeningIn))).flat(),
+);
 
 /** Stops at the first connection: the kernel lists listeners first, and 100,000 connections may follow. */
 async function listeningIn(table: string): Promise<readonly ListeningSocket[]> {

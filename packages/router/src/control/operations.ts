@@ -30,6 +30,7 @@ const handlers: Handlers = {
   publish: ({ router }, ask) => router.publish(ask),
   hold: ({ router }, ask) => router.hold(ask.route, ask.termMs, ask),
   release: ({ router }, ask) => router.release(ask.route),
+  'connect-ahead': ({ router }, ask) => router.connectAhead(ask.route),
   remove: ({ router }, ask) => router.remove(ask.route),
   open: ({ router }, ask) => ok(router.open(ask.route, ask.incarnation)),
   'open-older': ({ router }, ask) => ok(router.openOlderThan(ask.route, ask.ageMs)),

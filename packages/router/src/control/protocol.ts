@@ -39,6 +39,7 @@ export const asks = {
     cutAfterMs: z.int().min(0).exactOptional(),
   }),
   release: z.strictObject({ route }),
+  'connect-ahead': z.strictObject({ route }),
   remove: z.strictObject({ route }),
   open: z.strictObject({ route, incarnation }),
   'open-older': z.strictObject({ route, ageMs: z.number().min(0) }),
@@ -94,6 +95,7 @@ export interface Answers {
   readonly publish: Published;
   readonly hold: 'held';
   readonly release: 'released';
+  readonly 'connect-ahead': 'connecting';
   readonly remove: 'removed';
   readonly open: number | null;
   readonly 'open-older': number | null;

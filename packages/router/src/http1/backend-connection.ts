@@ -33,13 +33,16 @@ export class BackendConnection implements Backend {
   #body: BodyReader | null = null;
   #endsWithConnection = false;
   #sentWhole = false;
-  #mayBeStale = false;
+  #mayBeStale: boolean;
+  /** True once the service has kept this connection open after a response. */
+  isKept = false;
   /** False if the connection must close after the current response. */
   reusable = true;
   /** How many sweeps of the pool found this connection idle. */
   idleSweeps = 0;
 
-  constructor(socket: Socket, owner: ConnectionOwner) {
+  constructor(socket: Socket, owner: ConnectionOwner, beginsIdle = false) {
+    this.#mayBeStale = beginsIdle;
     this.#socket = socket;
     this.#owner = owner;
     this.#writer = new Writer(socket);
@@ -163,6 +166,7 @@ export class BackendConnection implements Backend {
     this.#events = null;
     this.#body = null;
     this.#mayBeStale = true;
+    this.isKept = true;
     this.#owner.freed(this);
   }
 

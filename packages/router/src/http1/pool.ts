@@ -33,6 +33,20 @@ export class Http1Pool implements Pool, ConnectionOwner {
     return connection;
   }
 
+  /** How many connections the service keeps open from one request to the next. */
+  get kept(): number {
+    return [...this.#all].filter(({ isKept }) => isKept).length;
+  }
+
+  /** Opens idle connections. The first is used first, which is the one that a service with few workers has accepted. */
+  openAhead(count: number, dial: () => Socket): void {
+    const opened = Array.from({ length: count }, () => new BackendConnection(dial(), this, true));
+    for (const connection of opened.toReversed()) {
+      this.#all.add(connection);
+      this.freed(connection);
+    }
+  }
+
   retire(): void {
     for (const connection of this.#all) connection.reusable = false;
     this.#all.clear();

@@ -9,6 +9,7 @@ import { memberOf } from '../model/snapshot.ts';
 import type { Absence, BackendAddress } from './backend-address.ts';
 import { faultBarrier } from './fault-barrier.ts';
 import type { Backend, BackendEvents, Pool } from './sides.ts';
+import { ignore } from './socket.ts';
 import type { Open, StreamEnds, Upstream } from './upstream.ts';
 
 /** What a member needs of its route. */
@@ -31,7 +32,7 @@ export class Member implements Upstream {
   /** Why this upstream gets no requests. `null` if it gets them. */
   absence: Absence | null = null;
   readonly #route: MemberRoute;
-  readonly #http1: Pool;
+  readonly #http1: Http1Pool;
   readonly #http2: Pool;
   /** Not a `Set`, whose discarded hash tables keep every finished exchange alive until a full collection. */
   readonly #open: Open[] = [];
@@ -57,6 +58,17 @@ export class Member implements Upstream {
   /** Starts a connection. */
   connect(): Socket {
     return this.address.connect((absence) => this.markAbsent(absence));
+  }
+
+  get keptConnections(): number {
+    return this.#http1.kept;
+  }
+
+  /** Spares the held requests their connecting after a switch. These connections close like any idle one. */
+  async connectAhead(count: number): Promise<void> {
+    if ((await this.address.look()) !== null || !this.#member) return;
+    // A failure here says nothing about the time after the switch.
+    this.#http1.openAhead(count, () => this.address.connect(ignore));
   }
 
   stream(_: StreamEnds, reached: () => void): Socket {
@@ -101,10 +113,10 @@ export class Member implements Upstream {
     else if (this.#open.length === 0) this.#route.drained(this);
   }
 
-  /** Leaves the route. Idle connections close now, and busy ones when their requests finish. */
+  /** Leaves the route. Idle connections close soon, and busy ones when their requests finish. */
   leave(): void {
     this.#member = false;
-    this.#http1.retire();
+    this.#route.timers.after(LIMITS.leaveMs, () => this.#http1.retire());
     this.#http2.retire();
     if (this.#open.length === 0) this.#route.drained(this);
   }

@@ -72,8 +72,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   #home: RouteEdge['home'] = 'here';
   /** The contract in force: that of the snapshot served here, or else the region's. */
   contract: RouteContract | null = null;
-  /** The staged members' listeners are found in advance, so that a switch does not wait for that. */
-  #stagedAddresses: readonly BackendAddress[] = [];
+  /** The staged members are prepared in advance, so that a switch does not wait for that. */
+  #stagedMembers: readonly Member[] = [];
   trusts: TrustsPeer = () => false;
   #members: readonly Member[] = [];
   #shunned: readonly string[] = [];
@@ -114,8 +114,16 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   set staged(snapshot: Snapshot | null) {
     this.#staged = snapshot;
-    this.#stagedAddresses = (snapshot?.members ?? []).map((member) => this.#addressOf(member));
-    for (const address of this.#stagedAddresses) address.prepare();
+    const fresh = (snapshot?.members ?? []).filter((identity) => this.#serving(identity) === undefined);
+    this.#stagedMembers = fresh.map((identity) => this.#newMember(identity));
+    for (const { address } of this.#stagedMembers) address.prepare();
+  }
+
+  /** Gives each staged member as many connections as the incumbent keeps open, and no request (I3). */
+  connectAhead(): void {
+    const count = Math.min(this.#members[0]?.keptConnections ?? 0, LIMITS.connectionsAhead);
+    if (count === 0) return;
+    for (const member of this.#stagedMembers) member.connectAhead(count).catch((error: unknown) => this.faulted(error));
   }
 
   /** Every contract whose addresses and certificates this route needs. */
@@ -167,9 +175,12 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.line.countLimit = contract.holdRequests;
   }
 
-  #addressOf(member: StagedMember): BackendAddress {
-    const ahead = this.#stagedAddresses.find((address) => address.member === member);
-    return ahead ?? new BackendAddress(member, this.clock.bootId, this.timers);
+  #newMember(identity: StagedMember): Member {
+    return new Member(new BackendAddress(identity, this.clock.bootId, this.timers), this);
+  }
+
+  #serving(identity: StagedMember): Member | undefined {
+    return [...this.#members, ...this.share.members].find((member) => sameMember(member.identity, identity));
   }
 
   /** Sets the process of each member that has none, looked up by activation. */
@@ -316,8 +327,9 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   #membersOf(snapshot: Snapshot | null): readonly Member[] {
     return (snapshot?.members ?? []).map(
       (identity) =>
-        [...this.#members, ...this.share.members].find((member) => sameMember(member.identity, identity)) ??
-        new Member(this.#addressOf(identity), this),
+        this.#serving(identity) ??
+        this.#stagedMembers.find(({ address }) => address.member === identity) ??
+        this.#newMember(identity),
     );
   }
 

@@ -1,5 +1,5 @@
 import type { Endpoint } from '../launch/document.ts';
-import { type Audience, type Envelope, type KeyPair, keyIdOf, rawPublicKey, signEnvelope } from '../words/envelope.ts';
+import { type Audience, type Envelope, type KeyPair, signEnvelope } from '../words/envelope.ts';
 
 export type PresenceState = 'warming' | 'active' | 'degraded' | 'failed';
 
@@ -40,7 +40,7 @@ export function signPresence(speaker: Speaker, word: Word, sequence: number): En
   const payload = {
     header: {
       schema: PRESENCE_SCHEMA,
-      issuer: keyIdOf(rawPublicKey(keys[0].publicKey)),
+      issuer: keys[0].keyId,
       audience,
       subject: activation,
       requestId: `presence-${sequence}`,

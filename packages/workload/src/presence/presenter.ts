@@ -33,9 +33,11 @@ export class Presenter {
     this.#sinks.push(sink);
   }
 
-  say(word: Word): void {
+  /** A report that is delayed by `afterMs` gives way to any newer one. */
+  say(word: Word, afterMs = 0): void {
     this.#word = word;
-    this.again();
+    if (afterMs === 0) this.again();
+    else this.#againAfter(afterMs);
   }
 
   /** Resends the latest report to every sink, with a fresh sequence. */
@@ -43,14 +45,16 @@ export class Presenter {
     if (this.#word === null) return;
     const presence = signPresence(this.#speaker, this.#word, ++this.#sequence);
     for (const sink of this.#sinks) sink(presence);
-    this.#stopTimer();
-    this.#stopTimer = this.#machine.after(repeatDelayMs(this.#machine.monotonicMs(), this.#everyMs), () => {
-      this.again();
-    });
+    this.#againAfter(repeatDelayMs(this.#machine.monotonicMs(), this.#everyMs));
   }
 
   stop(): void {
     this.#stopTimer();
     this.#word = null;
+  }
+
+  #againAfter(delayMs: number): void {
+    this.#stopTimer();
+    this.#stopTimer = this.#machine.after(delayMs, () => this.again());
   }
 }

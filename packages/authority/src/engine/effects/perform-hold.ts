@@ -1,8 +1,10 @@
-import { type Outcome, ok, pause } from '@idunn/kernel';
+import { type Evidence, type Outcome, ok, pause } from '@idunn/kernel';
 import type { EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
 import type { Performing } from './performing.ts';
 
 const LOOK_MS = 50;
+/** Most requests end within milliseconds, and a count that comes late lengthens the pause. */
+const RECOUNT = { everyMs: 1, withinMs: 10 };
 
 export function holdRoute({ machine }: Performing, effect: EffectOf<'hold-route'>): Promise<Outcome<'held'>> {
   const { kind: _, route, termMs, ...options } = effect;
@@ -24,4 +26,17 @@ export async function awaitRequests(
     await pause(timers, Math.min(LOOK_MS, withinMs - waitedMs), signal);
   }
   return ok({ tookMs: clock.monotonicMs() - begunMs });
+}
+
+/** Counts the requests that an incarnation still serves during a hold, after a moment for them to end. */
+export async function countInFlight(
+  { ports: { clock, timers }, machine, signal }: Performing,
+  { route, incarnation }: EffectOf<'in-flight'>,
+): Promise<Evidence<number>> {
+  const untilMs = clock.monotonicMs() + RECOUNT.withinMs;
+  for (;;) {
+    const open = await machine.route.open(route, incarnation);
+    if (open.kind !== 'seen' || open.value === 0 || signal.aborted || clock.monotonicMs() >= untilMs) return open;
+    await pause(timers, RECOUNT.everyMs, signal);
+  }
 }

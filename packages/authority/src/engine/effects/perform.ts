@@ -13,7 +13,7 @@ import { isChecked, type StateQuestions } from '../state/state-questions.ts';
 import { startCompanion } from './companions.ts';
 import { emptyRoute } from './empty-route.ts';
 import { compareContracts } from './perform-contracts.ts';
-import { awaitRequests, holdRoute } from './perform-hold.ts';
+import { awaitRequests, countInFlight, holdRoute } from './perform-hold.ts';
 import { confirm, lease, openRole, performChannel } from './perform-lease.ts';
 import { accepting, migration, readState } from './perform-migration.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
@@ -106,7 +106,7 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
         body: null,
       });
     case 'in-flight': {
-      const open = await machine.route.open(effect.route, effect.incarnation);
+      const open = await countInFlight(context, effect);
       return open.kind === 'absent' ? ok(0) : seenOr(open, null);
     }
     case 'open-requests': {

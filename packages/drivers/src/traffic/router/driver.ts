@@ -48,6 +48,11 @@ export interface RouterDriverOptions {
    * there.
    */
   readonly processOf?: (activation: string) => Promise<MemberProcess>;
+  /**
+   * True if idle connections to an activation block no health check, as they would of a program that serves one
+   * connection at a time. The router then connects to it before the switch.
+   */
+  readonly takesIdleConnections?: (activation: string) => Promise<boolean>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly ids: Ids;
@@ -171,6 +176,12 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     return { ...member, process: await processOf(member.activation) };
   }
 
+  /** This only shortens the pause, so nobody waits for the answer, and an earlier build may refuse it. */
+  async function connectAhead(route: string, members: readonly RouteMember[]): Promise<void> {
+    for (const { activation } of members) if ((await options.takesIdleConnections?.(activation)) !== true) return;
+    await link.call('connect-ahead', { route }, ANSWER_MS);
+  }
+
   /** True if the running router is from another build and did not understand the request. */
   const isUnknownTo = (answer: HelperAnswer<unknown>): boolean =>
     answer.kind === 'refused' && answer.refusal.code === 'router-request-invalid' && link.hello?.build !== build;
@@ -207,6 +218,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     async stage(target, contract, members) {
       const ask = { target, contract, members: await Promise.all(members.map(withProcess)) };
       const staged = outcomeOf(await link.call('stage', ask, DURABLE_ANSWER_MS), ROUTER);
+      if (staged.ok && members.length > 0) connectAhead(contract.name, members).catch(() => undefined);
       // Every router refuses a contract with an unknown field, so none serves a route that it misreads.
       const isOutdated = link.hello !== null && link.hello.build !== build;
       if (staged.ok || staged.refusal.code !== 'router-request-invalid' || !isOutdated) return staged;

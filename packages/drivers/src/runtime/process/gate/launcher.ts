@@ -3,7 +3,7 @@ import { linkSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
-import { READ_ROW } from '../../../state/sqlite-lease/tables.ts';
+import { CREATE_TABLES, READ_ROW } from '../../../state/sqlite-lease/tables.ts';
 import { comesToListen } from '../database-relay/listening.ts';
 import { runAsParent } from './as-parent.ts';
 import { enterContainer } from './in-container.ts';
@@ -47,7 +47,15 @@ const server = createServer((socket) => {
 server.maxConnections = CONNECTION_LIMIT;
 if (orders.streams !== undefined) runAsParent(program, orders);
 else if (orders.lease === null) throw new Error(takeGate(0) ?? becomeProgram());
-else server.listen(orders.socket);
+else server.listen(orders.socket, loadSqlite);
+
+/** The first query loads much of SQLite from the disk. Requests would wait for that after the grant. */
+function loadSqlite(): void {
+  const database = new DatabaseSync(':memory:');
+  database.exec(CREATE_TABLES);
+  database.prepare(READ_ROW).get();
+  database.close();
+}
 
 /** Execs the program, or replies with the reason for refusing and keeps waiting. */
 function answer(socket: Socket, line: string): void {

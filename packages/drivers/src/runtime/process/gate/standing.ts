@@ -28,7 +28,7 @@ export async function gateStateOf(
   if (gate.passing === argv) return unknown(BECOMING);
   if (gate.launcher.argv !== argv) return seen({ standing: 'program', words });
   if (!existsSync(files.gate)) return unknown('its launcher is on the way to its gate');
-  if ((await readIfThere(files.opened)) !== null) return unknown(BECOMING);
+  if (existsSync(files.opened)) return unknown(BECOMING);
   return seen({ standing: 'waiting', words });
 }
 
