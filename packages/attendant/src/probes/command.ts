@@ -1,5 +1,6 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { killGroup, OWN_GROUP } from '@idunn/kernel';
+import { spawnWithoutFork } from '@idunn/kernel/spawn';
 import type { AttendedProbe, Machine } from '@idunn/workload/attending';
 import { LIMITS } from '../limits.ts';
 import { bad, good, type ProbeResult } from '../model/reading.ts';
@@ -51,7 +52,12 @@ export function probeCommand(probe: CommandProbe, timeoutMs: number, machine: Ma
 }
 
 function begin(program: string, args: readonly string[], { cwd, environment }: CommandProbe): ChildProcess {
-  return spawn(program, args, { cwd, env: { ...environment }, ...OWN_GROUP, stdio: ['ignore', 'pipe', 'pipe'] });
+  return spawnWithoutFork(program, args, {
+    cwd,
+    env: { ...environment },
+    ...OWN_GROUP,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
 }
 
 function judged(program: string, code: number | null, signal: string | null): ProbeResult {

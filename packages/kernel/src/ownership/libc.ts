@@ -37,15 +37,19 @@ let loaded: Libc | null | undefined;
  * positive number, the others with -1.
  */
 export function libc(): Libc | null {
-  if (loaded !== undefined) return loaded;
+  if (loaded === undefined) loaded = openLibc(CALLS) as Libc | null;
+  return loaded;
+}
+
+/** Throws if libc lacks one of the calls. */
+export function openLibc(calls: Ffi.FunctionDefinitions): object | null {
   // Suppress the warning that the module is experimental: users cannot act on it.
   const warn = process.emitWarning.bind(process);
   process.emitWarning = () => undefined;
   try {
     // Node's types wrongly declare that the module always exists.
     const ffi = process.getBuiltinModule('node:ffi') as typeof Ffi | undefined;
-    loaded = ffi?.dlopen(null, CALLS).functions ?? null;
-    return loaded;
+    return ffi?.dlopen(null, calls).functions ?? null;
   } finally {
     process.emitWarning = warn;
   }

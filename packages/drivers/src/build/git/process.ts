@@ -1,7 +1,8 @@
-import { type ChildProcessByStdio, spawn } from 'node:child_process';
+import { type ChildProcessByStdio } from 'node:child_process';
 import { dirname } from 'node:path';
 import { PassThrough, pipeline, Readable, type Writable } from 'node:stream';
 import { killGroup, ON_WINDOWS, OWN_GROUP, windowsDirectory } from '@idunn/kernel';
+import { spawnWithoutFork } from '@idunn/kernel/spawn';
 import { GIT_ENVIRONMENT, gitArguments, settingVariables, type Transport } from './command.ts';
 import { type Opening, openingWords, type Way } from './opening.ts';
 import type { Reader } from './reader.ts';
@@ -153,7 +154,7 @@ export class Git {
     const first =
       call.program === undefined ? [program, ...gitArguments(directory, transport, certificates)] : [call.program];
     const { argv, as } = this.#asReader([...first, ...words], way, cwd);
-    const child = spawn(argv[0] ?? program, argv.slice(1), {
+    const child = spawnWithoutFork(argv[0] ?? program, argv.slice(1), {
       // Node changes directory before it switches to the user that runs Git.
       cwd,
       env: {

@@ -1,10 +1,11 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import { PassThrough, pipeline, type Readable } from 'node:stream';
 import { isatty } from 'node:tty';
 import type { Exit } from '@idunn/authority';
 import { isErrno, messageOf, type Outcome, ok, type Timers } from '@idunn/kernel';
+import { spawnWithoutFork } from '@idunn/kernel/spawn';
 import { bornInside, type Hierarchy } from '../../system/linux/control-group.ts';
 import type { LaunchWords } from '../activations/launch-words.ts';
 import type { Pipes, StandardStream } from '../supervisor/joining.ts';
@@ -53,7 +54,7 @@ export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { 
   const [program, ...args] = [...sandbox, ...session, ...entering, ...birth.wrapper, ...birth.words.argv];
   try {
     const child = bornInside(birth.groups, () =>
-      spawn(program as string, args, {
+      spawnWithoutFork(program as string, args, {
         cwd: birth.words.cwd,
         env: { ...birth.words.environment },
         detached: sandbox.length > 0 || !hasTerminal,

@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
 import { chmodSync, closeSync, constants, openSync } from 'node:fs';
 import { isErrno, type Outcome, ok, pause, type Timers } from '@idunn/kernel';
+import { spawnWithoutFork } from '@idunn/kernel/spawn';
 import { makeFifo, unlinkIfThere } from '../../system/files.ts';
 import { bornInside } from '../../system/linux/control-group.ts';
 import type { ProcessManager } from '../supervisor/manager.ts';
@@ -103,7 +103,7 @@ async function makeOutput({ output }: Files): Promise<void> {
 function startRelay(words: readonly string[], input: Opened, log: string, { delegated }: RelayOptions): boolean {
   using file = opened(log, 'a');
   const relay = bornInside(helperGroups(delegated ?? null), () =>
-    spawn(SHELL, ['-c', ...words], {
+    spawnWithoutFork(SHELL, ['-c', ...words], {
       cwd: '/',
       env: { PATH: '/usr/bin:/bin:/run/current-system/sw/bin' },
       detached: true,
