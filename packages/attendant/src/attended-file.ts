@@ -5,6 +5,17 @@ import { type AttendedRecord, attendedFileSchema } from './model/record.ts';
 /** The largest file that is read. It easily fits 10,000 programs. */
 const BOOK_LIMIT_BYTES = 67_108_864;
 
+/** A change of one program rewrites the whole file, so the text of each unchanged record is kept. */
+const texts = new WeakMap<AttendedRecord, string>();
+
+function textOf(record: AttendedRecord): string {
+  const known = texts.get(record);
+  if (known !== undefined) return known;
+  const text = JSON.stringify(record);
+  texts.set(record, text);
+  return text;
+}
+
 interface Head {
   readonly fleet: string;
   readonly bootId: string;
@@ -61,9 +72,10 @@ export class AttendedFile {
   }
 
   async #write(): Promise<Outcome<'kept'>> {
-    const content = { schema: 'idunn.attended/v1', ...this.#head, attended: this.#render() };
+    const head = JSON.stringify({ schema: 'idunn.attended/v1', ...this.#head }).slice(0, -1);
+    const content = `${head},"attended":[${this.#render().map(textOf).join(',')}]}\n`;
     // Activations end at reboot, so the file does not need to survive one.
-    const written = await replaceFile(this.#path, `${JSON.stringify(content)}\n`, 'process');
+    const written = await replaceFile(this.#path, content, 'process');
     if (written.kind !== 'failed') return ok('kept');
     return refused(refusal('attendant-file-not-written', `${this.#path} cannot be written: ${written.because}.`));
   }

@@ -23,6 +23,8 @@ export const LIMITS = {
   quickMs: { connection: 10, command: 100, growth: 1.2 },
   /** The probe interval from a grant until the program first answers: this share of the time so far. */
   afterGrant: { leastMs: 2, shareOfStart: 0.02 },
+  /** The ticks on which good programs are probed together. A program takes the longest that its interval allows. */
+  probeTicksMs: [5_000, 1_000, 250],
   /** After the attendant restarts, the first probes are spread over this period. */
   spreadMs: 1_000,
   /**

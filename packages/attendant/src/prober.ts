@@ -54,11 +54,20 @@ export interface ProberView {
  */
 const MICROSECONDS = 1_000;
 
+/**
+ * Shortens a pause by up to a twentieth, so that it ends on a tick that all programs share. Probes in a row cost far
+ * less than probes that each wake the attendant.
+ */
+function togetherMs(pauseMs: number, nowMs: number): number {
+  const tickMs = LIMITS.probeTicksMs.find((one) => one * 20 <= pauseMs);
+  return tickMs === undefined ? pauseMs : Math.ceil(pauseMs - ((nowMs + pauseMs) % tickMs));
+}
+
 /** Attends one activation: probes its program repeatedly and signs the resulting presence. */
 export class Prober {
   readonly #activation: LoadedActivation;
   readonly #contract: AttendedContract;
-  readonly #record: AttendedRecord;
+  #record: AttendedRecord;
   readonly #parts: ProberParts;
   readonly #link: ObserverLink | null;
   #health: ProbeHealth;
@@ -91,8 +100,13 @@ export class Prober {
     this.#link = observer === null ? null : new ObserverLink(observer.socket, parts.machine, connected, log);
   }
 
+  /** The same object while nothing in it changes. */
   get record(): AttendedRecord {
-    return { ...this.#record, epoch: this.#epoch, verdict: this.#health.verdict };
+    const [epoch, { verdict }] = [this.#epoch, this.#health];
+    if (this.#record.epoch !== epoch || this.#record.verdict !== verdict) {
+      this.#record = { ...this.#record, epoch, verdict };
+    }
+    return this.#record;
   }
 
   /** The newest presence and its age; `null` before the first. */
@@ -207,7 +221,8 @@ export class Prober {
   /** Probe frequently while the program starts, then at its normal interval. */
   #pauseMs({ good: wasGood, status }: ProbeResult): number {
     const { intervalMs } = this.#contract;
-    if (this.#health.verdict !== 'unproven' || wasGood) return intervalMs;
+    if (wasGood) return togetherMs(intervalMs, this.#parts.machine.monotonicMs());
+    if (this.#health.verdict !== 'unproven') return intervalMs;
     // Requests are held while a granted program starts, and a refused connection costs it nothing.
     if (this.#grantedAtMs !== null && this.#kind === 'connection' && status === null) {
       const { leastMs, shareOfStart } = LIMITS.afterGrant;
