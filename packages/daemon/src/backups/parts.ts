@@ -52,7 +52,7 @@ export function composeBackups(
       prune: (target, settings, newest) => prune(target, newest, settings),
     },
     settled: () => uploader.look(),
-    targets: () => new Map(fleet.last.targets.map((target) => [target, fleet.last.fleet.bindings.has(target)])),
+    targets: () => fleet.last.validity,
     report: (...said) => engine.reportBackups(...said),
     clock: machine.clock,
     timers: machine.timers,

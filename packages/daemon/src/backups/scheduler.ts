@@ -14,7 +14,7 @@ const UNRESTORABLE: ReadonlySet<IncidentCode> = new Set(['backup-unrestorable'])
 
 export interface SchedulerDeps {
   readonly keeper: Pick<BackupKeeper, 'settingsOf' | 'isSilent' | 'servedPlan' | 'scheduled' | 'take' | 'prune'>;
-  /** Targets that have a binding file, and whether it is free of faults. */
+  /** Targets that have a binding file, and whether it is free of faults. The same map means the same settings. */
   readonly targets: () => ReadonlyMap<string, boolean>;
   readonly report: EngineApi['reportBackups'];
   /** Called when all due backups are done. */
@@ -45,6 +45,7 @@ export class BackupScheduler {
   readonly #stop = new AbortController();
   #cancelTimer: (() => void) | null = null;
   #working: Promise<void> | null = null;
+  #followed: ReadonlyMap<string, boolean> | null = null;
 
   constructor(deps: SchedulerDeps) {
     this.#deps = deps;
@@ -70,6 +71,8 @@ export class BackupScheduler {
 
   #follow(): void {
     const targets = this.#deps.targets();
+    if (targets === this.#followed) return;
+    this.#followed = targets;
     for (const target of new Set([...targets.keys(), ...this.#watched.keys(), ...this.#faulty])) {
       // A typing mistake in a binding must not end its backups.
       if (targets.get(target) === false) continue;

@@ -1,8 +1,12 @@
+import { inSlices } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
-import { machineOfFiles } from '@idunn/release';
+import { type Fleet, machineOfFiles } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { isRemoved } from '../removal/records.ts';
 import type { FleetReading } from './fleet-source.ts';
+
+/** The pass over all bindings, for each reading of the files. One that left a key out is repeated. */
+const passes = new WeakMap<Fleet, Promise<void>>();
 
 /**
  * Reloads the fleet, and creates a signing key for each new binding's service. Pass `target` before planning a target,
@@ -16,15 +20,26 @@ export async function admitBindings(
   const reading =
     target === undefined || target === OBSERVER_TARGET ? ok(await fleet.read(about)) : await fleet.readFor(target);
   if (!reading.ok) return reading;
-  for (const [bound, { binding }] of reading.value.fleet.bindings) {
+  const { fleet: now } = reading.value;
+  function lacksKey(bound: string): boolean {
+    const binding = now.bindings.get(bound)?.binding;
     // On another machine, the agent makes the signer.
-    if (machineOfFiles(binding) !== machine.name) continue;
-    if (keyring.anchors(bound).length > 0) continue;
-    if ((await keyring.signer(bound)).ok) continue;
-    // The binding of a removed target may stay. It gets a new signer only when it is planned again.
-    if (bound !== target && (await isRemoved(store, bound))) continue;
-    const key = await keyring.admit(bound);
-    if (!key.ok && bound === target) return key;
+    return binding !== undefined && machineOfFiles(binding) === machine.name && keyring.anchors(bound).length === 0;
   }
-  return reading;
+  /** The binding of a removed target may stay. It gets a new signer only when it is planned again. */
+  const admit = async (bound: string): Promise<boolean> =>
+    (await keyring.signer(bound)).ok || (await isRemoved(store, bound)) || (await keyring.admit(bound)).ok;
+  async function admitAll(): Promise<void> {
+    let isWhole = false;
+    try {
+      isWhole = (await inSlices([...now.bindings.keys()].filter(lacksKey), admit)).every(Boolean);
+    } finally {
+      if (!isWhole) passes.delete(now);
+    }
+  }
+  const pass = passes.get(now) ?? admitAll();
+  passes.set(now, pass);
+  await pass;
+  const key = target !== undefined && lacksKey(target) ? await keyring.admit(target) : null;
+  return key?.ok === false ? key : reading;
 }

@@ -26,6 +26,8 @@ export interface FleetReading {
   readonly faults: readonly ConfigFault[];
   /** Every target that has a binding file, a faulty one included: its `up` is then rejected with the faults. */
   readonly targets: readonly string[];
+  /** For each of `targets`, whether its binding is free of faults. */
+  readonly validity: ReadonlyMap<string, boolean>;
 }
 
 const BINDING = '.toml';
@@ -42,7 +44,7 @@ export async function openFleet(
       .filter(({ file }) => file.startsWith(`${bindings}/`) && file.endsWith(BINDING))
       .map(({ file }) => basename(file, BINDING));
     const targets = [...new Set([...fleet.bindings.keys(), ...faulty])].toSorted((a, b) => a.localeCompare(b));
-    return { fleet, faults, targets };
+    return { fleet, faults, targets, validity: new Map(targets.map((target) => [target, fleet.bindings.has(target)])) };
   };
   const reader = new FleetReader(directory, account, clock);
   const first = await reader.read();

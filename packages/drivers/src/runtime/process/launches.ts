@@ -19,9 +19,11 @@ export class Launches {
   async all(): Promise<Evidence<readonly Pick<Ticket, 'target' | 'activation'>[]>> {
     const kept = new Map<string, Pick<Ticket, 'target' | 'activation'>>();
     for (const name of await keptNames(this.#runtime)) {
-      if (!isSegment(name)) continue;
+      const known = this.#read.get(name);
+      if (known !== undefined) kept.set(name, known);
+      if (known !== undefined || !isSegment(name)) continue;
       const files = processFilesNamed(this.#runtime, name);
-      const ticket = this.#read.get(name) ?? readTicket(files);
+      const ticket = readTicket(files);
       if (ticket === 'damaged') return unknown(`the ticket in ${files.own} cannot be read`);
       if (ticket !== null) kept.set(name, { target: ticket.target, activation: ticket.activation });
     }

@@ -1,4 +1,4 @@
-import { lstat, readdir, rm } from 'node:fs/promises';
+import { lstat, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, keyRecordPath } from '@idunn/kernel';
 
@@ -19,7 +19,7 @@ export interface SignerFiles {
 }
 
 const NUMBERED = /^(.+?)(?:~(\d+))?\.json$/;
-/** How long a directory listing is reused. */
+/** How long a directory listing is reused without a look at the directory. */
 const LISTING_MS = 1_000;
 
 export function signerFiles(directory: string, clock: Clock): SignerFiles {
@@ -36,11 +36,17 @@ export function signerFiles(directory: string, clock: Clock): SignerFiles {
     return numbers;
   };
   let listing: { readonly atMs: number; readonly done: Promise<void> } | null = null;
+  let listedCtimeMs: number | undefined;
   const list = async (): Promise<void> => {
+    const { ctimeMs = Number.NaN } = (await stat(directory).catch(() => null)) ?? {};
+    if (ctimeMs === listedCtimeMs) return;
+    // A directory that has just changed could change again without a new timestamp.
+    const isSettled = clock.wallMs() - ctimeMs > LISTING_MS;
     for (const name of await names()) {
       const [, target, number = '1'] = NUMBERED.exec(name) ?? [];
       if (target !== undefined) seenOf(target).add(Number(number));
     }
+    listedCtimeMs = isSettled ? ctimeMs : undefined;
   };
   const isWhole = (target: string, number: number): Promise<boolean> =>
     lstat(keyRecordPath(fileOf(target, number))).then(Boolean, (error: NodeJS.ErrnoException) => {
