@@ -28,6 +28,7 @@ import { PathTrust } from '@idunn/kernel/ownership';
 import { REGION_RECORD_KINDS } from '@idunn/region/records';
 import { AUTHORIZATION_KIND, type Directories, type DirectoryOwner } from '@idunn/release';
 import type { Logger } from 'pino';
+import { withCachedRecords } from './cached-store.ts';
 import { EXEC_KINDS } from './exec/record.ts';
 import { type FleetSource, openFleet } from './fleet/fleet-source.ts';
 import { MACHINE_KINDS } from './machines/record.ts';
@@ -159,7 +160,7 @@ const LOCK_WAIT = { everyMs: 50, times: 60 };
 async function openStore(file: string, { clock, timers }: DaemonHost): Promise<Outcome<SqliteRecordStore>> {
   for (let attempt = 0; ; attempt++) {
     try {
-      return ok(await openRecordStore({ file, kinds: ALL_KINDS, clock }));
+      return ok(withCachedRecords(await openRecordStore({ file, kinds: ALL_KINDS, clock })));
     } catch (error) {
       if (!(error instanceof StoreFault) || error.code !== 'store-locked') throw error;
       if (attempt === LOCK_WAIT.times) return refused(refusal('daemon-already-running', error.message));

@@ -2,7 +2,7 @@ import { type KindName, keyOf, type RecordOf, recordsOf } from '@idunn/authority
 import type { RecordStore } from '@idunn/kernel';
 import { isStaticPlan, type Plan, type StaticPlan } from '@idunn/release';
 
-export type RecordReader = Pick<RecordStore, 'get' | 'list'>;
+export type RecordReader = Pick<RecordStore, 'get' | 'getCached' | 'list'>;
 
 /** A record of the engine's. The store has checked it against the schema of its kind. */
 export async function readRecord<K extends KindName>(

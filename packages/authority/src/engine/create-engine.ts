@@ -12,6 +12,7 @@ import {
   fleetPortsOf,
   machineFor,
 } from '../ports/engine-ports.ts';
+import type { StopReader } from '../ports/freeze-port.ts';
 import { MachineSilent } from '../ports/machine-link.ts';
 import { scaleOf } from '../records/scale.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
@@ -87,7 +88,7 @@ export function createEngine(
   });
   const { ports } = machines;
   const journal = new Journal(ports.store);
-  const library = new Library(journal);
+  const library = new Library(journal, undefined, () => actors.size);
   const listeners = new Set<(event: EngineEvent) => void>();
   let stopped = false;
 
@@ -224,9 +225,9 @@ export function createEngine(
     return actor;
   }
 
-  async function viewOf(target: string): Promise<TargetView> {
+  async function viewOf(target: string, survey?: StopReader): Promise<TargetView> {
     const one = (name: string): Promise<TargetView> =>
-      targetView(replicas.coreOf(name), actors.get(name) ?? null, name);
+      targetView(replicas.coreOf(name), actors.get(name) ?? null, name, survey);
     const first = { ...(await one(target)), ...(await rollouts.atWork(target)) };
     const scale = scaleOf(actors.get(target)?.record?.value);
     const view = isInCluster(target) ? first : await withReplicas(first, scale, one);
@@ -308,9 +309,10 @@ export function createEngine(
 
     async targets() {
       const names = [...new Set([...options.targets(), ...[...actors.keys()].filter(isRecorded)])].sort();
+      const survey = await ports.freeze.survey?.();
       return inSlices(
         names.filter((name) => !isFurther(name)),
-        viewOf,
+        (name) => viewOf(name, survey),
       );
     },
 

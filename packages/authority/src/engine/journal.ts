@@ -32,6 +32,12 @@ export class Journal {
     return stored === null ? null : { value: stored.value as unknown as RecordOf<K>, generation: stored.generation };
   }
 
+  /** For views. Callers may share the value. */
+  readCached<K extends KindName>(kind: K, id: string): Promise<Versioned<RecordOf<K>> | null> {
+    const stored = this.#store.getCached?.(keyOf(kind, id)) as Promise<Versioned<RecordOf<K>> | null> | undefined;
+    return stored ?? this.read(kind, id);
+  }
+
   stateVersion(): Promise<number> {
     return this.#store.stateVersion();
   }

@@ -5,13 +5,14 @@ import type { TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { Journal } from './journal.ts';
 
-/** Maximum number of cached plans and of cached incarnations. Both are immutable under their digests. */
+/** How many more plans, and incarnations, are cached than there are targets. Both are immutable under their digests. */
 const LIBRARY_LIMIT = 4_096;
 
 /** Content-addressed documents, read once. */
 export class Library {
   readonly #journal: Journal;
   readonly #adapt: (plan: Plan) => Plan;
+  readonly #targets: () => number;
   readonly #plans = new Map<Digest, AnyPlan>();
   /** Reads in flight. At engine startup, several callers request the same plan at once. */
   readonly #reading = new Map<Digest, Promise<AnyPlan | null>>();
@@ -20,7 +21,8 @@ export class Library {
   readonly #shelves = new WeakMap<object, Pick<TargetRecord, 'admitted' | 'stranded'> & { readonly shelf: Shelf }>();
 
   /** `adapt` gives the plan of a service as this library's readers run it. */
-  constructor(journal: Journal, adapt = (plan: Plan): Plan => plan) {
+  constructor(journal: Journal, adapt = (plan: Plan): Plan => plan, targets = (): number => 0) {
+    this.#targets = targets;
     this.#adapt = adapt;
     this.#journal = journal;
   }
@@ -48,7 +50,7 @@ export class Library {
     if (read === null) return null;
     const service = ofService(read.value.plan);
     const plan = service === null ? read.value.plan : this.#adapt(service);
-    remember(this.#plans, digest, plan);
+    remember(this.#plans, digest, plan, this.#targets());
     return plan;
   }
 
@@ -57,7 +59,7 @@ export class Library {
     if (known !== undefined) return known;
     const read = await this.#journal.read('incarnation', key);
     if (read === null) return null;
-    remember(this.#incarnations, key, read.value);
+    remember(this.#incarnations, key, read.value, this.#targets());
     return read.value;
   }
 
@@ -99,10 +101,10 @@ export interface Shelf {
 
 const ofService = (plan: AnyPlan | null): Plan | null => (plan?.schema === 'idunn.plan/v1' ? plan : null);
 
-function remember<K, V>(map: Map<K, V>, key: K, value: V): void {
+function remember<K, V>(map: Map<K, V>, key: K, value: V, targets: number): void {
   map.set(key, value);
   const oldest = map.keys().next();
-  if (map.size > LIBRARY_LIMIT && oldest.done !== true) map.delete(oldest.value);
+  if (map.size > LIBRARY_LIMIT + targets && oldest.done !== true) map.delete(oldest.value);
 }
 
 /** The plan digests and incarnation keys named anywhere in a state. */

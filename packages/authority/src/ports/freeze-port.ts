@@ -35,12 +35,16 @@ export interface StandingStop extends StopName {
   readonly clearedBy: string;
 }
 
+export type StopReader = Pick<FreezePort, 'read' | 'readHold'>;
+
 /** Reads the stops on a target. `absent` lets work proceed, while `seen` and `unknown` block it (I8, I10). */
 export interface FreezePort {
   /** `steward` comes from the plan of the deployment that asks. */
   read(target: string, steward: Steward | null): Promise<Evidence<Freeze>>;
   /** Reads the hold, which suspends continuity and nothing else. */
   readHold(target: string): Promise<Evidence<Freeze>>;
+  /** Lists the stops' files once, and returns a reader for one status of many targets. No decision may use it (I8). */
+  survey?(): Promise<StopReader>;
   /**
    * Returns every stop that has a file, and each of `known` even without one. Without this method, stop changes do not
    * reach the history.

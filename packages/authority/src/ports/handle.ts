@@ -56,7 +56,10 @@ export function identityMismatch({ activation, identity }: WorkloadHandle, seen:
 }
 
 /** What `status` shows. */
-export function processesOf({ identity }: ObservedRuntime): { processes: { pid: number }[]; instance?: string } {
+export function processesOf({ identity }: Pick<ObservedRuntime, 'identity'>): {
+  processes: { pid: number }[];
+  instance?: string;
+} {
   const [main, instance] = [mainProcess(identity), instanceOf(identity)];
   return { processes: main === null ? [] : [{ pid: main.pid }], ...(instance !== null && { instance }) };
 }

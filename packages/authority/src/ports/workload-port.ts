@@ -146,6 +146,8 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
   launched?(): Promise<Evidence<readonly { readonly target: string; readonly activation: string }[]>>;
   /** Checks the process's identity, then observes what it runs. `absent` if this exact process is gone. */
   observe(handle: Handle, release: Digest): Promise<Evidence<ObservedRuntime<Handle['identity']>>>;
+  /** Like `observe`, but does not read what the process runs. The status of a whole fleet needs no more. */
+  confirm?(handle: Handle, release: Digest): Promise<Evidence<Pick<ObservedRuntime<Handle['identity']>, 'identity'>>>;
   /**
    * How the process manager's view of a program differs from what Idunn started. `unknown` while the manager is
    * unreachable.

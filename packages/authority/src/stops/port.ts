@@ -1,7 +1,8 @@
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import type { Steward } from '@idunn/release';
-import type { Freeze, FreezePort } from '../ports/freeze-port.ts';
+import type { Freeze, FreezePort, StopReader } from '../ports/freeze-port.ts';
 import { readStop, type StopFile } from './read.ts';
 import { type StopKind, WHOLE_FLEET } from './record.ts';
 
@@ -26,6 +27,9 @@ export interface StopPlaces {
   readonly uidOf: (login: string) => Promise<Evidence<number>>;
 }
 
+/** The fleet's own stops of one kind that apply to a target. */
+type OwnStops = (target: string) => Promise<readonly Evidence<Freeze>[]>;
+
 /** Reads a target's freezes and holds on every call: its own, the whole fleet's and its steward's. */
 export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
   const own = (kind: StopKind, target: string): StopFile => ({
@@ -34,21 +38,32 @@ export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
     target,
     ownerUid: uid,
   });
-  const fleetOwn = (kind: StopKind, target: string): Promise<Evidence<Freeze>[]> =>
-    Promise.all([
-      gate(own(kind, target), clearedBy(kind, target), null),
-      gate(own(kind, WHOLE_FLEET), clearedBy(kind, WHOLE_FLEET), null),
-    ]);
+  const readOwn = (kind: StopKind, target: string): Promise<Evidence<Freeze>> =>
+    gate(own(kind, target), clearedBy(kind, target), null);
+  const anew = (kind: StopKind) => (target: string) => Promise.all([readOwn(kind, target), readOwn(kind, WHOLE_FLEET)]);
   return {
-    async read(target, steward) {
-      const stops = [
-        ...(await fleetOwn('freeze', target)),
-        ...(steward === null ? [] : [await stewards(target, steward)]),
-      ];
-      return together(stops);
-    },
-    readHold: async (target) => together(await fleetOwn('hold', target)),
+    ...readerOf(anew('freeze'), anew('hold')),
+    survey: async () => readerOf(...(await Promise.all([listed('freeze'), listed('hold')]))),
   };
+
+  function readerOf(freezes: OwnStops, holds: OwnStops): StopReader {
+    return {
+      read: async (target, steward) =>
+        together([...(await freezes(target)), ...(steward === null ? [] : [await stewards(target, steward)])]),
+      readHold: async (target) => together(await holds(target)),
+    };
+  }
+
+  /** A directory that cannot be listed or entered says nothing about its files, so each is read (I10). */
+  async function listed(kind: StopKind): Promise<OwnStops> {
+    const [names, ofFleet] = await Promise.all([
+      readdir(join(state, `${kind}s`)).catch(() => null),
+      readOwn(kind, WHOLE_FLEET),
+    ]);
+    if (names === null || ofFleet.kind === 'unknown') return anew(kind);
+    const files = new Set(names);
+    return async (target) => (files.has(`${target}.json`) ? [await readOwn(kind, target), ofFleet] : [ofFleet]);
+  }
 
   /** The file's owner identifies the steward. The record's content identifies no one. */
   async function stewards(target: string, { user, store }: Steward): Promise<Evidence<Freeze>> {

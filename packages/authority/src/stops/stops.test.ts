@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { absent, digestBytes, type Evidence, seen } from '@idunn/kernel';
+import type { FreezePort } from '../ports/freeze-port.ts';
 import { freezePortContract } from '../testing/freeze-port-contract.ts';
 import { createStops, stopFile } from './port.ts';
 import { readStop, type StopFile } from './read.ts';
@@ -37,18 +38,28 @@ async function bench(t: TestContext, uidOf: (login: string) => Promise<Evidence<
 const change = (state: StopRecord['state'], reason = 'release day') =>
   ({ state, by: 'ada', reason, since: '2026-11-30T00:00:00.000Z', freshId: 'draft-1' }) as const;
 
-freezePortContract('files in the state directory', async (t) => {
-  const { state, stops } = await bench(t);
+/** Makes a new survey for each read. */
+const surveying = (stops: FreezePort): FreezePort => {
+  const survey = () => stops.survey?.() ?? assert.fail('the port makes no survey');
   return {
-    freeze: stops,
-    async set(kind, target, to) {
-      const file = stopFile(state, kind, target);
-      if (to === 'unreadable') return writeFile(file, 'torn');
-      const next = to === 'clear' ? change('clear') : { ...change('engaged'), ...to };
-      assert.ok((await writeStop({ file, kind, target, ownerUid: UID }, next)).ok);
-    },
+    read: async (target, steward) => (await survey()).read(target, steward),
+    readHold: async (target) => (await survey()).readHold(target),
   };
-});
+};
+
+for (const isSurveyed of [false, true])
+  freezePortContract(`files in the state directory${isSurveyed ? ', surveyed' : ''}`, async (t) => {
+    const { state, stops } = await bench(t);
+    return {
+      freeze: isSurveyed ? surveying(stops) : stops,
+      async set(kind, target, to) {
+        const file = stopFile(state, kind, target);
+        if (to === 'unreadable') return writeFile(file, 'torn');
+        const next = to === 'clear' ? change('clear') : { ...change('engaged'), ...to };
+        assert.ok((await writeStop({ file, kind, target, ownerUid: UID }, next)).ok);
+      },
+    };
+  });
 
 test('I8: a missing record admits, an engaged one holds, a cleared one admits; each verb is counted', async (t) => {
   const { stops, about } = await bench(t);

@@ -13,13 +13,17 @@ const ESCAPE = '\u001b';
  */
 const OURS = { plain: /(\n)/, terminal: new RegExp(`(\n|${ESCAPE}\\[(?:1|2|22|31|33|36|39)m)`) };
 
+const CONTROLS = /[[\p{Cc}\p{Bidi_Control}]--[\t\n]]/v;
+
 /**
  * All human-readable output passes through here, so text that a renderer forgot to sanitize cannot control the terminal
  * either.
  */
 export function printLines(sink: TextOutput, lines: readonly string[]): void {
   if (lines.length === 0) return;
-  const pieces = `${lines.join('\n')}\n`.split(sink.terminal ? OURS.terminal : OURS.plain);
+  const text = `${lines.join('\n')}\n`;
+  if (!CONTROLS.test(text)) return sink.write(text);
+  const pieces = text.split(sink.terminal ? OURS.terminal : OURS.plain);
   sink.write(pieces.map((piece, index) => (index % 2 === 0 ? printable(piece) : piece)).join(''));
 }
 

@@ -1,7 +1,10 @@
 import measure from 'fast-string-truncated-width';
 
+/** Characters of one column each: ASCII and Idunn's own signs. A status of a large fleet has little else. */
+const NARROW = /^[ -~✔✖○◔→…]*$/;
+
 /** The columns that a text takes in a terminal: none for a colour or an accent, two for an ideograph or an emoji. */
-export const widthOf = (text: string): number => measure(text).width;
+export const widthOf = (text: string): number => (NARROW.test(text) ? text.length : measure(text).width);
 
 export const pad = (text: string, width: number): string => text + ' '.repeat(Math.max(0, width - widthOf(text)));
 

@@ -305,7 +305,7 @@ export function truthTable(incarnations: readonly IncarnationStatus[], nowMs: nu
   const cells = incarnations.map((one) => truthRow(one, nowMs, style));
   const rows = table([names, ...cells]);
   // On a narrow terminal, stack the three columns so that nothing is truncated.
-  const narrow = rows.some((row) => widthOf(row) + TREE_COLUMNS > style.columns);
+  const narrow = Number.isFinite(style.columns) && rows.some((row) => widthOf(row) + TREE_COLUMNS > style.columns);
   const told = narrow ? cells.map((row) => stacked(names, row)) : rows.slice(1).map((row) => [row]);
   return [
     ...(narrow ? [] : rows.slice(0, 1)),

@@ -12,6 +12,7 @@ function fleetOf(runsAs: Awaited<ReturnType<ApiParts['runsAs']>>) {
     readings.ofAll += 1;
     return views;
   };
+  engine.target = async (name) => views.find(({ target }) => target === name) ?? null;
   const parts = { ...fakeParts(engine), runsAs: async () => runsAs };
   return { engine, views, readings, parts, statusOf: statusOfOne(parts) };
 }
@@ -37,4 +38,8 @@ test('its separation is the whole fleet’s, read again only after an admission'
   assert.equal(readings.ofAll, 1);
   engine.emit({ ...about, event: 'phase', phase: 'draining', tookMs: null, note: null });
   assert.equal((await statusOf('ghostlight')).separation, 'same-user');
+  views.pop();
+  engine.emit({ ...about, event: 'phase', phase: 'draining', tookMs: null, note: null });
+  assert.equal((await statusOf('ghostlight')).separation, 'user-per-workload');
+  assert.equal(readings.ofAll, 1, 'only the target that changed is read again');
 });

@@ -1,34 +1,45 @@
 import { type TargetView, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, FleetAnswer, FleetStatus, Status, TargetStatus } from '@idunn/client';
 import type { Outcome } from '@idunn/kernel';
+import { sharedRead } from '@idunn/kernel/ownership';
 import { openBatches } from '../batches/view.ts';
 import { OBSERVER_TARGET } from '../context.ts';
 import { isInUse } from '../machines/checks.ts';
 import type { ApiParts } from './parts.ts';
 import { targetStatusOf } from './views.ts';
 
+/** If more targets have changed, all are read in one pass. */
+const CHANGED_LIMIT = 100;
+
 export type ReadTarget = DeepReadonly<TargetStatus>;
 
 export async function readStatus(parts: ApiParts): Promise<DeepReadonly<Status>> {
   const stateVersion = await parts.engine.stateVersion();
   // Reload the files first, so that the engine knows the current targets. An unreadable file hides no running target.
-  const bound = await parts.fleet();
+  const bound = await parts.fleet(WHOLE_FLEET);
   const targets = await readTargets(parts);
   return { ...(await readFleetStatus(parts, bound, targets)), stateVersion, targets };
 }
 
 /** Reads the status with one target in it, or with none if there is no such target. The rest is the whole fleet's. */
 export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepReadonly<Status>> {
-  let events = 0;
-  let known: { readonly events: number; readonly separation: Status['separation'] } | null = null;
+  /** Each service's separation, which changes only when a release is admitted or stopped. `null` until it is needed. */
+  let known: Map<string, Status['separation']> | null = null;
+  const changed = new Set<string>();
   parts.engine.subscribe((told) => {
-    if (told.event === 'outcome' || (told.event === 'phase' && told.phase === 'draining')) events += 1;
+    if (told.event === 'outcome' || (told.event === 'phase' && told.phase === 'draining')) changed.add(told.target);
   });
-  /** Cached, because it reads every target and changes only when a release is admitted. */
-  const separation = async (): Promise<Status['separation']> => {
-    if (known?.events !== events) known = { events, separation: weakestOf(await readTargets(parts)) };
-    return known.separation;
-  };
+  const separation = sharedRead(async (): Promise<Status['separation']> => {
+    const [before, due] = [known, [...changed]];
+    changed.clear();
+    // After a failed read, everything is read again.
+    known = null;
+    const read = await readTargets(parts, before === null || due.length > CHANGED_LIMIT ? undefined : due);
+    known = before ?? new Map();
+    for (const target of due) known.delete(target);
+    for (const one of read.filter(isService)) known.set(one.target, separationOf(one));
+    return weakestAmong([...known.values()]);
+  });
   return async (target) => {
     const stateVersion = await parts.engine.stateVersion();
     const bound = await parts.fleet(target);
@@ -42,10 +53,9 @@ export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepRe
 /** Every target, or those of `only` that exist, by name. */
 export async function readTargets(parts: ApiParts, only?: readonly string[]): Promise<ReadTarget[]> {
   const adoptions = parts.adoptions?.look();
-  const views = await viewsOf(parts, only);
-  const attended = await parts.attended(only);
+  const [attended, views] = await Promise.all([parts.attended(only), viewsOf(parts, only)]);
   const runsAs = await parts.runsAs(views);
-  const needs = await parts.graphViews?.dependencies(views, only);
+  const needs = await parts.graphViews?.dependencies(views);
   return views
     .toSorted((a, b) => a.target.localeCompare(b.target))
     .map((view) => {
@@ -88,7 +98,7 @@ export async function readFleetStatus(
     machine,
     directory,
     daemon: { version, ...(build === undefined ? {} : { build }), pid, startedAt },
-    separation: weakestOf(targets),
+    separation: weakestAmong(targets.filter(isService).map(separationOf)),
     faults: bound.ok ? bound.value.faults : [],
     incidents: parts.engine
       .incidents()
@@ -102,13 +112,12 @@ export async function readFleetStatus(
 
 const isService = (one: ReadTarget): boolean => one.admitted !== null && one.target !== OBSERVER_TARGET;
 
+/** Pods share no process and no file, whatever their users are. */
+const separationOf = ({ runsAs, machine }: ReadTarget): Status['separation'] =>
+  machine?.cluster ? 'user-per-workload' : (runsAs?.separation ?? 'same-user');
+
 /** The weakest user separation of all admitted services. With none admitted, it is the lowest level. */
-function weakestOf(targets: readonly ReadTarget[]): Status['separation'] {
-  const admitted = targets.filter(isService);
-  // Pods share no process and no file, whatever their users are.
-  const found = admitted.map(({ runsAs, machine }) =>
-    machine?.cluster ? 'user-per-workload' : (runsAs?.separation ?? 'same-user'),
-  );
+function weakestAmong(found: readonly Status['separation'][]): Status['separation'] {
   if (found.length === 0 || found.includes('same-user')) return 'same-user';
   return found.includes('user-per-target') ? 'user-per-target' : 'user-per-workload';
 }

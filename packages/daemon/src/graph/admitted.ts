@@ -1,4 +1,4 @@
-import { isFurther } from '@idunn/authority';
+import { inSlices, isFurther } from '@idunn/authority';
 import { nodeOf } from '@idunn/release';
 import { listRecords, type RecordReader, readRecord, readServicePlan } from '../records.ts';
 import { admittedSecrets } from '../replicas.ts';
@@ -7,6 +7,9 @@ export type PlannedNode = ReturnType<typeof nodeOf>;
 
 /** The nodes of the last reading by their plans' digests, so that only a new plan is read. */
 const lastRead = new WeakMap<RecordReader, ReadonlyMap<string, PlannedNode>>();
+
+/** The nodes by the part of a target's record that names them. A changed record has a new key. */
+const ofReplica = new WeakMap<object, PlannedNode>();
 
 /** The current release of every target, from the records. */
 export async function admittedNodes(store: RecordReader): Promise<ReadonlyMap<string, PlannedNode>> {
@@ -27,13 +30,19 @@ export async function admittedNodesOf(
   store: RecordReader,
   targets: readonly string[],
 ): Promise<ReadonlyMap<string, PlannedNode>> {
-  const found = targets.map(async (target) => {
-    const record = await readRecord(store, 'target', target);
-    const digest = (record?.stranded ?? record?.admitted)?.plan;
-    const node = digest === undefined ? null : (lastRead.get(store)?.get(digest) ?? (await nodeAt(store, digest)));
-    return node === null ? [] : [[target, node] as const];
+  const nodes = new Map<string, PlannedNode>();
+  const cached: RecordReader = { ...store, get: (key) => store.getCached?.(key) ?? store.get(key) };
+  const found = await inSlices(targets, async (target) => {
+    const record = await readRecord(cached, 'target', target);
+    const current = record?.stranded ?? record?.admitted ?? null;
+    if (current === null) return null;
+    const node =
+      ofReplica.get(current) ?? lastRead.get(store)?.get(current.plan) ?? (await nodeAt(store, current.plan));
+    if (node !== null) ofReplica.set(current, node);
+    return node;
   });
-  return new Map((await Promise.all(found)).flat());
+  for (const node of found) if (node !== null) nodes.set(node.target, node);
+  return nodes;
 }
 
 export async function nodeAt(store: RecordReader, digest: string): Promise<PlannedNode | null> {

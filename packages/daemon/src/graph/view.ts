@@ -19,11 +19,8 @@ type Shown = DeepReadonly<GraphAnswer['targets'][number]>;
 export interface GraphViews {
   /** The graph of a target, of `profile:NAME` or of the fleet, with all dependencies. */
   view(subject: string | null, signal: AbortSignal): Promise<Outcome<DeepReadonly<GraphAnswer>>>;
-  /** By target: the dependencies of its admitted release, or else of its candidate. `only` names the `views`. */
-  dependencies(
-    views: readonly TargetView[],
-    only?: readonly string[],
-  ): Promise<ReadonlyMap<string, readonly DependencyStatus[]>>;
+  /** By target: the dependencies of its admitted release, or else of its candidate. */
+  dependencies(views: readonly TargetView[]): Promise<ReadonlyMap<string, readonly DependencyStatus[]>>;
 }
 
 const NOTHING: Omit<PlannedNode, 'target' | 'address'> = {
@@ -49,8 +46,11 @@ export function graphViews({ fleet, store }: DaemonContext, release: ReleasePort
   }
 
   return {
-    async dependencies(views, only) {
-      const nodes = await (only === undefined ? admittedNodes(store) : admittedNodesOf(store, only));
+    async dependencies(views) {
+      const nodes = await admittedNodesOf(
+        store,
+        views.map(({ target }) => target),
+      );
       const arriving = views.filter(({ target, transaction }) => transaction !== null && !nodes.has(target));
       const first = await Promise.all(arriving.map(({ transaction }) => coming(transaction?.id)));
       const needing = [...nodes.values(), ...first].flatMap((node) => (node?.dependencies.length ? node : []));

@@ -95,6 +95,8 @@ export type CommitResult =
  */
 export interface RecordStore {
   get(key: RecordKey): Promise<StoredRecord | null>;
+  /** Like `get`, but callers may share one value, which none of them may change. */
+  getCached?(key: RecordKey): Promise<StoredRecord | null>;
   /**
    * Records of one kind in id order. `prefix` filters by id, `after` resumes after an id, and `limit` is at most
    * 10,000.

@@ -16,7 +16,7 @@ import * as is from './words.ts';
 import { count, done, evidence, handle, list, name, nothing, object, outcome, text } from './words.ts';
 
 export interface CarriedWorkload
-  extends Omit<WorkloadPort, 'capabilities' | 'subscribe' | 'watch' | 'scale' | 'pods' | 'podOwners'> {
+  extends Omit<WorkloadPort, 'capabilities' | 'subscribe' | 'watch' | 'confirm' | 'scale' | 'pods' | 'podOwners'> {
   watch(handle: WorkloadHandle): Promise<void>;
 }
 export type CarriedChannel = Omit<ChannelPort, 'presence' | 'listened' | 'subscribe'>;

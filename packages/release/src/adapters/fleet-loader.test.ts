@@ -63,14 +63,24 @@ const summary = ({ fleet, faults }: Awaited<ReturnType<typeof readFleet>>) => ({
 });
 
 for (const [what, change] of Object.entries(CHANGES)) {
-  test(`whoever asks about one target learns at once of ${what}`, async (t) => {
-    const { root, path, reader, before } = await fleetOf(t);
-    await change(path);
-    const after = summary(await reader.read('shop'));
-    assert.notDeepEqual(after, summary(before));
-    assert.deepEqual(after, summary(await readFleet(root, ADA)));
-  });
+  for (const about of ['shop', 'a name without a binding']) {
+    test(`whoever asks about ${about} learns at once of ${what}`, async (t) => {
+      const { root, path, reader, before } = await fleetOf(t);
+      await change(path);
+      const after = summary(await reader.read(about));
+      assert.notDeepEqual(after, summary(before));
+      assert.deepEqual(after, summary(await readFleet(root, ADA)));
+    });
+  }
 }
+
+test('whoever asks about a name without a binding learns at once of a faulty policy', async (t) => {
+  const { path, reader, before } = await fleetOf(t);
+  assert.equal(await reader.read('_fleet'), before);
+  await mkdir(path('policies'));
+  await writeFile(path('policies/slow.toml'), 'schema = 3');
+  assert.equal((await reader.read('_fleet')).faults[0]?.file, path('policies/slow.toml'));
+});
 
 test('the target’s own binding is read by its bytes, though its size and times may not move', async (t) => {
   const { path, reader } = await fleetOf(t);

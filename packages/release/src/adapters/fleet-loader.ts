@@ -67,7 +67,8 @@ export class FleetReader {
 
   /**
    * Reads every file. With a `target`, it reads only fleet.toml, that target's binding and linked bindings. For the
-   * others it relies on the kernel's change notifications for their directory.
+   * others it relies on the kernel's change notifications for their directory. If the target has no binding, it also
+   * lists that directory and reads the policies.
    */
   async read(target?: string): Promise<FleetRead> {
     const trust = new PathTrust();
@@ -97,13 +98,19 @@ export class FleetReader {
     return read;
   }
 
-  async #holdsFor(trust: PathTrust, { read, linked }: Reading, target: string): Promise<boolean> {
+  async #holdsFor(trust: PathTrust, { read, linked, bindings }: Reading, target: string): Promise<boolean> {
     const own = read.fleet?.bindings.get(target);
-    if (own === undefined) return false;
-    for (const binding of [own, ...linked]) {
+    if (own === undefined && !(await this.#isWhole(trust, bindings))) return false;
+    for (const binding of own === undefined ? linked : [own, ...linked]) {
       if ((await this.#readBinding(trust, binding.document.file)).value?.document !== binding.document) return false;
     }
     return true;
+  }
+
+  async #isWhole(trust: PathTrust, bindings: readonly BindingDocument[]): Promise<boolean> {
+    const names = await readdir(join(this.#root, 'bindings')).catch(() => []);
+    if (names.filter(isToml).length !== bindings.length) return false;
+    return (await policyFaults(trust, this.#root, bindings)).length === 0;
   }
 
   async #readBindings(trust: PathTrust, directory: string, faults: ConfigFault[]) {
@@ -221,10 +228,12 @@ function readAnd<T>(file: string, parse: (source: Uint8Array, file: string) => O
   }
 }
 
+const isToml = (name: string): boolean => name.endsWith('.toml') && !name.startsWith('.');
+
 /** A missing directory counts as empty. An unreadable one is a fault. */
 async function filesIn(directory: string, faults: ConfigFault[]): Promise<readonly string[]> {
   try {
-    const names = (await readdir(directory)).filter((name) => name.endsWith('.toml') && !name.startsWith('.'));
+    const names = (await readdir(directory)).filter(isToml);
     if (names.length <= FILES_LIMIT) return names.toSorted().map((name) => join(directory, name));
     faults.push(notRead(directory, `it holds more than ${FILES_LIMIT} ${basename(directory)}`));
   } catch (error) {

@@ -3,19 +3,28 @@ import type { Plan } from '@idunn/release';
 import { silenceOf } from '../../decisions/machine/silence.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { MachineSilent } from '../../ports/machine-link.ts';
+import type { Replica } from '../../records/replica.ts';
 import { onDuty, servedSite, type TargetRecord } from '../../records/target.ts';
 import { type EngineCore, readOn } from '../core.ts';
 import { companionsView } from '../effects/companions.ts';
 
 /** Reads the machine-side part of a target's view. For a silent machine, reports only the silence (I10). */
-export async function lookAtMachine(core: EngineCore, record: TargetRecord, plan: Plan | null, state: Plan['state']) {
+export async function lookAtMachine(
+  core: EngineCore,
+  record: TargetRecord,
+  plan: Plan | null,
+  state: Plan['state'],
+  isOfAll = false,
+) {
   const { target, admitted } = record;
   const { lease, workload, route: proxy } = machineFor(core.ports, target);
+  const look = ({ handle, release }: Replica) =>
+    (isOfAll ? workload.confirm?.(handle, release) : undefined) ?? workload.observe(handle, release);
   try {
     const [rows, process, companions, managed, route, pods] = await readOn(core, target, () =>
       Promise.all([
         state === null ? null : lease.read(state),
-        admitted === null ? null : workload.observe(admitted.handle, admitted.release),
+        admitted === null ? null : look(admitted),
         companionsView(core.ports, admitted, plan),
         admitted === null ? null : workload.disagreement?.(admitted.handle),
         plan?.route ? proxy.read(plan.route.name) : null,

@@ -3,9 +3,10 @@ import { type AnyPlan, driverNamesOf, type Plan, podContractOf, type Steward } f
 import { routeTroubles } from '../../decisions/checks/route-troubles.ts';
 import { whyNotClaimed, whyNotHome } from '../../decisions/region/home.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
+import { targetOf } from '../../model/replica-name.ts';
 import { capabilitiesFor } from '../../ports/capabilities.ts';
 import type { FleetPorts } from '../../ports/engine-ports.ts';
-import type { Freeze } from '../../ports/freeze-port.ts';
+import type { Freeze, StopReader } from '../../ports/freeze-port.ts';
 import { processesOf } from '../../ports/handle.ts';
 import type { LeaseRows } from '../../ports/lease-port.ts';
 import type { RouteMember } from '../../ports/route-port.ts';
@@ -22,8 +23,8 @@ import { candidateOf, disagreeing, incarnations } from './incarnation-views.ts';
 import { urlOf } from './route-url.ts';
 
 /** The view of a target that was never deployed and has no record. Its freezes and hold are still shown. */
-async function neverRun(core: EngineCore, target: string): Promise<TargetView> {
-  const { freeze, hold, unread } = await stopsOn(core, target, null);
+async function neverRun(core: EngineCore, target: string, stops: StopReader): Promise<TargetView> {
+  const { freeze, hold, unread } = await stopsOn(stops, target, null);
   const since = isoAt(moment(core.ports.clock));
   const causes = [...core.incidents.causes(target)]
     .filter(([code]) => unread.every((one) => one.code !== code))
@@ -66,11 +67,12 @@ const stopView = ({ by, reason, since, clearedBy }: Freeze): StopView => ({ by, 
 
 /** Reads a target's current freezes and hold. */
 async function stopsOn(
-  { ports }: EngineCore,
-  target: string,
+  stops: StopReader,
+  name: string,
   steward: Steward | null,
 ): Promise<{ readonly freeze: TargetView['freezes']; readonly hold: TargetView['hold']; readonly unread: Unread[] }> {
-  const [freeze, hold] = await Promise.all([ports.freeze.read(target, steward), ports.freeze.readHold(target)]);
+  const target = targetOf(name);
+  const [freeze, hold] = await Promise.all([stops.read(target, steward), stops.readHold(target)]);
   const unread: Unread[] = [];
   if (freeze.kind === 'unknown') unread.push({ code: 'stop-unreadable', detail: freeze.because });
   if (hold.kind === 'unknown') unread.push({ code: 'hold-unreadable', detail: hold.because });
@@ -81,10 +83,15 @@ async function stopsOn(
   };
 }
 
+/** Records are immutable, so a changed record has a new key. */
+const askedIn = new WeakMap<DesiredRecord, NonNullable<TargetView['asked']>>();
+
 async function askedOf({ journal }: EngineCore, desired: DesiredRecord): Promise<TargetView['asked']> {
   const asked = { actor: desired.actor, ref: desired.ref, since: isoAt(desired.at) };
   const operation = await journal.read('operation', desired.operation);
-  return operation?.value.request.kind === 'rollback' ? { ...asked, rollback: true } : asked;
+  const shown = operation?.value.request.kind === 'rollback' ? { ...asked, rollback: true as const } : asked;
+  askedIn.set(desired, shown);
+  return shown;
 }
 
 async function lastFailureOf({ journal }: EngineCore, { restarts }: TargetActor) {
@@ -96,15 +103,25 @@ async function lastFailureOf({ journal }: EngineCore, { restarts }: TargetActor)
   return lastFailure === null ? {} : { lastFailure };
 }
 
-/** Builds a target's view from records and live evidence. An unreadable part is `null` and shows an incident. */
-export async function targetView(core: EngineCore, actor: TargetActor | null, target: string): Promise<TargetView> {
-  const held = actor === null ? null : await core.journal.read('target', target);
-  if (actor === null || held === null) return neverRun(core, target);
+/**
+ * Builds a target's view from records and live evidence. An unreadable part is `null` and shows an incident. `survey`
+ * is given for the view of all targets.
+ */
+export async function targetView(
+  core: EngineCore,
+  actor: TargetActor | null,
+  target: string,
+  survey?: StopReader,
+): Promise<TargetView> {
+  const read = survey === undefined ? 'read' : 'readCached';
+  const stopReader = survey ?? core.ports.freeze;
+  const held = actor === null ? null : await core.journal[read]('target', target);
+  if (actor === null || held === null) return neverRun(core, target, stopReader);
   const record = held.value;
   const { ports } = core;
   const now = moment(ports.clock);
   const admitted = record.admitted;
-  const desired = await core.journal.read('desired', target);
+  const desired = await core.journal[read]('desired', target);
   const served = admitted ?? record.down?.last ?? null;
   const plan = served === null ? null : await core.library.plan(served.plan);
   // After a service has left, the region owns its data and sets it aside.
@@ -121,8 +138,8 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
     plan ?? (flip === undefined ? null : await core.library.anyPlan(flip.plan)),
   );
   const [{ rows, process, companions, managed, route, pods, silence }, stops] = await Promise.all([
-    lookAtMachine(core, record, plan, state),
-    stopsOn(core, target, steward),
+    lookAtMachine(core, record, plan, state, survey !== undefined),
+    stopsOn(stopReader, target, steward),
     core.lookAtState?.(target),
   ]);
   const unread: Unread[] = [...stops.unread, ...(silence === null ? [] : [silence])];
@@ -182,7 +199,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
     ...(plan === null ? {} : driversOf(ports, plan)),
     static: site?.view ?? null,
     rollout: admitted === null ? null : (plan?.rollout ?? null),
-    asked: desired === null ? null : await askedOf(core, desired.value),
+    asked: desired === null ? null : (askedIn.get(desired.value) ?? (await askedOf(core, desired.value))),
     transaction:
       run === undefined
         ? null

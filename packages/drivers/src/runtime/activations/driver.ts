@@ -192,6 +192,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     running: (target) => supervisor.running(target),
     launched: async () => (await supervisor.launched?.()) ?? absent,
     observe: (handle, release) => supervisor.observe(handle, release),
+    confirm: (handle, release) => supervisor.confirm?.(handle, release) ?? supervisor.observe(handle, release),
     disagreement: async (handle) => (await supervisor.disagreement?.(handle)) ?? absent,
     lastExit: (activation) => supervisor.lastExit(activation),
     subscribe(listener) {

@@ -21,7 +21,7 @@ import { Joins } from './join/joins.ts';
 import { Launches } from './launches.ts';
 import { localProcesses } from './local-processes.ts';
 import type { ManagedSupervisor } from './managed/supervisor.ts';
-import { observeProcess } from './observe.ts';
+import { checkProcess, observeProcess } from './observe.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { closeOutput } from './output.ts';
 import { markGone, processFiles } from './process-files.ts';
@@ -31,6 +31,7 @@ import { stateUsers } from './state-users.ts';
 import { stopTree } from './stop.ts';
 import { warningsAbout } from './stray-databases.ts';
 import { readTicket, type Ticket } from './ticket.ts';
+import { TicketCache } from './ticket-cache.ts';
 import { DeathWatch } from './watch.ts';
 import { removeScratch } from './writable/scratch.ts';
 
@@ -83,7 +84,8 @@ export function createProcessSupervisor(
   const mounted = hierarchies.find(({ name }) => name === 'unified') ?? null;
   const deaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS, mounted);
   const rehearsals = rehearsal === undefined ? null : new Rehearsals({ options, machine, ports }, rehearsal);
-  const { settleState, closeState, ...users } = stateUsers(options, ticketOf, find);
+  const tickets = new TicketCache(roots.runtime);
+  const { settleState, closeState, ...users } = stateUsers(options, (id) => tickets.of(id), find);
   /** The exits of this daemon's children, kept until each is retired. */
   const exits = new Map<string, Promise<Exit>>();
   /** Activations that are being stopped. No new process may join them. */
@@ -189,6 +191,10 @@ export function createProcessSupervisor(
       });
       return handle.identity.manager === undefined ? observed : (await managed()).withChange(handle, observed);
     },
+    async confirm(handle, release) {
+      const ticket = checkProcess(handle, release, from, () => tickets.of(handle.activation));
+      return ticket.kind === 'seen' ? seen({ identity: handle.identity }) : ticket;
+    },
     disagreement: async ({ activation, identity }) =>
       identity.manager === undefined ? absent : (await managed()).disagreements.now(activation, identity),
     clearManagers: async (target) => (usesManagers() ? (await managed()).clear(target) : ok('removed')),
@@ -249,6 +255,7 @@ export function createProcessSupervisor(
       const { orders, gate, opened, alive, output, process } = files;
       // The ticket goes last: a repeat after a crash needs it to find the rest.
       for (const file of [orders, gate, opened, alive, output, process, files.ticket]) await unlinkIfThere(file);
+      tickets.forget(activation);
     },
     close() {
       closed.abort();

@@ -25,11 +25,9 @@ export async function observeProcess(
   release: Digest,
   context: ObservationContext,
 ): Promise<Evidence<ObservedRuntime<ProcessIdentity>>> {
-  const living = vital(handle.identity, context.from);
-  if (living.kind !== 'seen') return living;
-  const ticket = readTicket(context.files);
-  if (ticket === null || ticket === 'damaged') return unknown(`the ticket of ${handle.activation} cannot be read`);
-  if (ticket.release !== release) return unknown(`it was started from release ${ticket.release}`);
+  const checked = checkProcess(handle, release, context.from, () => readTicket(context.files));
+  if (checked.kind !== 'seen') return checked;
+  const ticket = checked.value;
   const observed = await look(handle, ticket, context);
   if (ticket.becomes === undefined || observed.kind !== 'seen') return observed;
   const { argv, gate } = observed.value;
@@ -40,6 +38,20 @@ export async function observeProcess(
   return again.kind === 'seen' && again.value.argv !== argv && again.value.argv !== ticket.argv
     ? unknown('its start script is on the way to its program')
     : again;
+}
+
+/** The ticket of a process that lives now and was started from this release. */
+export function checkProcess(
+  handle: ProcessHandle,
+  release: Digest,
+  from: Standpoint,
+  read: () => ReturnType<typeof readTicket>,
+): Evidence<Ticket> {
+  const living = vital(handle.identity, from);
+  if (living.kind !== 'seen') return living;
+  const ticket = read();
+  if (ticket === null || ticket === 'damaged') return unknown(`the ticket of ${handle.activation} cannot be read`);
+  return ticket.release === release ? seen(ticket) : unknown(`it was started from release ${ticket.release}`);
 }
 
 /**
