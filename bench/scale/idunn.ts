@@ -14,11 +14,12 @@ import { answered, daemonStarts } from './daemon.ts';
 import { at, idle, START, STATUS_OF_ALL, STATUS_OF_ONE } from './figures.ts';
 import { cpuMs, sum, usageOf } from './usage.ts';
 
+const SETTLE_MS = 10_000;
 const OUTCOME_WITHIN_MS = 120_000;
 
 export async function idleFigures(fleet: Fleet, size: number, spanMs: number): Promise<Figure[]> {
   // Drains, first reports and the collection of garbage come to their end.
-  await pause(spanMs / 12);
+  await pause(Math.min(spanMs / 3, SETTLE_MS));
   const programs = Object.entries(ownPrograms(fleet));
   const each = await Promise.all(programs.map(async ([of, pid]) => ({ of, ...(await usageOf([pid], spanMs)) })));
   const [cpuPercent, privateMib] = [sum(each.map((one) => one.cpuPercent)), sum(each.map((one) => one.privateMib))];
@@ -29,7 +30,7 @@ export async function idleFigures(fleet: Fleet, size: number, spanMs: number): P
 }
 
 /** `rounds` is at most 10: each deployment and each restart has a target of its own, so none waits for its turn. */
-export async function workFigures(fleet: Fleet, size: number, rounds: number): Promise<Figure[]> {
+export async function workFigures(fleet: Fleet, size: number, rounds: number, starts: number): Promise<Figure[]> {
   const { client } = fleet;
   const point = at(size);
   const target = (round: number): string => `sleeper-${round + 1}`;
@@ -39,6 +40,7 @@ export async function workFigures(fleet: Fleet, size: number, rounds: number): P
       async () => (await answered(client.status())).targets.filter(({ incarnations: [one] }) => one?.ready).length,
       // The observer is one of them.
       (ready) => ready === size + 1,
+      { againMs: 250 },
     );
   await allAreReady();
   const figures = [
@@ -65,7 +67,7 @@ export async function workFigures(fleet: Fleet, size: number, rounds: number): P
     const pid = one?.admitted?.processes[0]?.pid ?? assert.fail(`${target(round)} does not run`);
     restarts.push(await admission(fleet, target(round), () => process.kill(pid, 'SIGKILL')));
   }
-  const { startMs, adoptionMs } = await daemonStarts(fleet, 3);
+  const { startMs, adoptionMs } = await daemonStarts(fleet, starts);
   await allAreReady();
   return [
     ...figures,

@@ -8,7 +8,7 @@ import type { Fleet } from '../../tests/e2e/lib/fleet.ts';
 /** Targets of one repository: its whole tree is copied for each of them. */
 export const PER_REPOSITORY = 10;
 /** Deployments under way at once; the queue of each target is its own. */
-const AT_ONCE = 8;
+const AT_ONCE = 16;
 const GIVE_UP_MS = 900_000;
 
 /** A presence comes with each reading, at most 5 s later: with 115 s, every 120 s at the latest. */
