@@ -20,7 +20,10 @@ test('a cached record is read once, and is never older than a commit that was be
   const read = async () => (await store.getCached?.(key))?.value['n'];
 
   const all = await Promise.all([read(), put(1), read(), put(2), read(), put(3, 'absent'), read(), put(null), read()]);
-  assert.deepEqual(all.filter((_, at) => at % 2 === 0), [undefined, 1, 2, 2, undefined]);
+  assert.deepEqual(
+    all.filter((_, at) => at % 2 === 0),
+    [undefined, 1, 2, 2, undefined],
+  );
   await put(4);
   assert.equal(await store.getCached?.(key), await store.getCached?.(key));
   assert.deepEqual(await store.getCached?.(key), await store.get(key));

@@ -2,7 +2,7 @@ import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { closeSync, constants, existsSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { type SpawnCalls, spawnCalls } from './calls.ts';
-import { SpawnedChild, listenForExits } from './child.ts';
+import { listenForExits, SpawnedChild } from './child.ts';
 
 const SETPRIV = '/usr/bin/setpriv';
 const OPTIONS: ReadonlySet<string> = new Set(['cwd', 'env', 'stdio', 'detached', 'uid', 'gid', 'windowsHide']);
