@@ -11,7 +11,7 @@ import { stateOf } from './restore.ts';
 export interface BackupPlace {
   readonly id: string;
   readonly directory: string;
-  /** The directory that `prepareFor` was given, if it is another. */
+  /** For a rehearsal's backup, which is not kept: the directory that `prepareFor` was given. */
   readonly preparedIn?: string;
   readonly atMs: number;
   /** The commit that the state belongs to. */
@@ -41,7 +41,7 @@ const withRemedy = <T>(outcome: Outcome<T>, target: string): Outcome<T> =>
 export async function backUpFor(
   backup: BackupDriver,
   { plan, from, keepsSchema }: Pick<MigrationGrant, 'plan' | 'from' | 'keepsSchema'>,
-  { id, directory, preparedIn = directory, atMs, revision }: BackupPlace,
+  { id, directory, preparedIn, atMs, revision }: BackupPlace,
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
   const { fleet, target, launch, source } = plan;
@@ -56,8 +56,8 @@ export async function backUpFor(
     reason: `before commit ${source.commit.slice(0, 12)}${keepsSchema ? '' : `, from ${from} to ${state.schema}`}`,
   } as const;
   const file = join(directory, fileNameOf(about));
-  const shared = sharedIn(preparedIn, plan);
-  const taken = await backup.take({ id, state, launch, file, shared, about, mayBeEmpty: true }, signal);
+  const parts = { shared: sharedIn(preparedIn ?? directory, plan), isRehearsed: preparedIn !== undefined };
+  const taken = await backup.take({ id, state, launch, file, ...parts, about, mayBeEmpty: true }, signal);
   if (!taken.ok) return withRemedy(taken, target);
   const { losses = [] } = taken.value.manifest;
   // Other problems come from concurrent writes or were already in the state, and are tolerated.

@@ -39,6 +39,8 @@ export interface TakeRequest {
   readonly file: string;
   /** The directory of the shared parts. If they hold some of the state, the backup is `inParts(file)` instead. */
   readonly shared?: string;
+  /** The backup is deleted unread, so it needs no copy of the shared parts. */
+  readonly isRehearsed?: boolean;
   /** Back up the state even if none of its stores exists yet. */
   readonly mayBeEmpty?: boolean;
   /** Whether its programs may be running, possibly with a database server in a file store. */
@@ -157,13 +159,13 @@ async function copyWithFacts(
 
 /** `null` if the whole state must be copied. That is also the answer to any failure of the comparison. */
 async function compareWithParts(
-  { state, shared }: TakeRequest,
+  { state, shared, isRehearsed = false }: TakeRequest,
   work: string,
   context: CopyContext,
 ): Promise<PartsOrders | null> {
   if (shared === undefined || !existsSync(shared)) return null;
   const found = await runArchiver({ kind: 'find-changes', state, shared, work }, context);
-  return found.ok && found.value === 'changed' ? { state, shared, work } : null;
+  return found.ok && found.value === 'changed' ? { state, shared, work, isRehearsed } : null;
 }
 
 export const listingIn = async (work: string): Promise<NameListing> =>

@@ -1,6 +1,6 @@
 // The archiver's work for one backup in parts. The service may be stopped meanwhile.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { copyFile, link, writeFile } from 'node:fs/promises';
+import { copyFile, link, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { digestBytes, syncToDisk } from '@idunn/kernel';
 import { type BackupFacts, type BackupManifest, MANIFEST } from '../manifest.ts';
@@ -26,6 +26,8 @@ export interface PartsOrders {
   readonly shared: string;
   /** A private directory, for the files that one step leaves to the next. */
   readonly work: string;
+  /** The backup is not kept, and may lie on another disk than the parts. Symbolic links then do. */
+  readonly isRehearsed?: boolean;
 }
 
 interface Unchanged {
@@ -76,7 +78,7 @@ export function findChanges({ state, shared, work }: PartsOrders): 'changed' | '
 
 /** Fills the empty directory `draft` with a durable backup: the copy of the changes, and links to the shared parts. */
 export async function packChanges(
-  { shared, work }: PartsOrders,
+  { shared, work, isRehearsed = false }: PartsOrders,
   copy: string,
   draft: string,
   facts: BackupFacts,
@@ -86,7 +88,8 @@ export async function packChanges(
   for (const { name } of unchanged.parts) {
     const [from, to] = [join(shared, name), join(draft, name)];
     // Some file systems have no hard links.
-    await link(from, to).catch(() => copyFile(from, to).then(() => syncToDisk(to)));
+    const copyInstead = (): Promise<void> => copyFile(from, to).then(() => syncToDisk(to));
+    await (isRehearsed ? symlink(from, to) : link(from, to).catch(copyInstead));
   }
   const parts: PartList = [{ name: CHANGES, digest: changes.digest, without: [] }, ...unchanged.parts];
   const list = `${JSON.stringify(parts, null, 2)}\n`;

@@ -90,6 +90,18 @@ test('a backup copies only the databases and what changed, and outlives the othe
   assert.deepEqual(await site.contentOf(elsewhere), site.now());
 });
 
+test('a rehearsal’s backup takes no copy of the parts, and its deletion leaves them', async (t) => {
+  const { top, plan, driver, ...site } = deployed(t);
+  await site.prepare();
+  const directory = fs.mkdtempSync(join(top, 'rehearsal'));
+  const place = { id: 'rehearsal', directory, preparedIn: top, atMs: 0, revision: 'old' };
+  const { file } = must(await backUpFor(driver, { plan, from: 'v1', keepsSchema: false }, place, t.signal));
+  const [part = ''] = site.parts();
+  assert.ok(fs.lstatSync(join(file, part)).isSymbolicLink());
+  await removeTree(directory);
+  assert.deepEqual(site.parts(), [part]);
+});
+
 test('a restore brings the state back, and its backup of the old state shares the parts too', async (t) => {
   const site = deployed(t);
   await site.prepare();
