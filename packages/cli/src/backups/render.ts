@@ -21,6 +21,10 @@ export function renderBackup(what: 'backed up' | 'verified', backup: BackupAnswe
   ];
 }
 
+/** A change of variables deploys the same commit again, so the commit that followed does not tell two backups apart. */
+const servedThen = ({ kind, revision }: Backups['backups'][number]): string =>
+  kind === 'migration' ? `, while ${short(revision)} served` : '';
+
 export function renderBackups({ target, directory, schedule, backups, unreadable }: Backups, style: Style): string[] {
   const showsOffsite = backups.some(({ offsite }) => offsite !== undefined);
   const rows = backups.map((one) =>
@@ -31,7 +35,7 @@ export function renderBackups({ target, directory, schedule, backups, unreadable
       one.stateSchema,
       one.actor,
       ...(showsOffsite ? [one.offsite === true ? 'yes' : 'no'] : []),
-      one.reason === null ? one.file : `${one.file}  (${one.reason})`,
+      one.reason === null ? one.file : `${one.file}  (${one.reason}${servedThen(one)})`,
     ].map(printable),
   );
   const head = ['taken', 'kind', 'size', 'schema', 'by', ...(showsOffsite ? ['off-site'] : []), 'file'].map((word) =>

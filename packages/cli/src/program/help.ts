@@ -24,14 +24,20 @@ export const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Help:': ['completion', 'help'],
 };
 
-const CLOSING =
-  '\nFirst steps:\n  idunn setup             on a server: create the fleet and start its daemon\n  idunn init      ' +
-  '        in a repository: describe its service\n  idunn init --fleet DIR  the same without setup: creates a ' +
-  "fleet in DIR\n  idunn up                deploy the repository's newest commit\n  idunn status            show " +
-  "each service with its health and its URL\n\nidunn COMMAND --help shows a command's arguments and options.\nIn " +
-  'arguments, flags, files and JSON, a service is called a service.\nThe fleet is --fleet, else IDUNN_FLEET, else ' +
-  'what .idunn.toml here or above\nnames, else ~/.config/idunn, else /etc/idunn.\nExit codes: 0 done, 1 failed, 2 ' +
-  'usage error, 3 refused, 4 in progress,\n5 aborted, 6 rolled back.';
+const CLOSING = `
+First steps:
+  idunn setup             on a server: create the fleet and start its daemon
+  idunn init              in a repository: describe its service
+  idunn init --fleet DIR  the same without setup: creates a fleet in DIR
+  idunn up                deploy the repository's newest commit
+  idunn status            show each service with its health and its URL
+
+idunn COMMAND --help shows a command's arguments and options.
+In arguments, flags, files and JSON, a service is called a target.
+The fleet is --fleet, else IDUNN_FLEET, else what .idunn.toml here or above
+names, else ~/.config/idunn, else /etc/idunn.
+Exit codes: 0 done, 1 failed, 2 usage error, 3 refused, 4 in progress,
+5 aborted, 6 rolled back.`;
 
 const ORDER = Object.values(HELP_GROUPS).flat();
 

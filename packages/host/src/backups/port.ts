@@ -8,7 +8,9 @@ export interface BackupLocation {
   readonly backupRoot?: string;
 }
 
-export interface HostBackupRequest extends Omit<TakeRequest, 'file' | 'mayBeEmpty' | 'shared' | 'isRehearsed'>, BackupLocation {
+export interface HostBackupRequest
+  extends Omit<TakeRequest, 'file' | 'mayBeEmpty' | 'shared' | 'isRehearsed'>,
+    BackupLocation {
   /** A new file, or a directory for one. Without it, the backup goes to the target's location. */
   readonly to?: string;
 }

@@ -12,7 +12,8 @@ import { wordFrom } from './words.ts';
 
 /** Process types that do not run all the time. */
 const ON_DEMAND = /^(?:console|postdeploy|migrate|shell|test|rake)$/;
-const DELEGATE = 'Run the daemon in a delegated control group (systemd: Delegate=yes), and run idunn init again.';
+const DELEGATE = 'Run idunn setup, or start the daemon as a systemd unit with Delegate=yes. Then run idunn init again.';
+const AT_STARTUP = 'Or let the app migrate at its start, and set state.backup_on_deploy in the binding.';
 
 /** A further process has the service's environment, so only a shell can give it its own variables. */
 function commandOf(facts: Facts, command: string): Started {
@@ -79,7 +80,9 @@ export function guessReleaseCommand(
     const remedy = 'Name its state with --state. For a database server, put the command before the start: A && B.';
     return not('and Idunn runs a release command only on state that it keeps', remedy);
   }
-  if (!facts.controlGroups) return not('and a release command needs control groups', DELEGATE);
+  if (!facts.controlGroups) {
+    return not('which will not run: a release command needs control groups', `${DELEGATE} ${AT_STARTUP}`);
+  }
   if (facts.runsAsRoot === true) {
     return not('and a release command never runs as root', 'Run idunn setup, and then idunn init again.');
   }
