@@ -93,10 +93,12 @@ async function look(): Promise<void> {
   const { probe, endpoint, socket, probeTimeoutMs: timeoutMs, successes } = orders;
   let health = healthOf('unproven');
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(LIMITS.quickMs.growth * pauseMs, longestMs)) {
+    const before = newest.said;
     newest = await ofItself(await lookAt({ probe, endpoint, socket, timeoutMs }, machine), orders, listener);
     if (over) return;
     health = judge(health, newest.good, { successes, failures: successes });
     if (health.verdict === 'good') return accompany();
+    if (!newest.good && newest.said !== before) writeResult(`${orders.result}.so-far`, false, newest, {});
     await new Promise<void>((resolve) => void machine.after(pauseMs, resolve));
   }
 }
@@ -131,13 +133,17 @@ function end(passed: boolean, last: ProbeResult): void {
   void report(passed, last);
 }
 
-async function report(passed: boolean, { said, status, body }: ProbeResult): Promise<void> {
+async function report(passed: boolean, last: ProbeResult): Promise<void> {
   const programMs = machine.monotonicMs() - startedMs;
-  const draft = `${orders.result}.draft`;
   const databases =
     orders.search === undefined ? [] : await strayDatabases(orders.search, { pids: descendants(), sinceMs: begunMs });
-  const result = { schema: 'idunn.rehearsal-result/v1', passed, said, status, body, databases, programMs };
-  writeFileSync(draft, `${JSON.stringify(result)}\n`, { mode: 0o600 });
-  renameSync(draft, orders.result);
+  writeResult(orders.result, passed, last, { databases, programMs });
   process.exit(0);
+}
+
+function writeResult(file: string, passed: boolean, { said, status, body }: ProbeResult, more: object): void {
+  const draft = `${orders.result}.draft`;
+  const result = { schema: 'idunn.rehearsal-result/v1', passed, said, status, body, ...more };
+  writeFileSync(draft, `${JSON.stringify(result)}\n`, { mode: 0o600 });
+  renameSync(draft, file);
 }

@@ -78,7 +78,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const drivers = { ...runtime, lease, channel, attendant, traffic };
   return {
     ...programPorts(drivers),
-    workload: { ...workload, rehearse: (request, signal) => workload.rehearse(inLocalContainer(request), signal) },
+    workload: { ...workload, rehearse: (request, ...rest) => workload.rehearse(inLocalContainer(request), ...rest) },
     release,
     ...(tools && { contracts: tools.contracts }),
     ...(linux && {

@@ -1,6 +1,6 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { Plan } from '@idunn/release';
+import type { Plan, ReleaseProgress } from '@idunn/release';
 import type { DatabaseFindings } from '../records/migration.ts';
 
 /** One change of a state's schema by one sealed release. */
@@ -73,7 +73,7 @@ export interface MigrationPort {
    * Backs up and migrates a copy of the state while the incumbent keeps writing the original. A failure is returned as
    * a refusal.
    */
-  rehearse(change: StateChange, signal: AbortSignal): Promise<Outcome<MigrationRehearsal>>;
+  rehearse(change: StateChange, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<MigrationRehearsal>>;
   /** Takes a backup and verifies it. A repeat returns the same backup, and never backs up a state that has changed. */
   backUp(grant: MigrationGrant, signal: AbortSignal): Promise<Outcome<MigrationBackup>>;
   /** Runs the migrations, or sets the state aside for a fresh root. A repeat returns the first run's result. */

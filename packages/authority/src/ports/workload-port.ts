@@ -1,6 +1,13 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
-import type { HealthContract, LaunchContract, RehearsalContract, StartKind, StateContract } from '@idunn/release';
+import type {
+  HealthContract,
+  LaunchContract,
+  RehearsalContract,
+  ReleaseProgress,
+  StartKind,
+  StateContract,
+} from '@idunn/release';
 import type { CompanionPort } from './companion-port.ts';
 import type { DriverHandle, RunningLaunch, WorkloadHandle } from './handle.ts';
 import type { PodPort } from './pod-port.ts';
@@ -122,7 +129,7 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
    * `rehearsal-failed` with the last probe and log lines, or as `rehearsal-too-large` if the copy must exceed its
    * limit. Once `signal` is aborted, it stops as soon as it can and its result is ignored.
    */
-  rehearse(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<RehearsalPass>>;
+  rehearse(request: RehearsalRequest, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<RehearsalPass>>;
   /** A warning for each SQLite database of a running program that declares no state. Searches for at most a second. */
   strayDatabases?(
     request: Pick<LaunchRequest, 'target' | 'release' | 'launch'>,

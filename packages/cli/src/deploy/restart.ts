@@ -1,4 +1,4 @@
-import { type CommonOptions, openContext, refuse } from '../context.ts';
+import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { run } from '../follow/submit.ts';
@@ -21,11 +21,19 @@ export async function restart(environment: Environment, target: string, options:
 export async function withdraw(
   environment: Environment,
   kind: 'cancel' | 'expire',
-  transaction: string,
+  named: string,
   options: OperationOptions,
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const operationId = options.operationId ?? environment.freshId('op');
+  const transaction = await transactionNamed(opened.value, named);
   return run(opened.value, { kind, operationId, transaction }, options);
+}
+
+/** A service's name stands for the transaction that it runs now. */
+async function transactionNamed({ client }: Context, name: string): Promise<string> {
+  if (name.startsWith('tx-')) return name;
+  const status = await client.status(name);
+  return (status.ok && status.value.targets.find(({ target }) => target === name)?.transaction?.id) || name;
 }

@@ -305,3 +305,12 @@ test('every outcome ends in a sentence of its own', async (t) => {
   }
   assert.equal(sentences.size, outcomeName.options.length);
 });
+
+test('cancel and expire take a service for the transaction that it runs', async (t) => {
+  const status = { targets: [{ target: 'ghostlight', transaction: { id: 'tx-7' } }] };
+  const { environment, asked } = await stage(t, { 'GET /v1/status?target=ghostlight': status });
+  for (const kind of ['cancel', 'expire']) {
+    await run(environment([kind, 'ghostlight']));
+    assert.deepEqual(asked.at(-1)?.body, { kind, operationId: 'op-1', transaction: 'tx-7' });
+  }
+});

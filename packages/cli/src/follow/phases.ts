@@ -1,4 +1,5 @@
 import type { WaitNoteAnswer } from '@idunn/client';
+import { SENTENCES } from '@idunn/client/words';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { pad } from '../render/table.ts';
@@ -46,9 +47,11 @@ function currentText(line: PhaseLine, nowMs: number, style: Style): string {
 
 /** Describes a wait: its cause, its start, its deadline and its remedy. */
 export function waitText({ what, since, until, remedy }: WaitNoteAnswer): string {
-  const limit = until === null ? 'without a limit' : `until ${timeOf(until)} at most`;
+  // A rehearsal's wait carries the build's deadline, and names its own, much shorter one.
+  const isOwn = SENTENCES.wait.rehearsal.test(what);
+  const limit = until === null ? ', without a limit' : isOwn ? '' : `, until ${timeOf(until)} at most`;
   const ending = remedy.startsWith('it ') ? remedy : `what to do: ${remedy}`;
-  return printable(`on ${withoutStop(what)}, since ${timeOf(since)}, ${limit}; ${withoutStop(ending)}`);
+  return printable(`on ${withoutStop(what)}, since ${timeOf(since)}${limit}; ${withoutStop(ending)}`);
 }
 
 const withoutStop = (sentence: string): string => sentence.replace(/\.$/, '');

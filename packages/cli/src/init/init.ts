@@ -212,6 +212,7 @@ export async function writeProposal(
     guesses: [...proposal.guesses, ...ofUser.guesses],
     faults,
     state: stores.length === 0 ? null : fleet.stateRoot,
+    ...(stores.length > 0 && { stores: stores.map(({ path }) => join(fleet.stateRoot, path)) }),
     ...(await nextWords(
       environment,
       directory,

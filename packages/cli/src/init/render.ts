@@ -23,6 +23,8 @@ export interface InitReport {
   readonly faults: CheckAnswer['faults'];
   /** The directory of the state; `null` without state. */
   readonly state: string | null;
+  /** The path of each store in it. */
+  readonly stores?: readonly string[];
   readonly next: readonly string[];
   /** With a PostgreSQL store: the commands for the cases that `next` does not cover. */
   readonly postgres?: { readonly hosted: string; readonly existingData: string; readonly unmanaged: string };
@@ -50,7 +52,7 @@ export function renderInit(report: InitReport, style: Style): string[] {
       ? [`${style.good(signs.yes)} both files are valid on this machine${startText(report)}`]
       : [`${style.bad(signs.no)} ${plural(faults.length, 'mistake')} to correct before the first plan`]),
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
-    ...(state === null ? [] : [`  its data is kept in ${state}`]),
+    ...(state === null ? [] : [`  its data is kept in ${report.stores?.join(', ') ?? state}`]),
     '',
     style.bold('Next'),
     ...next.map((words) => `  ${words}`),

@@ -292,7 +292,10 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     ['expire', 'time out the current phase now (from warming to route-observed)'],
   ] as const) {
     withCommandOptions(
-      idunn.command(kind).description(what).argument('<transaction>', 'its id, as idunn status shows it'),
+      idunn
+        .command(kind)
+        .description(what)
+        .argument('<transaction>', 'its id, as idunn status shows it, or its service'),
     ).action(async (transaction: string, _options, command: Command) => {
       if (kind === 'cancel' && isBatchId(transaction)) {
         noPreconditions(command, 'a batch');

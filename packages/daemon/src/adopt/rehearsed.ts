@@ -19,11 +19,11 @@ export class Rehearsed {
 
   /** Wraps the driver, so that it skips each of those rehearsals once. */
   over<Port extends WorkloadPort>(workload: Port): Port {
-    const rehearse: WorkloadPort['rehearse'] = async (request, signal) => {
+    const rehearse: WorkloadPort['rehearse'] = async (request, ...rest) => {
       const done = this.#byTarget.get(request.target);
       this.#byTarget.delete(request.target);
       const stands = done?.release === request.release && this.#clock.monotonicMs() < done.untilMs;
-      return stands ? ok('passed') : workload.rehearse(request, signal);
+      return stands ? ok('passed') : workload.rehearse(request, ...rest);
     };
     return { ...workload, rehearse };
   }

@@ -19,7 +19,7 @@ export function withBackupSettings(
     replace: (request, signal) => port.replace(located(request), signal),
   });
   const migration = (port: MigrationPort): MigrationPort => ({
-    rehearse: (change, signal) => port.rehearse(located(change), signal),
+    rehearse: (change, ...rest) => port.rehearse(located(change), ...rest),
     async backUp(grant, signal) {
       const { commit: revision } = ((await keeper.servedPlan(grant.plan.target)) ?? grant.plan).source;
       const taken = await port.backUp(located({ ...grant, revision }), signal);

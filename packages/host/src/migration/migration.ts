@@ -48,7 +48,7 @@ export function openMigration(
     directory: join(directories.state, 'migrations'),
     sandbox: rehearsalSandbox,
     installed: (digest) => release.installed(digest),
-    rehearse: (request, signal) => workload.rehearse(request, signal),
+    rehearse: (...asked) => workload.rehearse(...asked),
     directoryOf: directoryFinder(directories),
   });
 }

@@ -25,7 +25,7 @@ export async function migration(
     const { incumbent: old, explicit } = effect;
     const incumbent = old && { plan: withRehearsalTime(await planOf(context, old), explicit), release: old.release };
     const plan = withRehearsalTime(change.plan, explicit);
-    const passed = await port.rehearse({ ...change, plan, ...(incumbent && { incumbent }) }, signal);
+    const passed = await port.rehearse({ ...change, plan, ...(incumbent && { incumbent }) }, signal, context.progress);
     return passed.ok ? ok({ ...passed.value, tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
   }
   const { id, epoch, keepsSchema, overlap, withoutBackup } = effect;

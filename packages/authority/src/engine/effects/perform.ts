@@ -291,7 +291,7 @@ async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Prom
   const begunMs = ports.clock.monotonicMs();
   const { release } = subject;
   const request = { requestId: `rehearsal of ${release}`, target, release, launch, state, health, rehearsal };
-  const passed = await machine.workload.rehearse({ ...request, timed: true }, signal);
+  const passed = await machine.workload.rehearse({ ...request, timed: true }, signal, context.progress);
   if (!passed.ok) return passed;
   const { warnings = [], programMs } = passed.value === 'passed' ? {} : passed.value;
   return ok({ ...(warnings.length > 0 && { warnings }), tookMs: programMs ?? ports.clock.monotonicMs() - begunMs });

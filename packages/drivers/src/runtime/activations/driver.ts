@@ -182,10 +182,10 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
       if (answer.kind === 'gone') mint.ports.forget(handle.activation);
       return answer;
     },
-    async rehearse(request, signal) {
+    async rehearse(request, ...rest) {
       const rehearse = supervisor.rehearse?.bind(supervisor);
       if (rehearse === undefined) throw new TypeError('this supervisor cannot rehearse');
-      return withUsers(request.target, request, (named) => rehearse(named, signal));
+      return withUsers(request.target, request, (named) => rehearse(named, ...rest));
     },
     find: (target, activation) => supervisor.find(target, activation),
     isParentGone: async (target, activation) => (await supervisor.isParentGone?.(target, activation)) ?? false,

@@ -275,9 +275,9 @@ export function createProcessSupervisor(
     clearExec: (run, activation) => execs.clearExec(run, activation),
 
     openGate: (handle, { epoch }) => openGate(handle, epoch, { files: filesOf(handle.activation), from, timers }),
-    async rehearse(request, signal) {
+    async rehearse(...asked) {
       if (rehearsals === null) throw new TypeError('this driver was made without a rehearser');
-      return rehearsals.run(request, signal);
+      return rehearsals.run(...asked);
     },
     async strayDatabases(request, activation) {
       const found = await find(request.target, activation);

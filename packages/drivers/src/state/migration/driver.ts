@@ -53,8 +53,11 @@ export class Migrations implements MigrationPort {
     return new Migrations(this.#deps, { tasks, swept: this.#swept });
   }
 
-  rehearse: MigrationPort['rehearse'] = (change, signal) =>
-    this.#swept.then(() => rehearseChange(this.#deps, forRehearsal(change), signal));
+  rehearse: MigrationPort['rehearse'] = async (change, signal, progress) => {
+    await this.#swept;
+    const rehearse: MigrationDeps['rehearse'] = (request, stop) => this.#deps.rehearse(request, stop, progress);
+    return rehearseChange({ ...this.#deps, rehearse }, forRehearsal(change), signal);
+  };
 
   backUp(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationBackup>> {
     const { backup, clock, directoryOf, revisionOf, onBackup } = this.#deps;

@@ -63,6 +63,20 @@ test('a timed rehearsal says how long the program took, which is less than the w
   assert.ok(programMs > 0 && programMs < performance.now() - begunMs, JSON.stringify(passed));
 });
 
+test('while a program is not healthy, the operator hears what its health check answers', async (t) => {
+  const bench = new RehearsalBench(t);
+  const request = bench.request(await bench.program('service'), http('/', 'never said'), {});
+  const patient = { ...request, rehearsal: { ...request.rehearsal, timeoutMs: 60_000 } };
+  const withdrawal = new AbortController();
+  const notes: string[] = [];
+  await bench.driver.rehearse(patient, withdrawal.signal, ({ step, text }) => {
+    notes.push(`${step}: ${text}`);
+    if (text.includes('200')) withdrawal.abort();
+  });
+  assert.match(notes.at(-1) ?? '', /^health check: GET \/ .*200/);
+  assert.deepEqual(await bench.leftovers(), []);
+});
+
 test('a program whose state is still empty is rehearsed as well, by TCP and by a command too', async (t) => {
   const bench = new RehearsalBench(t);
   assert.ok((await bench.rehearse(await bench.program('service'), attended({ kind: 'tcp' }))).ok);

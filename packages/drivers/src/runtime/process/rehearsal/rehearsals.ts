@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import type { RehearsalPass, RehearsalRequest } from '@idunn/authority';
 import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { longestSettleMs, type ManagerContract } from '@idunn/release';
+import { longestSettleMs, type ManagerContract, type ReleaseProgress } from '@idunn/release';
 import { type OverlayUse, orWithoutOverlays } from '../../../state/trial/fallback.ts';
 import { onTrialCopy } from '../../../state/trial/trial-copy.ts';
 import { readOwnIfThere } from '../../../system/files.ts';
@@ -21,6 +21,7 @@ import { removeScratch } from '../writable/scratch.ts';
 import { keptToCopy } from './exposure.ts';
 import { strayWarning, withDatabaseHint } from './outside-stores.ts';
 import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
+import { redactedBy, reportProbes } from './report-probes.ts';
 import { readResult } from './result.ts';
 import { createSandboxFinder, type FindSandbox } from './sandbox.ts';
 import { type StagedRehearsal, type Staging, stage } from './stage.ts';
@@ -35,6 +36,8 @@ export interface RehearsalContext {
   readonly machine: ProcessHost;
   readonly ports: () => Ports;
 }
+
+type Watched = RehearsalRequest & { readonly progress: ReleaseProgress | undefined };
 
 /** Runs programs on copies of their state, and cleans up afterwards. */
 export class Rehearsals {
@@ -54,12 +57,13 @@ export class Rehearsals {
     this.#places = new RehearsalDirectories(rehearsal.directory, context.options.roots.runtime, rehearsal.copies);
   }
 
-  async run(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<RehearsalPass>> {
+  async run(asked: RehearsalRequest, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<RehearsalPass>> {
     await this.sweep();
+    const request = { ...asked, progress };
     return orWithoutOverlays(signal, (overlayUse) => this.#attempt(request, overlayUse, signal));
   }
 
-  async #attempt(request: RehearsalRequest, use: OverlayUse, signal: AbortSignal): Promise<Outcome<RehearsalPass>> {
+  async #attempt(request: Watched, use: OverlayUse, signal: AbortSignal): Promise<Outcome<RehearsalPass>> {
     const place = this.#places.of(randomUUID());
     this.#running.add(place.id);
     try {
@@ -85,7 +89,7 @@ export class Rehearsals {
   }
 
   async #onCopy(
-    request: RehearsalRequest,
+    request: Watched,
     place: RehearsalPaths,
     overlayUse: OverlayUse,
     signal: AbortSignal,
@@ -127,7 +131,7 @@ export class Rehearsals {
   }
 
   async #play(
-    request: RehearsalRequest,
+    request: Watched,
     place: RehearsalPaths,
     { manager, sandbox, secrets, copy }: Pick<Staging, 'manager' | 'sandbox' | 'secrets' | 'copy'>,
     signal: AbortSignal,
@@ -159,8 +163,11 @@ export class Rehearsals {
     const extraMs = longestSettleMs(companions) + REHEARSER_MS[manager ? 'managed' : 'child'];
     const cancel = options.timers.after(request.rehearsal.timeoutMs + extraMs, () => overdue.abort());
     this.logs.keep(place.log, { bytes: limits.logBytes, files: limits.logFiles });
+    const watched = { result: staged.value.result, secrets: place.files.keptSecrets };
+    const endReports = reportProbes(watched, options.timers, request.progress);
     const ended = await staged.value.run(AbortSignal.any([signal, overdue.signal])).finally(() => {
       cancel();
+      endReports();
       this.logs.drop(place.log);
     });
     if (signal.aborted) return failed(request, WITHDRAWN);
@@ -180,8 +187,7 @@ export class Rehearsals {
     if (result?.passed !== true) await closeOutput(place.files, this.#context.options.timers);
     const redactor = await redactorFor(place.files.keptSecrets);
     const lastLines = await tailOf(place.log, LAST_LINES, redactor);
-    const clean = (text: string): string =>
-      Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
+    const clean = (text: string): string => redactedBy(redactor, text);
     const warnings = (result?.databases ?? []).map((file) => clean(strayWarning(file, staged.seen)));
     if (result?.passed === true) return ok({ warnings, ...time });
     const probe = result && {

@@ -1,0 +1,42 @@
+import type { Timers } from '@idunn/kernel';
+import type { ReleaseProgress } from '@idunn/release';
+import { redactorFor } from '../../activations/log-file.ts';
+import { readResult } from './result.ts';
+
+/** Most programs are healthy sooner, and their refused connections are no news. */
+const EVERY_MS = 3_000;
+
+export const redactedBy = (redactor: Awaited<ReturnType<typeof redactorFor>>, text: string): string =>
+  Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
+
+/**
+ * Tells the operator what the health check answers while a rehearsal lasts. The rehearser keeps that beside its
+ * result. Returns the function that ends the reports.
+ */
+export function reportProbes(
+  files: { readonly result: string; readonly secrets: string },
+  timers: Timers,
+  progress: ReleaseProgress | undefined,
+): () => void {
+  let isOver = progress === undefined;
+  let told: string | undefined;
+  const look = async (): Promise<void> => {
+    const said = (await readResult(`${files.result}.so-far`))?.said;
+    if (said === undefined || said === told) return;
+    const text = redactedBy(await redactorFor(files.secrets), said);
+    // After the end the secrets may be deleted, and the text is then not redacted.
+    if (!isOver) progress?.({ step: 'health check', text });
+    told = said;
+  };
+  const later = (): (() => void) =>
+    timers.after(EVERY_MS, () => {
+      // A report is only for display, and the verdict names the last answer anyway.
+      look().catch(() => undefined);
+      cancel = later();
+    });
+  let cancel = later();
+  return () => {
+    isOver = true;
+    cancel();
+  };
+}
