@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import {
   appendFileSync,
   chmodSync,
+  linkSync,
   mkdtempSync,
   readFileSync,
   rmSync,
@@ -107,4 +108,26 @@ test('what planning has digested is not read again, unless it has changed since'
   assert.equal((await digests.of(program)).digest, planned);
   writeFileSync(program, 'other bytes');
   assert.equal((await digests.of(program)).digest, digestBytes('other bytes'));
+});
+
+test('I2: a program that another release links while it is read keeps its digest, unlike one that is written', async (t) => {
+  const { program } = bench(t);
+  /** `recall` runs between the first stat and the read. */
+  const digestDuring = (change: (round: number) => void) => {
+    let isChanged = false;
+    const recall = (): undefined => {
+      const { ctimeMs } = statSync(program);
+      // The kernel's clock for files is coarse.
+      for (let round = 0; !isChanged; round++) {
+        change(round);
+        isChanged = statSync(program).ctimeMs !== ctimeMs;
+      }
+    };
+    return new FileDigests(null, recall).of(program);
+  };
+  assert.equal((await digestDuring((round) => linkSync(program, `${program}-${round}`))).digest, digestBytes('bytes'));
+  await assert.rejects(
+    digestDuring(() => appendFileSync(program, '!')),
+    /changed while it was read/,
+  );
 });

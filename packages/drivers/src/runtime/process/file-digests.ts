@@ -6,6 +6,8 @@ import type { Digest } from '@idunn/kernel';
 /** Files remembered at once; the oldest are forgotten. */
 export const REMEMBERED_FILES = 10_000;
 const PIECE_BYTES = 1_048_576;
+/** How often a file is read again because only its ctime changed meanwhile. */
+const REREADS_LIMIT = 4;
 
 export interface DigestedFile {
   readonly device: string;
@@ -59,10 +61,16 @@ export class FileDigests {
     }
   }
 
-  async #digest(handle: FileHandle, status: BigIntStats, path: string): Promise<Digest> {
+  async #digest(handle: FileHandle, status: BigIntStats, path: string, rereads = 0): Promise<Digest> {
     const stamp = stampOf(status);
     const digest = this.#recall(stamp) ?? (await digestOf(handle, Number(status.size)));
-    if (stampOf(await handle.stat({ bigint: true })) !== stamp) throw new Error(`${path} changed while it was read`);
+    const after = await handle.stat({ bigint: true });
+    if (stampOf(after) !== stamp) {
+      // Releases share files, so installing or deleting another release changes the ctime of a running program.
+      const mayBeLinked = stampOf({ ...after, ctimeNs: status.ctimeNs }) === stamp;
+      if (mayBeLinked && rereads < REREADS_LIMIT) return this.#digest(handle, after, path, rereads + 1);
+      throw new Error(`${path} changed while it was read`);
+    }
     this.#kept?.keep(stamp, digest, status.ctimeNs);
     return digest;
   }
@@ -87,7 +95,9 @@ async function digestOf(handle: FileHandle, size: number): Promise<Digest> {
   }
 }
 
-const stampOf = ({ dev, ino, size, mtimeNs, ctimeNs }: BigIntStats): string =>
+type Stamped = Pick<BigIntStats, 'dev' | 'ino' | 'size' | 'mtimeNs' | 'ctimeNs'>;
+
+const stampOf = ({ dev, ino, size, mtimeNs, ctimeNs }: Stamped): string =>
   `${dev}:${ino}:${size}:${mtimeNs}:${ctimeNs}`;
 
 const digested = ({ dev, ino }: BigIntStats, digest: Digest): DigestedFile => ({
