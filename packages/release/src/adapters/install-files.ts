@@ -133,6 +133,8 @@ class Lender {
   async linksEqual(name: string, file: ArtifactFile): Promise<boolean> {
     const { earlier, known } = this.#installation;
     if (earlier === null || !isShareable(name, file)) return false;
+    // New contents under an old name need a new mtime, or a web server answers 304 for them.
+    if ((earlier.files.get(name) ?? file).digest !== file.digest) return false;
     this.#spare ??= this.#spareIn(earlier);
     const other = this.#spare.get(file.digest)?.pop();
     if (other === undefined) return false;

@@ -92,6 +92,16 @@ test('an unchanged file is neither staged nor stored again, and is freed with it
   valueOf(await check(two));
 });
 
+test('a file that replaces another one is newer than it, so that no client keeps the old one', async (t) => {
+  const { repository, build } = await app(t);
+  const one = await build();
+  await rename(join(repository.path, 'lib/1'), join(repository.path, 'lib/9'));
+  const two = await build();
+  assert.equal(await text(two.file('lib/9')), 'file 1');
+  assert.ok((await stat(two.file('lib/9'))).mtimeMs > (await stat(one.file('lib/9'))).mtimeMs);
+  assert.equal(await links(two.file('lib/9')), 1);
+});
+
 test('I2: damage to a shared file is found in each release, reaches no later one, and is repaired', async (t) => {
   const { release, build, check } = await app(t);
   const [one, two] = [await build(), await build()];
