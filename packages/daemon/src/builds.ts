@@ -7,7 +7,7 @@ import type { ApiParts } from './api/parts.ts';
 import type { DaemonContext } from './context.ts';
 import type { Drivers } from './drivers.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
-import { asRefused, whyMachineRefuses } from './machines/refusals.ts';
+import { whyMachineRefuses } from './machines/refusals.ts';
 import { dossierOf, newestIncarnation } from './verify/dossier.ts';
 
 /** The API handlers for builds: those sealed here, and those exported to or imported from other fleets. */
@@ -35,11 +35,8 @@ export function buildParts(
       if (dossier === null) return unknown(name);
       const elsewhere = whyMachineRefuses(context, dossier.plan, 'export');
       if (elsewhere !== null) return refused(elsewhere);
-      const [{ release: recorded }, { plan }] = [dossier.record, dossier];
-      const whole =
-        recorded.longLists === undefined
-          ? ok(recorded)
-          : await hosts.on(plan.machine).release.installed(recorded.release).catch(asRefused);
+      const { plan } = dossier;
+      const whole = await hosts.withLists(plan, dossier.record.release);
       if (!whole.ok) return whole;
       const release = whole.value;
       const exported = await hosts.withFiles(plan, release, (root) =>

@@ -8,6 +8,7 @@ import {
   type ReleasePort,
   releaseDirectory,
   type SealedRelease,
+  withAllFiles,
 } from '@idunn/release';
 import type { Clusters } from '../clusters/clusters.ts';
 import type { DaemonContext } from '../context.ts';
@@ -26,6 +27,8 @@ export interface Hosts {
   readonly clusters: Clusters;
   /** Whether a machine's builds, secrets and state root are on the daemon's own. A cluster's are. */
   hasFilesHere(machine: string): boolean;
+  /** A record with every file of its long lists. On this machine, the files themselves may have changed. */
+  withLists(plan: AnyPlan, release: SealedRelease): Promise<Outcome<SealedRelease>>;
   /** Passes `use` a directory with the files of a release. Those on another machine are copied here for that time. */
   withFiles<T>(plan: AnyPlan, release: SealedRelease, use: (root: string) => Promise<Outcome<T>>): Promise<Outcome<T>>;
 }
@@ -57,6 +60,14 @@ export function createHosts(
     local,
     clusters,
     hasFilesHere: (name) => context.machines.entry(name) === null,
+    async withLists(plan, release) {
+      if (release.longLists === undefined) return ok(release);
+      const remote = agents.at(plan.machine);
+      if (remote !== null) return remote.release.installed(release.release).catch(asRefused);
+      const whole = await withAllFiles(releaseDirectory(directories.releases, release.release), release);
+      // Without a list, the check says what is wrong with the release.
+      return whole === null ? local.release.installed(release.release) : ok(whole);
+    },
     withFiles(plan, release, use) {
       const remote = agents.at(plan.machine);
       if (remote === null) return use(releaseDirectory(directories.releases, release.release));

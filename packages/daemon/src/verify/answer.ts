@@ -16,7 +16,7 @@ export async function dossierAnswer(
   timers: Timers,
 ): Promise<DeepReadonly<DossierAnswer>> {
   const { incarnation, transaction, release, sealedAt } = record;
-  const { link, workload, upkeep, release: releases } = hosts.on(plan.machine);
+  const { link, workload, upkeep } = hosts.on(plan.machine);
   // Falls back if the machine is silent, so that the checks of the records still run.
   const orElse = async <T>(asking: Promise<T>, instead: (because: string) => T): Promise<T> => {
     if (link === undefined) return asking;
@@ -26,9 +26,7 @@ export async function dossierAnswer(
   };
   const observe: WorkloadPort['observe'] = (...asked) => orElse(workload.observe(...asked), unknown);
   const [whole, path, process] = await Promise.all([
-    release.longLists === undefined
-      ? null
-      : orElse<Outcome<SealedRelease> | null>(releases.installed(release.release), () => null),
+    orElse<Outcome<SealedRelease> | null>(hosts.withLists(plan, release), () => null),
     orElse(upkeep.releaseDirectory(plan.target, release.release), () => '?'),
     body === null ? null : processAnswer(body, { observe }, plan.launch.endpoint?.socket === true),
   ]);
