@@ -8,7 +8,7 @@ import type { Answer } from '@idunn/client';
 import { addAttended } from './lib/attended.ts';
 import { type Fleet, refusalOf } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
-import { Migrating } from './lib/migrations.ts';
+import { EDITS_UPLOADS, Migrating } from './lib/migrations.ts';
 import { NO_MINIO, startMinio } from './lib/minio.ts';
 import { makeRelay } from './lib/relay.ts';
 import { makeFleetWithAgent, NODE } from './lib/routed-agent.ts';
@@ -125,18 +125,21 @@ test('a state on an agent’s machine is migrated, a failure is undone, and old 
   const { fleet, root, succeeds, fails, grant, write, ids, backups, setState } = await ghostlightOnRaven(t);
   const world = new Migrating(fleet, root);
   await world.permit();
+  await world.addUploads();
+  const uploads = world.uploads();
   await setState('backup_on_deploy = true\nbackup_keep = 1');
   assert.match(await fails('up', 'ghostlight'), /powers = \["migrations", "backups", "restore"\]/);
   await grant(['ghostlight'], ['migrations', 'backups', 'restore']);
   const { revision } = (await fleet.up('ghostlight')).outcome;
   for (const id of ['a', 'b']) await write(id);
 
-  await world.commit(2);
+  await world.commit(2, { more: EDITS_UPLOADS });
   await world.fault('fail');
   const failed = (await fleet.up('ghostlight')).outcome;
   assert.equal(failed.outcome, 'rolled-back', JSON.stringify(failed));
   assert.match(refusalOf(failed).reason, /exit code 1.*half of the journal is gone/s);
   assert.deepEqual([await ids(), world.shape()], [['a', 'b'], 'ghostlight/1']);
+  assert.deepEqual(world.uploads(), uploads);
 
   await world.fault(null);
   const { outcome } = await fleet.up('ghostlight');
@@ -148,6 +151,8 @@ test('a state on an agent’s machine is migrated, a failure is undone, and old 
 
   await fleet.commit({ 'NEWS.md': 'one\n' });
   const older = (await fleet.up('ghostlight')).outcome.migration?.backup ?? assert.fail('no backup on deploy');
+  assert.match(older, /\.parts$/);
+  await succeeds('backup', 'ghostlight', '--verify', older);
   await fleet.commit({ 'src/release.js': 'console.log("released");\n' });
   await fleet.edit('deployment/idunn/recipe.toml', (text) => `${text}\n${RELEASE_COMMAND}`);
   await succeeds('up', 'ghostlight');

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, statSync, watch } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeFleet, refusalOf } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
-import { Migrating } from './lib/migrations.ts';
+import { EDITS_UPLOADS, Migrating } from './lib/migrations.ts';
+import { until } from './lib/until.ts';
 import { journal, json } from './lib/world.ts';
 
 test('a migration that fails is undone by its backup, and the mended one only on request', {
@@ -47,4 +51,47 @@ test('a migration that fails is undone by its backup, and the mended one only on
   );
   assert.equal((await fleet.up('ghostlight', '--ref', first.revision ?? '')).outcome.outcome, 'admitted');
   assert.deepEqual([await journal(fleet.url), world.shape()], [before, 'ghostlight/1']);
+});
+
+test('I6: a backup in parts outlasts a killed daemon, and brings the uploads back', {
+  skip: needsGroups,
+}, async (t) => {
+  const fleet = await makeFleet(t);
+  const world = new Migrating(fleet);
+  await world.addUploads();
+  await world.permit();
+  const disk = join(fleet.work, 'disk');
+  mkdirSync(disk);
+  await fleet.bind((text) => text.replace('[state]\n', `[state]\nbackup_root = "${disk}"\n`));
+  const pid = await fleet.daemon();
+  assert.equal((await fleet.up('ghostlight')).outcome.outcome, 'admitted');
+  const before = world.uploads();
+
+  await world.commit(2, { more: EDITS_UPLOADS });
+  const isDraft = (name: string): boolean => name.endsWith('.partial');
+  const watcher = watch(disk);
+  t.after(() => watcher.close());
+  await fleet.idunn('up', 'ghostlight', '--detach');
+  while (!readdirSync(disk).some(isDraft)) await once(watcher, 'change');
+  process.kill(pid, 'SIGKILL');
+  assert.deepEqual(world.uploads(), before, 'the rehearsal changed no upload');
+  await fleet.daemon();
+  await until(
+    () => fleet.client.status(),
+    (status) => status.ok && status.value.targets.every(({ transaction }) => transaction === null),
+  );
+  assert.deepEqual([world.shape(), world.uploads()['4']], ['ghostlight/2 v2', 'UPLOAD 4']);
+  assert.deepEqual(readdirSync(disk).filter(isDraft), []);
+
+  const listed = JSON.parse((await fleet.idunn('backup', 'ghostlight', '--list', '--json')).out);
+  assert.deepEqual(listed.unreadable, []);
+  const [{ file }] = listed.backups;
+  assert.match(file, /\.parts$/);
+  await fleet.idunn('down', 'ghostlight');
+  assert.equal((await fleet.idunn('restore', 'ghostlight', '--from', `${file}/`)).code, 0);
+  assert.deepEqual(world.uploads(), before);
+
+  await fleet.bind((text) => text.replace('[state]\n', '[state]\nbackup_as_file = true\n'));
+  const { outcome } = await fleet.up('ghostlight');
+  assert.ok(statSync(outcome.migration?.backup ?? '').isFile(), JSON.stringify(outcome));
 });

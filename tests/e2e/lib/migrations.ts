@@ -1,4 +1,5 @@
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { readdirSync, readFileSync } from 'node:fs';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type { Fleet } from './fleet.ts';
@@ -22,6 +23,12 @@ if (existsSync(root + '/fault')) {
 console.log('user ' + process.getuid());
 `;
 
+/** For a migration's `more`. It fails if it runs twice on the same uploads. */
+export const EDITS_UPLOADS = `const fs = await import('node:fs');
+for (const name of ['1', '2']) fs.unlinkSync(root + '/uploads/' + name);
+fs.renameSync(root + '/uploads/3', root + '/uploads/moved');
+fs.writeFileSync(root + '/uploads/4', 'UPLOAD 4');`;
+
 /** Ghostlight with one more column in each schema. */
 export class Migrating {
   readonly #fleet: Fleet;
@@ -36,6 +43,19 @@ export class Migrating {
     if (IS_ROOT && !OWN_USERS) await separate(this.#fleet);
     const permits = '[state]\ntransition = "migrate"\nirreversible_cut = "permit"\n';
     await this.#fleet.bind((text) => text.replace('[state]\n', permits));
+  }
+
+  /** Gives the service so many uploads that a deployment's backup is in parts. Call it before the first deployment. */
+  async addUploads(): Promise<void> {
+    const store = '[[state.store]]\nid = "uploads"\nkind = "files"\npath = "uploads"\n\n';
+    await this.#fleet.edit(RECIPE, (text) => text.replace('[[capability]]', `${store}[[capability]]`));
+    await mkdir(join(this.root, 'uploads'), { recursive: true });
+    for (let name = 0; name < 600; name++) await writeFile(join(this.root, `uploads/${name}`), `upload ${name}`);
+  }
+
+  uploads(): Readonly<Record<string, string>> {
+    const contentOf = (name: string): string => readFileSync(join(this.root, 'uploads', name), 'utf8');
+    return Object.fromEntries(readdirSync(join(this.root, 'uploads')).map((name) => [name, contentOf(name)]));
   }
 
   /** Commits the build that writes `ghostlight/VERSION`, and migrates from the one before. */

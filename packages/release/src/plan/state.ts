@@ -20,6 +20,7 @@ export function compileState(recipe: Recipe, binding: Binding): StateContract | 
     root: granted.root,
     stores: stores.map(({ id, kind, path }) => ({ id, kind, path })),
     ...compilePostgres(recipe, binding),
+    ...(granted.backup_as_file === true && { backupAsFile: true }),
     ...(granted.group === undefined ? {} : { group: granted.group }),
     lease: hasRows ? 'rows' : 'file',
     fence: stores.length === 0 ? 'sessions-ended' : fenceOfStores,

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import type { LaunchContract, StateContract } from '@idunn/release';
 import { makeCopy } from '../copy/make-copy.ts';
 import { fileStores } from './parts/scan.ts';
@@ -26,6 +27,7 @@ export async function prepareParts(
   const stores = fileStores(state.stores);
   if (stores.length === 0) return ok(null);
   try {
+    if (state.backupAsFile === true) return await removeTree(shared).then(() => ok(null));
     const orders = { state, shared, work: await scratch.begin(id) };
     const context = scratch.contextOf(id, signal);
     const planned = await runArchiver({ kind: 'plan-part', ...orders }, context);

@@ -7,7 +7,6 @@ import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } 
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
 import { hasOwnUser } from '@idunn/release';
-import { isDirectory } from '../../system/files.ts';
 import { takeBack } from '../../system/user/give.ts';
 import type { DatabaseRestore } from '../postgres/restore.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
@@ -15,6 +14,7 @@ import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease
 import { backupAt, fileNameOf } from './directory.ts';
 import { whyImmovable } from './obstacles.ts';
 import { inParts, sharedIn } from './parts/layout.ts';
+import { holdsAllParts } from './parts/shared.ts';
 import { databaseRestoreOf, type RestoreStaging, type StagingDeps } from './staging.ts';
 import { replacedPartOf, restoresOnly, stateOf } from './stores.ts';
 import { isComplete, serversOf, takeBackup } from './take.ts';
@@ -100,8 +100,10 @@ export class Restorer {
     // If the old state cannot be backed up, as when it is damaged, its files and its database are kept as they are.
     const old = { id: `${id}-old`, state, launch: plan.launch, file: oldFile, about: aboutOld(request) };
     // A restore from parts most often undoes a migration, and then nearly all files are in the shared parts.
-    const shared = isDirectory(request.file) && { shared: sharedIn(dirname(oldFile), plan) };
-    if (!isThere(takenAs(oldFile))) await takeBackup(this.#deps, { ...old, ...shared }, signal);
+    // The old files are about to be deleted, so their backup may rely only on parts that this restore has verified.
+    const shared = sharedIn(dirname(oldFile), plan);
+    const parts = holdsAllParts(request.file, shared) && { shared };
+    if (!isThere(takenAs(oldFile))) await takeBackup(this.#deps, { ...old, ...parts }, signal);
     signal.throwIfAborted();
     const immovable = whyImmovable(replacedPartOf(plan, request));
     if (immovable !== null) return refused(immovable);

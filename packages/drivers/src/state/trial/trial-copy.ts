@@ -88,13 +88,15 @@ async function makeTrialCopy(request: TrialRequest, context: CopyContext): Promi
 }
 
 const NAMED_STORES = 5;
+const RISK = 'On all the data, a migration may fail, and the pause may be much longer than expected.';
 const FOR_ALL =
   'To rehearse on all of it, raise copy_limit_bytes under [rehearsal] in the binding, and check the free disk space.';
 
 function warningsOf(leftOut: readonly string[] = []): readonly string[] {
   if (leftOut.length === 0) return [];
   const listed = [...leftOut.slice(0, NAMED_STORES), ...(leftOut.length > NAMED_STORES ? ['and so on'] : [])];
-  return [`The data is too large to copy, so the rehearsal ran on a part of it: ${listed.join('; ')}. ${FOR_ALL}`];
+  const what = `The data is too large to copy, so the rehearsal ran on a part of it: ${listed.join('; ')}.`;
+  return [`${what} ${RISK} ${FOR_ALL}`];
 }
 
 function overlayFor({ state, confinement, overlayUse, runs }: TrialRequest): Pick<TrialOrders, 'overlay'> {

@@ -171,6 +171,49 @@ test('a part that a crash left unfinished, or that was changed, is packed again'
   for (const { file } of [whole, await site.backUp()]) assert.deepEqual(await site.contentOf(file), site.now());
 });
 
+/** Changes bytes of an archive as a failing disk does, which keeps its size and time. */
+function rot(archive: string): void {
+  const times = `${archive}.times`;
+  fs.writeFileSync(times, '');
+  execFileSync('touch', ['-r', archive, times]);
+  fs.writeFileSync(archive, fs.readFileSync(archive).fill(7, 5_000, 5_100));
+  execFileSync('touch', ['-r', times, archive]);
+  fs.rmSync(times);
+}
+
+test('once a part was found damaged, no later backup shares it', async (t) => {
+  const site = deployed(t);
+  await site.prepare();
+  const { file } = await site.backUp();
+  rot(join(site.shared, site.parts()[0] ?? ''));
+  assert.equal((await site.verify(file)).ok, false);
+  await site.prepare();
+  assert.deepEqual(await site.contentOf((await site.backUp()).file), site.now());
+});
+
+test('a restore does not trust the old files to a part that it has not verified', async (t) => {
+  const site = deployed(t);
+  await site.prepare();
+  const [{ file }, [older]] = [await site.backUp(), site.parts()];
+  site.write('a/newer', cipherText(1_100_001));
+  await site.prepare();
+  rot(join(site.shared, site.parts().find((name) => name !== older) ?? ''));
+  const replaced = site.now();
+  const { keptIn } = await site.restore(file);
+  assert.deepEqual(await site.contentOf(keptIn[0] ?? ''), replaced);
+});
+
+test('with backup_as_file, a large backup is one file, and the shared parts go', async (t) => {
+  const { top, driver, ...site } = deployed(t);
+  await site.prepare();
+  const plan = { ...site.plan, state: { ...site.plan.state, backupAsFile: true } } as const;
+  const place = { id: 'whole', directory: top, atMs: 0, revision: 'old' };
+  const { file } = must(await backUpFor(driver, { plan, from: 'v1', keepsSchema: true }, place, t.signal));
+  assert.equal(execFileSync('tar', ['-xzOf', file, 'state/uploads/a/1'], { encoding: 'utf8' }), 'old');
+  must(await prepareFor(driver, plan, top, t.signal));
+  assert.equal(fs.existsSync(site.shared), false);
+});
+
 test('a backup with a missing, exchanged or altered file is refused, and so is a part alone', async (t) => {
   const site = deployed(t);
   await site.prepare();

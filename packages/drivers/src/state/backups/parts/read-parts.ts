@@ -1,9 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { digestBytes, messageOf, readPlainFile } from '@idunn/kernel';
+import { digestBytes, isErrno, messageOf, readPlainFile } from '@idunn/kernel';
 import { type BackupManifest, MANIFEST, MANIFEST_LIMIT_BYTES, manifestSchema } from '../manifest.ts';
 import { type ArchiveSink, NOWHERE, parseManifest, readTar } from '../read-tar.ts';
 import { PART_LIST, partListSchema, partManifestSchema } from './layout.ts';
+import { breakSeal } from './shared.ts';
 
 /** Reads a backup in parts, and verifies all of each part. Throws with the first thing that is wrong. */
 export async function readParts(directory: string, sink: ArchiveSink): Promise<BackupManifest> {
@@ -36,6 +37,7 @@ export async function readParts(directory: string, sink: ArchiveSink): Promise<B
       const { digest } = await readTar(join(directory, part.name), partManifestSchema, { ...NOWHERE, entry: passOn });
       if (digest !== part.digest) throw new Error(`it has another digest than ${PART_LIST} says`);
     } catch (error) {
+      if (!isErrno(error, 'ENOSPC', 'EDQUOT')) breakSeal(join(directory, part.name));
       // The error keeps its code, by which the caller tells a full disk from damage.
       throw Object.assign(error as Error, { message: `${part.name}: ${messageOf(error)}` });
     }

@@ -49,7 +49,8 @@ export function scan({ root, stores }: ScannedState, visitor: Visitor): void {
     if (entries > ENTRIES_LIMIT) throw new Error(`${root} has more than ${ENTRIES_LIMIT} entries in one store`);
     const databases = new Set(names.filter((name) => SIDE_FILE.test(name)).map((name) => name.replace(SIDE_FILE, '')));
     const directories: string[] = [];
-    process.chdir(directory.path);
+    // An empty directory is backed up even if it cannot be entered.
+    if (names.length > 0) process.chdir(directory.path);
     for (const name of names) {
       const path = `${above}/${name}`;
       const status = lstatSync(name, { throwIfNoEntry: false });

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { lutimesSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJsonOrNull, replaceFile } from '@idunn/kernel';
 
@@ -26,6 +26,28 @@ export interface SharedPart {
 export function sealOf(archive: string): string | null {
   const status = statSync(archive, { throwIfNoEntry: false });
   return status === undefined ? null : `${status.size} ${status.mtimeMs}`;
+}
+
+/** Keeps later backups from sharing an archive. All its hard links get the new time. */
+export function breakSeal(archive: string): void {
+  try {
+    lutimesSync(archive, 0, 0);
+  } catch {
+    // An archive that is missing or read-only is no shared part.
+  }
+}
+
+/** Whether each shared archive is the very file that a backup has under its name. False if either cannot be read. */
+export function holdsAllParts(backup: string, shared: string): boolean {
+  const isLinked = (name: string): boolean => {
+    const [own, its] = [statSync(join(shared, name)), statSync(join(backup, name))];
+    return own.dev === its.dev && own.ino === its.ino;
+  };
+  try {
+    return readdirSync(shared).every((name) => name.endsWith(INDEX_ENDING) || isLinked(name));
+  } catch {
+    return false;
+  }
 }
 
 /** The parts that are finished and untouched, newest first. */
