@@ -67,7 +67,7 @@ export async function enterIdunn(
       'args = [{ slot = "endpoint-port" }, { slot = "state-path:db" }, { slot = "state-path:uploads" }]',
     health: 'kind = "http"\npath = "/version"',
     recipe: STATE + (hasReleaseCommand ? RELEASE_COMMAND : '') + (builtFiles ? cachedStep(builtFiles) : ''),
-    binding: `\n[state]\nroot = "${stateRoot}"\n${builtFiles ? RUNNER : ''}`,
+    binding: `\n[state]\nroot = "${stateRoot}"\ntransition = "${hasReleaseCommand ? 'migrate' : 'none'}"\n${builtFiles ? RUNNER : ''}`,
   });
   await fleet.daemon();
   const deploy = async (verb: 'up' | 'rollback'): Promise<Deployed> => {

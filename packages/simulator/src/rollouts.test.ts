@@ -118,7 +118,8 @@ for (const [name, shape] of [
 
 test('the incumbent’s restart has to wait: the rollout pauses, and advance --all promotes without it', async () => {
   const deeds = { 1000: killIncumbent, 1800: killIncumbent };
-  const { end, trail, incidents, shares } = await course(staged(orders(['advance-all', 4_000])), deeds);
+  const scenario = staged(orders(['advance-all', 4_000]), { backoff: { immediateRestarts: 1 } });
+  const { end, trail, incidents, shares } = await course(scenario, deeds);
   assert.deepEqual([end, shares], ['admitted', [25, 0]]);
   assert.match(trail ?? '', /1 paused, 1 advanced$/);
   assert.ok(incidents.includes('+rollout-stalled') && incidents.includes('-rollout-stalled'));

@@ -1,3 +1,4 @@
+import { channel } from 'node:diagnostics_channel';
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
@@ -38,6 +39,7 @@ function reap(calls: SpawnCalls): void {
 /** A child of `posix_spawn`, with the fields and events of a `ChildProcess` that has no channel for messages. */
 export class SpawnedChild extends EventEmitter {
   readonly pid: number;
+  readonly spawnargs: readonly string[];
   readonly stdio: readonly (Socket | null)[];
   readonly stdin: Socket | null;
   readonly stdout: Socket | null;
@@ -50,9 +52,10 @@ export class SpawnedChild extends EventEmitter {
   /** `close` follows the exit and the end of each output. */
   #awaited = 1;
 
-  constructor(pid: number, stdio: readonly (Socket | null)[]) {
+  constructor(pid: number, spawnargs: readonly string[], stdio: readonly (Socket | null)[]) {
     super();
     this.pid = pid;
+    this.spawnargs = spawnargs;
     this.stdio = stdio;
     [this.stdin = null, this.stdout = null, this.stderr = null] = stdio;
     running.set(pid, this);
@@ -61,6 +64,8 @@ export class SpawnedChild extends EventEmitter {
       this.#awaited += 1;
       output.once('close', () => this.#closeOne());
     }
+    // Node announces each of its own children here.
+    channel('child_process').publish({ process: this });
     process.nextTick(() => this.emit('spawn'));
   }
 

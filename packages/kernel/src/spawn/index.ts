@@ -18,7 +18,7 @@ const ALL_SIGNALS = Buffer.alloc(128, 0xff);
 /**
  * Node's `spawn`, through `posix_spawn`. Node forks, which copies the parent's page tables and then faults on each page
  * that it writes: the cost grows with the fleet. Whatever `posix_spawn` cannot do, or fails to do, is left to Node, so
- * errors are Node's. With `uid`, a program that cannot be started exits with 126 or 127 instead.
+ * errors are Node's. With `uid`, a program that may not be started exits with 126 or 127 instead.
  */
 export const spawnWithoutFork = ((program: string, args: readonly string[], options: SpawnOptions): ChildProcess => {
   const calls = spawnCalls();
@@ -33,11 +33,12 @@ const userWords = ({ uid, gid }: SpawnOptions): string[] =>
 function isPlain(program: string, argv: readonly string[], options: SpawnOptions): boolean {
   const { cwd, env, stdio, uid, gid } = options;
   if (typeof cwd !== 'string' || env === undefined || !Array.isArray(stdio) || stdio.length < 3) return false;
-  const isRoot = process.geteuid?.() === 0;
+  // Behind `setpriv`, a missing program would be an exit code instead of Node's ENOENT.
+  const canSwitchUser = (): boolean => process.geteuid?.() === 0 && existsSync(SETPRIV) && existsSync(program);
   return (
     program.includes('/') &&
     Object.keys(options).every((name) => OPTIONS.has(name)) &&
-    ((uid ?? gid) === undefined || (uid !== undefined && gid !== undefined && isRoot && existsSync(SETPRIV))) &&
+    ((uid ?? gid) === undefined || (uid !== undefined && gid !== undefined && canSwitchUser())) &&
     stdio.every((one) => one === 'pipe' || one === 'ignore' || typeof one === 'number') &&
     ![cwd, ...argv, ...Object.entries(env).flat()].some((text) => text === undefined || text.includes('\0'))
   );
@@ -64,6 +65,7 @@ function start(calls: SpawnCalls, argv: readonly string[], { cwd, env = {}, stdi
     const open = (fd: number, at: number): Socket => new Socket({ fd, readable: at > 0, writable: at === 0 || at > 2 });
     return new SpawnedChild(
       pid[0] ?? 0,
+      argv,
       pairs.map((pair, at) => pair && open(pair.ours, at)),
     );
   }

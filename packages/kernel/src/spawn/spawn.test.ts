@@ -33,12 +33,12 @@ test('a child gets its arguments, variables, directory and streams, and reports 
 });
 
 test('a child inherits no ignored or blocked signal, and the descriptors that Node would give it', async () => {
-  assert.match(String((await both('exec grep "^Sig[IB]" /proc/self/status'))?.out), /^SigBlk:\t0+\nSigIgn:\t0+\n$/);
+  assert.match((await both('exec grep "^Sig[IB]" /proc/self/status'))?.out ?? '', /^SigBlk:\t0+\nSigIgn:\t0+\n$/);
   const file = openSync('/dev/zero', constants.O_RDONLY | constants.O_NONBLOCK);
   const script = 'ls /proc/$$/fd; grep flags /proc/$$/fdinfo/0; readlink /proc/$$/fd/2 /proc/$$/fd/4';
   const ran = await both(script, { stdio: [file, 'pipe', 'ignore', 'ignore', file] });
   closeSync(file);
-  assert.match(String(ran?.out), /^0\n1\n2\n(\d\d+\n)*4\n(\d\d+\n)*flags:\t0\d+0000\n\/dev\/null\n\/dev\/zero\n$/);
+  assert.match(ran?.out ?? '', /^0\n1\n2\n(\d\d+\n)*4\n(\d\d+\n)*flags:\t0\d+0000\n\/dev\/null\n\/dev\/zero\n$/);
 });
 
 test('a detached child leads a session, and root can start one as another user', async () => {
@@ -47,7 +47,7 @@ test('a detached child leads a session, and root can start one as another user',
   assert.deepEqual((await both(leads))?.ending, [1, null]);
   if (process.geteuid?.() !== 0) return;
   const ran = await both('grep -E "^(Uid|Gid|Groups|CapEff|CapPrm)" /proc/self/status', { uid: 65_534, gid: 65_533 });
-  assert.match(String(ran?.out), /^Uid:(\t65534){4}\nGid:(\t65533){4}\nGroups:\s+CapPrm:\t0+\n/);
+  assert.match(ran?.out ?? '', /^Uid:(\t65534){4}\nGid:(\t65533){4}\nGroups:\s+CapPrm:\t0+\n/);
 });
 
 test('a program that cannot be started is reported as Node reports it', async () => {
