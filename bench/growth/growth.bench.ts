@@ -8,14 +8,15 @@ import type { Benchmark, Figure, Outcome, Run } from '../lib/benchmark.ts';
 import { isInstalled, run } from '../router/programs.ts';
 import { enterIdunn } from './idunn.ts';
 import { enterRsync } from './rsync.ts';
-import { type Deployed, type Deployer, PYTHON, type Service, writeUploads } from './service.ts';
+import { type Deployed, type Deployer, PYTHON, type Service } from './service.ts';
 import { mountXfs, NO_XFS } from './shared-blocks.ts';
+import { type LendUploads, sharedUploads } from './uploads.ts';
 
 export const benchmark: Benchmark = {
   about: 'deployments as the data and the release grow, beside rsync and another checkout; needs 15 GB of disk',
   onRequest: true,
   prepare: () => (existsSync(PYTHON) && isInstalled('rsync') ? undefined : `it needs ${PYTHON} and rsync`),
-  run: measure,
+  run: (asked) => withScope((scope) => measure(sharedUploads(scope, BASE), asked)),
 };
 
 interface Case {
@@ -57,6 +58,7 @@ const OTHERS: readonly Contestant[] = [
   ),
 ];
 
+const BASE = '/tmp';
 const ROUNDS = 5;
 /** A contestant repeats a command only while its timed commands have taken less. */
 const ENOUGH_MS = 10_000;
@@ -70,7 +72,7 @@ interface Samples {
   readonly diskMb: number[];
 }
 
-async function measure({ quick, note }: Run): Promise<Outcome> {
+async function measure(lendUploads: LendUploads, { quick, note }: Run): Promise<Outcome> {
   const figures: Figure[] = [];
   const conditions = [NO_BASELINE && `No other checkout was measured: ${NO_BASELINE}.`].filter(Boolean) as string[];
   for (const { name, service: sized, isOursAlone } of CASES) {
@@ -82,7 +84,9 @@ async function measure({ quick, note }: Run): Promise<Outcome> {
       }
       for (const contestant of isOursAlone ? [OURS] : [OURS, ...OTHERS]) {
         const { name: of } = contestant;
-        const samples = await withScope((scope) => play(scope, contestant, service, quick ? 1 : ROUNDS));
+        const samples = await withScope((scope) =>
+          play({ scope, lendUploads, rounds: quick ? 1 : ROUNDS }, contestant, service),
+        );
         note(`${name} × ${size}, ${of}: ${JSON.stringify(samples, (_, one) => roundedIfNumber(one))}`);
         if (typeof samples === 'string') conditions.push(`\`${of}\` refused ${name} at ${size} times: \`${samples}\`.`);
         else figures.push(...figuresOf(name, service, samples).map((figure) => ({ ...figure, of, size })));
@@ -109,12 +113,22 @@ function figuresOf(name: string, service: Service, samples: Samples): readonly O
   ].filter((figure) => figure.samples.length > 0);
 }
 
+interface Turn {
+  readonly scope: Scope;
+  readonly lendUploads: LendUploads;
+  readonly rounds: number;
+}
+
 /** Returns the code of the refusal if the contestant does not deploy such a service. */
-async function play(scope: Scope, contestant: Contestant, service: Service, rounds: number): Promise<Samples | string> {
-  const base = service.sharesBlocks ? await mountXfs(scope, 2 * (service.databaseMb ?? 0) + XFS_SPARE_MB) : '/tmp';
+async function play(
+  { scope, lendUploads, rounds }: Turn,
+  contestant: Contestant,
+  service: Service,
+): Promise<Samples | string> {
+  const base = service.sharesBlocks ? await mountXfs(scope, 2 * (service.databaseMb ?? 0) + XFS_SPARE_MB) : BASE;
   const deployer = await contestant.enter(scope, base, service);
   if (typeof deployer === 'string') return deployer;
-  await writeUploads(deployer.stateRoot, service);
+  if (service.uploads !== undefined) await lendUploads(scope, deployer.stateRoot, service.uploads);
   const samples: Samples = { upMs: [], ownMs: [], rollbackMs: [], diskMb: [] };
   let version = 0;
   // The first backup of the uploads has nothing to share.

@@ -7,7 +7,6 @@ export const PYTHON = '/usr/bin/python3';
 const APP = join(import.meta.dirname, 'app');
 /** As in a usual `node_modules`. */
 export const RELEASE_FILES_IN_FOLDER = 8;
-const UPLOADS_IN_FOLDER = 100;
 const ROW_BYTES = 1_000_000;
 
 /** What a service has besides its program. */
@@ -44,14 +43,11 @@ export const programFiles = (): Record<string, string> => ({
   version: '0',
 });
 
-const fill = (directory: string, count: number, inFolder: number): Promise<string> =>
+export const fill = (directory: string, count: number, inFolder: number): Promise<string> =>
   run([PYTHON, join(APP, 'fill.py'), directory, String(count), String(inFolder)]);
 
 export const writeReleaseFiles = (program: string, { committedFiles = 0 }: Service): Promise<string> =>
   fill(join(program, 'libraries'), committedFiles, RELEASE_FILES_IN_FOLDER);
-
-export const writeUploads = (stateRoot: string, { uploads = 0 }: Service): Promise<string> =>
-  fill(join(stateRoot, 'uploads'), uploads, UPLOADS_IN_FOLDER);
 
 /** Without a journal, so that each byte is written once. Nothing else may have the database open. */
 export function writeDatabase(stateRoot: string, { databaseMb = 0 }: Service): void {
