@@ -110,7 +110,7 @@ test('what planning has digested is not read again, unless it has changed since'
   assert.equal((await digests.of(program)).digest, digestBytes('other bytes'));
 });
 
-test('I2: a program that another release links while it is read keeps its digest, unlike one that is written', async (t) => {
+test('I2: a program that is linked while it is read keeps its digest, unlike one that is written', async (t) => {
   const { program } = bench(t);
   /** `recall` runs between the first stat and the read. */
   const digestDuring = (change: (round: number) => void) => {
