@@ -34,6 +34,11 @@ const CASES: readonly Case[] = [
   { name: '4,000 files', service: (times) => ({ committedFiles: 4_000 * times }) },
   { name: '4,000 files of a cached step', service: (times) => ({ builtFiles: 4_000 * times }), isOursAlone: true },
   {
+    name: '4,000 files of a cached step and a build',
+    service: (times) => ({ builtFiles: 4_000 * times, hasUncachedStep: true }),
+    isOursAlone: true,
+  },
+  {
     name: 'a database of 1 GB on XFS',
     service: (times) => ({ databaseMb: 1_000 * times, sharesBlocks: true }),
     isOursAlone: true,

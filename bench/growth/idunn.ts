@@ -39,6 +39,12 @@ argv = ["python3", "app/fill.py", "app/libraries", "${files}", "${RELEASE_FILES_
 timeout_ms = 300_000
 cache = { inputs = ["app/fill.py"], outputs = ["app/libraries"] }
 `;
+const UNCACHED_STEP = `
+[[step]]
+id = "build"
+profile = "build"
+argv = ["python3", "-c", "open('app/built', 'w').write(open('app/version').read())"]
+`;
 const RUNNER = `\n[runner.build]\nkind = "host-native"\nallowed_programs = { python3 = "${PYTHON}" }\n`;
 
 /** Deploys by `command`, or by this checkout without one. Returns the refusal's code if version 0 is refused. */
@@ -56,7 +62,9 @@ export async function enterIdunn(
   await writeReleaseFiles(join(fleet.repository, TARGET), service);
   // Git would pack so many new objects in the background, during a measurement.
   appendFileSync(join(fleet.repository, '.git/config'), '[gc]\nauto = 0\n');
-  const { builtFiles, hasReleaseCommand } = service;
+  const { builtFiles, hasReleaseCommand, hasUncachedStep } = service;
+  const steps = (builtFiles ? cachedStep(builtFiles) : '') + (hasUncachedStep ? UNCACHED_STEP : '');
+  const transition = hasReleaseCommand ? 'migrate' : 'none';
   await addAttended(fleet, {
     target: TARGET,
     port,
@@ -66,8 +74,8 @@ export async function enterIdunn(
       'path = "app.py"\ninterpreter = "python3"\nprotocol = "http"\nrouted = true\n' +
       'args = [{ slot = "endpoint-port" }, { slot = "state-path:db" }, { slot = "state-path:uploads" }]',
     health: 'kind = "http"\npath = "/version"',
-    recipe: STATE + (hasReleaseCommand ? RELEASE_COMMAND : '') + (builtFiles ? cachedStep(builtFiles) : ''),
-    binding: `\n[state]\nroot = "${stateRoot}"\ntransition = "${hasReleaseCommand ? 'migrate' : 'none'}"\n${builtFiles ? RUNNER : ''}`,
+    recipe: STATE + (hasReleaseCommand ? RELEASE_COMMAND : '') + steps,
+    binding: `\n[state]\nroot = "${stateRoot}"\ntransition = "${transition}"\n${builtFiles ? RUNNER : ''}`,
   });
   await fleet.daemon();
   const deploy = async (verb: 'up' | 'rollback'): Promise<Deployed> => {

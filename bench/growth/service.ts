@@ -16,6 +16,8 @@ export interface Service {
   readonly committedFiles?: number;
   /** Files that a cached build step writes. */
   readonly builtFiles?: number;
+  /** A step that is not cached follows the cached one, and writes one file. */
+  readonly hasUncachedStep?: true;
   readonly hasReleaseCommand?: true;
   /** Everything lies on XFS, where a copy can share blocks. */
   readonly sharesBlocks?: true;

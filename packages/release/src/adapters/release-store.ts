@@ -75,7 +75,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       return digests;
     },
 
-    async install(release, provenance, stage, specs, treeOf) {
+    async install(release, provenance, stage, specs, treeOf, whenCopied) {
       const root = releaseDirectory(directory, release.release);
       const sourceOf = sourcesIn(stagePaths(stages, stage), specs, treeOf);
       if ((await lstat(join(root, RECORD)).catch(absentAsNull)) !== null) {
@@ -88,6 +88,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       if ('altered' in files) return changedInStage(files.altered);
       const documents = await writeDocuments(root, release, provenance);
       const unsynced = [...documents, ...files.written, root, directory];
+      await whenCopied?.();
       // A sync of the whole file system would write the stage to the disk too, only for it to be deleted.
       if (unsynced.length > SINGLE_SYNCS_LIMIT) await removeTree(stagePaths(stages, stage).root);
       // F27: make every byte and name durable before writing the record, because the record is what makes it a release.

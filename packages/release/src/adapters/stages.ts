@@ -12,6 +12,7 @@ import { stagePaths, targetOf } from '../source/stage-paths.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import { absentAsNull, digestFile, readSmall, removeTree } from './files.ts';
 import { giveWay } from './give-way.ts';
+import type { StageFiles } from './stage-files.ts';
 import { treeIdOf } from './tree-id.ts';
 import { TreeTooLarge, type Walked, walk } from './walk.ts';
 import { notedExecutables } from './windows-tree.ts';
@@ -25,7 +26,7 @@ const MARK = 'exact';
 export const verifiedTreeDigest = (facts: Pick<SourceFacts, 'objectFormat' | 'tree'>): Digest =>
   digestJson({ objectFormat: facts.objectFormat, tree: facts.tree });
 
-export function createStages(directory: string): StagePort {
+export function createStages(directory: string, filesOf?: (stage: StageId) => StageFiles | undefined): StagePort {
   const list = async (): Promise<readonly StageId[]> =>
     ((await readdir(directory).catch(absentAsNull)) ?? []).filter((name) => /-[0-9a-f]{64}$/.test(name));
   const discard = async (stage: StageId): Promise<void> => removeTree(stagePaths(directory, stage).root);
@@ -47,8 +48,9 @@ export function createStages(directory: string): StagePort {
     async verified(stage, facts) {
       const { root, tree } = stagePaths(directory, stage);
       const mark = await readFile(join(root, MARK), 'utf8').catch(absentAsNull);
-      if (mark !== null) return (await treeIdOf(tree, facts)) === facts.tree ? verifiedTreeDigest(facts) : null;
-      return null;
+      if (mark === null) return null;
+      const isExact = (await filesOf?.(stage)?.isExact()) === true || (await treeIdOf(tree, facts)) === facts.tree;
+      return isExact ? verifiedTreeDigest(facts) : null;
     },
 
     async mark(stage) {
@@ -58,6 +60,7 @@ export function createStages(directory: string): StagePort {
     },
 
     async spoil(stage) {
+      filesOf?.(stage)?.forgetNewest();
       await rm(join(stagePaths(directory, stage).root, MARK), { force: true });
     },
 
@@ -71,7 +74,7 @@ export function createStages(directory: string): StagePort {
 
     artifact: (stage, spec) => {
       const { tree, inputs } = stagePaths(directory, stage);
-      return spec.from === 'input' ? inputOf(inputs, spec) : artifactOf(tree, spec);
+      return spec.from === 'input' ? inputOf(inputs, spec) : artifactOf(tree, spec, filesOf?.(stage));
     },
   };
 }
@@ -90,7 +93,7 @@ const missing = (spec: ArtifactSpec, why: string): Outcome<never> =>
 const unsafe = (spec: ArtifactSpec, path: string, why: string): Outcome<never> =>
   refused(refusal('artifact-unsafe', `Artifact ${spec.id}: ${path} ${why}.`));
 
-async function artifactOf(tree: string, spec: ArtifactSpec): Promise<Outcome<SealedArtifact>> {
+async function artifactOf(tree: string, spec: ArtifactSpec, staged?: StageFiles): Promise<Outcome<SealedArtifact>> {
   const path = join(tree, spec.path);
   const stat = await lstat(path).catch(absentAsNull);
   if (stat === null) return missing(spec, 'does not exist after the steps ran');
@@ -108,8 +111,10 @@ async function artifactOf(tree: string, spec: ArtifactSpec): Promise<Outcome<Sea
   }
   if (!stat.isDirectory()) return missing(spec, 'is not a directory');
   let entries: readonly Walked[];
+  const untouched = new Map<string, Digest | null>();
+  const prefix = spec.path === '.' ? '' : `${spec.path}/`;
   try {
-    entries = await walk(path);
+    entries = await walk(path, staged && ((name, found) => untouched.set(name, staged.digestOf(prefix + name, found))));
   } catch (error) {
     if (error instanceof TreeTooLarge) return unsafe(spec, spec.path, 'holds too many entries');
     throw error;
@@ -133,7 +138,9 @@ async function artifactOf(tree: string, spec: ArtifactSpec): Promise<Outcome<Sea
       files.push({ path: entry.path, digest: digestBytes(entry.target), bytes, executable: false, link: entry.target });
       continue;
     }
-    regular.push(entry);
+    const digest = untouched.get(entry.path) ?? null;
+    if (digest === null) regular.push(entry);
+    else files.push({ path: entry.path, digest, bytes: entry.bytes, executable: entry.executable });
   }
   await atOnce(FILES_AT_ONCE, regular, async ({ path: name, bytes, executable }) => {
     await giveWay();

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { lstatSync, readlinkSync } from 'node:fs';
+import { lstatSync, readlinkSync, type Stats } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { giveWay } from './give-way.ts';
@@ -10,6 +10,8 @@ export type Walked =
   | { readonly kind: 'directory'; readonly path: string }
   /** A socket, device or pipe, or a name that is not valid UTF-8, decoded on a best-effort basis. */
   | { readonly kind: 'other'; readonly path: string };
+
+type FileListener = (path: string, found: Stats) => void;
 
 /** A tree with more entries is refused before it fills memory. */
 export const ENTRIES_LIMIT = 200_000;
@@ -25,7 +27,7 @@ export class TreeTooLarge extends Error {
  * Lists everything under a directory, each directory before its contents, sorted by UTF-16 code units. Links are not
  * followed.
  */
-export async function walk(root: string): Promise<readonly Walked[]> {
+export async function walk(root: string, onFile?: FileListener): Promise<readonly Walked[]> {
   const found: Walked[] = [];
   const visit = async (base: string): Promise<void> => {
     const read = await readdir(join(root, base), { encoding: 'buffer' });
@@ -36,7 +38,7 @@ export async function walk(root: string): Promise<readonly Walked[]> {
     const entries: Walked[] = [];
     for (const name of names) {
       await giveWay();
-      entries.push(describe(root, base === '' ? name : `${base}/${name}`));
+      entries.push(describe(root, base === '' ? name : `${base}/${name}`, onFile));
     }
     for (const entry of entries) {
       found.push(entry);
@@ -47,10 +49,11 @@ export async function walk(root: string): Promise<readonly Walked[]> {
   return found;
 }
 
-function describe(root: string, path: string): Walked {
+function describe(root: string, path: string, onFile?: FileListener): Walked {
   const stat = lstatSync(join(root, path));
   if (stat.isDirectory()) return { kind: 'directory', path };
   if (stat.isSymbolicLink()) return { kind: 'link', path, target: readlinkSync(join(root, path)) };
   if (!stat.isFile()) return { kind: 'other', path };
+  onFile?.(path, stat);
   return { kind: 'file', path, bytes: stat.size, executable: (stat.mode & 0o100) !== 0 };
 }

@@ -6,6 +6,7 @@ import { copyOne, unreadAsFalse } from '../adapters/artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from '../adapters/at-once.ts';
 import { absentAsNull, digestFile, readSmall } from '../adapters/files.ts';
 import { giveWay } from '../adapters/give-way.ts';
+import type { StageFiles } from '../adapters/stage-files.ts';
 import { type Walked, walk } from '../adapters/walk.ts';
 import type { ArtifactFile } from '../model/sealed-release.ts';
 import { isWithin } from '../source/tree-path.ts';
@@ -69,9 +70,15 @@ export async function listingOf(tree: string, entries: readonly Walked[]): Promi
 /**
  * Copies exactly the listed files, makes them writable, and verifies each against its digest. Returns whether all
  * matched. All files get the same timestamp, because npm distrusts and make rebuilds any file that looks newer than the
- * others.
+ * others. `staged` supplies its spare files, and learns of all.
  */
-export async function copyListing(from: string, to: string, listing: TreeListing, nowMs: number): Promise<boolean> {
+export async function copyListing(
+  from: string,
+  to: string,
+  listing: TreeListing,
+  nowMs: number,
+  staged?: StageFiles,
+): Promise<boolean> {
   const { directories, files } = listing;
   for (const path of new Set([...directories, ...files.map((file) => dirname(file.path))])) {
     await mkdir(join(to, path), { recursive: true, mode: 0o755 });
@@ -79,9 +86,12 @@ export async function copyListing(from: string, to: string, listing: TreeListing
   const stamp = (path: string): void => lutimesSync(join(to, path), nowMs / 1_000, nowMs / 1_000);
   let isWhole = true;
   await atOnce(FILES_AT_ONCE, files, async (file) => {
-    const isCopied = await copyOne(join(from, file.path), join(to, file.path), file, 'writable').catch(unreadAsFalse);
-    if (isCopied) stamp(file.path);
-    else isWhole = false;
+    const at = join(to, file.path);
+    if (staged?.hasSpare(file) === true) await giveWay();
+    if (staged?.moves(file, at) || (await copyOne(join(from, file.path), at, file, 'writable').catch(unreadAsFalse))) {
+      stamp(file.path);
+      staged?.note(file, at);
+    } else isWhole = false;
   });
   for (const path of directories) {
     await giveWay();

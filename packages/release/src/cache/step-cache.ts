@@ -3,7 +3,9 @@ import { dirname, join } from 'node:path';
 import { type Clock, canonicalJson, ON_WINDOWS, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { removeTree } from '../adapters/files.ts';
+import type { StageFiles } from '../adapters/stage-files.ts';
 import { ENTRIES_LIMIT, TreeTooLarge, type Walked, walk } from '../adapters/walk.ts';
+import type { StageId } from '../ports/source-port.ts';
 import type { CachedStep, StepCachePort } from '../ports/step-cache-port.ts';
 import type { ListedTree } from '../source/listed-tree.ts';
 import { stagePaths } from '../source/stage-paths.ts';
@@ -20,6 +22,7 @@ export interface StepCacheOptions {
   readonly stages: string;
   readonly digests: DigestMemo;
   readonly clock: Clock;
+  readonly filesOf?: (stage: StageId) => StageFiles | undefined;
 }
 
 type Step = CachedStep['step'];
@@ -27,7 +30,7 @@ type Step = CachedStep['step'];
 /** Each target has its own directory, so one target's step cannot affect what another target gets. */
 export const stepCacheDirectory = (cache: string, target: string): string => join(cache, 'steps', target);
 
-export function createStepCache({ cache, stages, digests, clock }: StepCacheOptions): StepCachePort {
+export function createStepCache({ cache, stages, digests, clock, filesOf }: StepCacheOptions): StepCachePort {
   return {
     evict: (plan) => evictEntries(stepCacheDirectory(cache, plan.target), plan),
 
@@ -49,7 +52,7 @@ export function createStepCache({ cache, stages, digests, clock }: StepCacheOpti
           const entry = await openEntry(directory, key, clock.wallMs());
           if (entry === null) return ok('absent');
           return list === undefined
-            ? restore(entry, step, { root, tree }, clock.wallMs())
+            ? restore(entry, step, { root, tree }, clock.wallMs(), filesOf?.(stage))
             : addTo(list, entry, step, tree);
         },
         async prepare(apart) {
@@ -121,10 +124,11 @@ async function restore(
   step: Step,
   { root, tree }: { readonly root: string; readonly tree: string },
   nowMs: number,
+  staged: StageFiles | undefined,
 ): Promise<Outcome<'restored' | 'damaged'>> {
   const copy = join(root, 'restored');
   try {
-    if (!(await copyListing(kept, copy, listing, nowMs))) return ok('damaged');
+    if (!(await copyListing(kept, copy, listing, nowMs, staged))) return ok('damaged');
     for (const path of outermost(step.cache.outputs)) {
       const obstacle = await obstacleAbove(tree, path);
       if (obstacle !== null) return belowNoDirectory(step, path, obstacle);

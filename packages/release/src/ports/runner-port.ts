@@ -2,6 +2,8 @@ import type { Outcome } from '@idunn/kernel';
 import type { PlannedStep, RunnerGrant } from '../model/plan.ts';
 import type { StageId } from './source-port.ts';
 
+export type ChangeOwner = (path: Buffer, user: { readonly uid: number; readonly gid: number }) => void;
+
 export interface RunRequest {
   /** Unique for each run of a step. */
   readonly requestId: string;
@@ -10,6 +12,8 @@ export interface RunRequest {
   readonly grant: RunnerGrant;
   /** The plan's `cacheClearedBy`. A container engine reuses no layer from before it. */
   readonly cacheClearedBy?: string | undefined;
+  /** Gives an entry of the tree to the step's user. A file whose owner is changed in another way is hashed again. */
+  readonly changeOwner?: ChangeOwner | undefined;
 }
 
 export interface RunReport {

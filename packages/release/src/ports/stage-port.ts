@@ -4,6 +4,7 @@ import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/seale
 import type { AnyPlan } from '../model/site.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import type { AddedFiles, ReleaseCheck } from './release-port.ts';
+import type { ChangeOwner } from './runner-port.ts';
 import type { StageId } from './source-port.ts';
 
 /** The authority-owned stages on this machine. */
@@ -26,6 +27,31 @@ export interface StagePort {
   list(): Promise<readonly StageId[]>;
 }
 
+/** The fingerprints of the files that Idunn puts into a stage, and the spare files of the target's last stage. */
+export interface StageFilesPort {
+  hasSpare(file: ArtifactFile): boolean;
+  /** Moves these spare files into the tree. Returns false if one has changed since it was kept. */
+  fill(files: readonly ArtifactFile[]): Promise<boolean>;
+  /** Call this as soon as a file of the source is written. */
+  add(file: ArtifactFile): void;
+  readonly changeOwner: ChangeOwner;
+  /** Call this after each step. */
+  forgetNewest(): void;
+}
+
+/** Keeps the files that no step touched, so that the target's next build need not copy or hash them. */
+export interface KeptStages {
+  /** Gives the target's kept files to an empty stage. `undefined` if this machine keeps none. */
+  open(plan: AnyPlan, stage: StageId): Promise<StageFilesPort | undefined>;
+  filesOf(stage: StageId): StageFilesPort | undefined;
+  /** Takes the tree out of a stage whose files are installed. */
+  keep(plan: AnyPlan, stage: StageId): Promise<unknown>;
+  /** Forgets the fingerprints of the target's stage. */
+  close(target: string): void;
+  /** Deletes the kept files of all targets if the disk is nearly full. */
+  makeRoom(): Promise<unknown>;
+}
+
 export type KnownBlobs = ReadonlyMap<string, Pick<ArtifactFile, 'digest' | 'bytes'>>;
 
 /** A cache of the digests of a target's files, by Git's id of their contents. */
@@ -39,7 +65,7 @@ export interface ReleaseStorePort {
   /**
    * Links the files that the target's newest release holds, and copies the rest out of the stage. All are verified,
    * read-only and durable; the completion record is written last (F27). `treeOf` names another tree that holds a path.
-   * It may delete the stage once the files are installed.
+   * It may delete the stage once the files are installed, and calls `whenCopied` before that.
    */
   install(
     release: SealedRelease,
@@ -47,6 +73,7 @@ export interface ReleaseStorePort {
     stage: StageId,
     specs: readonly ArtifactSpec[],
     treeOf?: (path: string) => string | undefined,
+    whenCopied?: () => Promise<unknown> | undefined,
   ): Promise<Outcome<'installed'>>;
   /** The contents that `install` would not need from the stage, unless they are damaged. */
   shareable?(target: string): Promise<ReadonlySet<Digest>>;

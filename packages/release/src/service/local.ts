@@ -6,6 +6,7 @@ import { readPolicy } from '../adapters/fleet-loader.ts';
 import { createHost, type HostFactsOptions } from '../adapters/host.ts';
 import { createHttpsInputs } from '../adapters/https-inputs.ts';
 import { createInstalledSource } from '../adapters/installed-source.ts';
+import { createKeptStages } from '../adapters/kept-stages.ts';
 import { createReleaseStore, fingerprintsDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
 import { type AuthorizationStore, unauthorized } from '../authorization/store.ts';
@@ -95,6 +96,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
   const stages = stagesDirectory(directories.cache);
   const { digests = createDigestMemo(clock) } = options;
   const fingerprints = fingerprintsDirectory(directories.cache);
+  const keptStages = createKeptStages({ cache: directories.cache, stages, clock });
   return createReleaseService({
     fleet: options.fleet,
     buildsOnly: options.buildsOnly,
@@ -115,12 +117,13 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
     }),
     prebuilt: createPrebuiltFiles({ directories, stages, clock, ca }),
     packages: options.packages ?? localPackages(options, NO_REGISTRY),
-    stepCache: createStepCache({ cache: directories.cache, stages, digests, clock }),
+    stepCache: createStepCache({ cache: directories.cache, stages, digests, clock, filesOf: keptStages.filesOf }),
     served: options.served ?? (() => Promise.resolve(null)),
     host: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),
     bindProvider: options.bindProvider,
     otherMachine: options.otherMachine,
-    stages: createStages(stages),
+    stages: createStages(stages, keptStages.filesOf),
+    keptStages,
     releases: createReleaseStore({ directory: directories.releases, stages, fingerprints }),
     blobs: createBlobDigests(fingerprints),
     installed: (options.installed ?? []).map((installed) => {

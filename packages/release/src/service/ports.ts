@@ -12,7 +12,7 @@ import type { InputPort } from '../ports/input-port.ts';
 import type { PrebuiltPort } from '../ports/prebuilt-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
-import type { BlobDigests, ReleaseStorePort, StagePort } from '../ports/stage-port.ts';
+import type { BlobDigests, KeptStages, ReleaseStorePort, StagePort } from '../ports/stage-port.ts';
 import type { StepCachePort } from '../ports/step-cache-port.ts';
 
 export interface ReleaseServicePorts {
@@ -45,6 +45,8 @@ export interface ReleaseServicePorts {
   readonly releases: ReleaseStorePort;
   /** If omitted, every file of the source is staged. */
   readonly blobs?: BlobDigests;
+  /** If omitted, a build whose steps run in its tree copies and hashes every file. */
+  readonly keptStages?: KeptStages;
   readonly authorizations: Pick<AuthorizationStore, 'current'>;
   /** Builds that another fleet sealed, or that this fleet sealed earlier. */
   readonly builds: CarriedBuilds;

@@ -4,6 +4,7 @@ import type { Clock, Digest } from '@idunn/kernel';
 import { blobsFile } from '../adapters/blob-digests.ts';
 import { absentAsNull, removeTree } from '../adapters/files.ts';
 import { fingerprintsFile } from '../adapters/fingerprints.ts';
+import { keptStageDirectory } from '../adapters/kept-stages.ts';
 import { recordIn } from '../adapters/release-record.ts';
 import { createReleaseStore, fingerprintsDirectory, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
@@ -55,6 +56,7 @@ export async function removeBuilds(removal: BuildRemoval): Promise<void> {
   }
   for (const fileOf of [fingerprintsFile, blobsFile]) await removeTree(fileOf(fingerprintsDirectory(cache), target));
   await removeCompiled(directory, target);
+  await removeTree(keptStageDirectory(cache, target));
   await removeTree(stepCacheDirectory(cache, target));
   await removeTree(uploadsDirectory(cache, target));
   for (const input of inputs) await removeTree(join(cache, 'inputs', input.slice('sha256:'.length)));

@@ -90,6 +90,7 @@ async function build(...[ports, plan, stage, signal, progress]: Parameters<typeo
     stage,
     stagedArtifacts(plan),
     ports.listed?.treeOf,
+    () => ports.keptStages?.keep(plan, stage),
   );
   if (!installed.ok) return installed;
   await ports.releases.remember(planDigest(plan), release.value.release);

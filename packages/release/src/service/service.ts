@@ -15,6 +15,7 @@ import type { Planned, PlanOrder, ReleasePort, ReleaseProgress, ReleaseService }
 import type { SourcePort, StageId } from '../ports/source-port.ts';
 import { parseRecipe } from '../recipe/parse.ts';
 import { withCredentials } from '../source/access.ts';
+import { NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import { selectSource, sourceRequest } from '../source/selection.ts';
 import { stageId } from '../source/stage-paths.ts';
 import { judgeOwnBuild } from '../trust/judge.ts';
@@ -135,11 +136,16 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     let digest = before;
     if (digest === null) {
       progress({ step: 'source', text: `copying ${facts.commit} from ${facts.origin}` });
-      await collector.endLeftBehind(target, stage);
-      await ports.stages.begin(target, stage, collector.busyStages());
-      const staged = await lists.stage(planned, stage, how, (listener) =>
-        sourceOf(target).stage(target, facts, stage, signal, listener),
-      );
+      const copy = async (): Promise<Outcome<Digest>> => {
+        await collector.endLeftBehind(target, stage);
+        await ports.stages.begin(target, stage, collector.busyStages());
+        return lists.stage(planned, stage, how, (listener) =>
+          sourceOf(target).stage(target, facts, stage, signal, listener),
+        );
+      };
+      let staged = await copy();
+      // A kept file has changed. The second attempt finds none.
+      if (staged === NEEDS_WHOLE_TREE) staged = await copy();
       if (!staged.ok) return staged;
       digest = staged.value;
     }
@@ -190,7 +196,13 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     work: (stage: StageId) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
     const stage = stageId(planned.target, planDigest(planned));
-    return lanes(planned.target, () => collector.busy(stage, () => orDiskRefusal(doing, () => work(stage))));
+    return lanes(planned.target, async () => {
+      const done = await collector.busy(stage, () => orDiskRefusal(doing, () => work(stage)));
+      if (done.ok) return done;
+      ports.keptStages?.close(planned.target);
+      await ports.keptStages?.makeRoom();
+      return done;
+    });
   }
 
   const planAny: Required<ReleasePort>['planAny'] = ({ retained, target, ...order }, signal) =>
@@ -215,6 +227,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
           return found.ok ? ok(lists.take(stage)) : found;
         };
         const sealed = await seal({ ...ports, collector, materialize: staged }, planned, stage, signal, progress);
+        ports.keptStages?.close(planned.target);
         if (!sealed.ok) collector.letGo(planned.target);
         else if (isPackagePlan(planned))
           await ports.packages.store.usedBy(planned.package.digest, sealed.value.release);
@@ -237,6 +250,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
 
     async collect(keep, before) {
       await collector.collect(keep, before);
+      await ports.keptStages?.makeRoom();
       await ports.prebuilt.sweep();
       await ports.packages.store.sweep();
     },

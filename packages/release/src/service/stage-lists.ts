@@ -4,7 +4,7 @@ import { isWorthSharing } from '../adapters/install-files.ts';
 import type { ArtifactFile } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { StageId, TreeListener } from '../ports/source-port.ts';
-import { ListedTree } from '../source/listed-tree.ts';
+import { ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import { targetOf } from '../source/stage-paths.ts';
 import { isWithin } from '../source/tree-path.ts';
 import type { ReleaseServicePorts } from './ports.ts';
@@ -14,9 +14,10 @@ const UNKNOWN_BLOBS = { files: 64, bytes: 1_048_576 } as const;
 
 /**
  * Stages only what a build needs, if no step runs in its tree, and keeps the list of all files until the seal. The list
- * is in memory. After a restart such a stage has no mark, and so is made again.
+ * is in memory. After a restart such a stage has no mark, and so is made again. If a step does run in the tree,
+ * the files that the last stage kept are moved instead of written.
  */
-export function createStageLists({ stages, releases, blobs }: ReleaseServicePorts) {
+export function createStageLists({ stages, releases, blobs, keptStages }: ReleaseServicePorts) {
   const lists = new Map<string, { readonly stage: StageId; readonly digest: Digest; readonly tree: ListedTree }>();
   const listOf = (stage: StageId) => [lists.get(targetOf(stage))].find((list) => list?.stage === stage);
 
@@ -43,22 +44,27 @@ export function createStageLists({ stages, releases, blobs }: ReleaseServicePort
     ): Promise<Outcome<Digest>> {
       lists.delete(plan.target);
       const needed = how === 'whole' ? null : pathsOfSteps(plan);
-      if (needed === null || blobs === undefined) return copy();
-      const [known, held] = await Promise.all([blobs.read(plan), releases.shareable?.(plan.target)]);
+      keptStages?.close(plan.target);
+      const files = needed === null && plan.steps.length > 0 ? await keptStages?.open(plan, stage) : undefined;
+      if ((needed === null && files === undefined) || blobs === undefined) return copy();
+      const [known, held] = await Promise.all([blobs.read(plan), needed && releases.shareable?.(plan.target)]);
+      const spare = new Map<string, ArtifactFile>();
       const tree = new ListedTree();
       const seen = new Map<string, Pick<ArtifactFile, 'digest' | 'bytes'>>();
       const unknown = { files: 0, bytes: 0 };
       const staged = await copy({
         takes(path, blob, executable) {
           const found = known.get(blob);
-          if (found === undefined || held?.has(found.digest) !== true) return false;
-          if (needed.some((top) => overlap(path, top))) return false;
-          tree.add({ path, digest: found.digest, bytes: found.bytes, executable });
+          if (found === undefined) return false;
+          const file = { path, digest: found.digest, bytes: found.bytes, executable };
+          if (files?.hasSpare(file) === true) spare.set(path, file);
+          else if (held?.has(found.digest) === true && !needed?.some((top) => overlap(path, top))) tree.add(file);
+          else return false;
           seen.set(blob, found);
           return true;
         },
         staged(file, blob) {
-          tree.add(file);
+          (files ?? tree).add(file);
           if (file.link !== undefined) return;
           seen.set(blob, file);
           if (known.has(blob)) return;
@@ -66,9 +72,10 @@ export function createStageLists({ stages, releases, blobs }: ReleaseServicePort
           unknown.bytes += file.bytes;
         },
       });
+      if (!staged.ok) return staged;
+      if ((await files?.fill([...spare.values()])) === false) return NEEDS_WHOLE_TREE;
       // A source that does not list has staged its whole tree.
-      if (!staged.ok || tree.size === 0) return staged;
-      lists.set(plan.target, { stage, digest: staged.value, tree });
+      if (tree.size > 0) lists.set(plan.target, { stage, digest: staged.value, tree });
       const isStale = unknown.files > UNKNOWN_BLOBS.files || unknown.bytes > UNKNOWN_BLOBS.bytes;
       if (isStale && isWorthSharing(seen)) await blobs.write(plan, seen);
       return staged;

@@ -46,12 +46,20 @@ export async function runSteps(
       const grant = Object.hasOwn(plan.runners, step.profile) ? plan.runners[step.profile] : undefined;
       if (grant === undefined) throw new TypeError(`the plan has no runner ${step.profile}`);
       const say = (text: string): void => progress({ step: step.id, text });
-      const runIn = (where: StageId): Promise<Outcome<RunReport>> => {
+      const runIn = async (where: StageId): Promise<Outcome<RunReport>> => {
         say(step.argv.join(' '));
         // A cached step's result is reused for later commits, so it must not depend on this commit.
         const given = step.cache === undefined ? withCommit(grant, plan.source.commit) : grant;
         const request = { requestId: ports.ids.fresh('step'), stage: where, step, grant: given };
-        return ports.runner.run({ ...request, cacheClearedBy: plan.cacheClearedBy }, signal, say);
+        const files = ports.keptStages?.filesOf(where);
+        const { cacheClearedBy } = plan;
+        const ran = await ports.runner.run(
+          { ...request, cacheClearedBy, changeOwner: files?.changeOwner },
+          signal,
+          say,
+        );
+        files?.forgetNewest();
+        return ran;
       };
       const { cache } = step;
       const run =

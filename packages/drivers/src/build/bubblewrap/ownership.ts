@@ -1,28 +1,35 @@
 import { lchownSync, lstatSync, readdirSync } from 'node:fs';
 import { chmod, stat } from 'node:fs/promises';
-import { giveWay } from '@idunn/release';
+import { giveWay, type RunRequest } from '@idunn/release';
 import type { StepUser } from '../runner/step-user.ts';
 import { STEP_USER } from './places.ts';
 
 const SLASH = Buffer.from('/');
 
+type ChangeOwner = NonNullable<RunRequest['changeOwner']>;
+const changeOwner: ChangeOwner = (path, { uid, gid }) => lchownSync(path, uid, gid);
+
 /**
  * Changes the owner of part of the stage to the steps' user. Changes symlinks themselves, never their targets. No step
  * process runs meanwhile. Only Idunn can enter the parent directories, so no other process of that user can interfere.
  */
-export async function giveToSteps(path: string, user: StepUser = STEP_USER): Promise<void> {
-  await give(Buffer.from(path), user);
+export async function giveToSteps(
+  path: string,
+  user: StepUser = STEP_USER,
+  change: ChangeOwner = changeOwner,
+): Promise<void> {
+  await give(Buffer.from(path), user, change);
 }
 
-async function give(path: Buffer, user: StepUser): Promise<void> {
+async function give(path: Buffer, user: StepUser, change: ChangeOwner): Promise<void> {
   await giveWay();
   const found = lstatSync(path);
   if (found.isDirectory()) {
-    for (const name of readdirSync(path, 'buffer')) await give(Buffer.concat([path, SLASH, name]), user);
+    for (const name of readdirSync(path, 'buffer')) await give(Buffer.concat([path, SLASH, name]), user, change);
   }
   // Skip hard links, which would also change the owner of a file elsewhere on the disk. A checkout creates none.
   if (found.uid !== user.uid && (found.isDirectory() || found.nlink === 1)) {
-    lchownSync(path, user.uid, user.gid);
+    change(path, user);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { ConfinedGrant, StepLimits } from '@idunn/release';
 import { EGRESS_ENVIRONMENT } from '../bubblewrap/egress/inside.ts';
 import { giveToSteps, showToSteps } from '../bubblewrap/ownership.ts';
-import { PLACES } from '../bubblewrap/places.ts';
+import { PLACES, STEP_USER } from '../bubblewrap/places.ts';
 import type { StepContext } from './confinement.ts';
 import { stepEnvironment } from './environment.ts';
 
@@ -22,7 +22,8 @@ export const environmentInside = ({ grant, request }: StepContext<ConfinedGrant>
 });
 
 /** For a root daemon: makes the steps' user the owner of its directories, and lets it read the inputs. */
-export async function giveStage({ tree, paths }: StepContext<ConfinedGrant>): Promise<void> {
-  for (const part of [tree, paths.home, paths.temporary]) await giveToSteps(part);
+export async function giveStage({ tree, paths, request }: StepContext<ConfinedGrant>): Promise<void> {
+  await giveToSteps(tree, STEP_USER, request.changeOwner);
+  for (const part of [paths.home, paths.temporary]) await giveToSteps(part);
   await showToSteps(paths.inputs);
 }

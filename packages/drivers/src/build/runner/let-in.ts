@@ -28,7 +28,8 @@ export async function letIn(
 ): Promise<Outcome<readonly string[]>> {
   const stages = dirname(paths.root);
   for (const path of [dirname(stages), stages, paths.root]) await letThrough(path);
-  for (const part of [tree, paths.home, paths.temporary]) await giveToSteps(part, user);
+  await giveToSteps(tree, user, request.changeOwner);
+  for (const part of [paths.home, paths.temporary]) await giveToSteps(part, user);
   await showToSteps(paths.inputs);
   const programs = [program, ...Object.values(grant.allowedPrograms)];
   const searched = (grant.environment['PATH'] ?? '').split(delimiter).filter((path) => path.startsWith('/'));

@@ -1,0 +1,94 @@
+import { mkdir, readFile, realpath, rename, statfs, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Clock, type Digest, digestBytes, digestJson } from '@idunn/kernel';
+import type { AnyPlan } from '../model/site.ts';
+import type { StageId } from '../ports/source-port.ts';
+import type { KeptStages } from '../ports/stage-port.ts';
+import { stagePaths, targetOf } from '../source/stage-paths.ts';
+import { isErrno, removeTree } from './files.ts';
+import { type SpareFiles, StageFiles, type WrittenFile } from './stage-files.ts';
+
+/** With less free than this, the disk counts as full. */
+const ROOM = { bytes: 1_024 ** 3, inodes: 100_000 } as const;
+/** These change the ctime at once, also for a write through a memory mapping. Others, such as tmpfs, may not. */
+const FILE_SYSTEMS = { ext4: 0xef_53, xfs: 0x58_46_53_42, btrfs: 0x91_23_68_3e, overlay: 0x79_4c_76_30 } as const;
+const LIST = 'files.json';
+const KEPT = 'kept-stages';
+
+export const keptStageDirectory = (cache: string, target: string): string => join(cache, KEPT, target);
+
+/** `--no-cache` and a change of a runner begin with a fresh stage. */
+const scopeOf = ({ runners, cacheClearedBy }: AnyPlan): Digest =>
+  digestJson({ runners, cacheClearedBy: cacheClearedBy ?? null });
+
+interface KeptStagesOptions {
+  readonly cache: string;
+  readonly stages: string;
+  readonly clock: Clock;
+}
+
+export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
+  const building = new Map<string, { readonly stage: StageId; readonly files: StageFiles }>();
+  /** Nothing is synced, so only the process that kept a stage trusts it. */
+  const kept = new Map<string, { readonly scope: Digest; readonly list: Digest }>();
+
+  function filesOf(stage: StageId): StageFiles | undefined {
+    const found = building.get(targetOf(stage));
+    return found?.stage === stage ? found.files : undefined;
+  }
+
+  /** What is left of the last stage goes with the new one, also after a crash. */
+  async function takeOver(plan: AnyPlan, stage: StageId): Promise<SpareFiles | null> {
+    const last = kept.get(plan.target);
+    kept.delete(plan.target);
+    const spare = join(stagePaths(stages, stage).root, 'spare');
+    await rename(keptStageDirectory(cache, plan.target), spare);
+    if (last?.scope !== scopeOf(plan)) return null;
+    const text = await readFile(join(spare, LIST), 'utf8');
+    if (digestBytes(text) !== last.list) return null;
+    return { tree: join(spare, 'tree'), files: new Map(JSON.parse(text) as [string, WrittenFile][]) };
+  }
+
+  async function keep(plan: AnyPlan, stage: StageId): Promise<void> {
+    const place = keptStageDirectory(cache, plan.target);
+    await removeTree(place);
+    const spare = await filesOf(stage)?.prune();
+    if (!spare || (await isFull(cache))) return;
+    const text = JSON.stringify([...spare.files]);
+    await mkdir(place, { recursive: true, mode: 0o700 });
+    await writeFile(join(place, LIST), text);
+    await rename(spare.tree, join(place, 'tree'));
+    kept.set(plan.target, { scope: scopeOf(plan), list: digestBytes(text) });
+  }
+
+  async function makeRoom(): Promise<void> {
+    if (await isFull(cache)) await removeTree(join(cache, KEPT));
+  }
+
+  return {
+    filesOf,
+    async open(plan, stage) {
+      building.delete(plan.target);
+      const type = process.platform === 'linux' ? (await statfs(stages)).type : null;
+      if (Object.values(FILE_SYSTEMS).every((known) => known !== type)) return undefined;
+      const spare = await takeOver(plan, stage).catch(diskErrorAsNull);
+      const files = new StageFiles(await realpath(stagePaths(stages, stage).tree), spare, clock.wallMs());
+      building.set(plan.target, { stage, files });
+      return files;
+    },
+    close: (target) => void building.delete(target),
+    keep: (plan, stage) => keep(plan, stage).catch(diskErrorAsNull),
+    makeRoom: () => makeRoom().catch(diskErrorAsNull),
+  } satisfies KeptStages;
+}
+
+async function isFull(directory: string): Promise<boolean> {
+  const { bavail, bsize, files, ffree } = await statfs(directory);
+  return bavail * bsize < ROOM.bytes || (files > 0 && ffree < ROOM.inodes);
+}
+
+/** A kept stage only saves time, so no build fails for it. */
+function diskErrorAsNull(error: unknown): null {
+  if (isErrno(error)) return null;
+  throw error;
+}

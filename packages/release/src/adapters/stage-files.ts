@@ -1,0 +1,155 @@
+import { chmodSync, lchownSync, lstatSync, lutimesSync, mkdirSync, readdirSync, renameSync, type Stats } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Digest } from '@idunn/kernel';
+import type { ArtifactFile } from '../model/sealed-release.ts';
+import type { StageFilesPort } from '../ports/stage-port.ts';
+import { isErrno, removeTree, unlessAbsent } from './files.ts';
+import { eachInTurn, giveWay } from './give-way.ts';
+import { isWorthSharing } from './install-files.ts';
+import { walk } from './walk.ts';
+
+/** A file as Idunn wrote it. Whatever a step does to its contents, mode, links or attributes changes the ctime. */
+export type WrittenFile = Pick<Stats, 'ino' | 'ctimeMs' | 'mtimeMs'> &
+  Pick<ArtifactFile, 'digest' | 'bytes' | 'executable'>;
+
+/** The files of the last stage that no step touched. */
+export interface SpareFiles {
+  readonly tree: string;
+  readonly files: ReadonlyMap<string, WrittenFile>;
+}
+
+const matches = (written: WrittenFile | undefined, found: Stats): written is WrittenFile =>
+  written?.ino === found.ino &&
+  written.ctimeMs === found.ctimeMs &&
+  written.mtimeMs === found.mtimeMs &&
+  written.bytes === found.size &&
+  found.nlink === 1;
+
+/** Knows which files of a stage's tree are still as Idunn wrote them. Paths are relative to the tree. */
+export class StageFiles implements StageFilesPort {
+  readonly #tree: string;
+  readonly #spare: SpareFiles | null;
+  readonly #begunMs: number;
+  readonly #written = new Map<string, WrittenFile>();
+  readonly #links = new Map<string, string>();
+
+  constructor(tree: string, spare: SpareFiles | null, begunMs: number) {
+    this.#tree = tree;
+    this.#spare = spare;
+    this.#begunMs = begunMs;
+  }
+
+  hasSpare({ path, digest, executable, link }: ArtifactFile): boolean {
+    const spare = this.#spare?.files.get(path);
+    return link === undefined && spare?.digest === digest && spare.executable === executable;
+  }
+
+  /** Moves a file out of the last stage, if its fingerprint proves it. */
+  moves(file: ArtifactFile, to: string): boolean {
+    if (this.#spare === null || !this.hasSpare(file)) return false;
+    const from = `${this.#spare.tree}/${file.path}`;
+    try {
+      if (!matches(this.#spare.files.get(file.path), lstatSync(from))) return false;
+      renameSync(from, to);
+      return true;
+    } catch (error) {
+      if (isErrno(error)) return false;
+      throw error;
+    }
+  }
+
+  async fill(files: readonly ArtifactFile[]): Promise<boolean> {
+    const made = new Set(['.']);
+    // A link in place of a directory could lead anywhere on the host (I11).
+    const makes = (path: string): boolean => {
+      if (made.has(path)) return true;
+      if (!makes(dirname(path))) return false;
+      const found = lstatSync(`${this.#tree}/${path}`, { throwIfNoEntry: false });
+      if (found === undefined) mkdirSync(`${this.#tree}/${path}`, 0o755);
+      else if (!found.isDirectory()) return false;
+      made.add(path);
+      return true;
+    };
+    let isWhole = true;
+    await eachInTurn(files, (file) => {
+      isWhole &&= makes(dirname(file.path)) && this.moves(file, `${this.#tree}/${file.path}`);
+      if (isWhole) this.add(file);
+    });
+    return isWhole;
+  }
+
+  /** All files of the source get one timestamp, so that `make` cannot tell a moved file from a written one. */
+  add(file: ArtifactFile): void {
+    const at = `${this.#tree}/${file.path}`;
+    lutimesSync(at, this.#begunMs / 1_000, this.#begunMs / 1_000);
+    this.note(file, at);
+  }
+
+  /** Takes the fingerprint of a file that Idunn has just written or moved to `at`. */
+  note(file: ArtifactFile, at: string): void {
+    if (file.link === undefined) this.#note(file.path, file, lstatSync(at));
+    else this.#links.set(file.path, file.link);
+  }
+
+  digestOf(path: string, found: Stats): Digest | null {
+    const written = this.#written.get(path);
+    return matches(written, found) ? written.digest : null;
+  }
+
+  readonly changeOwner: StageFilesPort['changeOwner'] = (at, { uid, gid }) => {
+    const path = at.toString().slice(this.#tree.length + 1);
+    const written = this.#written.get(path);
+    const isIntact = written !== undefined && matches(written, lstatSync(at));
+    lchownSync(at, uid, gid);
+    if (isIntact) this.#note(path, written, lstatSync(at));
+  };
+
+  /** The kernel's clock moves in ticks. A change in the newest fingerprint's tick might keep the ctime. */
+  forgetNewest(): void {
+    let newestMs = 0;
+    for (const { ctimeMs } of this.#written.values()) newestMs = Math.max(newestMs, ctimeMs);
+    for (const [path, { ctimeMs }] of this.#written) if (ctimeMs === newestMs) this.#written.delete(path);
+  }
+
+  /** Whether metadata alone proves that a large tree holds what was staged, and nothing else. */
+  async isExact(): Promise<boolean> {
+    if (!isWorthSharing(this.#written)) return false;
+    let intact = 0;
+    const entries = await walk(this.#tree, (path, found) => {
+      if (this.digestOf(path, found) !== null) intact += 1;
+    });
+    const others = entries.filter(({ kind }) => kind !== 'directory');
+    intact += others.filter((one) => one.kind === 'link' && this.#links.get(one.path) === one.target).length;
+    return intact === others.length && intact === this.#written.size + this.#links.size;
+  }
+
+  /** Deletes all that the steps made or touched, and returns the rest. Returns `null` if too little is left. */
+  async prune(): Promise<SpareFiles | null> {
+    if (!isWorthSharing(this.#written)) return null;
+    const directories = new Set(['.']);
+    for (const path of this.#written.keys()) {
+      for (let above = dirname(path); !directories.has(above); above = dirname(above)) directories.add(above);
+    }
+    const files = new Map<string, WrittenFile>();
+    const visit = async (path: string): Promise<void> => {
+      await giveWay();
+      const at = path === '.' ? this.#tree : `${this.#tree}/${path}`;
+      // A name that is not UTF-8 is not found. No build asks for it, and the next one deletes it with the rest.
+      const found = unlessAbsent(() => lstatSync(at));
+      const written = this.#written.get(path);
+      if (found === null) return;
+      if (matches(written, found)) files.set(path, written);
+      else if (found.isDirectory() && directories.has(path)) {
+        if ((found.mode & 0o700) !== 0o700) chmodSync(at, 0o700);
+        for (const name of readdirSync(at)) await visit(path === '.' ? name : `${path}/${name}`);
+      } else await removeTree(at);
+    };
+    await visit('.');
+    return isWorthSharing(files) ? { tree: this.#tree, files } : null;
+  }
+
+  #note(path: string, { digest, bytes, executable }: Omit<ArtifactFile, 'path'>, found: Stats): void {
+    const { ino, ctimeMs, mtimeMs } = found;
+    this.#written.set(path, { ino, ctimeMs, mtimeMs, digest, bytes, executable });
+  }
+}
