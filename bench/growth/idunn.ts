@@ -2,6 +2,7 @@ import { appendFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { addAttended } from '../../tests/e2e/lib/attended.ts';
 import { makeFleet, type Outcome, type Scope } from '../../tests/e2e/lib/fleet.ts';
+import { IS_ROOT } from '../../tests/e2e/lib/users.ts';
 import {
   type Deployed,
   type Deployer,
@@ -14,6 +15,8 @@ import {
 } from './service.ts';
 
 const TARGET = 'app';
+/** Every Debian has this account. */
+const USER = 'irc';
 /** Where the route listens in the fleet's block of ports. The programs take theirs from the start of the block. */
 const PORT_OFFSET = 19;
 
@@ -68,6 +71,8 @@ export async function enterIdunn(
   await addAttended(fleet, {
     target: TARGET,
     port,
+    // A release command never runs as root.
+    ...(hasReleaseCommand && IS_ROOT && { user: USER }),
     files: programFiles(),
     interpreter: { name: 'python3', path: PYTHON },
     service:

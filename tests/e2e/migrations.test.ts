@@ -91,7 +91,7 @@ test('I6: a backup in parts outlasts a killed daemon, and brings the uploads bac
   assert.equal((await fleet.idunn('restore', 'ghostlight', '--from', `${file}/`)).code, 0);
   assert.deepEqual(world.uploads(), before);
 
-  await fleet.bind((text) => text.replace('[state]\n', '[state]\nbackup_as_file = true\n'));
+  await fleet.bind((text) => text.replace('backup_in_parts = true\n', ''));
   const { outcome } = await fleet.up('ghostlight');
   assert.ok(statSync(outcome.migration?.backup ?? '').isFile(), JSON.stringify(outcome));
 });

@@ -49,6 +49,7 @@ export class Migrating {
   async addUploads(): Promise<void> {
     const store = '[[state.store]]\nid = "uploads"\nkind = "files"\npath = "uploads"\n\n';
     await this.#fleet.edit(RECIPE, (text) => text.replace('[[capability]]', `${store}[[capability]]`));
+    await this.#fleet.bind((text) => text.replace('[state]\n', '[state]\nbackup_in_parts = true\n'));
     await mkdir(join(this.root, 'uploads'), { recursive: true });
     for (let name = 0; name < 600; name++) await writeFile(join(this.root, `uploads/${name}`), `upload ${name}`);
   }

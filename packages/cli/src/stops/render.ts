@@ -30,7 +30,8 @@ export function renderStop(stop: StopDocument, style: Style): string[] {
       return [`${style.note(`${signs.wait} engaged:`)} ${what} wait, by ${by} since ${since}${reason}`];
     case 'clear':
       return [
-        `${style.good(`${signs.yes} clear:`)} this ${kind} no longer blocks ${what}; ${by} cleared it at ${since}${reason}`,
+        `${style.good(`${signs.yes} clear:`)} this ${kind} no longer blocks ${what}; ` +
+          `${by} cleared it at ${since}${reason}`,
       ];
     case 'absent':
       return [`${style.good(`${signs.yes} absent:`)} this ${kind} does not block ${what}`];

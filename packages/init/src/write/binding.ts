@@ -175,7 +175,8 @@ function postgresText(service: Proposal | null): string | null {
 
 function migrationsText(proposal: AnyProposal): string {
   if (proposal.kind === 'static' || (proposal.migrations ?? proposal.releaseCommand) === undefined) return '';
-  const line = proposal.migrations === 'own' ? 'backup_on_deploy = true' : 'transition = "migrate"';
+  const line =
+    proposal.migrations === 'own' ? 'backup_on_deploy = true\nbackup_in_parts = true' : 'transition = "migrate"';
   return `\n# A new release starts after a backup, which comes back if it fails: docs/guides/migrations.md.\n${line}`;
 }
 

@@ -170,7 +170,7 @@ const state = z.strictObject({
   transition: z.enum(['none', 'migrate', 'fresh-root']).default('none'),
   irreversible_cut: z.enum(['refuse', 'permit']).default('refuse'),
   backup_on_deploy: z.boolean().optional(),
-  backup_as_file: z.boolean().optional(),
+  backup_in_parts: z.boolean().optional(),
   backup_root: absolutePath.optional(),
   backup_schedule: cronExpression.optional(),
   backup_time_zone: timeZone.unwrap().optional(),

@@ -12,6 +12,8 @@ export function compileState(recipe: Recipe, binding: Binding): StateContract | 
   // A companion does not check the lease row, even if the main program does.
   const epochFences = hasRows && process.length === 0 && stores.every(({ kind }) => kind === 'sqlite');
   const fenceOfStores = epochFences ? 'epoch-raised' : 'tree-empty';
+  // Scripts may copy the backup of a migration or of `backup_on_deploy` as a file, so that changes only on request.
+  const isInParts = granted.backup_in_parts ?? recipe.release_command !== undefined;
   return {
     // F20: the identity belongs to the target and outlives every release.
     stateId: granted.id ?? target,
@@ -20,7 +22,7 @@ export function compileState(recipe: Recipe, binding: Binding): StateContract | 
     root: granted.root,
     stores: stores.map(({ id, kind, path }) => ({ id, kind, path })),
     ...compilePostgres(recipe, binding),
-    ...(granted.backup_as_file === true && { backupAsFile: true }),
+    ...(isInParts && stores.some(({ kind }) => kind === 'files') && { backupInParts: true }),
     ...(granted.group === undefined ? {} : { group: granted.group }),
     lease: hasRows ? 'rows' : 'file',
     fence: stores.length === 0 ? 'sessions-ended' : fenceOfStores,

@@ -34,8 +34,8 @@ export const state = z.object({
   /** The stores in the root. */
   stores: z.array(stateStore),
   postgres: z.exactOptional(postgresStore),
-  /** A deployment's backup is one file, and shares nothing with earlier ones. */
-  backupAsFile: z.exactOptional(z.literal(true)),
+  /** A deployment's backup of many files is a directory, which shares unchanged files with earlier ones. */
+  backupInParts: z.exactOptional(z.literal(true)),
   /**
    * The group of the state's files. Defaults to the workload's own group. Set only if the workload has its own user.
    */

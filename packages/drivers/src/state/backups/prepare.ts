@@ -27,7 +27,7 @@ export async function prepareParts(
   const stores = fileStores(state.stores);
   if (stores.length === 0) return ok(null);
   try {
-    if (state.backupAsFile === true) return await removeTree(shared).then(() => ok(null));
+    if (state.backupInParts !== true) return await removeTree(shared).then(() => ok(null));
     const orders = { state, shared, work: await scratch.begin(id) };
     const context = scratch.contextOf(id, signal);
     const planned = await runArchiver({ kind: 'plan-part', ...orders }, context);

@@ -163,7 +163,7 @@ async function compareWithParts(
   work: string,
   context: CopyContext,
 ): Promise<PartsOrders | null> {
-  if (shared === undefined || state.backupAsFile === true || !existsSync(shared)) return null;
+  if (shared === undefined || state.backupInParts !== true || !existsSync(shared)) return null;
   const found = await runArchiver({ kind: 'find-changes', state, shared, work }, context);
   return found.ok && found.value === 'changed' ? { state, shared, work, isRehearsed } : null;
 }

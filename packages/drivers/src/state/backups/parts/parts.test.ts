@@ -22,6 +22,7 @@ const LONG_AGO = new Date(1e12);
 function deployed(t: TestContext) {
   const site = backupContext(t);
   const { top, root, uploads, plan, driver } = site;
+  Object.assign(plan.state, { backupInParts: true });
   asProgram(join(root, 'app.db'), 'CREATE TABLE notes (text)');
   const write = (path: string, content: string | Uint8Array): void => {
     fs.mkdirSync(join(uploads, path, '..'), { recursive: true });
@@ -203,10 +204,11 @@ test('a restore does not trust the old files to a part that it has not verified'
   assert.deepEqual(await site.contentOf(keptIn[0] ?? ''), replaced);
 });
 
-test('with backup_as_file, a large backup is one file, and the shared parts go', async (t) => {
+test('without backup_in_parts, a large backup is one file, and the shared parts go', async (t) => {
   const { top, driver, ...site } = deployed(t);
   await site.prepare();
-  const plan = { ...site.plan, state: { ...site.plan.state, backupAsFile: true } } as const;
+  const { backupInParts: _, ...state } = site.plan.state;
+  const plan = { ...site.plan, state };
   const place = { id: 'whole', directory: top, atMs: 0, revision: 'old' };
   const { file } = must(await backUpFor(driver, { plan, from: 'v1', keepsSchema: true }, place, t.signal));
   assert.equal(execFileSync('tar', ['-xzOf', file, 'state/uploads/a/1'], { encoding: 'utf8' }), 'old');
