@@ -59,7 +59,7 @@ export const workloadErrors = entries({
   }),
   'workload-store-uri': userFinal({
     reason: 'A store was named by a SQLite URI or a relative path.',
-    remedy: "Name the store by its absolute path in the binding's data directory, not by a SQLite URI.",
+    remedy: "Name the store by its absolute path in the binding's state root, not by a SQLite URI.",
   }),
   'workload-store-not-wal': userFinal({
     reason: 'A store is not in WAL mode.',
