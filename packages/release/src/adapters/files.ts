@@ -117,6 +117,7 @@ const LONG_PATH_BYTES = 2_048;
 export async function removeTree(
   path: string,
   unlinkOne: (path: Buffer, found: Stats) => void = unlinkSync,
+  removeEmpty?: (directory: Buffer) => Promise<void>,
 ): Promise<void> {
   const top = Buffer.from(path);
   const remove = async (found: Buffer): Promise<void> => {
@@ -134,7 +135,8 @@ export async function removeTree(
     const directory = isDeep ? below(top, Buffer.from(`deep-${randomUUID()}`)) : found;
     if (isDeep) renameSync(found, directory);
     for (const name of unlessAbsent(() => readdirSync(directory, 'buffer')) ?? []) await remove(below(directory, name));
-    unlessAbsent(() => rmdirSync(directory));
+    if (removeEmpty === undefined) unlessAbsent(() => rmdirSync(directory));
+    else await removeEmpty(directory).catch(absentAsNull);
   };
   await remove(top);
 }

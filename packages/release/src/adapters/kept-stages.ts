@@ -1,4 +1,4 @@
-import { mkdir, readFile, realpath, rename, statfs, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, realpath, rename, rmdir, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, type Digest, digestBytes, digestJson } from '@idunn/kernel';
 import type { AnyPlan } from '../model/site.ts';
@@ -12,6 +12,7 @@ import { type SpareFiles, StageFiles, type WrittenFile } from './stage-files.ts'
 const ROOM = { bytes: 1_024 ** 3, inodes: 100_000 } as const;
 /** These change the ctime at once, also for a write through a memory mapping. Others, such as tmpfs, may not. */
 const FILE_SYSTEMS = { ext4: 0xef_53, xfs: 0x58_46_53_42, btrfs: 0x91_23_68_3e, overlay: 0x79_4c_76_30 } as const;
+const SPARE = 'spare';
 const LIST = 'files.json';
 const KEPT = 'kept-stages';
 
@@ -41,7 +42,7 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
   async function takeOver(plan: AnyPlan, stage: StageId): Promise<SpareFiles | null> {
     const last = kept.get(plan.target);
     kept.delete(plan.target);
-    const spare = join(stagePaths(stages, stage).root, 'spare');
+    const spare = join(stagePaths(stages, stage).root, SPARE);
     await rename(keptStageDirectory(cache, plan.target), spare);
     if (last?.scope !== scopeOf(plan)) return null;
     const text = await readFile(join(spare, LIST), 'utf8');
@@ -59,6 +60,10 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
     await writeFile(join(place, LIST), text);
     await rename(spare.tree, join(place, 'tree'));
     kept.set(plan.target, { scope: scopeOf(plan), list: digestBytes(text) });
+    // Freeing a directory may wait for the disk, so no deployment waits for it. The next build deletes what is left.
+    const rest = join(place, SPARE);
+    await rename(join(stagePaths(stages, stage).root, SPARE), rest);
+    void removeTree(rest, undefined, rmdir).catch(diskErrorAsNull);
   }
 
   async function makeRoom(): Promise<void> {
