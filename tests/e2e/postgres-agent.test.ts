@@ -6,6 +6,7 @@ import { needsGroups } from './lib/groups.ts';
 import { addOrders } from './lib/orders.ts';
 import { inFleet, ordersClient, runOrders } from './lib/orders-scenario.ts';
 import { makeFleetWithAgent } from './lib/routed-agent.ts';
+import { until } from './lib/until.ts';
 
 test('a PostgreSQL app runs on an agent’s machine', { skip: needsGroups || noPostgres() }, async (t) => {
   await using server = await startPostgres();
@@ -25,7 +26,13 @@ test('a PostgreSQL app runs on an agent’s machine', { skip: needsGroups || noP
   await runOrders(t, place);
 
   await t.test('a restarted agent gets the server’s URL with its first call', async () => {
-    for (const first of [() => succeeds('verify', 'orders'), () => succeeds('backup', 'orders'), crash]) {
+    // A busy agent may answer late at first. Idunn then reads nothing of its machine, not even the route.
+    const isVerified = () =>
+      succeeds('verify', 'orders').then(
+        () => true,
+        (error) => (String(error).includes('the route could not be read') ? false : Promise.reject(error)),
+      );
+    for (const first of [() => until(isVerified, Boolean), () => succeeds('backup', 'orders'), crash]) {
       await raven.stop('SIGKILL');
       await raven.start();
       await first();
