@@ -21,6 +21,7 @@ export const git = (repository, ...words) =>
     cwd: repository,
     env: GIT_ENVIRONMENT,
     encoding: 'utf8',
+    maxBuffer: 64 * 1024 * 1024,
     stdio: ['ignore', 'pipe', 'inherit'],
   }).trim();
 
