@@ -112,7 +112,7 @@ test('the status of all shows each change at once, and equals what is read anew'
   const tickets = (await readdir(own)).map((name) => join(own, name, 'ticket.json'));
   const texts = await Promise.all(tickets.map((file) => readFile(file, 'utf8').catch(() => '')));
   const at = texts.findIndex((one) => one.includes(String(back.admitted?.activation)));
-  const [ticket, whole] = [tickets[at], texts[at]];
+  const [ticket, whole] = [tickets.at(at) ?? '', texts.at(at) ?? ''];
   await writeFile(ticket, 'torn');
   assert.deepEqual(codesOf(await of('sleeper-1')), ['incumbent-unseen']);
   await assertAsAnew();

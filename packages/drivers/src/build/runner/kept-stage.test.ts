@@ -124,7 +124,7 @@ test('I2: whatever a step did, the next build sees and seals what a fresh stage 
   assert.deepEqual(JSON.parse(await moved.read('seen')), JSON.parse(await fresh.read('seen')));
   assert.deepEqual([moved.digest, calls.stage], [fresh.digest, 2]);
   const after = [await keptFiles('lib'), await keptFiles('modules/a')];
-  for (const [at, files] of after.entries()) assert.ok(files.intersection(before[at] ?? new Set()).size > 0);
+  for (const [at, files] of after.entries()) assert.ok([...files].some((file) => before[at]?.has(file)));
 });
 
 test('I2: a file that changes while it is kept or staged reaches no step', { skip }, async (t) => {
@@ -159,7 +159,7 @@ test('a build without the cache takes no kept file, and a failed build keeps non
   await build();
   const before = await keptFiles('lib');
   await build({ clearCache: 'now' });
-  assert.equal((await keptFiles('lib')).intersection(before).size, 0);
+  assert.ok([...(await keptFiles('lib'))].every((file) => !before.has(file)));
   await commit('process.exit(1)');
   assert.equal(refusalOf(await release.seal(await plan(), never(), silent)).code, 'step-failed');
   assert.equal(existsSync(kept), false);
