@@ -74,7 +74,7 @@ export interface RehearsalRequest {
   };
   /** The copy of a PostgreSQL store. A rehearsal never gets a login of the live server (P5). */
   readonly database?: DatabaseAccess;
-  /** Asks for `programMs` in the result. An older driver or agent ignores it. */
+  /** Asks for `programMs` in the result. An older driver or agent does not give it. */
   readonly timed?: true;
 }
 

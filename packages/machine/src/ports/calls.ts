@@ -122,11 +122,14 @@ export function unreadBy(reads: readonly string[]): readonly string[] {
   return [...SCHEMAS, ...calls].filter((name) => !reads.includes(name));
 }
 
-/** Builds `Greeting.reads`: the supported schemas, and the calls that these ports serve. */
+/** An agent refuses a request with a field that it does not know, so it names this one in its greeting. */
+export const TIMED_REHEARSAL = 'field:workload.rehearse.timed';
+
+/** Builds `Greeting.reads`: the supported schemas and fields, and the calls that these ports serve. */
 export function readsOf(ports: AgentPorts): readonly string[] {
   const served = [...CALLS].filter(([, { port, name, optional }]) => {
     if (port === 'agent') return true;
     return ports[port] !== undefined && (optional !== true || Reflect.get(ports[port], name) !== undefined);
   });
-  return [...SCHEMAS, ...served.map(([method]) => method)];
+  return [...SCHEMAS, TIMED_REHEARSAL, ...served.map(([method]) => method)];
 }

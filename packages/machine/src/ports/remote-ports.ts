@@ -13,7 +13,7 @@ import {
 import { type Clock, type Digest, seen, type Timers } from '@idunn/kernel';
 import type { Caller } from '../connection.ts';
 import type { AgentPorts, AgentReleasePort } from './agent-ports.ts';
-import { OPTIONAL_PORTS } from './calls.ts';
+import { OPTIONAL_PORTS, TIMED_REHEARSAL } from './calls.ts';
 import { type AgentEvent, agentEventSchema } from './events.ts';
 import { remoteExec } from './exec-calls.ts';
 import { PresenceCopy } from './presence-copy.ts';
@@ -187,6 +187,10 @@ export function remotePorts(caller: Caller, options: RemoteOptions): RemotePorts
         return all.kind === 'seen' ? seen(all.value.filter(({ target }) => isHere(target))) : all;
       },
       watch: (handle) => (watched.has(handle.activation) ? undefined : watch(handle)),
+      rehearse({ timed, ...request }, ...rest) {
+        const isRead = timed !== undefined && caller.greeting()?.reads.includes(TIMED_REHEARSAL) === true;
+        return workload.rehearse({ ...request, ...(isRead && { timed }) }, ...rest);
+      },
       retire: (target, activation) => workload.retire(target, activation).then(() => void watched.delete(activation)),
       subscribe: (listener) => void ofWorkload.push(listener),
     } satisfies Partial<WorkloadPort>),
