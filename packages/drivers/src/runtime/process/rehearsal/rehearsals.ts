@@ -9,7 +9,7 @@ import { readOwnIfThere } from '../../../system/files.ts';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import { gatherSecrets } from '../../../system/secrets/gather.ts';
 import { chooseUser, withOwnerFirst } from '../../../system/user/choose.ts';
-import { redactorFor, tailOf } from '../../activations/log-file.ts';
+import { redactorFor, redactText, tailOf } from '../../activations/log-file.ts';
 import { LogKeeper } from '../../activations/log-keeper.ts';
 import type { Ports } from '../../activations/ports.ts';
 import { wholeLog, withKeptLog } from '../../logs/failure-log.ts';
@@ -21,7 +21,7 @@ import { removeScratch } from '../writable/scratch.ts';
 import { keptToCopy } from './exposure.ts';
 import { strayWarning, withDatabaseHint } from './outside-stores.ts';
 import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
-import { redactedBy, reportProbes } from './report-probes.ts';
+import { reportProbes } from './report-probes.ts';
 import { readResult } from './result.ts';
 import { createSandboxFinder, type FindSandbox } from './sandbox.ts';
 import { type StagedRehearsal, type Staging, stage } from './stage.ts';
@@ -187,7 +187,7 @@ export class Rehearsals {
     if (result?.passed !== true) await closeOutput(place.files, this.#context.options.timers);
     const redactor = await redactorFor(place.files.keptSecrets);
     const lastLines = await tailOf(place.log, LAST_LINES, redactor);
-    const clean = (text: string): string => redactedBy(redactor, text);
+    const clean = (text: string): string => redactText(redactor, text);
     const warnings = (result?.databases ?? []).map((file) => clean(strayWarning(file, staged.seen)));
     if (result?.passed === true) return ok({ warnings, ...time });
     const probe = result && {

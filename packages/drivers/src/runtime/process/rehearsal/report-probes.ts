@@ -1,13 +1,10 @@
 import type { Timers } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
-import { redactorFor } from '../../activations/log-file.ts';
+import { redactorFor, redactText } from '../../activations/log-file.ts';
 import { readResult } from './result.ts';
 
 /** Most programs are healthy sooner, and their refused connections are no news. */
 const EVERY_MS = 3_000;
-
-export const redactedBy = (redactor: Awaited<ReturnType<typeof redactorFor>>, text: string): string =>
-  Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
 
 /**
  * Tells the operator what the health check answers while a rehearsal lasts. The rehearser keeps that beside its
@@ -23,7 +20,7 @@ export function reportProbes(
   const look = async (): Promise<void> => {
     const said = (await readResult(`${files.result}.so-far`))?.said;
     if (said === undefined || said === told) return;
-    const text = redactedBy(await redactorFor(files.secrets), said);
+    const text = redactText(await redactorFor(files.secrets), said);
     // After the end the secrets may be deleted, and the text is then not redacted.
     if (!isOver) progress?.({ step: 'health check', text });
     told = said;
