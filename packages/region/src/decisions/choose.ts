@@ -1,6 +1,6 @@
 import { digestBytes } from '@idunn/kernel';
 import type { Claim } from '../model/claim.ts';
-import { REGION_FORMAT } from '../model/member.ts';
+import { sharesFormat } from '../model/member.ts';
 import type { SeenMember } from '../ports/roster.ts';
 import { freeBytes, isAlive, placedOn, shareOf, usedShare } from './room.ts';
 
@@ -17,7 +17,7 @@ export function whyIneligible(claim: Claim, peer: SeenMember, claims: readonly C
   if (member.wanted !== 'active') return member.wanted === 'left' ? 'has left' : 'is drained';
   if (beat === null || !isAlive(peer)) return peer.ended === true ? 'has ended' : 'is silent';
   if (beat.offer.updating) return 'is being updated';
-  if (!beat.formats.includes(REGION_FORMAT)) return 'runs a version of Idunn with another format';
+  if (!sharesFormat(beat.formats)) return 'runs a version of Idunn with another format';
   if (claim.avoid.includes(member.name)) return 'did not get it ready';
   const lacked = [...needs.interpreters, ...needs.users].filter((need) => beat.offer.lacks.includes(need));
   if (lacked.length > 0) return `lacks ${lacked.join(', ')}`;

@@ -1,5 +1,5 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { REGION_FORMAT, type RegionMember, type RegionRecord } from '../model/member.ts';
+import { REGION_FORMAT, REGION_FORMATS, type RegionMember, type RegionRecord } from '../model/member.ts';
 
 /** What a machine reports about itself when it joins, and at each start. */
 export type Applicant = Pick<RegionMember, 'name' | 'key' | 'identity' | 'address'>;
@@ -15,9 +15,9 @@ export function isSameMachine(a: string, b: string): boolean {
 }
 
 export const formatRefusal = ({ name, format }: RegionRecord): Refusal | null =>
-  format === REGION_FORMAT
+  REGION_FORMATS.includes(format)
     ? null
-    : refusal('region-format', `The region ${name} has format ${format}; this version reads format ${REGION_FORMAT}.`);
+    : refusal('region-format', `The region ${name} has format ${format}; this version reads up to ${REGION_FORMAT}.`);
 
 /** The member record after a join. Joining again changes nothing, and the name of a member that left is free. */
 export function joined(found: RegionMember | null, self: Applicant, run: string): Outcome<RegionMember> {

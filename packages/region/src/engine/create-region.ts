@@ -92,6 +92,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
       await claims.stop();
       ports.bucket.close();
     },
+    floor: () => members.floor(),
     members: () => members.reader.members(),
     claims: () => claims.all(),
     view: () => view(),

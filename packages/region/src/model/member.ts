@@ -1,13 +1,18 @@
 import { z } from 'zod';
 import { nameSchema, writeShape } from './words.ts';
 
-/** The format of the bucket's records that this version writes. */
-export const REGION_FORMAT = 1;
+/** The newest format of the bucket's records. A new region starts with it. */
+export const REGION_FORMAT = 2;
+/** The formats in which this version can take part. */
+export const REGION_FORMATS: readonly number[] = [1, REGION_FORMAT];
+
+export const sharesFormat = (formats: readonly number[]): boolean => formats.some((f) => REGION_FORMATS.includes(f));
 
 export const regionSchema = z.strictObject({
   schema: z.literal('idunn.region/v1'),
   ...writeShape,
   name: nameSchema,
+  /** The version floor: a daemon that lacks this format takes no part, and nobody writes a newer one. It only rises. */
   format: z.int().min(1),
 });
 export type RegionRecord = z.infer<typeof regionSchema>;

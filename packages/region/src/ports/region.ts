@@ -84,6 +84,8 @@ export interface Region {
   start(): Promise<void>;
   stop(): Promise<void>;
 
+  /** The format that every member reads. It is 1 until the bucket has answered. */
+  floor(): number;
   /** These three read from the local copy. */
   members(): readonly RegionMember[];
   claims(): readonly Claim[];

@@ -25,6 +25,8 @@ export interface EndProof {
 export interface Roster {
   /** Every member, this one too. */
   peers(): readonly SeenMember[];
+  /** The format that every member reads. It is 1 until the bucket has answered. */
+  floor(): number;
   proofOf(run: Run): EndProof | null;
   /**
    * `present`: this boot is the member's current one. `displaced`: it has an end proof, or another process beats in its

@@ -59,6 +59,7 @@ async function serving(objects: Readonly<Record<string, Claim | 'rubbish'>> = {}
       peers: () => peers,
       standing: () => world.standing,
       isBucketQuick: () => true,
+      floor: () => 2,
       subscribe: (round: () => void) => Object.assign(world, { round }),
       proofOf: nothing,
       report: (report: BeatReport) => reports.push(report),

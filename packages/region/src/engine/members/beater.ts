@@ -2,7 +2,7 @@ import { pause, type RecordKey, type Refusal, refusal, StoreFault } from '@idunn
 import { type Applicant, enrolled } from '../../decisions/membership.ts';
 import { type Beat, type BeatReport, beatSchema } from '../../model/beat.ts';
 import { KEYS } from '../../model/keys.ts';
-import { memberSchema, REGION_FORMAT } from '../../model/member.ts';
+import { memberSchema, REGION_FORMATS } from '../../model/member.ts';
 import { OWN_RUN_KIND, ownRunSchema } from '../../model/own-run.ts';
 import type { Needs } from '../../model/words.ts';
 import type { RegionPorts } from '../../ports/region.ts';
@@ -159,7 +159,7 @@ export class Beater {
       run: clock.bootId,
       number,
       atMs: clock.wallMs(),
-      formats: [REGION_FORMAT],
+      formats: REGION_FORMATS,
       offer: { ...offer, updating: this.isUpdating },
     };
     return { key: KEYS.beat(this.#self.name), schema: beatSchema, record, over };

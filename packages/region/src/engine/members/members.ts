@@ -98,6 +98,10 @@ export class Members implements Roster {
     });
   }
 
+  floor(): number {
+    return this.reader.region?.format ?? 1;
+  }
+
   proofOf(run: Run): EndProof | null {
     return this.reader.proofOf(run);
   }
