@@ -70,7 +70,7 @@ test('two machines and one bucket', { skip: NO_REGION }, async (t) => {
     );
   });
 
-  await t.test('a service with [region] is served by every machine, and deployed only on its home', async () => {
+  await t.test('a service with [region] is served by every machine', async () => {
     const commit = (await web1.sh('git -C /srv/src/ghostlight rev-parse HEAD')).trim();
     const binding = `${ghostlightBinding('/srv/src/ghostlight', commit)}hold_ms = 20000\n[region]\n`;
     await writeFile(web1.path('/etc/idunn/bindings/ghostlight.toml'), binding);
@@ -81,9 +81,6 @@ test('two machines and one bucket', { skip: NO_REGION }, async (t) => {
     await Promise.all(Object.keys(URLS).map((target) => web1.sh(`idunn up ${target}`)));
     await bothAre(web2, ({ copies }) => copies.some(({ state }) => state === 'warm'));
     acknowledged.push((await web2.sh(write('first'))).trim());
-    const elsewhere = await web2.run(['idunn', 'up', 'almanac']);
-    assert.equal(elsewhere.code, 3);
-    assert.match(elsewhere.out + elsewhere.err, /service-elsewhere.*web1/);
   });
 
   await t.test('a drain fails no request and loses no write', async () => {

@@ -9,6 +9,7 @@ import {
   locateFleet,
   operatorSocket,
   type RefusalAnswer,
+  THIS_MEMBER,
 } from '@idunn/client';
 import type { Environment } from './edge/environment.ts';
 import { exitOfRefusal } from './exit.ts';
@@ -47,6 +48,24 @@ export const useServer = (environment: Environment, server: SshTunnel): void => 
 
 export const leaveServer = (environment: Environment): void => servers.get(environment)?.close();
 
+/** Says which other machine of the region answers, because the paths and remedies that follow are that machine's. */
+function tellingMember({ err }: Environment, json: boolean): { onForwarded: (member: string) => void } {
+  let told = '';
+  return {
+    onForwarded(member) {
+      if (!json && member !== told) printLines(err, [`On ${member}:`]);
+      told = member;
+    },
+  };
+}
+
+/** For a command that works on this machine's files: none of its calls goes to a service's home elsewhere. */
+export const onThisMachine = (context: Context): Context => ({ ...context, client: context.client.on(THIS_MEMBER) });
+
+/** The client for a command with `--machine`. */
+export const clientOf = ({ client }: Context, { machine }: { readonly machine?: string }): Client =>
+  machine === undefined ? client : client.on(machine);
+
 async function openRemote(environment: Environment, json: boolean, server: SshTunnel): Promise<Answer<Context>> {
   const located = await server.locate();
   if (!located.ok) return located;
@@ -58,7 +77,7 @@ async function openRemote(environment: Environment, json: boolean, server: SshTu
     get directories(): never {
       throw new TypeError('a command that needs the fleet’s directories must not be listed in remote/reach.ts');
     },
-    client: createClient(server),
+    client: createClient(server, tellingMember(environment, json)),
     server,
   };
   return { ok: true, value: context };
@@ -104,7 +123,7 @@ export async function openContext(environment: Environment, options: CommonOptio
       style: styleOf(environment, environment.out),
       located: located.value,
       directories: directories.value,
-      client: createClient(operatorSocket(directories.value)),
+      client: createClient(operatorSocket(directories.value), tellingMember(environment, options.json ?? false)),
     },
   };
 }

@@ -68,6 +68,7 @@ const FAILURES: ReadonlySet<string> = new Set([
   'host-unreachable',
   'host-version-mismatch',
   'ladder-operation-failed',
+  'member-answer-lost',
   'offsite-failed',
   'scale-not-reached',
   'ssh-missing',

@@ -7,6 +7,14 @@ export const API_HEADER = 'idunn-api';
 /** The header in which the `--host` bridge names the restricted ssh key that made the request. */
 export const KEY_HEADER = 'idunn-key';
 
+/**
+ * In an operator's request, the member of the region that is to answer it instead of the service's home. In a response,
+ * the other member that did answer.
+ */
+export const MEMBER_HEADER = 'idunn-member';
+/** The value of that header for the machine that is asked, whatever its name. */
+export const THIS_MEMBER = '.';
+
 /** Where the relay of `idunn open` sends a browser's request; the header holds the relay's port and the real path. */
 export const PAGE_RELAY = { path: '/v1/page/relay', header: 'idunn-relayed' } as const;
 

@@ -15,7 +15,7 @@ import type { CallRequest } from '@idunn/schemas/calls';
 import { PAGE_RELAY } from './api.ts';
 import { type Answered, callsOver, pathOf, requestOf, streamLines } from './transport/calls.ts';
 import { type FollowRequest, follow } from './transport/follow.ts';
-import { askText, open } from './transport/request.ts';
+import { askText, type MemberChoice, open } from './transport/request.ts';
 import { type DaemonAddress, nameOfAddress } from './transport/tunnel.ts';
 import { upload } from './transport/upload.ts';
 
@@ -44,13 +44,19 @@ interface RelayedRequest {
 }
 
 /** The daemon's API. Every call returns a value or a refusal, and none throws for an error that a user can run into. */
-export interface Client extends ReturnType<typeof methodsOver> {}
+export interface Client extends ReturnType<typeof methodsOver> {
+  /** A client whose JSON calls and logs this member of the region answers, wherever their service runs. */
+  on(member: string): Client;
+}
 
 /** A client of the daemon that listens on `socket`. Opens no connection until the first call. */
-export const createClient = (socket: DaemonAddress): Client => methodsOver(socket);
+export const createClient = (socket: DaemonAddress, choice: MemberChoice = {}): Client => ({
+  ...methodsOver(socket, choice),
+  on: (member) => createClient(socket, { member }),
+});
 
-function methodsOver(socket: DaemonAddress) {
-  const { ask, call, stream } = callsOver(socket);
+function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
+  const { ask, call, stream } = callsOver(socket, choice);
   const anyPlan = (target: string, ref: string | null, artifacts?: readonly ArtifactRequest[]) =>
     ask('plan', { body: { target, ref, artifacts: artifacts && [...artifacts] } });
   const anyRollbackPlan = (target: string, to: string | null) => ask('planRollback', { body: { target, to } });
@@ -112,6 +118,7 @@ function methodsOver(socket: DaemonAddress) {
     /** The requests that the target's route has answered. */
     readAccessLog: (target: string, query: Pick<LogQuery, 'lines' | 'since' | 'follow'>, signal: AbortSignal) =>
       stream('readAccessLog', { of: target, query, signal }),
+    setStop: call('setStop'),
     setMaintenance: call('setMaintenance'),
     events: (request: Omit<FollowRequest, 'socket'>) => follow({ ...request, socket }),
     /** Runs a command, which ends when its events are no longer read. They stop short of `ended` if the daemon dies. */

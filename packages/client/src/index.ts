@@ -5,10 +5,12 @@ export {
   API_VERSION,
   FLEET_ENDED_STATUS,
   KEY_HEADER,
+  MEMBER_HEADER,
   OPERATOR_SOCKET,
   PAGE_RELAY,
   REVOCATIONS,
   SOCKET_PATH_LIMIT_BYTES,
+  THIS_MEMBER,
 } from './api.ts';
 export { type Client, createClient, type LogQuery } from './client.ts';
 export {
@@ -34,8 +36,9 @@ export { type BoundInterpreter, boundInterpreters } from './fleet/programs.ts';
 export { type BoundSource, boundSource } from './fleet/source.ts';
 export { readToml } from './fleet/toml.ts';
 export { targetHealthOf } from './health.ts';
+export { requestOf } from './transport/calls.ts';
 export { EventStreamParser, type StreamMessage } from './transport/event-stream.ts';
 export { type Followed, type FollowRequest, follow } from './transport/follow.ts';
-export { daemonUnreachable } from './transport/request.ts';
+export { type ApiRequest, daemonUnreachable, open as openRequest, readAnswer } from './transport/request.ts';
 export type { DaemonAddress, DaemonTunnel } from './transport/tunnel.ts';
 export { upload } from './transport/upload.ts';

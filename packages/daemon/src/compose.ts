@@ -77,10 +77,13 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     timers: context.machine.timers,
   });
   const rehearsed = new Rehearsed(context.machine.clock);
+  const serving = Promise.withResolvers<void>();
   const region: RegionSlot = new RegionSlot(() => ({
     context,
     drivers,
     engine,
+    served: { ...context, api: server, parts: served },
+    serving: serving.promise,
     emit(event) {
       events.append(event);
       telemetry.hear(event);
@@ -203,6 +206,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       drivers.agents.onChange(() => backups.scheduler.look());
       const listening = await listenForRole(server, context.operatorSocket, context.machine.timers);
       if (!listening.ok) return listening;
+      serving.resolve();
       await telemetry.start();
       const observer = await engine.target(OBSERVER_TARGET);
       if (observer?.admitted) self.hold(observer.admitted.activation);

@@ -1,3 +1,4 @@
+export { betterFirstHome } from './decisions/choose.ts';
 export * from './decisions/clean-up.ts';
 export { decideService } from './decisions/decide-service.ts';
 export type { Applicant } from './decisions/membership.ts';

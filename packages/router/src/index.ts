@@ -22,6 +22,7 @@ export {
 } from './model/snapshot.ts';
 export { routerBuild, routerProgram } from './program.ts';
 export type { RouteMetrics } from './proxy/route-counts.ts';
+export { type DaemonLink, dialDaemon, memberSocket } from './region/daemon-link.ts';
 export type { StampHeard, TrafficProblem } from './region/schema.ts';
 export type { RouterMetrics } from './router.ts';
 export { acmeDirectory, acmeFiles, type PendingChallenge } from './tls/acme.ts';

@@ -1,4 +1,5 @@
 import { closeSync, writeSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Outcome, ok, type Refusal, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
 import { accessDirectory } from './access/format.ts';
@@ -78,6 +79,7 @@ async function run(log: Log): Promise<Outcome<'serving'>> {
   const opened = await Router.open({
     fleet,
     stateFile,
+    runtime: dirname(options.control),
     accessDirectory: accessDirectory(options.log),
     clock,
     timers: systemTimers,

@@ -25,6 +25,8 @@ export interface RouterOptions {
   readonly fleet: string;
   readonly stateFile: string;
   readonly accessDirectory: string;
+  /** The directory of the daemon's sockets, for the calls of other members. */
+  readonly runtime?: string;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Log;

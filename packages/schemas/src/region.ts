@@ -22,6 +22,7 @@ const machine = z.object({
   services: z.array(z.string()),
   memoryBytes: maybeNumber,
   freePercent: maybeNumber,
+  measured: z.exactOptional(z.object({ freeMemoryBytes: z.number(), freeDiskBytes: maybeNumber })),
   kept: z.array(z.object({ service: z.string(), stamp: z.int(), path: z.string(), lastWriteMs: maybeNumber })),
 });
 
@@ -36,6 +37,8 @@ const service = z.object({
   wanted: z.enum(['running', 'down', 'held', 'removed']),
   state: z.enum(['arriving', 'serving', 'leaving', 'down', 'failing', 'open', 'unplaced', 'unknown']),
   settled: z.boolean(),
+  /** The machine that a requested move names. */
+  requested: z.exactOptional(z.string()),
   stays: maybeText,
   copiedAgoMs: maybeNumber,
   firstCopy: z.object({ percent: maybeNumber }).nullable(),

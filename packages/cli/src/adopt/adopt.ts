@@ -22,7 +22,7 @@ import {
   whyInUse,
 } from '@idunn/install/adopt';
 import { exists } from '@idunn/install/system';
-import { type Context, openContext, refuse } from '../context.ts';
+import { type Context, onThisMachine, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { renderInit } from '../init/render.ts';
@@ -64,7 +64,7 @@ async function run(environment: Environment, asked: UnitName, start: readonly st
   if (opened.ok && records !== null && (await find()) !== undefined) {
     return locked(opened.value, records, async () => {
       const open = await find();
-      return open === undefined ? notOpen(unit) : goOn(opened.value, records, open, options);
+      return open === undefined ? notOpen(unit) : goOn(onThisMachine(opened.value), records, open, options);
     });
   }
   if (options.back === true || options.finish === true) return opened.ok ? notOpen(unit) : opened;
@@ -78,7 +78,7 @@ async function run(environment: Environment, asked: UnitName, start: readonly st
   if (!opened.ok || records === null || !(await isBound(opened.value, target))) {
     return proposeFiles(environment, seen.value, { target, start }, options);
   }
-  return locked(opened.value, records, () => begin(opened.value, records, seen.value, target, options));
+  return locked(opened.value, records, () => begin(onThisMachine(opened.value), records, seen.value, target, options));
 }
 
 const targetOf = ({ name }: UnitName): string =>

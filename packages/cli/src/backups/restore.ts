@@ -58,7 +58,7 @@ async function awaitReturn(
     return EXIT.going;
   };
   while (environment.nowMs() < untilMs) {
-    const status = await client.status();
+    const status = await client.status(target);
     const view = status.ok ? status.value.targets.find((one) => one.target === target) : undefined;
     if (view?.admitted === null) return EXIT.done;
     if (view !== undefined && serves(view)) {

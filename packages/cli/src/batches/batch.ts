@@ -16,6 +16,7 @@ import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { askUntilAnswered, reject, run } from '../follow/submit.ts';
 import { expectOf } from '../program/preconditions.ts';
+import { regionHomes } from '../region/homes.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { nearest } from '../render/words.ts';
 import { followBatch, worstExit } from './follow-batch.ts';
@@ -59,7 +60,14 @@ export async function batchCommand(
   const targets = asked.flatMap(({ target, ref }) => (ref.ok ? { target, ref: ref.value } : []));
   if (targets.length === 0 || (unpushed.length > 0 && options.at !== undefined)) return worstExit(unpushed);
   const title = [kind, ...subjects].join(' ');
-  return worstExit([...unpushed, await runBatch(context, { kind, title, targets }, options)]);
+  // A batch runs on one machine. A region's services depend on no other service, so any order will do.
+  const homes = await regionHomes(context.client);
+  const exits = [...unpushed];
+  for (const [home, own] of Map.groupBy(targets, ({ target }) => homes.get(target) ?? null)) {
+    const id = home !== null && options.operationId !== undefined && { operationId: `${options.operationId}:${home}` };
+    exits.push(await runBatch(context, { kind, title, targets: own }, { ...options, ...id }));
+  }
+  return worstExit(exits);
 }
 
 /** Submits the batch and follows it. Repeating an operation id follows the original batch. */

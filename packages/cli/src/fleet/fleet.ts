@@ -2,7 +2,7 @@ import { type FleetEnding, fleetIdIn, OBSERVER, type Status } from '@idunn/clien
 import { applyChanges, removeUnit, unitState } from '@idunn/install/setup';
 import { installedUnit, isRunning, removeFleetFiles } from '@idunn/install/system';
 import { runBatch } from '../batches/batch.ts';
-import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
+import { type CommonOptions, type Context, onThisMachine, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
 import { EXIT } from '../exit.ts';
@@ -27,7 +27,7 @@ export async function endFleet(
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const context = opened.value;
+  const context = onThisMachine(opened.value);
   const { client, located, json } = context;
   const end = verb === 'down' ? fleetDown : fleetRemove;
   const status = await client.status();

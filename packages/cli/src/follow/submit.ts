@@ -12,6 +12,7 @@ import { leftOut } from '../deploy/left-out.ts';
 import { printUrls } from '../deploy/urls.ts';
 import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
 import { expectOf } from '../program/preconditions.ts';
+import { tellMove } from '../region/homes.ts';
 import { printable, printJson } from '../render/print.ts';
 import { type FollowOptions, followTransaction, reportKindOf } from './follow.ts';
 import { unmeasured } from './outcome-line.ts';
@@ -43,6 +44,7 @@ export async function run(
   if (exit !== EXIT.done) return exit;
   const certified = request.kind === 'up' ? await awaitCertificates(context, target, untilMs) : exit;
   if (reportKindOf(context, options, request.kind) === 'stages') await printUrls(context, [target]);
+  if (request.kind === 'up' && !context.json) await tellMove(context, target);
   return certified;
 }
 

@@ -1,12 +1,13 @@
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { Answer, Client, History, HistoryEntryAnswer } from '@idunn/client';
 import { happeningsOf } from '@idunn/client/happenings';
-import { type CommonOptions, openContext, refuse, show } from '../context.ts';
+import { type CommonOptions, clientOf, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { renderHappenings, renderHistory } from './render.ts';
 
 export interface HistoryOptions extends CommonOptions {
   readonly limit?: number;
+  readonly machine?: string;
   readonly full?: boolean;
 }
 
@@ -23,7 +24,8 @@ export async function history(
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const { client, style, json } = opened.value;
+  const { style, json } = opened.value;
+  const client = clientOf(opened.value, options);
   const of = subject === undefined ? {} : { subject };
   // A user who names a transaction wants its steps.
   const isFull = full || json || /^tx-[0-9a-f]{32}$/.test(subject ?? '');

@@ -112,7 +112,7 @@ export async function rotateKey(environment: Environment, target: string, option
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, json } = opened.value;
   const made = await client.rotateKey(target, options.reason);
-  const status = made.ok ? await client.status() : made;
+  const status = made.ok ? await client.status(target) : made;
   if (!made.ok || !status.ok) return show(opened.value, Promise.resolve(made.ok ? status : made), () => []);
   if (json) printJson(environment, { schema: 'idunn.key/v1', ...made.value });
   else printLines(environment.out, keyLines(made.value));

@@ -1,4 +1,4 @@
-import { createClient, fleetDirectories, operatorSocket } from '@idunn/client';
+import { createClient, fleetDirectories, operatorSocket, THIS_MEMBER } from '@idunn/client';
 import { loadKeyFile, type Outcome, ok, randomIds, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
 import type { FleetPlace, ReleaseOperations } from '@idunn/ladder';
 import type { Environment } from '../edge/environment.ts';
@@ -22,7 +22,8 @@ export async function operateFleet(
   const { fleetOperations } = await import('@idunn/drivers/ladder-idunn');
   return ok(
     fleetOperations({
-      client: createClient(operatorSocket(directories.value)),
+      // The ladder copies this machine's files, so it must not stop a service that runs on another.
+      client: createClient(operatorSocket(directories.value), { member: THIS_MEMBER }),
       authorizer: key.value?.signingKey ?? null,
       clock: systemClock(),
       timers: systemTimers,

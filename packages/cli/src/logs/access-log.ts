@@ -1,5 +1,5 @@
 import type { AccessLine } from '@idunn/client';
-import { openContext, refuse, withSuggestion } from '../context.ts';
+import { clientOf, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { pastInstantMs } from '../program/when.ts';
@@ -15,7 +15,7 @@ type Entry = Exclude<AccessLine, { schema: 'idunn.access-end/v1' }>;
 export async function accessLog(environment: Environment, target: string, options: LogsOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const { client, json, server } = opened.value;
+  const { json, server } = opened.value;
   const { follow = false, grep, since } = options;
   const sinceMs = since === undefined ? null : Math.max(0, pastInstantMs(since, environment.nowMs()));
   const lines = options.lines ?? (since === undefined && grep === undefined ? LINES_DEFAULT : null);
@@ -29,7 +29,7 @@ export async function accessLog(environment: Environment, target: string, option
   const stop = new AbortController();
   const forget = follow ? environment.onInterrupt(() => stop.abort()) : () => {};
   try {
-    const read = await client.readAccessLog(target, query, stop.signal);
+    const read = await clientOf(opened.value, options).readAccessLog(target, query, stop.signal);
     if (!read.ok) return refuse(environment, json, withSuggestion(read.refusal));
     // Of the lines before the end marker, only the last ones that match are printed.
     let limit = lines;

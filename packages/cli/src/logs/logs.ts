@@ -1,14 +1,16 @@
 import type { LogEnd, LogLine, LogLines, LogQuery } from '@idunn/client';
-import { type CommonOptions, openContext, refuse, withSuggestion } from '../context.ts';
+import { type CommonOptions, clientOf, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { pastInstantMs } from '../program/when.ts';
+import { regionHomes } from '../region/homes.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
 import { endedByInterrupt } from './interrupt.ts';
 
 export interface LogsOptions extends CommonOptions {
   readonly lines?: number;
   readonly follow?: boolean;
+  readonly machine?: string;
   readonly raw?: boolean;
   readonly since?: string;
   readonly grep?: RegExp;
@@ -43,7 +45,7 @@ export async function logs(environment: Environment, target: string, options: Lo
   const stop = new AbortController();
   const forget = follow ? environment.onInterrupt(() => stop.abort()) : () => {};
   try {
-    const read = await client.readLogs(target, query, stop.signal);
+    const read = await clientOf(opened.value, options).readLogs(target, query, stop.signal);
     if (!read.ok) return refuse(environment, json, withSuggestion(read.refusal));
     const print = printer(environment, options);
     for await (const entry of chosen(read.value, grep, lines)) print(entry, sinceMs);
@@ -53,6 +55,10 @@ export async function logs(environment: Environment, target: string, options: Lo
     const down = opened.value.server?.whyDown();
     if (down && (await endedByInterrupt(environment, stop.signal))) return EXIT.done;
     if (down) return refuse(environment, json, { ...down, remedy: 'Run the command again.' });
+    if ((await regionHomes(client)).has(target)) {
+      const reason = `the log broke off, because ${target} is moving or its machine does not answer`;
+      return refuse(environment, json, { code: 'member-answer-lost', reason, remedy: 'Run the command again.' });
+    }
     const listed = await client.machines();
     const machine = listed.ok ? listed.value.machines.find(({ targets }) => targets.includes(target)) : undefined;
     if (machine !== undefined) {

@@ -25,6 +25,7 @@ import { upgradeCommands } from '../upgrade/program.ts';
 import { envCommands } from '../variables/program.ts';
 import {
   hostNames,
+  machineName,
   momentName,
   pathPrefixes,
   portNumber,
@@ -194,6 +195,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .description('show what happened to the fleet, a service or an operation: who asked, why, and the outcome')
     .argument('[subject]', 'a service or an operation’s id')
     .option('-n, --limit <entries>', 'show only the newest N lines', wholeNumber)
+    .option('--machine <name>', 'in a region, ask this machine instead of the one that runs the service', machineName)
     .option('--full', 'show every entry, not one line for each thing that happened')
     .action(async (subject: string | undefined, _options, command: Command) => {
       const { history } = await import('../history/history.ts');
@@ -214,6 +216,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     )
     .option('--replica <number>', 'show only one replica', wholeNumber)
     .option('--previous', 'show the start before the most recent, such as one that crashed')
+    .option('--machine <name>', 'in a region, ask this machine instead of the one that runs the service', machineName)
     .option('--raw', 'keep colours and other control characters')
     .addOption(
       new Option('--access', 'show the requests of its route instead').conflicts(['process', 'replica', 'previous']),

@@ -2,7 +2,7 @@ import type { RegionAnswer, RegionMachineAnswer, RegionMoves, RegionServiceAnswe
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { bytes, dateTimeOf, duration, plural, timeOf } from '../render/words.ts';
+import { bytes, dateTimeOf, duration, plural, roomText, timeOf } from '../render/words.ts';
 
 /** How long a move or a loss is shown. `--json` and the history keep it longer. */
 const TOLD_MS = 7 * 86_400_000;
@@ -67,6 +67,7 @@ function machineLines(one: RegionMachineAnswer, region: RegionAnswer, nowMs: num
   const notes = [
     plural(one.services.length, 'service'),
     ...(one.freePercent === null ? [] : [`${Math.round(one.freePercent)} % free`]),
+    ...(one.measured === undefined ? [] : [`${roomText(one.measured)} available`]),
     ...(one.name === region.machine ? [style.dim('this machine')] : []),
     ...(one.updating ? [style.note('updating Idunn')] : []),
     ...(one.wanted === 'draining' ? [`${style.note('draining')} until: idunn drain ${one.name} --end`] : []),

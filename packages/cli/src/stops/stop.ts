@@ -21,6 +21,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
+import { holdElsewhere } from './hold-elsewhere.ts';
 import { renderStop, type StopDocument } from './render.ts';
 
 export interface StopOptions extends CommonOptions {
@@ -54,6 +55,9 @@ export async function changeStop(
   options: StopOptions,
 ): Promise<number> {
   const json = options.json ?? false;
+  const isOfService = kind === 'hold' && target !== undefined && options.store === undefined && !options.wholeFleet;
+  const elsewhere = isOfService ? await holdElsewhere(environment, verb, target, options) : null;
+  if (elsewhere !== null) return elsewhere;
   const found = await placeOf(environment, kind, target, options);
   if ('code' in found) {
     refuse(environment, json, found);

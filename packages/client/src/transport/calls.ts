@@ -1,6 +1,6 @@
 import { type Answer, answered } from '@idunn/schemas/answer';
 import { type CallAnswer, type CallName, type CallRequest, type ParameterOf, routeOf } from '@idunn/schemas/calls';
-import { type ApiRequest, askJson, open, readAnswer } from './request.ts';
+import { type ApiRequest, askJson, type MemberChoice, open, readAnswer } from './request.ts';
 import type { DaemonAddress } from './tunnel.ts';
 
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -36,14 +36,14 @@ interface Calls {
 }
 
 /** Makes the calls of `CALLS`. The table gives the types; nothing checks an answer against its schema. */
-export function callsOver(socket: DaemonAddress): Calls {
-  const ask = (name: CallName, given: Given<unknown>) => askJson(requestOf(socket, name, given));
+export function callsOver(socket: DaemonAddress, choice: MemberChoice): Calls {
+  const ask = (name: CallName, given: Given<unknown>) => askJson({ ...requestOf(socket, name, given), ...choice });
   const call = (name: CallName) =>
     routeOf(name).path.includes(':')
       ? (of: string, body: unknown) => ask(name, { of, body })
       : (body: unknown) => ask(name, { body });
   async function stream(name: CallName, given: Given<unknown>) {
-    const lines = await streamLines(requestOf(socket, name, given));
+    const lines = await streamLines({ ...requestOf(socket, name, given), ...choice });
     return lines.ok ? answered(parsed(lines.value)) : lines;
   }
   return { ask, call, stream } as unknown as Calls;

@@ -1,7 +1,7 @@
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import type { RefusalAnswer } from '@idunn/schemas';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
-import { API_HEADER, API_VERSION } from '../api.ts';
+import { API_HEADER, API_VERSION, MEMBER_HEADER } from '../api.ts';
 import { type DaemonAddress, nameOfAddress, whyTunnelIsDown } from './tunnel.ts';
 import { whileAlive } from './while-alive.ts';
 
@@ -11,7 +11,14 @@ const { request } = process.getBuiltinModule('node:http');
 /** The largest response that is read into memory. A plan with 10,000 files is far smaller. */
 const ANSWER_LIMIT_BYTES = 64 * 1024 * 1024;
 
-export interface ApiRequest {
+export interface MemberChoice {
+  /** The member of the region that is to answer, instead of the service's home. */
+  readonly member?: string;
+  /** Called when another member than the one that was asked has answered. */
+  readonly onForwarded?: (member: string) => void;
+}
+
+export interface ApiRequest extends MemberChoice {
   readonly socket: DaemonAddress;
   readonly method: 'GET' | 'POST';
   readonly path: string;
@@ -46,12 +53,14 @@ function send(ask: ApiRequest, way: RequestOptions): Promise<Answer<IncomingMess
             ? {}
             : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) }),
           ...(ask.bytes === undefined ? {} : { 'content-type': 'application/octet-stream' }),
+          ...(ask.member === undefined ? {} : { [MEMBER_HEADER]: ask.member }),
           ...ask.headers,
         },
         ...(ask.signal === undefined ? {} : { signal: ask.signal }),
       },
       (response) => {
-        const spoken = response.headers[API_HEADER];
+        const { [API_HEADER]: spoken, [MEMBER_HEADER]: member } = response.headers;
+        if (typeof member === 'string') ask.onForwarded?.(member);
         if (spoken === String(API_VERSION)) return resolve(answered(response));
         response.destroy();
         resolve(

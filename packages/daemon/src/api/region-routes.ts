@@ -1,10 +1,13 @@
+import { MEMBER_HEADER, THIS_MEMBER } from '@idunn/client';
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
+import { send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
 import { serving } from './serve.ts';
 
+const outside = refused(refusal('region-missing', 'This machine is in no region.'));
+
 export function regionRoutes(server: FastifyInstance, parts: ApiParts): void {
-  const outside = refused(refusal('region-missing', 'This machine is in no region.'));
   const serve = serving(server, parts);
   serve('getRegion', {}, async () => (await parts.region?.look()) ?? outside);
   serve(
@@ -12,6 +15,16 @@ export function regionRoutes(server: FastifyInstance, parts: ApiParts): void {
     {},
     async ({ body, by, signal }) => (await parts.region?.act(body, await by(), signal)) ?? outside,
   );
+}
+
+/** Lets a service's home answer the requests about it. That member checks the caller's rights, by its own binding. */
+export function forwardRequests(server: FastifyInstance, { region }: ApiParts): void {
+  server.addHook('preValidation', async (request, reply) => {
+    const forwarder = region?.forwarder;
+    if (forwarder !== undefined) return (await forwarder.answer(request, reply)) ? reply : undefined;
+    return (request.headers[MEMBER_HEADER] ?? THIS_MEMBER) === THIS_MEMBER ? undefined : send(reply, outside);
+  });
+  server.addHook('preClose', async () => region?.forwarder?.cut());
 }
 
 /** Refuses unless this machine is the service's home. Other machines have its binding, but not its data. */

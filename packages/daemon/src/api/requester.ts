@@ -6,6 +6,7 @@ import { KEY_HEADER } from '@idunn/client';
 import type { Evidence, Refusal } from '@idunn/kernel';
 import type { PeerCredentials } from '@idunn/kernel/ownership';
 import type { FastifyRequest } from 'fastify';
+import type { Caller } from '../region/caller.ts';
 
 /** `(uid_t) -1`: nobody logged in. */
 const NO_LOGIN = 4_294_967_295;
@@ -14,7 +15,8 @@ const NO_LOGIN = 4_294_967_295;
 export const OPERATOR = 'operator';
 
 /** A session of the page, or a caller on a tenant's socket. Its checks get the request once the API has routed it. */
-interface Visitor extends Requester {
+export interface Visitor extends Requester {
+  readonly rights: Exclude<Caller['rights'], 'operator'>;
   whyNotListed(request: FastifyRequest): Refusal | null;
   whyNotPermitted(request: FastifyRequest): Promise<Refusal | null>;
   /** Whether the caller may see a target's events. If omitted, the caller sees all. */
@@ -23,6 +25,14 @@ interface Visitor extends Requester {
 
 /** The requests from the page or a tenant's socket. All others came from the operator. */
 export const visitors = new WeakMap<IncomingMessage, Visitor>();
+
+/** The requests that another member of the region has sent. */
+export const forwarded = new WeakMap<IncomingMessage, Caller>();
+
+export const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 'object' ? { ...value } : {});
+
+/** The method and the API's own pattern, such as `GET /v1/inspect/:id`. */
+export const patternOf = ({ method, routeOptions }: FastifyRequest): string => `${method} ${routeOptions.url}`;
 
 /**
  * Who sent a request, and why. Any caller on the operator's socket (mode 0600) may do everything, so the name is only
@@ -46,7 +56,7 @@ export async function whoAsks(
   // Over ssh, this header holds the key's name in authorized_keys. It is added to the proven identity.
   const key = headers?.[KEY_HEADER];
   const through = typeof key === 'string' && /^[a-z0-9-]{1,63}$/.test(key) ? `/key:${key}` : '';
-  const visitor = raw && visitors.get(raw);
+  const visitor = raw && (forwarded.get(raw) ?? visitors.get(raw));
   return {
     actor: visitor?.actor ?? (await parts.requester(socket)) + through,
     tenant: visitor?.tenant ?? 'local',

@@ -26,7 +26,7 @@ import { machineRoutes } from './machine-routes.ts';
 import type { ApiParts } from './parts.ts';
 import { planRoutes } from './plan-routes.ts';
 import { pushRoutes } from './push-routes.ts';
-import { atHome, regionRoutes, whereElse } from './region-routes.ts';
+import { atHome, forwardRequests, regionRoutes, whereElse } from './region-routes.ts';
 import { releaseRoutes } from './release-routes.ts';
 import { submitRestart } from './restart.ts';
 import { rolloutRoutes } from './rollout-routes.ts';
@@ -69,6 +69,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     const twice = Object.entries(request.query as object).find(([, value]) => typeof value !== 'string');
     if (twice !== undefined) await invalid(reply, `${twice[0]} is given more than once`);
   });
+  forwardRequests(server, parts);
   server.addHook('preSerialization', (_request, reply, payload: Partial<Problem>, done) => {
     if (reply.statusCode >= 400 && payload.refusal !== undefined) parts.noteRefusal?.(payload.refusal.code);
     done(null, payload);

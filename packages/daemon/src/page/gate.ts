@@ -1,16 +1,17 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { DeepReadonly, Login, SessionAnswer } from '@idunn/client';
-import { type Clock, type Code, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Clock, type Code, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { loginRequest } from '@idunn/schemas';
 import type { FastifyBaseLogger, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { readBody, send } from '../api/answer.ts';
-import { visitors } from '../api/requester.ts';
+import { patternOf, visitors } from '../api/requester.ts';
 import { bareServer } from '../api/server.ts';
 import { cookieLine, credentialOf, PAGE_HEADERS, whyNotOurHost, whyNotOurOrigin } from './browser.ts';
 import { pageFiles } from './page-files.ts';
-import { type Routed, whyNotListed, whyNotPermitted } from './permit.ts';
+import type { Routed } from './permit.ts';
 import type { SessionRecord } from './record.ts';
 import { type Entrance, letsIn, type SessionStore } from './sessions.ts';
+import { sessionVisitor } from './visitor.ts';
 
 export const FAILURES_LIMIT = 20;
 export const FAILURES_WINDOW_MS = 60_000;
@@ -37,8 +38,6 @@ export const sessionOf = ({ actor, tenant, roles, expiresAtMs }: SessionRecord):
 });
 
 const answerOf = (record: SessionRecord): SessionAnswer => ({ schema: 'idunn.session/v1', ...sessionOf(record) });
-const fieldsOf = (value: unknown): Routed['body'] => (typeof value === 'object' ? { ...value } : {});
-const routeOf = ({ method, routeOptions }: FastifyRequest): string => `${method} ${routeOptions.url}`;
 
 /** All that a browser can reach: the page's files, the login, and for a session the API. */
 export function pageGate(options: GateOptions): FastifyInstance {
@@ -65,7 +64,7 @@ export function pageGate(options: GateOptions): FastifyInstance {
   }
 
   function passOn(record: SessionRecord, request: FastifyRequest, reply: FastifyReply): FastifyReply {
-    const { id, actor, tenant, roles } = record;
+    const { id, roles } = record;
     // The response has already closed, so no event would remove it from the list.
     if (reply.raw.destroyed) return reply.hijack();
     const responses = open.get(id) ?? new Set();
@@ -79,18 +78,7 @@ export function pageGate(options: GateOptions): FastifyInstance {
       withdraw();
       if (responses.delete(reply.raw) && responses.size === 0) open.delete(id);
     });
-    visitors.set(request.raw, {
-      actor,
-      tenant,
-      whyNotListed: (routed) => whyNotListed(routeOf(routed)),
-      whyNotPermitted: (routed): Promise<Refusal | null> =>
-        whyNotPermitted(roles, routeOf(routed), {
-          params: fieldsOf(routed.params),
-          body: fieldsOf(routed.body),
-          nowMs: clock.wallMs(),
-          targetOf: (transaction) => options.targetOf(transaction),
-        }),
-    });
+    visitors.set(request.raw, sessionVisitor(record, roles, options));
     void reply.hijack();
     api.routing(request.raw, reply.raw);
     return reply;
@@ -106,7 +94,7 @@ export function pageGate(options: GateOptions): FastifyInstance {
     const foreign = whyNotOurHost(origin, headers) ?? (isFile ? null : whyNotOurOrigin(origin, method, headers));
     if (foreign !== null) return send(reply, refused(foreign));
     if (isFile) return site(request, reply);
-    if (routeOf(request) === 'POST /v1/session') return undefined;
+    if (patternOf(request) === 'POST /v1/session') return undefined;
     const credential = credentialOf(origin, headers);
     if (credential === null) return send(reply, refused(refusal('login-needed', 'This browser is not logged in.')));
     const record = await sessionStore.find(credential);

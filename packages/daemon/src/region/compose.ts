@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer } from '@idunn/client';
+import { memberSocket } from '@idunn/drivers';
 import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import { createRegion, type Region, type RegionView, type Services } from '@idunn/region';
 import type { RegionSettings } from '@idunn/release';
@@ -14,10 +15,15 @@ import {
   routerKey,
 } from '@idunn/replication/packages';
 import { createBucket } from '@idunn/replication/s3';
+import { listenForRole } from '../sockets.ts';
+import { FirstHomes } from './first-home.ts';
+import { Forwarder } from './forward.ts';
 import { optionsOf, thisMachine } from './machine.ts';
+import { memberGate } from './member-gate.ts';
 import { memberRecords } from './member-records.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';
 import { newsOf, tell } from './news.ts';
+import { Peers } from './peers.ts';
 import { answered, createServices } from './services.ts';
 import { applicantOf, bucketSettings, LAST_COPY_MS } from './settings.ts';
 import { OwnTroubles } from './troubles.ts';
@@ -103,7 +109,11 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
     return recorded.ok ? installed : recorded;
   };
   const { store } = context;
-  const machine = thisMachine(deps, () => region.claims());
+  const machine = thisMachine(
+    deps,
+    () => region.claims(),
+    () => region.floor(),
+  );
   const region: Region = createRegion(
     {
       clock,
@@ -164,14 +174,20 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
     }
   }
 
+  const peers = new Peers({ timers, members: () => region.peers(), dialDaemon: traffic.dialDaemon });
+  const member = { settings, region, peers, view: () => answerOf(region.view()) };
+  const forwarder = new Forwarder(deps, member);
+  const firstHomes = new FirstHomes(deps, region);
+  const gate = memberGate(deps.served, deps.serving);
+
   return ok({
-    settings,
-    region,
+    ...member,
+    forwarder,
+    announce: firstHomes.announce,
     bucket,
     copies,
     packages,
     traffic,
-    view: () => answerOf(region.view()),
     look: async () => answerOf(await region.look()),
     dismissAlarms: (service) => own.dismiss(service),
     async logs() {
@@ -188,6 +204,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
       return files;
     },
     async start() {
+      await listenForRole(gate, memberSocket(runtime), timers);
       await traffic.join();
       await packages.start();
       await region.start();
@@ -206,6 +223,9 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
     async stop() {
       isStopped = true;
       own.stop();
+      firstHomes.stop();
+      forwarder.cut();
+      await gate.close();
       await stopCleanUp();
       await region.stop();
       await packages.stop();

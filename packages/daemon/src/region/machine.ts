@@ -6,12 +6,14 @@ import { awsEc2End, programEnd, programScale } from '@idunn/replication/machine-
 import { lacking } from '@idunn/replication/packages';
 import type { DaemonContext } from '../context.ts';
 import { admittedDossier } from '../verify/dossier.ts';
+import { roomMeter } from './measure.ts';
 import type { RegionDeps } from './membership.ts';
 import { metadataOf } from './settings.ts';
 
-export function thisMachine({ context }: RegionDeps, claims: () => readonly Claim[]): ThisMachine {
+export function thisMachine({ context }: RegionDeps, claims: () => readonly Claim[], floor: () => number): ThisMachine {
   const { fleet, store, directories, machine } = context;
   const stops = createStops({ state: directories.state, uid: machine.user.uid, uidOf });
+  const measure = roomMeter(context);
   return {
     async offer(asked) {
       let [reservedBytes, ownServices] = [0, 0];
@@ -29,6 +31,8 @@ export function thisMachine({ context }: RegionDeps, claims: () => readonly Clai
         memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
         reservedBytes,
         ownServices,
+        // A member of format 1 cannot read a beat with this field.
+        ...(floor() >= 2 && { measured: measure() }),
         lacks: lacking(asked),
       };
     },

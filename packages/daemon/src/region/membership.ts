@@ -9,11 +9,18 @@ import type { PackageService } from '@idunn/replication/packages';
 import type { S3Bucket } from '@idunn/replication/s3';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
+import type { TenantContext } from '../tenants/gate.ts';
+import type { Forwarder } from './forward.ts';
+import type { Peers } from './peers.ts';
 
 export interface RegionDeps {
   readonly context: DaemonContext;
   readonly drivers: Drivers;
   readonly engine: EngineApi;
+  /** This daemon's API. */
+  readonly served: TenantContext;
+  /** Resolves once the API takes requests. */
+  readonly serving: Promise<void>;
   readonly emit: (event: DeepReadonly<RegionEventAnswer>) => void;
 }
 
@@ -34,6 +41,10 @@ export interface RegionMembership {
   readonly copies: CopiesDriver;
   readonly packages: PackageService;
   readonly traffic: RegionTraffic;
+  readonly peers: Peers;
+  readonly forwarder: Forwarder;
+  /** Like the region's own, but also chooses the first home of a new service. */
+  readonly announce: Region['home']['announce'];
   view(): DeepReadonly<RegionAnswer>;
   /** Like `view`, but reads the bucket and queries the routers first. */
   look(): Promise<DeepReadonly<RegionAnswer>>;

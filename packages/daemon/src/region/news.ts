@@ -9,7 +9,7 @@ export interface RegionNews {
   readonly body: Readonly<Record<string, Json>>;
 }
 
-const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
+export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
 export function newsOf({ event, ...body }: RegionEvent): RegionNews {
   return { kind: `region.${event}`, subject: 'service' in body ? body.service : WHOLE_FLEET, body };

@@ -6,7 +6,7 @@ import { admittedDossier } from '../verify/dossier.ts';
 import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 
 /** The region operations that the API exposes. */
-export type RegionParts = Pick<RegionSlot, 'view' | 'look' | 'act' | 'doctor'>;
+export type RegionParts = Pick<RegionSlot, 'view' | 'look' | 'act' | 'doctor'> & Partial<Pick<RegionSlot, 'forwarder'>>;
 
 /** Retry interval for a region that cannot be opened, e.g. because a file is missing. */
 const AGAIN_MS = 10_000;
@@ -28,7 +28,7 @@ export class RegionSlot implements MembershipSlot {
     standing: (target) => this.#membership?.region.home.standing(target) ?? { kind: 'unclaimed' },
     announce: async (target, sealed) => {
       const open = this.membership();
-      return open.ok ? open.value.region.home.announce(target, sealed) : open;
+      return open.ok ? open.value.announce(target, sealed) : open;
     },
     subscribe: (listener) => void this.#listeners.add(listener),
   };
@@ -41,6 +41,10 @@ export class RegionSlot implements MembershipSlot {
   membership(): Outcome<RegionMembership> {
     if (this.#membership !== null) return ok(this.#membership);
     return refused(this.#failure ?? refusal('region-missing', 'This machine is in no region.'));
+  }
+
+  get forwarder(): RegionMembership['forwarder'] | undefined {
+    return this.#membership?.forwarder;
   }
 
   /** Runs one change of the membership at a time. */

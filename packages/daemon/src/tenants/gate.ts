@@ -2,10 +2,11 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type RecordStore, refusal, refused } from '@idunn/kernel';
 import type { TenantSocket } from '@idunn/release';
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyInstance } from 'fastify';
 import { send } from '../api/answer.ts';
 import type { ApiParts } from '../api/parts.ts';
-import { visitors } from '../api/requester.ts';
+import { forwardRequests } from '../api/region-routes.ts';
+import { fieldsOf, patternOf, visitors, whoAsks } from '../api/requester.ts';
 import { bareServer } from '../api/server.ts';
 import type { FleetSource } from '../fleet/fleet-source.ts';
 import { operatorOnly, TENANT_ROUTES, whyNotForTenant } from './permit.ts';
@@ -16,17 +17,20 @@ const CONNECTIONS_LIMIT = 256;
 
 export interface TenantContext {
   /** Handles the requests about one target. Its hooks check the tenant's permissions. */
-  readonly api: Pick<FastifyInstance, 'routing' | 'log'>;
+  readonly api: Pick<FastifyInstance, 'routing' | 'log' | 'ready'>;
   readonly parts: ApiParts;
   readonly fleet: Pick<FleetSource, 'directory' | 'read' | 'last'>;
   readonly store: Pick<RecordStore, 'history'>;
 }
 
-const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 'object' ? { ...value } : {});
-const routeOf = ({ method, routeOptions }: FastifyRequest): string => `${method} ${routeOptions.url}`;
-
-/** The server behind a tenant's socket. The socket identifies the tenant, and nothing in a request does. */
-export function tenantGate({ api, parts, fleet, store }: TenantContext, socket: TenantSocket): FastifyInstance {
+/**
+ * The server behind a tenant's socket. The socket identifies the tenant, and nothing in a request does. A socket of
+ * another member is given by its tenant alone.
+ */
+export function tenantGate(
+  { api, parts, fleet, store }: TenantContext,
+  socket: TenantSocket | Pick<TenantSocket, 'tenant'>,
+): FastifyInstance {
   const { tenant } = socket;
   const gate = bareServer(api.log);
   gate.server.maxConnections = CONNECTIONS_LIMIT;
@@ -35,7 +39,7 @@ export function tenantGate({ api, parts, fleet, store }: TenantContext, socket: 
   /** An invalid fleet.toml may have been meant to withdraw the socket, so it counts as doing so (I10). */
   const isListed = (): boolean =>
     fleet.last.faults.every(({ file }) => file !== join(fleet.directory, 'fleet.toml')) &&
-    (fleet.last.fleet.sockets ?? []).some((one) => isDeepStrictEqual(one, socket));
+    (!('actor' in socket) || (fleet.last.fleet.sockets ?? []).some((one) => isDeepStrictEqual(one, socket)));
   // Planning refuses a tenant in a cluster, but a binding can get its tenant after the deployment.
   const isOwn = (target: string): boolean =>
     fleet.last.fleet.bindings.get(target)?.binding.tenant === tenant && !parts.machines?.of(target)?.cluster;
@@ -59,23 +63,26 @@ export function tenantGate({ api, parts, fleet, store }: TenantContext, socket: 
         refused(refusal('operator-only', reason, { remedy: 'Ask the operator to run idunn doctor.' })),
       );
     }
-    if (!request.is404) return undefined;
+    const { actor } = await whoAsks(parts, { socket: request.socket, raw: request.raw, body: null });
     visitors.set(request.raw, {
-      actor: `socket:${socket.actor}/${await parts.requester(request.socket)}`,
+      actor: 'actor' in socket ? `socket:${socket.actor}/${actor}` : actor,
       tenant,
+      rights: 'tenant',
       sees: (target) => isListed() && isOwn(target),
-      whyNotListed: (routed) => (Object.hasOwn(TENANT_ROUTES, routeOf(routed)) ? null : operatorOnly()),
+      whyNotListed: (routed) => (Object.hasOwn(TENANT_ROUTES, patternOf(routed)) ? null : operatorOnly()),
       whyNotPermitted: (routed) =>
         whyNotForTenant(
-          routeOf(routed),
+          patternOf(routed),
           { params: fieldsOf(routed.params), query: fieldsOf(routed.query), body: fieldsOf(routed.body) },
           { ...scope, nowMs: parts.clock.wallMs() },
         ),
     });
+    if (!request.is404) return undefined;
     void reply.hijack();
     api.routing(request.raw, reply.raw);
     return reply;
   });
+  forwardRequests(gate, parts);
   tenantViews(gate, parts, store, scope);
   return gate;
 }

@@ -1,5 +1,11 @@
-import type { RouteDispatch, RouterDriver, TrafficProblem } from '@idunn/drivers';
-import { type Digest, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
+import {
+  type DaemonLink,
+  dialDaemon,
+  type RouteDispatch,
+  type RouterDriver,
+  type TrafficProblem,
+} from '@idunn/drivers';
+import { type Digest, type Evidence, type Outcome, ok, seen, type Timers, unknown } from '@idunn/kernel';
 import type { Edge, Traffic } from '@idunn/region';
 import type { RouteContract } from '@idunn/release';
 
@@ -21,6 +27,8 @@ export interface RegionTraffic extends Traffic {
   join(): Promise<Outcome<'joined'>>;
   /** From now on the router speaks only with routers that have this key. */
   rekey(key: string): Promise<Outcome<'joined'>>;
+  /** Connects to another member's daemon, with the key that the routers use now. */
+  readonly dialDaemon: (peer: NonNullable<Edge['home']>, timers: Timers) => Promise<DaemonLink>;
   /** The router forgets the region and its key. */
   leave(): Promise<Outcome<'left'>>;
   /** What the router cannot serve on this machine. The router keeps retrying, but a refused edge must be set again. */
@@ -91,6 +99,7 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
 
   return {
     join,
+    dialDaemon: (peer, timers) => dialDaemon(peer, identity.key, timers),
     rekey(next) {
       identity = { ...identity, key: next };
       return join();

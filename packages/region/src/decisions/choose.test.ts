@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { choose, whyIneligible, whyNowhere } from './choose.ts';
+import { betterFirstHome, choose, whyIneligible, whyNowhere } from './choose.ts';
+import { planRebalance } from './planned-moves.ts';
 import { aClaim, aPeer } from './testing/peers.ts';
 
 const PEERS = ['web1', 'web2', 'web3'].map((name) => aPeer(name));
@@ -58,4 +59,36 @@ test('why a service has nowhere to go; a person may name a machine that is avoid
   assert.equal(whyNowhere(shop, null, PEERS, []), 'web2 did not get it ready; web3 did not get it ready');
   assert.equal(whyNowhere(shop, 'web2', PEERS, []), null);
   assert.equal(whyNowhere(shop, null, [aPeer('web1')], []), 'the region has no other member');
+});
+
+const measuring = (name: string, freeMemoryBytes: number, freeDiskBytes = 1e11) =>
+  aPeer(name, { offer: { measured: { freeMemoryBytes, freeDiskBytes } } });
+
+test('measured memory and disk rank the machines, and exclude none', () => {
+  const shop = aClaim('shop', 'web1');
+  const peers = [measuring('web2', 900, 0), measuring('web3', 300), measuring('web4', 900)];
+  assert.deepEqual(choose(shop, peers, [shop]), ['web4', 'web3', 'web2']);
+  const coming = aClaim('wiki', 'web1', { next: 'web4', needs: { memoryBytes: 400 } });
+  assert.equal(choose(shop, [measuring('web3', 400), measuring('web4', 600)], [shop, coming])[0], 'web3');
+});
+
+test('a rebalance sends nothing to a machine that only looks empty', () => {
+  const claims = ['a', 'b', 'c'].map((name) => aClaim(name, 'web1'));
+  const movesTo = (free: number) => planRebalance([measuring('web1', 700), measuring('web2', free)], claims).length;
+  assert.deepEqual([movesTo(900), movesTo(100)], [1, 0]);
+});
+
+test('a new service leaves only for clearly more room, or to part from its group', () => {
+  const shop = aClaim('shop', 'web1', { needs: { group: 'g' } });
+  const sibling = (home: string) => [aClaim('wiki', home, { needs: { group: 'g' } })];
+  for (const [other, claims, home] of [
+    [measuring('web2', 550), [], null],
+    [measuring('web2', 700), [], 'web2'],
+    [measuring('web2', 700, 1e9), [], null],
+    [aPeer('web2'), [], null],
+    [measuring('web2', 500), sibling('web1'), 'web2'],
+    [measuring('web2', 900), sibling('web2'), null],
+  ] as const) {
+    assert.equal(betterFirstHome(shop, [measuring('web1', 500), other], [shop, ...claims]), home);
+  }
 });

@@ -2,7 +2,7 @@ import { digestBytes } from '@idunn/kernel';
 import type { Claim } from '../model/claim.ts';
 import { sharesFormat } from '../model/member.ts';
 import type { SeenMember } from '../ports/roster.ts';
-import { freeBytes, isAlive, placedOn, shareOf, usedShare } from './room.ts';
+import { FULLNESS_STEP, freeBytes, fullness, isAlive, placedOn, shareOf, usedShare } from './room.ts';
 
 export { FRESH_BEAT_MS } from './room.ts';
 
@@ -29,6 +29,10 @@ export const hasGroup = (claim: Claim, name: string, claims: readonly Claim[]): 
   claim.needs.group !== null &&
   placedOn(name, othersThan(claim, claims)).some(({ needs }) => needs.group === claim.needs.group);
 
+/** How full a member would be once the service has come to it. */
+const fullnessWith = (claim: Claim, peer: SeenMember, claims: readonly Claim[]): number =>
+  fullness(peer, [...othersThan(claim, claims), { ...claim, next: peer.member.name, wanted: 'running' }]);
+
 /** The members that may take a service, best first. Its current home is never included. */
 export function choose(claim: Claim, peers: readonly SeenMember[], claims: readonly Claim[]): readonly string[] {
   const others = othersThan(claim, claims);
@@ -37,11 +41,25 @@ export function choose(claim: Claim, peers: readonly SeenMember[], claims: reado
     .map((peer) => ({
       name: peer.member.name,
       group: Number(hasGroup(claim, peer.member.name, claims)),
+      full: Math.floor(fullnessWith(claim, peer, claims) / FULLNESS_STEP),
       used: usedShare(peer, others) + shareOf(claim, peer),
       lot: digestBytes(`${claim.service}\n${peer.member.name}`),
     }))
-    .sort((a, b) => a.group - b.group || a.used - b.used || (a.lot < b.lot ? 1 : -1))
+    .sort((a, b) => a.group - b.group || a.full - b.full || a.used - b.used || (a.lot < b.lot ? 1 : -1))
     .map(({ name }) => name);
+}
+
+/** Where a new service should run instead of on the member that deployed it. `null` if none is clearly better. */
+export function betterFirstHome(claim: Claim, peers: readonly SeenMember[], claims: readonly Claim[]): string | null {
+  // A member that measures nothing would look empty. It may also be too old to take forwarded commands.
+  const measuring = peers.filter(({ beat }) => beat?.offer.measured !== undefined);
+  const [here, best] = [claim.home?.member, choose(claim, measuring, claims)[0]].map((name) =>
+    measuring.find(({ member }) => member.name === name),
+  );
+  if (here === undefined || best === undefined) return null;
+  const spread = Number(hasGroup(claim, here.member.name, claims)) - Number(hasGroup(claim, best.member.name, claims));
+  const gain = fullnessWith(claim, here, claims) - fullnessWith(claim, best, claims);
+  return spread > 0 || (spread === 0 && gain >= FULLNESS_STEP) ? best.member.name : null;
 }
 
 /** Why no member may take a service, or why `to` may not. Returns `null` if one may. */

@@ -3,7 +3,7 @@ import type { RegionMember } from '../model/member.ts';
 import type { PlannedMove } from '../ports/region.ts';
 import type { SeenMember } from '../ports/roster.ts';
 import { choose, hasGroup } from './choose.ts';
-import { isActive, shareOf, usedShare } from './room.ts';
+import { FULLNESS_STEP, fullness, isActive, shareOf, usedShare } from './room.ts';
 
 /** `rebalance = "auto"` moves services while two machines differ by more than this fraction of their memory. */
 export const AUTO_REBALANCE_GAP = 0.25;
@@ -62,6 +62,7 @@ function bestMove(peers: readonly SeenMember[], claims: readonly Claim[], gap: n
     return choose(claim, active, claims).flatMap((name) => {
       const to = used.get(name);
       if (to === undefined || from.share - to.share <= gap || hasGroup(claim, name, claims)) return [];
+      if (fullness(to.peer, claims) - fullness(from.peer, claims) >= FULLNESS_STEP) return [];
       const gain = from.share - Math.max(from.share - shareOf(claim, from.peer), to.share + shareOf(claim, to.peer));
       // A move interrupts the service, so it must do more than swap the roles of two nearly equal machines.
       if (gain < shareOf(claim, from.peer) / 2) return [];

@@ -7,6 +7,12 @@ export const FRESH_BEAT_MS = 15_000;
 /** The weight of a service without a memory limit when machines are compared, so that such services spread too. */
 const UNLIMITED_WEIGHT_BYTES = 128 * 1024 * 1024;
 
+/** A disk with this much free space is no reason to prefer another machine, however large that one's disk is. */
+const AMPLE_DISK_BYTES = 10 * 1024 ** 3;
+
+/** Measurements change with every beat, so a smaller difference in fullness decides nothing. */
+export const FULLNESS_STEP = 0.1;
+
 export const isAlive = ({ member, beat, silentMs, ended }: SeenMember): boolean =>
   beat?.run === member.run && silentMs < FRESH_BEAT_MS && ended !== true;
 
@@ -35,6 +41,19 @@ export const shareOf = ({ needs }: Claim, { beat }: SeenMember): number =>
 export const usedShare = (peer: SeenMember, claims: readonly Claim[]): number =>
   (peer.beat?.offer.reservedBytes ?? 0) / (peer.beat?.offer.memoryBytes || 1) +
   sum(placedOn(peer.member.name, claims).map((claim) => shareOf(claim, peer)));
+
+/**
+ * How full a member is by its scarcest resource: reserved memory, measured memory, or disk. Measurements only rank the
+ * members and exclude none, because a tight machine is better than none.
+ */
+export function fullness(peer: SeenMember, claims: readonly Claim[]): number {
+  const reserved = usedShare(peer, claims);
+  const { measured, memoryBytes = 0 } = peer.beat?.offer ?? {};
+  if (measured === undefined) return reserved;
+  const coming = placedOn(peer.member.name, claims).filter(({ next, settled }) => next !== null || !settled);
+  const memory = 1 - measured.freeMemoryBytes / (memoryBytes || 1) + sum(coming.map((claim) => shareOf(claim, peer)));
+  return Math.max(reserved, memory, 1 - (measured.freeDiskBytes ?? AMPLE_DISK_BYTES) / AMPLE_DISK_BYTES);
+}
 
 /**
  * The memory that would be free after the worst loss of one active member, once every service of the region has a

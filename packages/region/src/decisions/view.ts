@@ -45,6 +45,7 @@ export function machineView(peer: SeenMember, facts: ViewFacts): RegionMachineVi
       .sort(),
     memoryBytes,
     freePercent: memoryBytes ? Math.round((100 * freeBytes(peer, facts.claims)) / memoryBytes) : null,
+    ...(beat?.offer.measured && { measured: beat.offer.measured }),
     kept: beat?.kept ?? [],
   };
 }
@@ -63,6 +64,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
     facts.routerStamps === undefined
       ? null
       : [...facts.routerStamps].filter(([, stamps]) => (stamps?.[service] ?? 0) < stamp).map(([name]) => name);
+  const requested = wishFor(claim, facts.peers)?.to ?? null;
   // Both times come from the home's clock, so clock skew has no effect.
   const lagMs = beat && typeof sending?.untilMs === 'number' ? beat.atMs - sending.untilMs : null;
   return {
@@ -70,6 +72,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
     stamp,
     home: claim.home?.member ?? null,
     next: claim.next,
+    ...(requested !== null && { requested }),
     wanted: claim.wanted,
     state,
     settled: claim.settled,

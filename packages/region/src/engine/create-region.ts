@@ -94,6 +94,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
     },
     floor: () => members.floor(),
     members: () => members.reader.members(),
+    peers: () => members.peers(),
     claims: () => claims.all(),
     view: () => view(),
     look,

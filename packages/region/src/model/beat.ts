@@ -73,6 +73,10 @@ export const reportShape = {
 };
 export type BeatReport = z.infer<z.ZodObject<typeof reportShape>>;
 
+/** What is free now, whoever uses the rest. `null`: no disk has been read. */
+const measuredSchema = z.strictObject({ freeMemoryBytes: z.number(), freeDiskBytes: z.number().nullable() });
+export type Measured = z.infer<typeof measuredSchema>;
+
 /** The resources that a machine offers to the region. */
 export const offerSchema = z.strictObject({
   memoryBytes: z.int().nonnegative(),
@@ -80,6 +84,8 @@ export const offerSchema = z.strictObject({
   reservedBytes: z.int().nonnegative(),
   /** How many services the machine has outside the region. Scaling removes only a machine that reports 0. */
   ownServices: z.int().nonnegative().exactOptional(),
+  /** Only in a region of format 2. */
+  measured: measuredSchema.exactOptional(),
   /** The interpreters and users that some claim needs and this machine lacks. */
   lacks: z.array(nameSchema).max(1_000).readonly(),
   /** An update of Idunn is in progress, so the member takes part in no move. */

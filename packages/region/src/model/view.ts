@@ -1,5 +1,5 @@
 import type { Trouble } from '../ports/claims.ts';
-import type { Cut, FollowedCopy, Hosted, Kept } from './beat.ts';
+import type { Cut, FollowedCopy, Hosted, Kept, Measured } from './beat.ts';
 import type { Claim, Loss, Source } from './claim.ts';
 import type { EndRecord } from './ended.ts';
 import type { RegionMember } from './member.ts';
@@ -48,6 +48,7 @@ export interface RegionMachineView {
   readonly memoryBytes: number | null;
   /** The percentage of its memory that no service reserves. */
   readonly freePercent: number | null;
+  readonly measured?: Measured;
   readonly kept: readonly Kept[];
 }
 
@@ -57,6 +58,8 @@ export interface RegionServiceView {
   /** `null` if no machine holds the claim. */
   readonly home: string | null;
   readonly next: string | null;
+  /** The machine that a requested move names. It becomes `next` when the home begins that move. */
+  readonly requested?: string;
   readonly wanted: Claim['wanted'];
   /**
    * What a live home reports. `unknown`: it reports nothing. `unplaced`: the service has no home, and no member is

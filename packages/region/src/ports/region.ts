@@ -11,6 +11,7 @@ import type { Bucket } from './bucket.ts';
 import type { MoveEvent, Trouble } from './claims.ts';
 import type { Copies } from './copies.ts';
 import type { MachineEnd, Scale } from './machine-end.ts';
+import type { SeenMember } from './roster.ts';
 import type { Packages, Services } from './services.ts';
 import type { Traffic } from './traffic.ts';
 
@@ -86,8 +87,9 @@ export interface Region {
 
   /** The format that every member reads. It is 1 until the bucket has answered. */
   floor(): number;
-  /** These three read from the local copy. */
+  /** These read from the local copy. */
   members(): readonly RegionMember[];
+  peers(): readonly SeenMember[];
   claims(): readonly Claim[];
   view(): RegionView;
   /** Reads the bucket and queries the routers first, for at most 3 s. Only this view can report `moved`. */

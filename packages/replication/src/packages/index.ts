@@ -1,3 +1,4 @@
+export { isEdited } from './binding.ts';
 export { type PackagesOptions, required } from './context.ts';
 export { openManifest, PACKAGE_KEYS } from './manifest.ts';
 export type { MemberRecords } from './member.ts';

@@ -16,11 +16,13 @@ import type { ConnectionHost } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
 import type { Inheritance } from '../succession/inheritance.ts';
 import type { PendingChallenge } from '../tls/acme.ts';
+import { passToDaemon, turnAway } from './daemon-link.ts';
 import { type News, openingSchema, type PeerOpening, type Whereabouts } from './schema.ts';
 import { lineOf, type PeerWire, readLine } from './wire.ts';
 
 export interface PortSurroundings extends Pick<RouteSurroundings, 'clock' | 'timers' | 'log'> {
   readonly inheritance: Inheritance;
+  readonly runtime?: string;
   readonly hear: (services: readonly Whereabouts[]) => void;
   readonly news: () => News;
   readonly routeOf: (service: string) => LiveRoute | undefined;
@@ -90,7 +92,11 @@ export class RegionPort {
   }
 
   #open(socket: Socket, opening: PeerOpening): void {
-    const { hear, news, routeOf, challengeOf } = this.#surroundings;
+    const { hear, news, routeOf, challengeOf, runtime } = this.#surroundings;
+    if (opening.kind === 'daemon') {
+      const isMeant = runtime !== undefined && opening.member === news().member;
+      return isMeant ? passToDaemon(socket, runtime) : turnAway(socket, 'another machine has that address');
+    }
     if (opening.kind === 'challenge') return answer(socket, challengeOf(opening.name));
     if (opening.kind === 'stamps') {
       hear(opening.news.services);

@@ -26,6 +26,7 @@ import { type PeerReply, PeerWire } from './wire.ts';
 
 export interface RegionContext extends RouteContext, Pick<RouteSurroundings, 'clock'> {
   readonly inheritance: Inheritance;
+  readonly runtime?: string;
   readonly emit: (heard: StampHeard) => void;
 }
 

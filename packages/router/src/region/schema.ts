@@ -61,6 +61,7 @@ const passed = { to: whereaboutsSchema, passes: z.int().min(1) };
 export const openingSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('stamps'), news: newsSchema }),
   z.object({ kind: z.literal('challenge'), name }),
+  z.object({ kind: z.literal('daemon'), member: name }),
   z.object({ kind: z.literal('requests'), ...passed }),
   z.object({ kind: z.literal('stream'), ...passed, client: end, local: end }),
 ]);

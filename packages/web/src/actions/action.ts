@@ -8,6 +8,14 @@ export type Action =
   | { readonly kind: 'pause' | 'resume' | 'advance' | 'abort'; readonly target: string }
   | { readonly kind: 'revoke' | 'retire' | 'admit'; readonly build: string; readonly target?: undefined }
   | { readonly kind: 'cancel-batch'; readonly batch: string; readonly target?: undefined }
+  | { readonly kind: 'drain' | 'end-drain'; readonly machine: string; readonly target?: undefined }
+  /** `machines` are the destinations on offer. A steward may not move a service, so it has no `target`. */
+  | {
+      readonly kind: 'move';
+      readonly service: string;
+      readonly machines: readonly string[];
+      readonly target?: undefined;
+    }
   /** A `target` of `null` is the whole fleet. */
   | { readonly kind: 'freeze' | 'hold'; readonly verb: 'engage' | 'clear'; readonly target: string | null };
 
@@ -29,6 +37,9 @@ const LABELS = {
   retire: 'Retire',
   admit: 'Admit again',
   'cancel-batch': 'Cancel batch',
+  drain: 'Drain',
+  'end-drain': 'End drain',
+  move: 'Move',
   freeze: 'Freeze',
   hold: 'Hold restarts',
 };
@@ -41,6 +52,8 @@ export function labelOf(action: Action): string {
 
 export function subjectOf(action: Action): string {
   if ('build' in action) return `build ${short(action.build)}`;
+  if ('machine' in action) return action.machine;
+  if ('service' in action) return action.service;
   return 'batch' in action ? action.batch : (action.target ?? 'the fleet');
 }
 

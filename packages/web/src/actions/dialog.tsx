@@ -12,7 +12,7 @@ import { commandLine, completed, type Order, operationIdAt } from './orders.ts';
 
 const REASON_LIMIT = 500;
 /** After these the daemon may or may not have recorded the request. */
-const UNCERTAIN = new Set(['daemon-unreachable', 'daemon-failed', 'intake-uncertain']);
+const UNCERTAIN = new Set(['daemon-unreachable', 'daemon-failed', 'intake-uncertain', 'member-answer-lost']);
 
 export interface FormProps<Of extends Action = Action> {
   readonly action: Of;

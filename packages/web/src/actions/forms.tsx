@@ -5,6 +5,7 @@ import { Ago } from '../parts/index.ts';
 import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { Life } from './life.tsx';
+import { Drain, Move } from './moves.tsx';
 import { plainOrder, scaleOrder, stopOrder } from './orders.ts';
 import { Ahead, Deploy, Rollback } from './planned.tsx';
 import { Steer } from './steer.tsx';
@@ -40,6 +41,8 @@ export default function ActionDialog({ action, onClose }: FormProps) {
     return <Steer action={{ ...action, kind }} onClose={onClose} />;
   }
   if (kind === 'revoke' || kind === 'retire' || kind === 'admit') return <Life action={action} onClose={onClose} />;
+  if (kind === 'drain' || kind === 'end-drain') return <Drain action={action} onClose={onClose} />;
+  if (kind === 'move') return <Move action={action} onClose={onClose} />;
   if (kind === 'freeze' || kind === 'hold') return <Stop action={action} onClose={onClose} />;
   return (
     <Dialog action={action} order={plainOrder(action as ActionOf<typeof kind>)} onClose={onClose}>

@@ -50,6 +50,18 @@ export const steerOrder = (target: string, verb: SteerVerb, revision: number, al
   words: ['rollout', verb, target, ...(all ? ['--all'] : [])],
 });
 
+export const drainOrder = (action: 'drain' | 'end-drain', machine: string): Order => ({
+  path: '/v1/region',
+  body: { action, machine },
+  words: ['drain', machine, ...(action === 'drain' ? [] : ['--end'])],
+});
+
+export const moveOrder = (service: string, to: string | null): Order => ({
+  path: '/v1/region',
+  body: { action: 'move', service, to },
+  words: ['move', service, ...(to === null ? [] : [to])],
+});
+
 export type InUse = 'stop' | 'replace';
 
 /** A revocation returns at once. The build's row then shows where the build still runs. */

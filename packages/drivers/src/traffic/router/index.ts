@@ -1,4 +1,12 @@
-export { type RouterMetrics, routerBuild, routerProgram, type TrafficProblem } from '@idunn/router';
+export {
+  type DaemonLink,
+  dialDaemon,
+  memberSocket,
+  type RouterMetrics,
+  routerBuild,
+  routerProgram,
+  type TrafficProblem,
+} from '@idunn/router';
 export {
   type AccessBatches,
   type AccessChoice,

@@ -7,7 +7,19 @@ export const movesErrors = entries({
   }),
   'service-moving': systemRetryable({
     reason: 'The service is arriving on this machine or leaving it.',
-    remedy: 'Wait until idunn status shows its home, and run the command there.',
+    remedy: 'Wait until idunn status shows its home, and repeat the command.',
+  }),
+  'member-too-old': userFinal({
+    reason: 'The other machine runs an older Idunn, which takes no commands from other machines.',
+    remedy: 'Run the command on that machine, or upgrade Idunn there.',
+  }),
+  'member-unreachable': systemRetryable({
+    reason: 'The other machine of the region cannot be reached, so it did not get the request.',
+    remedy: 'Run idunn doctor on that machine, then repeat the command.',
+  }),
+  'member-answer-lost': systemRetryable({
+    reason: 'The other machine of the region did not answer, but may have carried out the request.',
+    remedy: 'Once idunn status shows that machine again, read idunn history SERVICE before you repeat the command.',
   }),
   'home-unknown': systemRetryable({
     reason: 'This boot of the machine has not read a claim that lets it run the service.',

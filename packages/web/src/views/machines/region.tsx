@@ -1,6 +1,7 @@
 import type { RegionAnswer, RegionMachineAnswer, RegionServiceAnswer } from '@idunn/client';
-import { bytes } from '@idunn/client/words';
+import { bytes, roomText } from '@idunn/client/words';
 import { useMemo } from 'react';
+import { ActionButton } from '../../actions/action-button.tsx';
 import { now } from '../../clock.ts';
 import { CommandLine } from '../../parts/command.tsx';
 import { durationText, Health } from '../../parts/index.ts';
@@ -42,7 +43,7 @@ export function Region({ region }: { readonly region: RegionAnswer }) {
       {services.length === 0 ? (
         <p className="muted">No service takes part yet. Add [region] to a binding, and deploy it.</p>
       ) : (
-        <Table head={['Service', 'State', 'Home', 'Bucket’s copy', 'Other copies', 'Notes']}>
+        <Table head={['Service', 'State', 'Home', 'Bucket’s copy', 'Other copies', 'Notes', 'Action']}>
           {services.map((service) => (
             <Service key={service.service} one={service} region={region} />
           ))}
@@ -70,6 +71,9 @@ function Member({ member, region }: { readonly member: RegionMachineAnswer; read
           {address}
           {state === 'alive' && freePercent !== null && ` · ${Math.round(freePercent)} % free`}
         </span>
+        {member.wanted !== 'left' && (
+          <ActionButton action={{ kind: member.wanted === 'draining' ? 'end-drain' : 'drain', machine: name }} small />
+        )}
       </div>
       {said !== undefined && (
         <p>
@@ -82,6 +86,12 @@ function Member({ member, region }: { readonly member: RegionMachineAnswer; read
         <dd>{services.join(', ') || 'no service'}</dd>
         <dt>Warm copies</dt>
         <dd>{state === 'alive' ? copies.map(({ service }) => service).join(', ') || 'none' : 'unknown'}</dd>
+        {state === 'alive' && member.measured && (
+          <>
+            <dt>Available</dt>
+            <dd>{roomText(member.measured)}</dd>
+          </>
+        )}
       </dl>
       {next && (
         <p>
@@ -107,6 +117,9 @@ function Service({ one, region }: { readonly one: RegionServiceAnswer; readonly 
     one.stays && `It stays: ${one.stays}`,
     ...copies.map(({ machine, problem }) => problem && `${machine}: ${problem}`),
   ].filter(Boolean);
+  const machines = region.machines
+    .filter((other) => other.name !== home && other.state === 'alive' && other.wanted === 'active')
+    .map(({ name }) => name);
   const lag = copiedAgoMs === null ? 'none' : `${durationText(copiedAgoMs)} behind`;
   const percent = typeof firstCopy?.percent === 'number' ? `${Math.floor(firstCopy.percent)} %` : 'under way';
   return (
@@ -130,6 +143,7 @@ function Service({ one, region }: { readonly one: RegionServiceAnswer; readonly 
           <p className="muted">{`${CAME[came.how]} ${came.from} at ${timeText(came.atMs)}.`}</p>
         )}
       </td>
+      <td>{machines.length > 0 && <ActionButton action={{ kind: 'move', service, machines }} small />}</td>
     </tr>
   );
 }

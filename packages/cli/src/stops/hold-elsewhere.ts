@@ -1,0 +1,50 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Answer, answered, type Client, FLEET_FILE, THIS_MEMBER } from '@idunn/client';
+import { type CommonOptions, openContext, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { regionHomes } from '../region/homes.ts';
+import { renderStop, type StopDocument } from './render.ts';
+
+/** A hold counts only on the machine that runs the service. Returns `null` unless that is another one of the region. */
+export async function holdElsewhere(
+  environment: Environment,
+  verb: 'engage' | 'clear' | 'status',
+  target: string,
+  { reason, ...options }: CommonOptions & { readonly reason?: string },
+): Promise<number | null> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return null;
+  const { client, located, style } = opened.value;
+  // Outside a region, a hold never waits for the daemon.
+  const fleet = await readFile(join(located.directory, FLEET_FILE), 'utf8').catch(() => '');
+  const home = /^\s*\[region]/m.test(fleet) ? (await regionHomes(client)).get(target) : null;
+  if (!home) return null;
+  const state = verb === 'engage' ? 'engaged' : 'clear';
+  const request = { kind: 'hold', target, state, ...(reason !== undefined && { reason }) } as const;
+  // An old hold on this machine would take effect when the service arrives.
+  if (verb === 'clear') await client.on(THIS_MEMBER).setStop(request);
+  const asked: Promise<Answer<HoldState>> =
+    verb === 'status' ? readHold(client.on(home), target) : client.setStop(request);
+  const about = {
+    schema: 'idunn.stop/v1',
+    kind: 'hold',
+    target,
+    file: `on ${home}`,
+    clearedBy: `idunn hold clear ${target}`,
+    also: [],
+  } as const;
+  const answer = asked.then((hold) => (hold.ok ? answered({ ...hold.value, ...about }) : hold));
+  return show(opened.value, answer, (hold) => renderStop(hold, style));
+}
+
+type HoldState = Pick<StopDocument, 'state' | 'by' | 'reason' | 'since'>;
+
+async function readHold(client: Client, target: string): Promise<Answer<HoldState>> {
+  const status = await client.status(target);
+  if (!status.ok) return status;
+  const { hold, incidents = [] } = status.value.targets[0] ?? {};
+  const fault = incidents.find(({ code }) => code === 'hold-unreadable');
+  if (hold && !fault) return answered({ ...hold, state: 'engaged' });
+  return answered({ state: fault ? 'unreadable' : 'absent', by: null, reason: fault?.detail ?? null, since: null });
+}

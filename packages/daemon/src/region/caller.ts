@@ -1,0 +1,31 @@
+import type { IncomingMessage } from 'node:http';
+import type { PageRole } from '@idunn/client';
+import { z } from 'zod';
+
+/** Only the member socket reads this header, so a caller on any other socket cannot claim an identity with it. */
+export const CALLER_HEADER = 'idunn-caller';
+
+const callerSchema = z.object({
+  actor: z.string(),
+  tenant: z.string(),
+  /** The socket that the caller used, or the roles of a page session. Unknown rights are refused. */
+  rights: z.union([
+    z.enum(['operator', 'tenant']),
+    z.array(z.custom<PageRole>((role) => typeof role === 'string')).readonly(),
+  ]),
+  /** Whether the receiver may forward the request once more, because the service has just moved on. */
+  mayForward: z.boolean(),
+});
+
+/** Who made a request, as the member that first took it has proven. The receiver checks the rights. */
+export type Caller = z.infer<typeof callerSchema>;
+
+export const callerText = (caller: Caller): string => Buffer.from(JSON.stringify(caller)).toString('base64');
+
+export function readCaller({ headers }: IncomingMessage): Caller | null {
+  try {
+    return callerSchema.parse(JSON.parse(Buffer.from(String(headers[CALLER_HEADER]), 'base64').toString()));
+  } catch {
+    return null;
+  }
+}
