@@ -69,6 +69,7 @@ const FAILURES: ReadonlySet<string> = new Set([
   'host-version-mismatch',
   'ladder-operation-failed',
   'member-answer-lost',
+  'member-upgrade-failed',
   'offsite-failed',
   'scale-not-reached',
   'ssh-missing',

@@ -42,6 +42,15 @@ export const upgrade = z.object({
   refusal: refusal.nullable(),
 });
 
+export const regionUpgrade = z.object({
+  schema: z.literal('idunn.region-upgrade/v1'),
+  region: z.string(),
+  /** `upgrade`: the member's last answer, or `null` if it gave none. */
+  members: z.array(z.object({ name: z.string(), upgrade: upgrade.nullable() })),
+  floor: z.int(),
+  refusal: refusal.nullable(),
+});
+
 export const fleetBackup = z.object({
   schema: z.literal('idunn.fleet-backup/v1'),
   file: z.string(),
@@ -78,6 +87,7 @@ export const fleetRestore = z.object({
 export type IdunnVersion = z.infer<typeof idunnVersion>;
 export type MaintenanceRequest = z.infer<typeof maintenanceRequest>;
 export type Upgrade = z.infer<typeof upgrade>;
+export type RegionUpgrade = z.infer<typeof regionUpgrade>;
 export type FleetBackup = z.infer<typeof fleetBackup>;
 export type FleetRestore = z.infer<typeof fleetRestore>;
 
@@ -91,6 +101,8 @@ export interface FleetCheck {
   readonly unreadable: string | null;
   /** Absent if the version would start a revoked build. */
   readonly knowsRevocations?: true;
+  /** The newest format of a region that the version reads. Absent if that is at most 1. */
+  readonly regionFormat?: number;
   /** The targets on other machines. Absent if the version would treat them as local. */
   readonly elsewhere?: readonly string[];
 }

@@ -19,6 +19,7 @@ const machine = z.object({
     })
     .nullable(),
   updating: z.boolean(),
+  format: z.exactOptional(z.int()),
   services: z.array(z.string()),
   memoryBytes: maybeNumber,
   freePercent: maybeNumber,
@@ -70,6 +71,7 @@ export const regionAnswer = z.object({
   machine: z.string(),
   standing: z.enum(['present', 'displaced', 'unknown']),
   bucket: z.object({ url: z.string(), answerMs: maybeNumber, awayForMs: maybeNumber, problem: maybeText }),
+  floor: z.exactOptional(z.int()),
   headroomBytes: maybeNumber,
   machines: z.array(machine),
   services: z.array(service),
@@ -104,6 +106,7 @@ export const regionRequest = z.discriminatedUnion('action', [
   z.strictObject({ action: z.literal('leave'), machine: name.nullable(), ...why }),
   z.strictObject({ action: z.literal('dismiss'), service: name, ...why }),
   z.strictObject({ action: z.literal('begin-update') }),
+  z.strictObject({ action: z.literal('raise-floor'), ...why }),
   z.strictObject({ action: z.literal('rekey'), ...why }),
   z.strictObject({ action: z.literal('back-up'), service: name, at: z.iso.datetime({ offset: true }), ...why }),
 ]);
@@ -149,7 +152,7 @@ export const regionEndFacts = z.object({
   services: z.array(z.string()),
 });
 
-/** `subject`: the machine or the service; `null` for an update outside a region. */
+/** `subject`: the machine, the service or the new floor; `null` for an update outside a region. */
 export const regionDone = z.object({
   schema: z.literal('idunn.region-done/v1'),
   action: z.string(),
@@ -211,6 +214,7 @@ export interface RegionResults {
   readonly leave: RegionDone;
   readonly dismiss: RegionDone;
   readonly 'begin-update': RegionDone;
+  readonly 'raise-floor': RegionDone;
   readonly rekey: RegionRekeyed;
   readonly 'back-up': RegionBackup;
 }

@@ -9,6 +9,7 @@ import {
   POWER_OFF,
   type RegionFixture,
 } from '../../../tests/e2e/lib/region.ts';
+import { installRelease } from '../../../tests/e2e/lib/released.ts';
 import { ghostlightBinding, makeRepositories } from '../../../tests/e2e/lib/set-up.ts';
 
 /** An example service: ghostlight embeds Idunn, almanac knows nothing of it. `path` takes and lists its writes. */
@@ -49,9 +50,16 @@ export const serviceIn = (view: RegionAnswer, name: string): RegionServiceAnswer
 export const isSafe = (service: RegionServiceAnswer | undefined): boolean =>
   service?.state === 'serving' && service.settled && service.firstCopy === null && service.copiedAgoMs !== null;
 
+interface StageOptions {
+  readonly hosts: number;
+  readonly powerSwitch?: boolean;
+  /** So many hosts, from the first on, run 56900372. The first founds the region, so it lets both versions in. */
+  readonly released?: number;
+}
+
 export async function stageRegion(
   scope: Scope,
-  { hosts: count, powerSwitch = false }: { readonly hosts: number; readonly powerSwitch?: boolean },
+  { hosts: count, powerSwitch = false, released = 0 }: StageOptions,
 ): Promise<RegionStage> {
   const site = await makeRegionFixture(
     scope,
@@ -61,6 +69,7 @@ export async function stageRegion(
     if (!scope.passed) for (const host of site.hosts) scope.diagnostic(await lastWords(host));
   });
   const first = site.host('web1');
+  for (const host of site.hosts.slice(0, released)) installRelease(host, '56900372');
   await Promise.all([
     ...site.hosts.map((host) => host.sh('idunn setup --yes')),
     makeRepositories(first.path('/opt/src')),

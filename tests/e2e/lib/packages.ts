@@ -58,6 +58,6 @@ export function makePackage(root: string, ...changes: readonly Change[]): string
 /** Packs such a package as `npm pack` would; answers the file. */
 export function packed(root: string): string {
   const words = ['--use-compress-program=gzip -1', '--transform=s,^[.],package,', '-cf', `${root}.tgz`, '.'];
-  execFileSync('tar', words, { cwd: root });
+  execFileSync('tar', ['-C', root, ...words]);
   return `${root}.tgz`;
 }

@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { Fleet } from './fleet.ts';
+import type { Server } from './server.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 /** The first release. The functions here take it unless they are given another. */
@@ -72,6 +73,13 @@ export function builtRelease(release: Release = RELEASE): string {
 
 export const releasedCommand = (release: Release = RELEASE): string =>
   join(builtRelease(release), 'packages/cli/bin/idunn.mjs');
+
+/** Makes the release a server's `idunn`. Call it before `idunn setup`, and build the release before any load starts. */
+export function installRelease(server: Pick<Server, 'path'>, release: Release): void {
+  const script = `#!/bin/sh\nexec '${join(ROOT, 'node_modules/.bin/node')}' '${releasedCommand(release)}' "$@"\n`;
+  rmSync(server.path('/usr/local/lib/node_modules/idunn/dist'), { recursive: true });
+  writeFileSync(server.path('/usr/local/lib/node_modules/idunn/bin/idunn'), script);
+}
 
 /** From now on the release runs the fleet. For the first, ghostlight's recipe loses a field that came later. */
 export async function runByRelease(fleet: Fleet, release: Release = RELEASE): Promise<Fleet> {

@@ -1,12 +1,27 @@
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { machineName, regionName, targetName } from '../program/arguments.ts';
 import { detach, type Finish, reason, timeout } from '../program/options.ts';
+import { hostOf, type SshHost } from '../remote/host.ts';
 
 const INIT_HELP = `
 The bucket's key is asked for, or read from standard input as lines AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=….
 Make a key for this region alone: whoever can write to the bucket decides for the region.
 A service takes part once its binding has [region], and it was deployed with it.`;
+
+const UPGRADE_HELP = `
+It checks the package on every member and installs it as the command there. Then it runs idunn upgrade on one member
+after another, and stops at the first that fails. If it is interrupted, run it again.
+It logs in to the other members at their region addresses; with --host, at their names with the same user and port.
+With ssh+sudo://, sudo must allow any command without a password. --fleet applies to every member.
+At last it raises the region's version floor. A version with an older bucket format can then neither join nor return.`;
+
+function memberHost(text: string, known: ReadonlyMap<string, SshHost> = new Map()): ReadonlyMap<string, SshHost> {
+  const [, name = '', url = ''] = /^([^=]+)=(.*)$/.exec(text) ?? [];
+  const host = hostOf(url);
+  if (host === null) throw new InvalidArgumentError('Expected MACHINE=ssh[+sudo]://[USER@]SERVER[:PORT].');
+  return new Map(known).set(name, host);
+}
 
 const withMembership = (command: Command): Command =>
   command
@@ -87,6 +102,27 @@ export function regionCommands(idunn: Command, environment: Environment, finish:
       finish(await regionDismiss(environment, service, command.optsWithGlobals()));
     });
   moveCommands(idunn, environment, finish);
+  versionCommands(idunn, region, environment, finish);
+}
+
+function versionCommands(idunn: Command, region: Command, environment: Environment, finish: Finish): void {
+  region
+    .command('upgrade')
+    .description('upgrade Idunn on one machine after another, over SSH; no service is touched')
+    .argument('[package]', 'a .tgz file or a git address (default: the command that each machine has installed)')
+    .option(
+      '--ssh <machine=url>',
+      'how to log in to a machine, such as web2=ssh://root@example.org; repeatable',
+      memberHost,
+    )
+    .option('--check', 'check the version on every machine, but change nothing')
+    .option('--keep-floor', 'still allow the former version, so that idunn upgrade --back works')
+    .addOption(reason)
+    .addHelpText('after', UPGRADE_HELP)
+    .action(async (spec: string | undefined, _options, command: Command) => {
+      const { regionUpgrade } = await import('./upgrade/upgrade.ts');
+      finish(await regionUpgrade(environment, spec, command.optsWithGlobals()));
+    });
   idunn
     .command('update')
     .description('for the scripts of a package that replaces Idunn')

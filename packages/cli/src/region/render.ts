@@ -39,6 +39,9 @@ export function renderRegion(region: RegionAnswer, told: readonly string[], nowM
     ...(headroomBytes !== null && headroomBytes < 0 && machines.length > 1
       ? [`  ${style.note('no headroom')}: if a machine is lost, the others lack ${bytes(-headroomBytes)} of memory`]
       : []),
+    ...(machines.some(({ format = 1 }) => format > (region.floor ?? format))
+      ? [`  ${style.note('upgrade not finished')}: idunn region upgrade`]
+      : []),
     '',
     ...(services.length === 0 && standing !== 'unknown'
       ? ['  No service takes part yet: add [region] to a binding, and run idunn up SERVICE.']
@@ -69,6 +72,7 @@ function machineLines(one: RegionMachineAnswer, region: RegionAnswer, nowMs: num
     ...(one.freePercent === null ? [] : [`${Math.round(one.freePercent)} % free`]),
     ...(one.measured === undefined ? [] : [`${roomText(one.measured)} available`]),
     ...(one.name === region.machine ? [style.dim('this machine')] : []),
+    ...(region.machines.some(({ format = 1 }) => format > (one.format ?? format)) ? [style.note('older Idunn')] : []),
     ...(one.updating ? [style.note('updating Idunn')] : []),
     ...(one.wanted === 'draining' ? [`${style.note('draining')} until: idunn drain ${one.name} --end`] : []),
   ];

@@ -16,7 +16,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['certificate list', 'certificate renew', 'machine add', 'machine list', 'machine remove'],
     ['region init', 'region join', 'region code', 'region ended', 'region leave', 'region dismiss'],
     ['offsite init', 'offsite list', 'offsite backup'],
-    ['drain', 'move', 'rebalance', 'update begin'],
+    ['drain', 'move', 'rebalance', 'update begin', 'region upgrade'],
     ['authorize', 'key list', 'key show', 'key create', 'key rotate', 'key authorizer', 'key publisher', 'completion'],
   ].flat(),
 );

@@ -43,6 +43,12 @@ const OPTIONS = [
   'ServerAliveCountMax=3',
 ];
 
+/** The arguments of ssh before its command. */
+export const sshWords = ({ host, configuration }: Omit<SshDestination, 'fleet'>, mayAsk = true): string[] => [
+  ...[...OPTIONS, ...(mayAsk ? [] : ['BatchMode=yes'])].flatMap((option) => ['-o', option]),
+  ...destinationOf(host, configuration),
+];
+
 /** Long enough for a person to type a passphrase. */
 const GREETING_MS = 120_000;
 /** A master connection that ssh left running may keep its standard error open. */
@@ -54,9 +60,8 @@ export async function dial(
   { host, configuration, fleet }: SshDestination,
   { mayAsk, signal }: { readonly mayAsk: boolean; readonly signal: AbortSignal },
 ): Promise<Answer<Bridged>> {
-  const options = [...OPTIONS, ...(mayAsk ? [] : ['BatchMode=yes'])].flatMap((option) => ['-o', option]);
   const command = host.sudo ? SUDO_BRIDGE_COMMAND : BRIDGE_COMMAND;
-  const ssh = spawn('ssh', [...options, ...destinationOf(host, configuration), command]);
+  const ssh = spawn('ssh', [...sshWords({ host, configuration }, mayAsk), command]);
   const exited = new Promise<number | null | Error>((resolve) => ssh.on('exit', resolve).on('error', resolve));
   const saidAll = new Promise((resolve) => ssh.stderr.on('close', resolve));
   let err = '';

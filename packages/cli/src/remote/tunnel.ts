@@ -20,8 +20,8 @@ export class SshTunnel implements DaemonTunnel {
   readonly idunn: string;
   /** The server alone: a host name, an address, or an alias of the user's ssh configuration. */
   readonly hostName: string;
+  readonly destination: SshDestination;
   readonly #environment: Environment;
-  readonly #destination: SshDestination;
   readonly #closed = new AbortController();
   #last: Answer<Bridged> | null = null;
   #dialling: Promise<Answer<Bridged>> | null = null;
@@ -34,7 +34,7 @@ export class SshTunnel implements DaemonTunnel {
     const fleet = destination.fleet === null ? [] : ['--fleet', destination.fleet];
     this.idunn = shellLine(['idunn', '--host', this.name, ...fleet]);
     this.#environment = environment;
-    this.#destination = destination;
+    this.destination = destination;
   }
 
   /** The fleet that the server found. */
@@ -83,7 +83,7 @@ export class SshTunnel implements DaemonTunnel {
   async #dial(): Promise<Answer<Bridged>> {
     // Prompt only on the first connection. A prompt in the middle of a command's output would go unnoticed.
     const mayAsk = this.#last === null;
-    const bridged = await dial(this.#environment, this.#destination, { mayAsk, signal: this.#closed.signal });
+    const bridged = await dial(this.#environment, this.destination, { mayAsk, signal: this.#closed.signal });
     const isFinal = !bridged.ok && FINAL.has(bridged.refusal.code);
     this.#pauseMs = bridged.ok ? FIRST_PAUSE_MS : Math.min(2 * this.#pauseMs, LAST_PAUSE_MS);
     this.#notBeforeMs = isFinal ? Number.POSITIVE_INFINITY : this.#environment.nowMs() + this.#pauseMs;

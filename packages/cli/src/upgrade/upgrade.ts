@@ -70,7 +70,7 @@ function toPackage(
   { check, reason }: UpgradeOptions,
 ): Promise<Answer<number>> {
   say(context, `Installing ${spec} with npm…`);
-  return runPackage({ spec, directory: context.environment.directory, versions }, [
+  return runPackage(context, { spec, versions }, [
     '--fleet',
     context.located.directory,
     'upgrade',

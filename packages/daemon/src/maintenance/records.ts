@@ -13,6 +13,7 @@ import {
   saveCopy,
   undoReturn,
 } from '@idunn/kernel';
+import { REGION_FORMAT } from '@idunn/region';
 import type { Fleet } from '@idunn/release';
 import { OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
@@ -28,7 +29,14 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
   const { state } = fleet.directories;
   const faulty = faults.map(({ file, line, message }) => ({ file, line, message }));
   const storeFormat = formatOf(join(state, RECORDS));
-  const check = { faulty, storeFormat, unreadable: null, knowsRevocations: true, elsewhere: [] } as const;
+  const check = {
+    faulty,
+    storeFormat,
+    unreadable: null,
+    knowsRevocations: true,
+    elsewhere: [],
+    regionFormat: REGION_FORMAT,
+  } as const;
   if (storeFormat === null) return ok(check);
   await using scratch = await scratchIn(state);
   const to = join(scratch.path, 'copy');

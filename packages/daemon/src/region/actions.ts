@@ -125,6 +125,11 @@ export async function act(
         signal,
       );
     }
+    case 'raise-floor': {
+      const raised = await region.raiseFloor();
+      if (!raised.ok) return raised;
+      return done(String(raised.value), await told('floor-raised', WHOLE_FLEET, { floor: raised.value }, raised));
+    }
     case 'begin-update':
       return done(settings.machine, await told('update-begun', WHOLE_FLEET, {}, await region.beginUpdate()));
   }

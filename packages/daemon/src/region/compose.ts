@@ -55,6 +55,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
       router: { reloadCertificates: () => host.certificates.reload() },
     },
     bucket,
+    floor: () => region.view().floor,
     members: () => region.members(),
     claims: () => region.claims(),
   });

@@ -25,7 +25,7 @@ test('I13: the fleet does not go back to a version that would ignore a revocatio
     });
     mkdirSync(dirname(commandOf(work, 'old')), { recursive: true });
     writeFileSync(commandOf(work, 'old'), `#!/bin/sh\necho '${check}'\n`, { mode: 0o755 });
-    const client = { fleet: async () => AWAY, lives: async () => lives };
+    const client = { fleet: async () => AWAY, region: async () => AWAY, lives: async () => lives };
     const context = {
       client,
       located: { directory: work },

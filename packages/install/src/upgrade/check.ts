@@ -1,6 +1,13 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Answer, answered, type FleetCheck, REVOCATIONS, type RefusalAnswer } from '@idunn/client';
+import {
+  type Answer,
+  answered,
+  type FleetCheck,
+  type IdunnVersion,
+  REVOCATIONS,
+  type RefusalAnswer,
+} from '@idunn/client';
 import { short } from '@idunn/client/words';
 import type { InstallContext } from '../system/context.ts';
 import { decline } from '../system/decline.ts';
@@ -48,6 +55,22 @@ async function revokedBuilds({ client, directories }: InstallContext): Promise<r
   return names.filter((name) => name.endsWith('.json')).map((name) => name.slice(0, 12));
 }
 
+/**
+ * Refuses a version that the region has shut out. While the floor is unknown, the way back stays open: the daemon may be
+ * broken, and an older one takes no part once it has read the floor.
+ */
+export async function checkFloor(
+  { client }: InstallContext,
+  version: IdunnVersion,
+  ask: () => Promise<Pick<FleetCheck, 'regionFormat'> | null>,
+): Promise<Answer<null>> {
+  const region = await client.region();
+  const floor = (region.ok ? region.value.floor : undefined) ?? 1;
+  if (floor === 1 || ((await ask())?.regionFormat ?? 1) >= floor) return answered(null);
+  const remedy = 'Stay on this version. Or take this machine out first: idunn drain MACHINE, then idunn region leave.';
+  return decline('no-way-back', `${nameOf(version)} is too old for this machine’s region.`, { remedy });
+}
+
 /** Runs every check that can refuse a version change, before anything is stopped. */
 export async function checkMove(
   context: InstallContext,
@@ -57,6 +80,8 @@ export async function checkMove(
   const asked = await askVersion(context, versions, to);
   if (!asked.ok) return asked;
   const check = asked.value;
+  const allowed = await checkFloor(context, to, async () => check);
+  if (!allowed.ok) return allowed;
   // A binding that is already faulty does not block an upgrade.
   const now = await context.client.fleet();
   const files = (check?.faulty ?? [])

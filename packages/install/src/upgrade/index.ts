@@ -1,7 +1,7 @@
 export { checkMove, type MoveCheck } from './check.ts';
 export { chooseMove, nameOf, type VersionMove } from './choose.ts';
 export { settle, upgradeEffects } from './effects.ts';
-export { runPackage } from './package.ts';
+export { type NewPackage, packageAt, runPackage } from './package.ts';
 export { examine } from './processes.ts';
 export { startThrough } from './run-command.ts';
 export { pendingIn, prune, standingOf } from './standing.ts';

@@ -22,6 +22,14 @@ export const upgradeErrors = entries({
     remedy:
       'Name a package that reads the records with idunn upgrade, or bring older records with idunn restore --fleet.',
   }),
+  'versions-differ': userFinal({
+    reason: 'The members of the region have different versions of Idunn.',
+    remedy: 'Name the new package, so that each member gets it: idunn region upgrade PACKAGE.',
+  }),
+  'member-upgrade-failed': userRetryable({
+    reason: 'A member did not finish its upgrade, so the members after it were not upgraded.',
+    remedy: 'See idunn status on that member, remove the cause, and run the command again.',
+  }),
   'daemon-supervised': userFinal({
     reason: 'The daemon was started neither by idunn daemon --detach nor by the unit of idunn setup.',
     remedy: 'Stop it where it was started, which leaves the services running, and run idunn upgrade again.',

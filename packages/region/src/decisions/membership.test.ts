@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ok } from '@idunn/kernel';
-import { enrolled, isSameMachine, joined } from './membership.ts';
+import { enrolled, isSameMachine, joined, withRaisedFloor } from './membership.ts';
 import { aPeer } from './testing/peers.ts';
 
 const { member } = aPeer('web1', { member: { identity: 'hardware:a hardware:b', wanted: 'draining' } });
@@ -29,4 +29,14 @@ test('a new run needs the identity, and brings it up to date; the same run needs
   const copy = enrolled(member, other, 'web1-2');
   assert.equal(!copy.ok && copy.refusal.code, 'copied-machine');
   assert.deepEqual(enrolled(member, other, 'web1-1'), ok(other));
+});
+
+test('the floor rises over a member that left or has ended, but not over an older or a silent one, and never falls', () => {
+  const region = { schema: 'idunn.region/v1', write: '', name: 'fra', format: 1 } as const;
+  const [old, current] = [aPeer('web1', { beat: { formats: [1] } }), aPeer('web2', { beat: { formats: [1, 2] } })];
+  const left = { ...old, member: { ...old.member, wanted: 'left' } } as const;
+  assert.deepEqual(withRaisedFloor(region, [current, left, { ...old, ended: true }]), ok({ ...region, format: 2 }));
+  const kept = withRaisedFloor(region, [old, { ...current, silentMs: 60_000 }]);
+  assert.match(kept.ok ? '' : kept.refusal.reason, /web1 runs an older version; web2 is silent/);
+  assert.deepEqual(withRaisedFloor({ ...region, format: 3 }, [current]), ok({ ...region, format: 3 }));
 });

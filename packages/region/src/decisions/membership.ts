@@ -1,5 +1,7 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { REGION_FORMAT, REGION_FORMATS, type RegionMember, type RegionRecord } from '../model/member.ts';
+import type { SeenMember } from '../ports/roster.ts';
+import { isAlive } from './room.ts';
 
 /** What a machine reports about itself when it joins, and at each start. */
 export type Applicant = Pick<RegionMember, 'name' | 'key' | 'identity' | 'address'>;
@@ -18,6 +20,21 @@ export const formatRefusal = ({ name, format }: RegionRecord): Refusal | null =>
   REGION_FORMATS.includes(format)
     ? null
     : refusal('region-format', `The region ${name} has format ${format}; this version reads up to ${REGION_FORMAT}.`);
+
+/** The floor rises only if every member that may be on says now that it reads the new format. */
+export function withRaisedFloor(found: RegionRecord | null, peers: readonly SeenMember[]): Outcome<RegionRecord> {
+  if (found === null) return refused(refusal('region-absent', 'The bucket holds no region.'));
+  if (found.format >= REGION_FORMAT) return ok(found);
+  const obstacles = peers.flatMap((peer) => {
+    const { member, beat } = peer;
+    if (member.wanted === 'left' || peer.ended === true) return [];
+    if (beat === null || !isAlive(peer)) return `${member.name} is silent, so its version is unknown`;
+    if (beat.offer.updating) return `${member.name} is changing its version`;
+    return beat.formats.includes(REGION_FORMAT) ? [] : `${member.name} runs an older version`;
+  });
+  if (obstacles.length > 0) return refused(refusal('versions-differ', `${obstacles.join('; ')}.`));
+  return ok({ ...found, format: REGION_FORMAT });
+}
 
 /** The member record after a join. Joining again changes nothing, and the name of a member that left is free. */
 export function joined(found: RegionMember | null, self: Applicant, run: string): Outcome<RegionMember> {

@@ -39,6 +39,7 @@ export function machineView(peer: SeenMember, facts: ViewFacts): RegionMachineVi
     routerAnswers: state === 'silent' ? (facts.routerAnswers.get(member.name) ?? null) : null,
     end: end === undefined ? null : { asked: end.asked, ended: end.ended },
     updating: beat?.offer.updating ?? false,
+    ...(beat === null ? {} : { format: Math.max(1, ...beat.formats) }),
     services: facts.claims
       .filter(({ home, wanted }) => home?.member === member.name && wanted !== 'removed')
       .map(({ service }) => service)

@@ -40,6 +40,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
     };
     const seen = {
       name: reader.region?.name ?? null,
+      ...(reader.region === null ? {} : { floor: reader.region.format }),
       machine: members.self,
       standing: members.standing(),
       bucket: ports.bucket.health(),

@@ -20,6 +20,8 @@ export interface RegionView {
     readonly awayForMs: number | null;
     readonly problem: string | null;
   };
+  /** The format that every member must read. Absent until the bucket has answered. */
+  readonly floor?: number;
   /** The memory that would be free after the worst loss of one member. Below zero, not every service would fit. */
   readonly headroomBytes: number | null;
   /** Sorted by name, without the machines that left. */
@@ -43,6 +45,8 @@ export interface RegionMachineView {
   /** Whether the machine's last boot was suspected to have ended, and whether that was proven. */
   readonly end: Pick<EndRecord, 'asked' | 'ended'> | null;
   readonly updating: boolean;
+  /** The newest format that its daemon reads. Absent without a beat. */
+  readonly format?: number;
   /** The services whose claims name this machine. */
   readonly services: readonly string[];
   readonly memoryBytes: number | null;

@@ -8,6 +8,8 @@ export interface PackagesOptions {
   readonly records: MemberRecords;
   readonly drivers: MemberDrivers;
   readonly bucket: BlobBucket;
+  /** The region's version floor, once the bucket has answered. */
+  readonly floor?: () => number | undefined;
   /** The members as last read. */
   readonly members: () => readonly Pick<RegionMember, 'name' | 'key' | 'wanted'>[];
   readonly claims: () => readonly Pick<Claim, 'service' | 'stamp' | 'home' | 'release' | 'wanted'>[];

@@ -2,6 +2,7 @@ import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@i
 import type { SealedRef, StoredPackage } from '@idunn/region';
 import { claimOf, type PackagesOptions, unreachable } from './context.ts';
 import { filesOf, keepText, readText } from './files.ts';
+import { checkPlanFitsFloor } from './floor.ts';
 import { changeInventory, type HeldPackage, readInventory, withBinding, withFirst } from './inventory.ts';
 import { manifestIn, needsOf, PACKAGE_KEYS, signManifest } from './manifest.ts';
 import { publishSecrets } from './secrets.ts';
@@ -32,7 +33,7 @@ export async function storePackage(
 
 /** Creates, signs and stores the manifest of a local release. */
 async function describe(
-  { context, records, drivers }: PackagesOptions,
+  { context, records, drivers, floor }: PackagesOptions,
   service: string,
   ref: SealedRef,
 ): Promise<Outcome<HeldPackage>> {
@@ -42,6 +43,8 @@ async function describe(
   if (plan === null || release === null) {
     return refused(refusal('release-missing', `The release ${ref.release} of ${service} is not on this machine.`));
   }
+  const fits = checkPlanFitsFloor(plan, floor?.());
+  if (!fits.ok) return fits;
   const reading = await context.fleet.readFor(service);
   if (!reading.ok) return reading;
   const { fleet } = reading.value;

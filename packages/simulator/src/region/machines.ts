@@ -1,4 +1,4 @@
-import { foundRegion, joinRegion } from '@idunn/region';
+import { foundRegion, joinRegion, KEYS } from '@idunn/region';
 import { applicantOf, type SimulatedDaemon, startDaemon, type Tampering } from './daemon.ts';
 import { fakeBucket } from './ports/bucket.ts';
 import type { MachineFault, RegionScenario } from './scenario.ts';
@@ -25,6 +25,13 @@ export class RegionMachines {
 
   /** `region init` on the first machine, `region join` on the others. */
   async found(): Promise<void> {
+    const { floor: format } = this.#scenario;
+    if (format !== undefined) {
+      const bytes = new TextEncoder().encode(
+        JSON.stringify({ schema: 'idunn.region/v1', write: 'old', name: 'region', format }),
+      );
+      this.#world.store.objects.set(KEYS.region, { bytes, version: 'old' });
+    }
     for (const [index, machine] of this.#world.machines.entries()) {
       machine.boot();
       const life = new DaemonLife(machine);

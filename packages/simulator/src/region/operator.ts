@@ -52,6 +52,8 @@ export class Operator {
         return void this.#anywhere()?.region.move(service, other === machine ? null : other.name);
       case 'declare-off':
         return void this.#declareOff(machine);
+      case 'raise-floor':
+        return void there()?.region.raiseFloor();
       case 'rebalance':
         return void this.#anywhere()?.region.rebalance({ dryRun: false });
     }

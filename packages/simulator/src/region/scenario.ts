@@ -23,7 +23,7 @@ export const COMMANDS = ['deploy', 'drain', 'move', 'rebalance', 'down', 'hold',
  * `declare-off` is an operator declaring a machine off that may still be running. No seed draws it, because it voids
  * the guarantees.
  */
-export type OperatorCommand = (typeof COMMANDS)[number] | 'declare-off';
+export type OperatorCommand = (typeof COMMANDS)[number] | 'declare-off' | 'raise-floor';
 
 export interface RegionHappening {
   readonly atMs: number;
@@ -49,6 +49,8 @@ export interface RegionScenario {
   /** Each service, and the machines on which `idunn up` is first given for it at the same time. */
   readonly services: Readonly<Record<string, readonly number[]>>;
   readonly warmCopies: number;
+  /** The format with which an older version founded the region. */
+  readonly floor?: number;
   /** Whether the region has a power switch. Without one, an operator declares a machine off. */
   readonly hasDriver: boolean;
   readonly weather: Weather;

@@ -11,7 +11,7 @@ export const membersErrors = entries({
   }),
   'region-format': userFinal({
     reason: "The region's records have a format that this version of Idunn does not read.",
-    remedy: 'Install the version of Idunn that the other members run.',
+    remedy: 'Install the version of Idunn that the other members run, and run idunn upgrade.',
   }),
   'member-exists': userFinal({
     reason: 'Another machine is a member under this name.',

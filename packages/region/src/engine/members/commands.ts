@@ -1,11 +1,11 @@
 import { type Code, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { choose, whyNowhere } from '../../decisions/choose.ts';
-import { hasLeft, noSuchMember, withWanted } from '../../decisions/membership.ts';
+import { hasLeft, noSuchMember, withRaisedFloor, withWanted } from '../../decisions/membership.ts';
 import { type MoveWish, planDrain, planRebalance, wishFor } from '../../decisions/planned-moves.ts';
 import { isAlive } from '../../decisions/room.ts';
 import { unprovenRuns } from '../../decisions/silence.ts';
 import { KEYS } from '../../model/keys.ts';
-import { memberSchema, type RegionMember } from '../../model/member.ts';
+import { memberSchema, type RegionMember, regionSchema } from '../../model/member.ts';
 import type { Claims } from '../../ports/claims.ts';
 import type { PlannedMove, Region } from '../../ports/region.ts';
 import type { SeenMember } from '../../ports/roster.ts';
@@ -21,7 +21,7 @@ export interface CommandParts {
 
 type Commands = Pick<
   Region,
-  'drain' | 'endDrain' | 'move' | 'rebalance' | 'endFacts' | 'declareEnded' | 'leave' | 'beginUpdate'
+  'drain' | 'endDrain' | 'move' | 'rebalance' | 'endFacts' | 'declareEnded' | 'leave' | 'beginUpdate' | 'raiseFloor'
 >;
 
 const no = (code: Code, reason: string): Outcome<never> => refused(refusal(code, reason));
@@ -174,6 +174,18 @@ export function regionCommands(parts: CommandParts): Commands {
       if (held.length > 0) return no('member-has-services', `${machine} still has ${held.join(', ')}.`);
       const wanted = await want(machine, 'left');
       return wanted.ok ? ok('left') : wanted;
+    },
+
+    async raiseFloor() {
+      const peers = await read();
+      if (!peers.ok) return peers;
+      // An older daemon that starts after this read stops taking part once it reads the record.
+      const raised = await changeRecord(ports, KEYS.region, regionSchema, (found) =>
+        withRaisedFloor(found, members.peers()),
+      );
+      if (!raised.ok) return raised;
+      await members.refresh();
+      return ok(raised.value.format);
     },
 
     async beginUpdate() {

@@ -1,0 +1,34 @@
+import type { RegionAnswer, RegionMachineAnswer, Upgrade } from '@idunn/client';
+import { nameOf } from '@idunn/install/upgrade';
+
+/**
+ * The members that are on, in the order of their upgrades. One that is out of action comes first, so that never two
+ * are. Then the member with the fewest services tries the new version.
+ */
+export function upgradeOrder({ machines }: RegionAnswer): RegionMachineAnswer[] {
+  const rank = ({ state, updating, services }: RegionMachineAnswer): number =>
+    state !== 'alive' || updating ? -1 : services.length;
+  return machines.filter(({ state }) => state !== 'ended').sort((a, b) => rank(a) - rank(b));
+}
+
+/** Lists each member's new version if they differ; `null` if they are the same. */
+export function differentVersions(upgrades: ReadonlyMap<string, Upgrade>): string | null {
+  const builds = new Set([...upgrades.values()].map(({ to }) => to.build));
+  return builds.size <= 1 ? null : [...upgrades].map(([name, { to }]) => `${name} has ${nameOf(to)}`).join(', ');
+}
+
+/** What worked before a member's upgrade and does not yet in that member's own view; `null` if all does. */
+export function whyNotBack(before: RegionAnswer, now: RegionAnswer): string | null {
+  if (now.standing !== 'present' || now.bucket.problem !== null) {
+    return `it takes no part in the region: ${now.bucket.problem ?? now.troubles[0]?.detail ?? 'it has sent no beat'}`;
+  }
+  for (const was of before.services.filter(({ home, state }) => home === now.machine && state === 'serving')) {
+    const is = now.services.find(({ service }) => service === was.service);
+    if (is === undefined) return `it does not know ${was.service}`;
+    if (is.wanted === 'down') continue;
+    if (is.state !== 'serving') return `${is.service} is ${is.state}`;
+    const [wasCopied, isCopied] = [was, is].map((one) => one.copiedAgoMs !== null && one.copyProblem === null);
+    if (wasCopied && !isCopied) return `${is.service} is not copied${is.copyProblem ? `: ${is.copyProblem}` : ''}`;
+  }
+  return null;
+}

@@ -1,0 +1,81 @@
+import { spawn } from 'node:child_process';
+import { createReadStream } from 'node:fs';
+import { pipeline } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { type Answer, answered, type Client, type Problem, type Upgrade } from '@idunn/client';
+import { shellLine } from '@idunn/install/shell';
+import { decline } from '@idunn/install/system';
+import type { NewPackage } from '@idunn/install/upgrade';
+import { jsonOf } from '../../remote/greeting.ts';
+import { type SshDestination, sshWords } from '../../remote/ssh.ts';
+
+/** A member of the region, and the way to its fleet. */
+export interface ReachedMember {
+  readonly name: string;
+  readonly client: Pick<Client, 'region'>;
+  /** The fleet's directory on the member. */
+  readonly fleet: string;
+  /** `null` for this machine. */
+  readonly ssh: SshDestination | null;
+}
+
+const UPGRADE = 'PATH="$PATH:$HOME/.local/bin" exec idunn upgrade --json "$@"';
+
+/**
+ * Arguments: the fleet, the package or `-` for standard input, and `install` or `check`. The check comes first, so that
+ * a package for another kind of machine never replaces the command. It is one line, for the sake of login shells.
+ */
+const PREPARE = [
+  'set -eu',
+  'PATH="$PATH:$HOME/.local/bin" package=$2',
+  'command=$(readlink -f "$(command -v idunn)" || true)',
+  'prefix=$(echo "$command" | sed -n s,/lib/node_modules/idunn/bin/idunn,,p)',
+  '[ -n "$prefix" ] || { echo "npm did not install this idunn. Replace it yourself, and name no package." >&2; exit 1; }',
+  'work=$(mktemp -d)',
+  `trap 'rm -r "$work"' EXIT`,
+  "trap '' PIPE",
+  'if [ "$package" = - ]; then package=$work/idunn.tgz; cat > "$package"; fi',
+  'answer=$(idunn upgrade --json --check --fleet "$1" -- "$package") || [ $? = 4 ] || { printf %s "$answer"; exit 1; }',
+  '[ "$3" = check ] || npm install --global --prefix "$prefix" --no-audit --no-fund --loglevel error -- "$package" >&2',
+  'printf %s "$answer"',
+].join('; ');
+
+const SHOWN_LINES = 20;
+
+/** Runs `idunn upgrade` with the command that is installed on the member. */
+export const upgradeOn = (member: ReachedMember, words: readonly string[]): Promise<Answer<Upgrade>> =>
+  runOn(member, UPGRADE, ['--fleet', member.fleet, ...words], null);
+
+/** Has the package check the member's fleet. `install` then makes it the member's command, which stops nothing. */
+export const prepareOn = (member: ReachedMember, from: NewPackage, then: 'install' | 'check') =>
+  'file' in from
+    ? runOn(member, PREPARE, [member.fleet, '-', then], from.file)
+    : runOn(member, PREPARE, [member.fleet, from.address, then], null);
+
+/** The script has no terminal, so it runs to its end if this command is interrupted. */
+async function runOn(
+  { ssh }: ReachedMember,
+  script: string,
+  words: readonly string[],
+  input: string | null,
+): Promise<Answer<Upgrade>> {
+  const shell = ['-c', script, 'sh', ...words];
+  const child =
+    ssh === null
+      ? spawn('sh', shell, { detached: true })
+      : spawn('ssh', [...sshWords(ssh), shellLine([...(ssh.host.sudo ? ['sudo', '-n'] : []), 'sh', ...shell])]);
+  const exited = new Promise<number | null | Error>((resolve) => child.on('exit', resolve).on('error', resolve));
+  // The output shows why a script accepted no input.
+  pipeline(input === null ? [] : createReadStream(input), child.stdin, () => undefined);
+  let err = '';
+  child.stderr.setEncoding('utf8').on('data', (more: string) => (err += more));
+  const [out, exit] = await Promise.all([text(child.stdout), exited]);
+  // A master connection that ssh left running may keep its standard error open.
+  child.stderr.destroy();
+  // A login script may have printed something before the answer.
+  const answer = jsonOf(/\{"schema":.*/.exec(out)?.[0] ?? '') as Upgrade | Problem | undefined;
+  if (answer?.schema === 'idunn.upgrade/v1') return answered(answer);
+  if (answer !== undefined) return { ok: false, refusal: answer.refusal };
+  const detail = { lastOutput: `${out}\n${err}`.trim().split('\n').slice(-SHOWN_LINES) };
+  return decline('member-upgrade-failed', `The step ended without a result (${String(exit)}).`, { detail });
+}

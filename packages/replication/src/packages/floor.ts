@@ -1,0 +1,23 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Plan } from '@idunn/release';
+
+/**
+ * A member of format 1 would start a plan without the parts that it does not know, or fail to route it. Other new keys
+ * of the binding need no entry here: that member reports that it cannot take the service.
+ */
+export function checkPlanFitsFloor(plan: Plan, floor: number | undefined): Outcome<null> {
+  if (floor !== 1) return ok(null);
+  const { writable, manager, companions, jobs } = plan.launch;
+  const newer = Object.entries({
+    'scratch paths or mounted stores': writable,
+    'service.error_pages': plan.errorPages,
+    'service.port or a writable image':
+      manager?.driver === 'container' ? (manager.port ?? manager.writable) : undefined,
+    'route.sticky': plan.route?.sticky,
+    [`companions or jobs with the driver ${manager?.driver}`]:
+      manager?.driver === 'systemd' ? undefined : manager && (companions ?? jobs),
+  }).flatMap(([name, value]) => (value === undefined ? [] : name));
+  if (newer.length === 0) return ok(null);
+  const reason = `${plan.target} uses ${newer.join(', ')}, and its region still allows a version of Idunn without that.`;
+  return refused(refusal('versions-differ', reason, { remedy: 'Run idunn region upgrade, and deploy again.' }));
+}
