@@ -78,5 +78,10 @@ test('two versions in one region', { skip: NO_REGION || NO_SSHD || lacksRelease(
     await ends(0, old, 'idunn upgrade --back --check');
     assert.match(await ends(0, current, upgrade), /can no longer take part/);
     assert.match(await ends(3, old, 'idunn upgrade --back'), /too old for this machine’s region/);
+    makePackage(old.path('/srv/older'), (text) =>
+      text.replace(/regionFormat: 2/, '').replace('floor === 1 ||', 'true ||'),
+    );
+    packed(old.path('/srv/older'));
+    assert.match(await ends(3, old, 'idunn upgrade /srv/older.tgz'), /too old for this machine’s region/);
   });
 });
