@@ -46,6 +46,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'release/fleet/region.ts': 1,
     'release/model/own-user.ts': 1,
     'release/plan/check-grants.ts': 1,
+    'replication/packages/floor.ts': 2,
   },
   'asks whether an address or a file belongs to the daemon’s machine': {
     'client/fleet/toml.ts': 1,

@@ -56,8 +56,8 @@ async function revokedBuilds({ client, directories }: InstallContext): Promise<r
 }
 
 /**
- * Refuses a version that the region has shut out. While the floor is unknown, the way back stays open: the daemon may be
- * broken, and an older one takes no part once it has read the floor.
+ * Refuses a version that the region has shut out. While the floor is unknown, the way back stays open: the daemon may
+ * be broken, and an older one takes no part once it has read the floor.
  */
 export async function checkFloor(
   { client }: InstallContext,

@@ -31,7 +31,7 @@ test('a new run needs the identity, and brings it up to date; the same run needs
   assert.deepEqual(enrolled(member, other, 'web1-1'), ok(other));
 });
 
-test('the floor rises over a member that left or has ended, but not over an older or a silent one, and never falls', () => {
+test('the floor rises over a member that left or has ended, but not over an old or silent one, and never falls', () => {
   const region = { schema: 'idunn.region/v1', write: '', name: 'fra', format: 1 } as const;
   const [old, current] = [aPeer('web1', { beat: { formats: [1] } }), aPeer('web2', { beat: { formats: [1, 2] } })];
   const left = { ...old, member: { ...old.member, wanted: 'left' } } as const;

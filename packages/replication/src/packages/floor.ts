@@ -18,6 +18,6 @@ export function checkPlanFitsFloor(plan: Plan, floor: number | undefined): Outco
       manager?.driver === 'systemd' ? undefined : manager && (companions ?? jobs),
   }).flatMap(([name, value]) => (value === undefined ? [] : name));
   if (newer.length === 0) return ok(null);
-  const reason = `${plan.target} uses ${newer.join(', ')}, and its region still allows a version of Idunn without that.`;
+  const reason = `${plan.target} uses ${newer.join(', ')}, and its region still allows an older Idunn without that.`;
   return refused(refusal('versions-differ', reason, { remedy: 'Run idunn region upgrade, and deploy again.' }));
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { RegionAnswer, RegionServiceAnswer } from '@idunn/client';
 import { upgradeOrder, whyNotBack } from './judge.ts';
 
-test('a member that is out of action goes first, then the one with the fewest services; one that is off not at all', () => {
+test('a member out of action goes first, then the one with the fewest services; one that is off not at all', () => {
   const machines = [
     { name: 'busy', state: 'alive', updating: false, services: ['a', 'b'] },
     { name: 'off', state: 'ended', updating: false, services: [] },
