@@ -104,6 +104,12 @@ export const regionRequest = z.discriminatedUnion('action', [
   z.strictObject({ action: z.literal('end-facts'), machine: name }),
   z.strictObject({ action: z.literal('ended'), machine: name, runs: z.array(name), beat: name.nullable(), ...why }),
   z.strictObject({ action: z.literal('leave'), machine: name.nullable(), ...why }),
+  /** `service`: `null` for the fleet's freeze. `onlyHere`: this machine asks no other. */
+  z.strictObject({
+    action: z.literal('confirm-freeze'),
+    service: name.nullable(),
+    onlyHere: z.exactOptional(z.boolean()),
+  }),
   z.strictObject({ action: z.literal('dismiss'), service: name, ...why }),
   z.strictObject({ action: z.literal('begin-update') }),
   z.strictObject({ action: z.literal('raise-floor'), ...why }),
@@ -159,6 +165,12 @@ export const regionDone = z.object({
   subject: maybeText,
 });
 
+/** `unconfirmed`: for each machine that may not have exchanged a freeze with the bucket, the reason. */
+export const regionConfirmed = z.object({
+  schema: z.literal('idunn.region-confirmed/v1'),
+  unconfirmed: z.array(z.string()),
+});
+
 /** `members` can read the new key. Their routers use it from `routersFrom`. */
 export const regionRekeyed = z.object({
   schema: z.literal('idunn.region-rekeyed/v1'),
@@ -195,6 +207,7 @@ export type RegionJoined = z.infer<typeof regionJoined>;
 export type RegionCode = z.infer<typeof regionCode>;
 export type RegionMoves = z.infer<typeof regionMoves>;
 export type RegionEndFacts = z.infer<typeof regionEndFacts>;
+export type RegionConfirmed = z.infer<typeof regionConfirmed>;
 export type RegionRekeyed = z.infer<typeof regionRekeyed>;
 export type RegionBackup = z.infer<typeof regionBackup>;
 export type RegionDone = z.infer<typeof regionDone>;
@@ -212,6 +225,7 @@ export interface RegionResults {
   readonly 'end-facts': RegionEndFacts;
   readonly ended: RegionDone;
   readonly leave: RegionDone;
+  readonly 'confirm-freeze': RegionConfirmed;
   readonly dismiss: RegionDone;
   readonly 'begin-update': RegionDone;
   readonly 'raise-floor': RegionDone;

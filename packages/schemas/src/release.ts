@@ -8,6 +8,10 @@ export const RELEASE_WAIT_LIMIT_MS = 600_000;
 export const lifeState = z.enum(['admitted', 'retired', 'revoked']);
 
 const fact = z.exactOptional(z.string());
+/** In a region: the machine that this is about. */
+const member = z.exactOptional(z.string());
+/** In a region: for each machine whose builds are missing from the answer, the reason. */
+const unanswered = z.exactOptional(z.array(z.string()));
 
 /** The current verdict of a target's policy on a build. A fact is absent if no rule verified it. */
 const trustVerdict = z.discriminatedUnion('kind', [
@@ -41,6 +45,7 @@ export const buildLife = z.object({
   uses: z.array(
     z.object({
       target: z.string(),
+      member,
       role: z.enum(['serves', 'ending', 'candidate', 'retained']),
       /** What `--replace` would promote. */
       replacement: digest.nullable(),
@@ -49,13 +54,16 @@ export const buildLife = z.object({
     }),
   ),
   /** For a build that is revoked or being replaced: each target where it is not yet confirmed gone. */
-  unseen: z.array(z.object({ target: z.string(), waitsOn: z.string(), silent: z.exactOptional(z.literal(true)) })),
+  unseen: z.array(
+    z.object({ target: z.string(), member, waitsOn: z.string(), silent: z.exactOptional(z.literal(true)) }),
+  ),
 });
 
 export const lifeList = z.object({
   schema: z.literal('idunn.release-list/v1'),
   stateVersion: z.int(),
   builds: z.array(buildLife),
+  unanswered,
 });
 
 export const lifeAnswer = z.object({
@@ -64,6 +72,7 @@ export const lifeAnswer = z.object({
   ...buildLife.shape,
   /** Other builds of the same tree and recipe that a target uses and that are not revoked. */
   sameSource: z.array(digest),
+  unanswered,
   /** In the response to a command: whether the command changed the record. */
   changed: z.exactOptional(z.boolean()),
 });

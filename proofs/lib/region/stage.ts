@@ -33,7 +33,7 @@ command = ["${POWER_OFF}", "{machine}"]
 after = "15s"
 pause = "10s"
 `;
-const COMMIT = 'git add . && git -c user.name=proof -c user.email=proof@example.org commit -qm Deploy';
+export const COMMIT = 'git add . && git -c user.name=proof -c user.email=proof@example.org commit -qm Deploy';
 
 /** A region of booted hosts, set up by the commands that a user types. */
 export interface RegionStage extends RegionFixture {

@@ -4,11 +4,18 @@ import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import type { Steward } from '@idunn/release';
 import type { Freeze, FreezePort, StopReader } from '../ports/freeze-port.ts';
 import { readStop, type StopFile } from './read.ts';
-import { type StopKind, WHOLE_FLEET } from './record.ts';
+import { type Stop, type StopKind, WHOLE_FLEET } from './record.ts';
 
 /** A target's file in `freezes/` or `holds/` of the fleet's state directory. */
 export const stopFile = (state: string, kind: StopKind, target: string): string =>
   join(state, `${kind}s`, `${target}.json`);
+
+/**
+ * The copy of a steward's freeze from another member of the region. It is named after the steward's own record on this
+ * machine, so the steward's next change here replaces it.
+ */
+export const stewardCopyFile = (state: string, target: string, own: Evidence<Stop>): string =>
+  stopFile(state, 'freeze', `${target}.steward-${own.kind === 'seen' ? own.value.digest.slice(-32) : 'none'}`);
 
 /** The command that clears a freeze or hold. */
 export const clearedBy = (kind: StopKind, target: string, steward: Steward | null = null): string => {
@@ -38,8 +45,8 @@ export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
     target,
     ownerUid: uid,
   });
-  const readOwn = (kind: StopKind, target: string): Promise<Evidence<Freeze>> =>
-    gate(own(kind, target), clearedBy(kind, target), null);
+  const readOwn = async (kind: StopKind, target: string): Promise<Evidence<Freeze>> =>
+    gate(await readStop(own(kind, target)), clearedBy(kind, target), null);
   const anew = (kind: StopKind) => (target: string) => Promise.all([readOwn(kind, target), readOwn(kind, WHOLE_FLEET)]);
   return {
     ...readerOf(anew('freeze'), anew('hold')),
@@ -49,7 +56,7 @@ export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
   function readerOf(freezes: OwnStops, holds: OwnStops): StopReader {
     return {
       read: async (target, steward) =>
-        together([...(await freezes(target)), ...(steward === null ? [] : [await stewards(target, steward)])]),
+        together([...(await freezes(target)), ...(steward === null ? [] : await stewards(target, steward))]),
       readHold: async (target) => together(await holds(target)),
     };
   }
@@ -66,20 +73,21 @@ export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
   }
 
   /** The file's owner identifies the steward. The record's content identifies no one. */
-  async function stewards(target: string, { user, store }: Steward): Promise<Evidence<Freeze>> {
+  async function stewards(target: string, { user, store }: Steward): Promise<readonly Evidence<Freeze>[]> {
     const account = await uidOf(user);
     if (account.kind !== 'seen' || account.value === 0) {
       const why = account.kind === 'seen' ? 'is root' : account.kind === 'unknown' ? account.because : 'does not exist';
-      return unknown(`the steward ${user} of ${store} ${why}`);
+      return [unknown(`the steward ${user} of ${store} ${why}`)];
     }
     const clear = clearedBy('freeze', target, { user, store });
-    return gate({ file: store, kind: 'freeze', target, ownerUid: account.value }, clear, `its steward ${user}`);
+    const here = await readStop({ file: store, kind: 'freeze', target, ownerUid: account.value });
+    const copy = await readStop({ ...own('freeze', target), file: stewardCopyFile(state, target, here) });
+    return [here, copy].map((stop) => gate(stop, clear, `its steward ${user}`));
   }
 }
 
-/** Reads a deployment's freeze or a restart's hold. A cleared one is returned as absent. */
-async function gate(about: StopFile, clear: string, holder: string | null): Promise<Evidence<Freeze>> {
-  const stop = await readStop(about);
+/** Interprets a deployment's freeze or a restart's hold. A cleared one is returned as absent. */
+function gate(stop: Evidence<Stop>, clear: string, holder: string | null): Evidence<Freeze> {
   if (stop.kind === 'absent') return absent;
   if (stop.kind === 'unknown') return unknown(unreadableStop(stop.because, clear));
   const { record, digest } = stop.value;

@@ -9,10 +9,18 @@ function stateOf({ state, replacing }: BuildLife, style: Style): string {
   return style.bad(replacing ? 'being replaced' : state);
 }
 
-const usesOf = ({ uses }: BuildLife): string => uses.map(({ target, role }) => `${target} (${role})`).join(', ');
+const usesOf = ({ uses }: BuildLife): string =>
+  uses
+    .map(({ target, role, member }) => `${target} (${role}${member === undefined ? '' : ` on ${member}`})`)
+    .join(', ');
 
-export function renderLives({ builds }: LifeList, style: Style): string[] {
-  if (builds.length === 0) return ['There is no build yet; idunn up SERVICE makes the first.'];
+const unansweredLines = ({ unanswered = [] }: LifeList | LifeAnswer): string[] =>
+  unanswered.map((reason) => printable(`! This leaves out a machine: ${reason}`));
+
+export function renderLives(list: LifeList, style: Style): string[] {
+  const { builds } = list;
+  if (builds.length === 0)
+    return ['There is no build yet; idunn up SERVICE makes the first.', ...unansweredLines(list)];
   const heads = ['BUILD', 'COMMIT', 'STATE', 'SINCE', 'BY', 'TARGETS', 'REASON'].map((head) => style.dim(head));
   const rows = builds.map((life) => [
     short(life.build),
@@ -23,7 +31,7 @@ export function renderLives({ builds }: LifeList, style: Style): string[] {
     usesOf(life) || 'none',
     printable(life.reason ?? ''),
   ]);
-  return table([heads, ...rows]).map((line) => line.trimEnd());
+  return [...table([heads, ...rows]).map((line) => line.trimEnd()), ...unansweredLines(list)];
 }
 
 function trustRows({ target, trust }: BuildLife['uses'][number]): string[][] {
@@ -52,14 +60,16 @@ export function renderLife(life: LifeAnswer, style: Style): string[] {
     ['not replaced', printable(failure?.reason ?? '')],
     ['generation', `${life.generation}, at state version ${life.stateVersion}`],
   ].flatMap(([name = '', value = '']) => (value === '' ? [] : [[style.dim(name), value]]));
-  return [...table(rows), ...unseenLines(life)];
+  return [...table(rows), ...unseenLines(life), ...unansweredLines(life)];
 }
 
 export const unseenLines = ({ unseen }: BuildLife): string[] =>
   unseen.map(({ target, waitsOn }) => printable(`${target} waits on ${waitsOn.replace(/\.$/, '')}.`));
 
 /** The result of a command, and what is left to do. */
-export function renderChange(life: LifeAnswer): string[] {
+export const renderChange = (life: LifeAnswer): string[] => [...changeLines(life), ...unansweredLines(life)];
+
+function changeLines(life: LifeAnswer): string[] {
   const { state, uses, replacing, unseen, sameSource, changed } = life;
   const build = `Build ${short(life.build)}`;
   if (replacing) return [`${build} is retired, and Idunn revokes it once no service serves it.`];

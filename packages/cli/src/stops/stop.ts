@@ -19,8 +19,9 @@ import { boundCluster, boundTargets } from '../bound.ts';
 import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
-import { printJson, printLines } from '../render/print.ts';
+import { printable, printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
+import { whyUnconfirmed } from './confirm.ts';
 import { holdElsewhere } from './hold-elsewhere.ts';
 import { renderStop, type StopDocument } from './render.ts';
 
@@ -38,7 +39,7 @@ export type Verb = 'engage' | 'clear' | 'status';
 interface Found {
   readonly about: StopFile;
   readonly own: boolean;
-  readonly fleet?: string;
+  readonly context?: Context;
   /** The command that clears the freeze or hold, run by its owner. */
   readonly clearedBy: string;
 }
@@ -63,7 +64,7 @@ export async function changeStop(
     refuse(environment, json, found);
     return found.code === 'words-invalid' ? EXIT.usage : EXIT.refused;
   }
-  const { about, own, fleet, clearedBy } = found;
+  const { about, own, context, clearedBy } = found;
   if (verb !== 'status') {
     const made = own ? await makeStopDirectory(dirname(about.file)) : null;
     if (made?.ok === false) return refuse(environment, json, made.refusal);
@@ -76,15 +77,20 @@ export async function changeStop(
     });
     if (!written.ok) return refuse(environment, json, written.refusal);
   }
+  const unconfirmed =
+    kind === 'freeze' && verb !== 'status' && context ? await whyUnconfirmed(context, target ?? null) : [];
   const read = await readStop(about);
   const also = own && target !== undefined ? await fleetWide(about) : [];
-  const answer = { ...answerOf(about, clearedBy, read), also };
+  const answer = { ...answerOf(about, clearedBy, read), also, ...(unconfirmed.length > 0 && { unconfirmed }) };
   if (json) printJson(environment, answer);
   else {
     const style = styleOf(environment, environment.out);
     const lines = [answer, ...also].flatMap((stop) => renderStop(stop, style));
-    const isHeld = kind === 'hold' && answer.state === 'engaged' && fleet !== undefined;
-    if (isHeld && (await boundCluster(fleet, target))) lines.push(style.note(`! ${HOLD_IN_CLUSTER}`));
+    const isHeld = kind === 'hold' && answer.state === 'engaged' && context !== undefined;
+    if (isHeld && (await boundCluster(context.located.directory, target)))
+      lines.push(style.note(`! ${HOLD_IN_CLUSTER}`));
+    for (const why of unconfirmed)
+      lines.push(style.note(`! This may not hold on every machine yet. ${printable(why)}`));
     printLines(environment.out, lines);
   }
   // Fail if the daemon would not accept the written record as its owner's.
@@ -135,7 +141,7 @@ async function placeOf(
   if (unknown !== null) return unknown;
   const ownerUid = await ownerOf(environment, dirname(file), opened.value.directories.state);
   const clearedBy = `idunn ${kind} clear ${target ?? '--fleet'}`;
-  return { about: { file, kind, target: name, ownerUid }, own: true, fleet: opened.value.located.directory, clearedBy };
+  return { about: { file, kind, target: name, ownerUid }, own: true, context: opened.value, clearedBy };
 }
 
 /**

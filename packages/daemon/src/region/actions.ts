@@ -9,6 +9,7 @@ import { enter, invite } from './enter.ts';
 import { changeFleetFile } from './fleet-file.ts';
 import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 import { type RegionNews, tell } from './news.ts';
+import { confirmFreeze } from './restrictions/confirm.ts';
 import { withoutSection } from './section.ts';
 import { LAST_COPY_MS } from './settings.ts';
 
@@ -99,6 +100,8 @@ export async function act(
         : region.leave(machine));
       return done(machine, await told('left', WHOLE_FLEET, { machine }, left));
     }
+    case 'confirm-freeze':
+      return ok(await confirmFreeze({ ...open.value, context: deps.context, by }, request));
     case 'dismiss': {
       const dismissed = await region.dismiss(request.service);
       if (dismissed.ok) open.value.dismissAlarms(request.service);

@@ -24,6 +24,8 @@ import { memberRecords } from './member-records.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';
 import { newsOf, tell } from './news.ts';
 import { Peers } from './peers.ts';
+import { memberLives, RegionLives } from './restrictions/lives.ts';
+import { ownRestrictions } from './restrictions/own.ts';
 import { answered, createServices } from './services.ts';
 import { applicantOf, bucketSettings, LAST_COPY_MS } from './settings.ts';
 import { OwnTroubles } from './troubles.ts';
@@ -127,6 +129,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
       packages,
       traffic,
       machine,
+      restrictions: ownRestrictions(deps, settings.machine, () => region.claims()),
     },
     optionsOf(context, self.value),
   );
@@ -190,6 +193,10 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
     packages,
     traffic,
     look: async () => answerOf(await region.look()),
+    lives(here, by, isForMember) {
+      const asking = { ...member, context, by };
+      return isForMember ? memberLives(asking, here) : new RegionLives(asking, here);
+    },
     dismissAlarms: (service) => own.dismiss(service),
     async logs() {
       const files = new Map<string, readonly string[]>();

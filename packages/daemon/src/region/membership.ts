@@ -1,4 +1,4 @@
-import type { EngineApi } from '@idunn/authority';
+import type { EngineApi, Requester } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer, RegionEventAnswer } from '@idunn/client';
 import type { RegionTraffic } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
@@ -7,6 +7,7 @@ import type { RegionSettings } from '@idunn/release';
 import type { CopiesDriver } from '@idunn/replication/copies';
 import type { PackageService } from '@idunn/replication/packages';
 import type { S3Bucket } from '@idunn/replication/s3';
+import type { Lives } from '../api/lives.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import type { TenantContext } from '../tenants/gate.ts';
@@ -48,6 +49,8 @@ export interface RegionMembership {
   view(): DeepReadonly<RegionAnswer>;
   /** Like `view`, but reads the bucket and queries the routers first. */
   look(): Promise<DeepReadonly<RegionAnswer>>;
+  /** Extends this machine's builds to the region's. `isForMember`: the caller asks the other members itself. */
+  readonly lives: (here: Lives, by: Requester, isForMember: boolean) => Lives;
   /** Clears the alarms that the copiers raised for a service. */
   dismissAlarms(service: string): void;
   /** The SQLite write-ahead log files of each service whose home is this machine. */

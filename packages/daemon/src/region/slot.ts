@@ -6,7 +6,8 @@ import { admittedDossier } from '../verify/dossier.ts';
 import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 
 /** The region operations that the API exposes. */
-export type RegionParts = Pick<RegionSlot, 'view' | 'look' | 'act' | 'doctor'> & Partial<Pick<RegionSlot, 'forwarder'>>;
+export type RegionParts = Pick<RegionSlot, 'view' | 'look' | 'act' | 'doctor'> &
+  Partial<Pick<RegionSlot, 'forwarder' | 'lives'>>;
 
 /** Retry interval for a region that cannot be opened, e.g. because a file is missing. */
 const AGAIN_MS = 10_000;
@@ -45,6 +46,10 @@ export class RegionSlot implements MembershipSlot {
 
   get forwarder(): RegionMembership['forwarder'] | undefined {
     return this.#membership?.forwarder;
+  }
+
+  get lives(): RegionMembership['lives'] | undefined {
+    return this.#membership?.lives;
   }
 
   /** Runs one change of the membership at a time. */

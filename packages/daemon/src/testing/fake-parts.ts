@@ -145,6 +145,8 @@ export class FakeEngine implements EngineApi {
       throw new Error('this engine has no build');
     },
     takeOff: () => undefined,
+    records: async () => [],
+    adopt: async () => false,
     endWaits: () => undefined,
   };
   readonly batches: EngineApi['batches'] = {

@@ -10,6 +10,7 @@ import { roundLoop } from './members/loop.ts';
 import { Members } from './members/members.ts';
 import { timedBucket } from './members/timed-bucket.ts';
 import { UPKEEP_EVERY_MS, Upkeep } from './members/upkeep.ts';
+import { RestrictionSync } from './restrictions.ts';
 
 /** How long `look` waits for the bucket. It then queries the routers, for at most 2 s. */
 const LOOK_WITHIN_MS = 1_000;
@@ -22,7 +23,9 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
     for (const listener of listeners) listener(event);
   };
   const members = new Members(ports, options.self, emit);
-  const claims = createClaims({ ...ports, roster: members }, { member: members.self });
+  const restrictions = new RestrictionSync(ports, members.self, () => members.reader.region?.write);
+  const whyNot = restrictions.whyNot.bind(restrictions);
+  const claims = createClaims({ ...ports, roster: members, whyNot }, { member: members.self });
   claims.subscribe(emit);
   const ends = new EndAsker(ports, members, options, emit);
   const upkeep = new Upkeep({ ports, members, claims }, options, emit);
@@ -53,7 +56,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
     const troubles = memberTroubles({
       view: seen,
       displaced: beater.displaced,
-      refusals: [members.refusal(), upkeep.scaleRefusal],
+      refusals: [members.refusal(), upkeep.scaleRefusal, ...(ports.bucket.isQuick() ? restrictions.lastingProblems() : [])],
       unreadable: reader.unreadable(),
       faults: [...members.faults(), ...ends.faults(), upkeepLoop.fault()],
       endFailures: ends.failures,
@@ -81,15 +84,17 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
   return {
     ...regionCommands({ ports, members, claims }),
     home: claims.home,
+    syncRestrictions: () => restrictions.sync(),
     async start(): Promise<void> {
       await members.beater.recall();
       await claims.start();
       members.start();
       ends.start();
+      void restrictions.loop.run();
       void upkeepLoop.run();
     },
     async stop(): Promise<void> {
-      for (const part of [upkeepLoop, ends, members]) part.stop();
+      for (const part of [upkeepLoop, restrictions.loop, ends, members]) part.stop();
       await claims.stop();
       ports.bucket.close();
     },

@@ -3,6 +3,7 @@ import type { Run } from './words.ts';
 /** The keys of everything in the bucket. */
 export const KEYS = {
   region: 'region',
+  restrictions: 'restrictions',
   members: 'members/',
   member: (name: string): string => `members/${name}`,
   beats: 'beats/',

@@ -11,6 +11,7 @@ import type { Bucket } from './bucket.ts';
 import type { MoveEvent, Trouble } from './claims.ts';
 import type { Copies } from './copies.ts';
 import type { MachineEnd, Scale } from './machine-end.ts';
+import type { OwnRestrictions, RestrictionsRead } from './restrictions.ts';
 import type { SeenMember } from './roster.ts';
 import type { Packages, Services } from './services.ts';
 import type { Traffic } from './traffic.ts';
@@ -35,6 +36,7 @@ export interface RegionPorts {
   readonly packages: Packages;
   readonly traffic: Traffic;
   readonly machine: ThisMachine;
+  readonly restrictions: OwnRestrictions;
 }
 
 /** All but `self` are read at each use, so they may be getters that follow fleet.toml. */
@@ -98,6 +100,9 @@ export interface Region {
   subscribe(listener: (event: RegionEvent) => void): void;
   /** Calls `listener` about once a second, when `view` and `troubles` may have changed. */
   watch(listener: () => void): void;
+
+  /** Exchanges revocations, freezes and policies with the bucket now. */
+  syncRestrictions(): Promise<Outcome<RestrictionsRead>>;
 
   drain(machine: string): Promise<Outcome<readonly PlannedMove[]>>;
   endDrain(machine: string): Promise<Outcome<'active'>>;

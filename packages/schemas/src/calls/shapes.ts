@@ -19,6 +19,7 @@ export const regionResult = z.union([
   s.regionMoves,
   s.regionDone,
   s.regionEndFacts,
+  s.regionConfirmed,
   s.regionRekeyed,
   s.regionBackup,
 ]);

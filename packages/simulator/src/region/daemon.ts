@@ -56,6 +56,7 @@ export async function startDaemon(
     store: { ...store, commit: (batch) => life.call('commit', () => store.commit(batch)) },
     bucket: fakeBucket(life),
     copies: fakeCopies(life),
+    restrictions: authority.restrictions,
     services: authority.services,
     packages: fakePackages(life, needs),
     traffic: fakeTraffic(life),

@@ -78,6 +78,7 @@ export class RegionMachines {
         this.strike(machine, 'no-bucket', forMs);
         return this.strike(machine, 'no-peers', forMs);
       case 'no-bucket':
+      case 'no-restrictions':
       case 'no-peers':
       case 'never-ready':
       case 'no-flush':

@@ -42,6 +42,10 @@ export class Operator {
       case 'remove':
         there()?.authority.stop(service, 'removed');
         return this.#machines.lasting(forMs, () => this.give('deploy', service, other));
+      case 'revoke': {
+        const claim = this.#world.store.claims.get(service);
+        return claim && there()?.authority.revoke(claim.release);
+      }
       case 'hold':
         there()?.authority.hold(service, true);
         return this.#machines.lasting(forMs, () => there()?.authority.hold(service, false));

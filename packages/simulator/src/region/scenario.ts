@@ -9,6 +9,7 @@ export const FAULTS = [
   'reboot',
   'pause',
   'no-bucket',
+  'no-restrictions',
   'no-peers',
   'isolated',
   'outage',
@@ -18,7 +19,7 @@ export const FAULTS = [
 ] as const;
 export type MachineFault = (typeof FAULTS)[number];
 
-export const COMMANDS = ['deploy', 'drain', 'move', 'rebalance', 'down', 'hold', 'remove'] as const;
+export const COMMANDS = ['deploy', 'drain', 'move', 'rebalance', 'down', 'hold', 'remove', 'revoke'] as const;
 /**
  * `declare-off` is an operator declaring a machine off that may still be running. No seed draws it, because it voids
  * the guarantees.
@@ -92,6 +93,19 @@ export const at = (
   on: RegionHappening['on'] = 'home',
   forMs: number = FOR_EVER_MS,
 ): RegionHappening => ({ atMs, what, service: 'shop', on, forMs });
+
+/** The home never hears of a revocation and dies. The only member left can read everything but the restrictions. */
+export const REVOKED_UNHEARD: RegionScenario = plain({
+  members: 3,
+  happenings: [
+    at(6_000, 'no-restrictions', 1),
+    at(6_000, 'no-restrictions', 2, 40_000),
+    at(7_000, 'revoke', 3),
+    at(10_000, 'power-cut', 1),
+    at(10_000, 'power-cut', 3),
+  ],
+  calmFromMs: 55_000,
+});
 
 /** Each seed draws from a few kinds only, so that those meet each other often. */
 export function scenarioOf(seed: number): RegionScenario {

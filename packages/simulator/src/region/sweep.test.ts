@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runRegion } from './run.ts';
-import { at, type MachineFault, plain, type RegionScenario } from './scenario.ts';
+import { at, type MachineFault, plain, REVOKED_UNHEARD, type RegionScenario } from './scenario.ts';
 
 const MOVE = plain({ happenings: [at(5_000, 'move')], calmFromMs: 10_000 });
 const FAILOVER = plain({ happenings: [at(5_000, 'power-cut')], hasDriver: true, calmFromMs: 45_000 });
@@ -31,6 +31,13 @@ for (const [course, what, from] of [
 test('a failover goes on from a death of the daemon at each of its points', async () => {
   const struck = await sweep(FAILOVER, 'kill-daemon', 'before put ended/m1/boot-m1-1');
   for (const point of ['after prove m1', 'amid put claims/shop', 'after arrive shop']) {
+    assert.ok(struck.includes(point), point);
+  }
+});
+
+test('R11: a revocation holds through a failover, after a death of the daemon at each point', async () => {
+  const struck = await sweep(REVOKED_UNHEARD, 'kill-daemon', 'before put restrictions');
+  for (const point of ['amid put restrictions', 'after adopt revocation', 'after arrive shop']) {
     assert.ok(struck.includes(point), point);
   }
 });

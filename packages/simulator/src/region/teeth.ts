@@ -1,8 +1,9 @@
-import { ok } from '@idunn/kernel';
+import { absent, ok } from '@idunn/kernel';
+import { KEYS } from '@idunn/region';
 import type { RegionPromise } from './checkers/violation.ts';
 import type { Tampering } from './daemon.ts';
 import { runRegion } from './run.ts';
-import { at, FAIR, plain, type RegionScenario } from './scenario.ts';
+import { at, FAIR, plain, REVOKED_UNHEARD, type RegionScenario } from './scenario.ts';
 import { forgetsItsRelease, inventsProofs, takesOwnWritesForOthers, withCopies } from './tamperings.ts';
 
 /** A region whose ports are altered to break one guarantee, and the run that must expose it. */
@@ -50,6 +51,18 @@ export const TEETH: readonly RegionTooth[] = [
       ],
     },
     tampering: forgetsItsRelease,
+  },
+  {
+    name: 'takes when it cannot read the revocations',
+    breaks: 'revoked',
+    scenario: REVOKED_UNHEARD,
+    tampering: (ports) => {
+      const get: typeof ports.bucket.get = async (key) => {
+        const read = await ports.bucket.get(key);
+        return key === KEYS.restrictions && read.kind === 'unknown' ? absent : read;
+      };
+      return { ...ports, bucket: { ...ports.bucket, get } };
+    },
   },
   {
     name: 'keeps the path',

@@ -44,6 +44,7 @@ export function changeLife(
       ? refused(refusal('release-revoked', describeState(record), { remedy }))
       : ok(to('retired'));
   }
+  if (record.state === 'revoked' && command.renews) return ok(withState(record, 'revoked', command, now));
   const serving = uses.filter(({ role }) => role === 'serves');
   if (record.state === 'revoked' || serving.length === 0 || command.inUse === 'stop') return ok(to('revoked'));
   if (command.inUse === undefined) return refused(inUse(serving));

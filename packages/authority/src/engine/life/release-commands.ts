@@ -122,6 +122,24 @@ export class ReleaseCommands implements ReleasesApi {
     });
   }
 
+  async records(also: readonly Digest[]): Promise<readonly ReleaseRecord[]> {
+    await this.#work;
+    const builds = new Set([...also, ...(Object.keys(this.barred ?? {}) as Digest[])]);
+    return [...builds].flatMap((build) => this.registry.get(build)?.value ?? []);
+  }
+
+  adopt(...[record, replaces]: Parameters<ReleasesApi['adopt']>): Promise<boolean> {
+    return this.#inTurn(async () => {
+      const held = this.registry.get(record.build);
+      const view = held && this.#view(held);
+      // A replacement ends in a revocation by itself, and without an outage.
+      if (!replaces(held?.value ?? null) || (view?.replacing && record.state !== 'admitted')) return false;
+      if (view?.state === 'revoked' && record.state !== 'revoked')
+        await this.#at.core.ports.revocations?.forget(record.build);
+      return this.registry.write(record, { targets: view?.uses.map(({ target }) => target) ?? [] });
+    });
+  }
+
   async #tryChange(command: ReleaseCommand): Promise<Awaited<ReturnType<ReleasesApi['change']>> | null> {
     const { journal, ports, reader, trust } = this.#at.core;
     const found = this.#find(command.build);

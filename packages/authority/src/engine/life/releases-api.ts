@@ -43,8 +43,9 @@ export type ReleaseCommand = Requester &
      * commit.
      */
     readonly whyForbidden?: ((view: ReleaseView) => Refusal | null) | undefined;
-  } & (
-    | { readonly verb: 'revoke'; readonly inUse?: 'stop' | 'replace' | undefined }
+  } & /** `renews` records a repeat too, so that it outweighs an `admit` on another member that is not known here yet. */
+  (
+    | { readonly verb: 'revoke'; readonly inUse?: 'stop' | 'replace' | undefined; readonly renews?: boolean }
     | { readonly verb: 'retire' }
     /** `generation` is that of the record that the requester read, so that a later revocation is not undone. */
     | { readonly verb: 'admit'; readonly generation: number }
@@ -60,6 +61,10 @@ export interface ReleasesApi {
    * so only `show` and `list` tell whether the build is gone.
    */
   change(command: ReleaseCommand): Promise<Outcome<ReleaseView & { readonly changed: boolean }>>;
+  /** The records of all retired and revoked builds, and of those of `also` that are known. */
+  records(also: readonly Digest[]): Promise<readonly ReleaseRecord[]>;
+  /** Stores a record from another member of the region, if `replaces` accepts the present one. Returns whether it did. */
+  adopt(record: ReleaseRecord, replaces: (own: ReleaseRecord | null) => boolean): Promise<boolean>;
   /** For a grant outside a transaction: the record that its commit must require. Refuses if the build is revoked. */
   permit(build: Digest): Outcome<RequiredRecord>;
   /** Makes `show` return without waiting from now on, so that a server can close. */

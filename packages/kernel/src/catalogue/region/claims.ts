@@ -25,6 +25,15 @@ export const claimsErrors = entries({
     reason: 'This machine stopped a service because its boot was declared ended, or because it is a copy of another.',
     remedy: 'Find out why, then reboot this machine: it takes part again as a new run.',
   }),
+  'policy-conflict': userRetryable({
+    reason: 'Two machines of a region have different policies of one name, and neither replaces the other.',
+    remedy:
+      "Move the file out of this machine's policies directory. Idunn then puts the region's there, which you can edit.",
+  }),
+  'restrictions-unshared': systemRetryable({
+    reason: 'This machine cannot exchange a revocation, freeze or policy with its region.',
+    remedy: 'Correct the file that the message names, or run idunn doctor, which tries the bucket. Idunn keeps trying.',
+  }),
   'service-unplaced': systemRetryable({
     reason: 'A service has no home, and no machine of the region can take it.',
     remedy:

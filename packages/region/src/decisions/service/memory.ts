@@ -43,6 +43,8 @@ export interface ServiceMemory {
   readonly sent: Digest | null;
   /** Packages whose program did not get ready under this stamp. */
   readonly tried: readonly Digest[];
+  /** Those of them whose build is revoked. */
+  readonly revoked?: readonly Digest[];
   readonly arrival: { readonly startMs: number; readonly bytes: number } | null;
   readonly arrivalMs: number | null;
   readonly bytes: number;
@@ -87,8 +89,11 @@ export function afterSuccess(before: ServiceMemory, action: ServiceAction, resul
       const arrival = { startMs: arrived?.startMs ?? 0, bytes: memory.bytes };
       return { ...did({ arrived: true }), prepared: null, tried: [], arrival, arrivalMs };
     }
-    case 'leave':
-      return did({ left: true });
+    case 'leave': {
+      // The build may have been admitted and deployed since, and must then come back if the flush fails.
+      const { revoked: _revoked, ...rest } = did({ left: true });
+      return rest;
+    }
     case 'finish':
       return copy === undefined ? memory : did({ finished: { copy, marker: action.mark.marker } });
     case 'halt':
@@ -108,7 +113,10 @@ export function afterFailure(before: ServiceMemory, action: ServiceAction, why: 
   if (action.kind === 'send') return { ...memory, sent: null };
   if (action.kind === 'finish') return { ...memory, sent: null, done: { ...memory.done, finished: 'failed' } };
   if (action.kind !== 'arrive') return memory;
-  return { ...memory, prepared: null, tried: [...new Set([...memory.tried, action.release])] };
+  const revoked = why.code === 'release-revoked' && {
+    revoked: [...new Set([...(memory.revoked ?? []), action.release])],
+  };
+  return { ...memory, ...revoked, prepared: null, tried: [...new Set([...memory.tried, action.release])] };
 }
 
 /**

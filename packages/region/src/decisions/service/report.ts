@@ -76,9 +76,10 @@ function whyNotArrived(e: ServiceEvidence): string | null {
   const claim = known(e.claim);
   const live = liveTenure(e);
   const isMine = live !== null || claim?.home?.member === e.me.member || e.proof !== null;
-  const isOver = live?.phase === 'serving' && (known(e.local)?.state === 'admitted' || claim?.wanted === 'down');
+  const isAskedDown = claim?.wanted === 'down' && (e.memory.revoked === undefined || known(e.local)?.wanted === 'down');
+  const isOver = live?.phase === 'serving' && (known(e.local)?.state === 'admitted' || isAskedDown);
   if (!isMine || isOver) return null;
-  return reasonOf(e, ['arrive']) ?? reasonOf(e, ['install', 'prepare', 'survey'], REPEATS);
+  return reasonOf(e, ['arrive']) ?? reasonOf(e, ['install', 'prepare', 'survey', 'write-claim'], REPEATS);
 }
 
 function whyNotCopied(e: ServiceEvidence): string | null {

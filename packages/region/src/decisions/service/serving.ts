@@ -29,6 +29,8 @@ export function wantedHere(e: ServiceEvidence, tenure: Tenure, claim: Claim): Cl
   const local = known(e.local);
   if (e.local.kind === 'unknown' || local?.busy === true) return claim.wanted;
   if (local?.state === 'admitted') return local.wanted;
+  // No other member may start a revoked build either. The data stays here for the next deployment (I13).
+  if (local?.wanted === 'running' && e.memory.revoked?.includes(claim.release)) return 'down';
   if (tenure.ran) return local?.wanted ?? 'removed';
   const isStopped = local?.wanted === 'down' || local?.wanted === 'removed';
   if (isStopped && tenure.found !== undefined && local.wanted !== tenure.found) return local.wanted;

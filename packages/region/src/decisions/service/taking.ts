@@ -1,5 +1,6 @@
 import { type Claim, LOSSES_KEPT, type Source } from '../../model/claim.ts';
 import { type Copy, isSameRun, type Run } from '../../model/words.ts';
+import type { RestrictedStep } from '../../ports/restrictions.ts';
 import type { EndProof } from '../../ports/roster.ts';
 import { choose } from '../choose.ts';
 import { IDLE, type ServiceAction, type ServiceDecision, troubled, writeClaim } from './action.ts';
@@ -29,6 +30,18 @@ export function decideTaking(e: ServiceEvidence, claim: Claim): ServiceDecision 
   if (home.member === e.me.member) return takeAfterReboot(e, claim, home);
   if (e.proof === null || !isSameRun(e.proof.run, home) || claim.wanted === 'held') return null;
   return takeOver(e, claim, e.proof);
+}
+
+/**
+ * A take needs the region's restrictions (R11). So does getting ready for one, or a home would stop its program for a
+ * member that then may not take it.
+ */
+export function restrictedStepOf(action: ServiceAction, before: Claim | null): RestrictedStep | null {
+  if (action.kind === 'follow') return action.pace === 'close' ? 'take' : null;
+  if (action.kind !== 'write-claim' || action.claim.stamp === before?.stamp) return null;
+  const { source, home } = action.claim;
+  if (source === null) return null;
+  return source.from === home?.member ? 'keep' : 'take';
 }
 
 /**

@@ -20,6 +20,8 @@ export async function announce(
   service: string,
   sealed: SealedRef,
 ): Promise<Announced> {
+  const restricted = await context.ports.whyNot('deploy', service);
+  if (restricted !== null) return refused(restricted);
   const stored = await context.ports.packages.store(service, sealed);
   if (!stored.ok) return stored;
   if (standingOf(state.evidence()).kind !== 'here') {

@@ -1,12 +1,16 @@
+import type { Refusal } from '@idunn/kernel';
 import type { Claim } from '../../model/claim.ts';
 import type { Run } from '../../model/words.ts';
 import type { MoveEvent } from '../../ports/claims.ts';
 import type { RegionPorts } from '../../ports/region.ts';
+import type { RestrictedStep } from '../../ports/restrictions.ts';
 import type { Roster } from '../../ports/roster.ts';
 
 /** Everything that the claims' engine may touch. */
-export interface ClaimsPorts extends Omit<RegionPorts, 'machine'> {
+export interface ClaimsPorts extends Omit<RegionPorts, 'machine' | 'restrictions'> {
   readonly roster: Roster;
+  /** Reads the region's revocations, freezes and policies, and refuses unless they hold on this machine. */
+  whyNot(step: RestrictedStep, service: string): Promise<Refusal | null>;
 }
 
 export interface ClaimsContext {

@@ -54,6 +54,7 @@ async function serving(objects: Readonly<Record<string, Claim | 'rubbish'>> = {}
       subscribe: nothing,
     },
     packages: { store: async () => (world.isUploadStuck ? new Promise(nothing) : ok(SHOP)) },
+    whyNot: async () => null,
     traffic: { setEdge: yes, subscribe: nothing },
     roster: {
       peers: () => peers,

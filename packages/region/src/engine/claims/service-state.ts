@@ -9,6 +9,7 @@ import {
   NO_MEMORY,
   restMs,
 } from '../../decisions/service/memory.ts';
+import { restrictedStepOf } from '../../decisions/service/taking.ts';
 import type { Claim } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
 import type { Mark } from '../../ports/copies.ts';
@@ -122,6 +123,9 @@ export class ServiceState {
 
   async #perform(action: ServiceAction, over: string | null): Promise<Outcome<ActionResult>> {
     try {
+      const step = restrictedStepOf(action, known(this.view.claim));
+      const why = step === null ? null : await this.#context.ports.whyNot(step, this.#service);
+      if (why !== null) return refused(why);
       if (action.kind !== 'write-claim') return await perform(this.#context.ports, this.#service, action);
       const written = await this.view.write(action.claim, over);
       return written.ok ? { ok: true, value: {} } : written;

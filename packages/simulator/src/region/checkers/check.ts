@@ -1,6 +1,7 @@
 import type { Dated } from '../world/ledger.ts';
 import type { RegionWorld } from '../world/world.ts';
 import { losses, sources } from './data.ts';
+import { revocations } from './revocations.ts';
 import { onePath, oneWriter, takes } from './rights.ts';
 import type { RegionViolation } from './violation.ts';
 import { wishes } from './wishes.ts';
@@ -40,6 +41,7 @@ export function* check(world: RegionWorld, services: readonly string[]): Iterabl
       oneWriter(own),
       takes(own),
       wishes(own),
+      revocations(own),
       onePath(own),
       sources(own),
       losses(own, world.weather.skewMs),

@@ -18,6 +18,9 @@ export function* amiss(world: RegionWorld, service: string): Iterable<RegionViol
   if (claim.release !== home.disk.targets.get(service)?.admitted?.release) {
     yield { of: 'somewhere', atMs, detail: `the claim of ${service} names another release than is admitted` };
   }
+  if (live.some(({ disk }) => disk.revoked.has(claim.release))) {
+    yield { of: 'revoked', atMs, detail: `${service} serves a release that a member has revoked` };
+  }
   const copier = home.copiers.get(service);
   if (copier?.stamp !== claim.stamp || copier.sent === null) {
     yield { of: 'copied', atMs, detail: `${service} is not being copied` };

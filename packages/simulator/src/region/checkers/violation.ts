@@ -5,6 +5,7 @@ export type RegionPromise =
   | 'take'
   | 'proof'
   | 'as-asked'
+  | 'revoked'
   | 'one-path'
   | 'exact-source'
   | 'no-stale-data'

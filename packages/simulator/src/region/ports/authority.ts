@@ -1,6 +1,6 @@
 import type { HomePort } from '@idunn/authority';
-import { absent, type Digest, type Outcome, ok, seen } from '@idunn/kernel';
-import type { Arrived, LocalService, Services } from '@idunn/region';
+import { absent, type Digest, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
+import type { Arrived, LocalService, OwnRestrictions, Services } from '@idunn/region';
 import type { Target, Work } from '../world/disk.ts';
 import type { DaemonLife } from '../world/life.ts';
 import { no } from '../world/no.ts';
@@ -57,6 +57,26 @@ export class FakeAuthority {
     subscribe: (listener) => void this.#listeners.push(listener),
   };
 
+  /** A revocation is named after its release. */
+  readonly restrictions: OwnRestrictions = {
+    read: async (shared) => {
+      const { revoked } = this.#life.machine.disk;
+      return [...new Set([...revoked, ...Object.keys(shared)])].map((name) => ({
+        name,
+        found: revoked.has(name) ? seen({ text: 'revoked', strictness: 1 }) : absent,
+        replace: async () => (await this.#life.attempt('adopt revocation', () => ok(this.revoke(name)))).ok,
+      }));
+    },
+    whyNot: async (_step, _service, { behind }) => [...behind.values()][0] ?? null,
+  };
+
+  /** `idunn release revoke --stop`. */
+  revoke(release: string): void {
+    const { revoked, targets } = this.#life.machine.disk;
+    revoked.add(release);
+    for (const service of targets.keys()) this.continuity(service);
+  }
+
   /** `idunn up`. */
   deploy(service: string, release: Digest): void {
     const kind = this.#home?.standing(service).kind;
@@ -83,9 +103,13 @@ export class FakeAuthority {
     const { machine } = this.#life;
     this.#life.after(RESTART_MS, () => {
       const target = machine.disk.targets.get(service);
-      if (target?.state !== 'admitted' || target.isHeld || target.work !== null) return;
+      if (target?.state !== 'admitted' || target.admitted === null || target.work !== null) return;
+      const { release } = target.admitted;
+      if (machine.disk.revoked.has(release)) return this.stop(service, 'down');
+      if (target.isHeld) return;
       if (machine.programs.get(service)?.isReady === true || this.#home?.standing(service).kind !== 'here') return;
       if (machine.faults['never-ready'] > 0) return void this.#life.after(5_000, () => this.continuity(service));
+      machine.world.ledger.note({ kind: 'launched', run: machine.run, service, release });
       machine.startProgram(service).isReady = true;
     });
   }
@@ -161,6 +185,11 @@ export class FakeAuthority {
       return no('This run is not its home.');
     }
     const about = { run: machine.run, service, release: work.sealed.release };
+    if (machine.disk.revoked.has(about.release)) {
+      machine.stopProgram(service);
+      return refused(refusal('release-revoked', 'Its build is revoked.'));
+    }
+    ledger.note({ kind: 'launched', ...about });
     if (work.kind === 'deploy') ledger.note({ kind: 'handover', ...about });
     const program = machine.startProgram(service);
     const startMs = dice.between(50, 600);

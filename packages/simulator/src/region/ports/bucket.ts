@@ -1,5 +1,5 @@
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
-import type { Bucket, PutAnswer } from '@idunn/region';
+import { type Bucket, KEYS, type PutAnswer } from '@idunn/region';
 import type { DaemonLife } from '../world/life.ts';
 import type { MachineWorld } from '../world/machine.ts';
 
@@ -59,6 +59,7 @@ export function fakeBucket(life: DaemonLife): Bucket {
   return {
     get: (key) =>
       readBucket(life, () => {
+        if (key === KEYS.restrictions && machine.faults['no-restrictions'] > 0) return unknown(NO_ANSWER);
         const object = store.objects.get(key);
         return object === undefined ? absent : seen(object);
       }),

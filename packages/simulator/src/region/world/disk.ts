@@ -27,6 +27,8 @@ export interface Disk {
   readonly databases: Map<string, { readonly data: Commit; readonly synced: number }>;
   readonly targets: Map<string, Target>;
   readonly packages: Set<Digest>;
+  /** The releases that this machine knows to be revoked. */
+  readonly revoked: Set<string>;
   kept: readonly Kept[];
 }
 
@@ -38,5 +40,6 @@ export const emptyDisk = (world: { readonly dice: Dice; readonly weather: Weathe
   databases: new Map(),
   targets: new Map(),
   packages: new Set(),
+  revoked: new Set(),
   kept: [],
 });

@@ -6,14 +6,16 @@ import type { Commit } from './data.ts';
 export type Fact =
   | { readonly kind: 'run-ended'; readonly run: Run }
   | { readonly kind: 'claim'; readonly by: Run; readonly service: string; readonly claim: Claim }
+  /** The bucket accepted a write of the restrictions, which names these revoked releases. */
+  | { readonly kind: 'revoked'; readonly releases: readonly string[] }
   | { readonly kind: 'proof'; readonly of: Run }
   | { readonly kind: 'started'; readonly run: Run; readonly service: string; readonly data: Commit | null }
   | { readonly kind: 'stopped'; readonly run: Run; readonly service: string }
   /** An operator's command was carried out. */
   | { readonly kind: 'down' | 'removed'; readonly run: Run; readonly service: string }
-  /** A deployment began its handover; a deployment or an arrival was admitted. */
+  /** A deployment began its handover; a deployment or an arrival was admitted; a release was launched. */
   | {
-      readonly kind: 'handover' | 'deployed' | 'arrived';
+      readonly kind: 'handover' | 'deployed' | 'arrived' | 'launched';
       readonly run: Run;
       readonly service: string;
       readonly release: Digest;
@@ -83,6 +85,8 @@ function inWords(fact: Fact): string {
     }
     case 'proof':
       return `PROOF of ${nameOf(fact.of)}`;
+    case 'revoked':
+      return `REVOKED ${fact.releases.join(', ')}`;
     case 'fault':
       return `FAULT ${fact.detail}`;
     case 'run-ended':
@@ -93,6 +97,7 @@ function inWords(fact: Fact): string {
     case 'handover':
     case 'deployed':
     case 'arrived':
+    case 'launched':
       return `${nameOf(fact.run)} ${fact.kind} ${fact.service}`;
     case 'uploaded':
       return `${nameOf(fact.run)} uploaded ${fact.service} ${fact.stamp}:${fact.position}, ${fact.data.length} commits`;

@@ -37,7 +37,14 @@ export class SimulatedMachine {
   daemon: { end(): void } | null = null;
   isOn = false;
   /** The number of active faults of each kind, so that two may overlap. */
-  readonly faults = { 'no-bucket': 0, 'no-peers': 0, 'never-ready': 0, 'no-flush': 0, 'late-uploads': 0 };
+  readonly faults = {
+    'no-bucket': 0,
+    'no-restrictions': 0,
+    'no-peers': 0,
+    'never-ready': 0,
+    'no-flush': 0,
+    'late-uploads': 0,
+  };
   readonly #skewMs: number;
   #boots = 0;
   #bootedMs = 0;

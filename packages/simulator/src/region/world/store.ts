@@ -43,6 +43,8 @@ export class ObjectStore {
       const claim = decoded(bytes) as Claim;
       this.claims.set(claim.service, claim);
       this.#ledger.note({ kind: 'claim', by, service: claim.service, claim });
+    } else if (key === KEYS.restrictions) {
+      this.#ledger.note({ kind: 'revoked', releases: Object.keys((decoded(bytes) as { entries: object }).entries) });
     } else if (key.startsWith('ended/')) {
       const { member, run, ended } = decoded(bytes) as EndRecord;
       if (ended !== null) this.#ledger.note({ kind: 'proof', of: { member, run } });

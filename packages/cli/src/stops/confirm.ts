@@ -1,0 +1,11 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Context } from '../context.ts';
+
+/** Why a changed freeze may not hold on every machine of the fleet's region yet. Outside a region it asks no daemon. */
+export async function whyUnconfirmed({ located, client }: Context, service: string | null): Promise<readonly string[]> {
+  const fleet = await readFile(join(located.directory, 'fleet.toml'), 'utf8').catch(() => '');
+  if (!/^\s*\[region\]/m.test(fleet)) return [];
+  const answer = await client.askRegion({ action: 'confirm-freeze', service });
+  return answer.ok ? answer.value.unconfirmed : [answer.refusal.reason];
+}

@@ -1,0 +1,66 @@
+import { type ReleaseRecord, type ReleasesApi, releaseSchema } from '@idunn/authority';
+import { absent, canonicalJson, isDigest, seen } from '@idunn/kernel';
+import type { Claim, OwnEntry, OwnRestrictions, Restriction, SharedRestrictions } from '@idunn/region';
+import type { DaemonContext } from '../../context.ts';
+import type { RegionDeps } from '../membership.ts';
+import { freezeEntries, freezesOf } from './freezes.ts';
+import { SharedPolicies } from './policies.ts';
+
+const BUILD = 'build/';
+
+/** The claims of the region's services, except those whose name belongs to a service outside the region here. */
+export const sharedClaims = ({ fleet }: DaemonContext, claims: readonly Claim[]): readonly Claim[] =>
+  claims.filter(({ service, wanted }) => {
+    const bound = fleet.last.fleet.bindings.get(service);
+    return wanted !== 'removed' && (bound === undefined || bound.binding.region !== undefined);
+  });
+
+/** Gives the region the records and files that this machine's engine obeys, inside a region as outside one. */
+export function ownRestrictions(
+  { context, engine }: Pick<RegionDeps, 'context' | 'engine'>,
+  self: string,
+  claims: () => readonly Claim[],
+): OwnRestrictions {
+  const policies = new SharedPolicies(context, self);
+  return {
+    async read(shared) {
+      const live = sharedClaims(context, claims());
+      const services = live.map(({ service }) => service);
+      return [
+        ...(await policies.entries(live, shared)),
+        ...(await freezeEntries(context, services, shared)),
+        ...(await buildEntries(engine.releases, shared)),
+      ];
+    },
+    async whyNot(step, service, read) {
+      // A freeze stops deployments only (I8).
+      const freezes = step === 'deploy' ? freezesOf(service) : [];
+      for (const [name, why] of read.behind) if (name.startsWith(BUILD) || freezes.includes(name)) return why;
+      if (step === 'deploy') return policies.whyNotDeploy(service, read);
+      const claim = claims().find((one) => one.service === service);
+      return step === 'take' && claim !== undefined ? policies.whyNotTake(claim, read) : null;
+    },
+  };
+}
+
+async function buildEntries(releases: ReleasesApi, shared: SharedRestrictions): Promise<readonly OwnEntry[]> {
+  const named = Object.keys(shared)
+    .flatMap((name) => (name.startsWith(BUILD) ? name.slice(BUILD.length) : []))
+    .filter(isDigest);
+  const records = new Map((await releases.records(named)).map((record) => [record.build, record]));
+  return [...new Set([...named, ...records.keys()])].map((build) => {
+    const record = records.get(build) ?? null;
+    return {
+      name: BUILD + build,
+      found: record === null ? absent : seen(restrictionOf(record)),
+      replace: async (text) => releases.adopt(releaseSchema.parse(JSON.parse(text)), (own) => own === record),
+    };
+  });
+}
+
+/** A replacement is the work of one machine, so it is left out. The operator's word is stricter than a tenant's. */
+function restrictionOf({ replacing: _, ...record }: ReleaseRecord): Restriction {
+  const byOperator = Number(record.tenant === 'local');
+  const strictness = { admitted: 0, retired: 1 + byOperator, revoked: 3 + byOperator }[record.state];
+  return { text: canonicalJson(record), strictness };
+}
