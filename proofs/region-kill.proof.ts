@@ -1,8 +1,8 @@
 import { randomInt } from 'node:crypto';
-import { type Host, NO_REGION } from '../tests/e2e/lib/region.ts';
+import { NO_REGION } from '../tests/e2e/lib/region.ts';
 import { claim, type Proof, spread } from './lib/proof.ts';
 import { audit, describe, SaidLosses } from './lib/region/audit.ts';
-import { ALMANAC, GHOSTLIGHT, isSafe, type RegionStage, serviceIn, stageRegion } from './lib/region/stage.ts';
+import { ALMANAC, declareEnded, GHOSTLIGHT, isSafe, serviceIn, stageRegion } from './lib/region/stage.ts';
 import { stored, Writers, type Written } from './lib/region/writers.ts';
 import { withScope } from './lib/stage.ts';
 
@@ -85,25 +85,4 @@ export const proof: Proof = {
 function spanLost(lost: readonly Written[], previousOffMs: number, offMs: number): number {
   const times = lost.filter(({ sentMs }) => sentMs > previousOffMs && sentMs <= offMs).map(({ ackedMs }) => ackedMs);
   return times.length === 0 ? 0 : Math.max(...times) - Math.min(...times);
-}
-
-/** What `idunn region ended` asks of the daemon once a person has typed that the machine is off. */
-async function declareEnded(stage: RegionStage, victim: Host): Promise<void> {
-  const witness = stage.host(victim.name === 'web1' ? 'web2' : 'web1').client();
-  let reason = '';
-  // A beat that was on its way makes the first word void.
-  for (let attempt = 0; attempt < 5; attempt++) {
-    const facts = await witness.askRegion({ action: 'end-facts', machine: victim.name });
-    const ended = facts.ok
-      ? await witness.askRegion({
-          action: 'ended',
-          machine: victim.name,
-          runs: facts.value.runs,
-          beat: facts.value.beat,
-        })
-      : facts;
-    if (ended.ok) return;
-    reason = ended.refusal.reason;
-  }
-  throw new Error(`${victim.name} could not be declared ended: ${reason}`);
 }

@@ -134,3 +134,24 @@ async function lastWords(host: Host): Promise<string> {
   const { out, err } = await host.run(['sh', '-c', LAST_WORDS]);
   return `--- ${host.name}\n${out}${err}`;
 }
+
+/** What `idunn region ended` asks of the daemon once a person has typed that the machine is off. */
+export async function declareEnded(stage: RegionStage, victim: Host): Promise<void> {
+  const witness = stage.host(victim.name === 'web1' ? 'web2' : 'web1').client();
+  let reason = '';
+  // A beat that was on its way makes the first word void.
+  for (let attempt = 0; attempt < 5; attempt++) {
+    const facts = await witness.askRegion({ action: 'end-facts', machine: victim.name });
+    const ended = facts.ok
+      ? await witness.askRegion({
+          action: 'ended',
+          machine: victim.name,
+          runs: facts.value.runs,
+          beat: facts.value.beat,
+        })
+      : facts;
+    if (ended.ok) return;
+    reason = ended.refusal.reason;
+  }
+  throw new Error(`${victim.name} could not be declared ended: ${reason}`);
+}
