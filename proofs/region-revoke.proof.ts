@@ -63,7 +63,10 @@ export const proof: Proof = {
         claims: [
           claim('the answer named the two machines that it could not ask', unconfirmed(answer).startsWith('web1 web2')),
           claim('after the failover the revoked build served no request', served() === 0 && refused >= 10),
-          claim('the new home says why the service is down', troubles.some(({ detail }) => detail.includes('revoked build'))),
+          claim(
+            'the new home says why the service is down',
+            troubles.some(({ detail }) => detail.includes('revoked build')),
+          ),
           claim('the freeze reached the new home, and did not stop the failover', freeze.includes('engaged')),
           claim('a fixed build started there on the data', kept > 0),
         ],

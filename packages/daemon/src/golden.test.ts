@@ -40,8 +40,7 @@ import { admittedDossier } from './verify/dossier.ts';
 
 /** All kinds but `incident`, `set-aside` and `takeover`, which a healthy fleet does not have. */
 const WRITTEN_KINDS = `activation batch bootstrap-incarnation continuity desired given-secret incarnation jobs
-  machine open-exec operation page-session plan ready-proof receipts region-run release release-authorization
-  restriction-agreed rollout
+  machine open-exec operation page-session plan ready-proof receipts region-run release release-authorization rollout
   secret stop target tenure transaction`;
 
 const { signal } = new AbortController();

@@ -22,7 +22,7 @@ export * from './model/claim.ts';
 export * from './model/ended.ts';
 export { KEYS } from './model/keys.ts';
 export * from './model/member.ts';
-export type { Restriction, SharedRestrictions } from './model/restrictions.ts';
+export type { RestrictionState, SharedRestrictions } from './model/restrictions.ts';
 export { REGION_RECORD_KINDS, type Tenure } from './model/tenure.ts';
 export type * from './model/view.ts';
 export { type Copy, isSameRun, type Needs, type Positions, type Run } from './model/words.ts';

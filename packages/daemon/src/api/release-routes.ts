@@ -125,6 +125,6 @@ function tenantLives(all: Lives, sees: Sees): Lives {
   };
 }
 
-function lifeOf({ tenant: _, reason, uses, ...open }: ReleaseView): ListedLife {
+function lifeOf({ tenant: _tenant, reason, uses, ...open }: ReleaseView): ListedLife {
   return { ...open, reason: reason ?? null, uses: uses.map(({ plan: _plan, ...use }) => use) };
 }

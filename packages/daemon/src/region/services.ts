@@ -26,7 +26,7 @@ export function createServices({ engine: { moves }, sealPackage }: ServicesDeps)
         const subject = await seal(service, release);
         if (!subject.ok) return subject;
         const staged = await moves.stage(service, subject.value);
-        // The data of a revoked build must still move, or no machine could deploy the fix. Its arrival is refused (I13).
+        // A revoked build's data must still move, or no machine could deploy the fix. Its arrival is refused (I13).
         if (!staged.ok && staged.refusal.code !== 'release-revoked') return staged;
         prepared.set(service, { release, subject: subject.value });
         return ok('prepared');

@@ -56,7 +56,11 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
     const troubles = memberTroubles({
       view: seen,
       displaced: beater.displaced,
-      refusals: [members.refusal(), upkeep.scaleRefusal, ...(ports.bucket.isQuick() ? restrictions.lastingProblems() : [])],
+      refusals: [
+        members.refusal(),
+        upkeep.scaleRefusal,
+        ...(ports.bucket.isQuick() ? restrictions.lastingProblems() : []),
+      ],
       unreadable: reader.unreadable(),
       faults: [...members.faults(), ...ends.faults(), upkeepLoop.fault()],
       endFailures: ends.failures,

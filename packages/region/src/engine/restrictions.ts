@@ -5,7 +5,7 @@ import { KEYS } from '../model/keys.ts';
 import {
   AGREED_KIND,
   type AgreedRestriction,
-  type Restriction,
+  type RestrictionState,
   restrictionsSchema,
   type SharedRestrictions,
 } from '../model/restrictions.ts';
@@ -81,7 +81,9 @@ export class RestrictionSync {
 
   #problems(): readonly Refusal[] {
     if (this.#last === null) return [];
-    return this.#last.ok ? [...this.#last.value.behind.values(), this.#last.value.unsent ?? []].flat() : [this.#last.refusal];
+    return this.#last.ok
+      ? [...this.#last.value.behind.values(), this.#last.value.unsent ?? []].flat()
+      : [this.#last.refusal];
   }
 
   async #round(attempts: number): Promise<Outcome<RestrictionsRead>> {
@@ -124,7 +126,7 @@ export class RestrictionSync {
   /** Adopts what other members have changed, and returns what this one has. */
   async #merge(all: readonly OwnEntry[], shared: SharedRestrictions) {
     const { store } = this.#ports;
-    const [behind, changes] = [new Map<string, Refusal>(), new Map<string, Restriction>()];
+    const [behind, changes] = [new Map<string, Refusal>(), new Map<string, RestrictionState>()];
     this.#agreed ??= new Map(
       (await recordsOf(store, AGREED_KIND, null)).map(({ key, value }) => [
         key.id,

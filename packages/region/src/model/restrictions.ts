@@ -8,7 +8,7 @@ const restrictionSchema = z.strictObject({
   /** Of two independent changes, the stricter wins. `null`: they cannot be compared, so an operator must choose. */
   strictness: z.int().nullable(),
 });
-export type Restriction = z.infer<typeof restrictionSchema>;
+export type RestrictionState = z.infer<typeof restrictionSchema>;
 
 /** What holds on every member. It is one record, so that a taker reads all of it with one request. */
 export const restrictionsSchema = z.strictObject({
@@ -17,7 +17,7 @@ export const restrictionsSchema = z.strictObject({
   /** By `KIND/ID`. A member keeps the entries of kinds that it does not know. */
   entries: z.record(nameSchema, restrictionSchema),
 });
-export type SharedRestrictions = Readonly<Record<string, Restriction>>;
+export type SharedRestrictions = Readonly<Record<string, RestrictionState>>;
 
 const agreedSchema = z.strictObject({ schema: z.literal('idunn.restriction-agreed/v1'), digest: digestSchema });
 export type AgreedRestriction = z.infer<typeof agreedSchema>;

@@ -1,12 +1,12 @@
 import type { Evidence, Refusal } from '@idunn/kernel';
-import type { Restriction, SharedRestrictions } from '../model/restrictions.ts';
+import type { RestrictionState, SharedRestrictions } from '../model/restrictions.ts';
 
 /** One restriction as this machine has it. */
 export interface OwnEntry {
   readonly name: string;
   /** What messages call it, if not by its name. */
   readonly label?: string;
-  readonly found: Evidence<Restriction>;
+  readonly found: Evidence<RestrictionState>;
   /** Makes `text` hold here, durably. Returns `false` if the restriction has changed since it was found. */
   replace(text: string): Promise<boolean>;
 }

@@ -43,8 +43,7 @@ export type ReleaseCommand = Requester &
      * commit.
      */
     readonly whyForbidden?: ((view: ReleaseView) => Refusal | null) | undefined;
-  } & /** `renews` records a repeat too, so that it outweighs an `admit` on another member that is not known here yet. */
-  (
+  } /** `renews` records a repeat too, so that it outweighs another member's `admit` that is not known here yet. */ & (
     | { readonly verb: 'revoke'; readonly inUse?: 'stop' | 'replace' | undefined; readonly renews?: boolean }
     | { readonly verb: 'retire' }
     /** `generation` is that of the record that the requester read, so that a later revocation is not undone. */
@@ -63,7 +62,7 @@ export interface ReleasesApi {
   change(command: ReleaseCommand): Promise<Outcome<ReleaseView & { readonly changed: boolean }>>;
   /** The records of all retired and revoked builds, and of those of `also` that are known. */
   records(also: readonly Digest[]): Promise<readonly ReleaseRecord[]>;
-  /** Stores a record from another member of the region, if `replaces` accepts the present one. Returns whether it did. */
+  /** Stores a record from another member, if `replaces` accepts the present one. Returns whether it did. */
   adopt(record: ReleaseRecord, replaces: (own: ReleaseRecord | null) => boolean): Promise<boolean>;
   /** For a grant outside a transaction: the record that its commit must require. Refuses if the build is revoked. */
   permit(build: Digest): Outcome<RequiredRecord>;

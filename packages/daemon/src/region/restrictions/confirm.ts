@@ -10,13 +10,13 @@ import { sharedClaims } from './own.ts';
 const SYNC_MS = 3_000;
 const MEMBER_MS = 15_000;
 
-export interface Asking extends Pick<RegionMembership, 'region' | 'peers' | 'settings'> {
+export interface RegionAsker extends Pick<RegionMembership, 'region' | 'peers' | 'settings'> {
   readonly context: DaemonContext;
   readonly by: Requester;
 }
 
 /** Exchanges restrictions with the bucket. Returns why this machine and the bucket may still differ. */
-export async function whyUnsynced({ context, region }: Asking, names: readonly string[] = []): Promise<Refusal | null> {
+export async function whyUnsynced({ context, region }: RegionAsker, names: readonly string[] = []): Promise<Refusal | null> {
   const read = await within(context.machine.timers, SYNC_MS, region.syncRestrictions());
   if (read === 'late') return refusal('bucket-unreachable', "The region's bucket did not answer.");
   if (!read.ok) return read.refusal;
@@ -29,7 +29,7 @@ export async function whyUnsynced({ context, region }: Asking, names: readonly s
  * Calls the other members at once. One that has ended reads the restrictions before it takes a service again, so it
  * counts only if it has services outside the region.
  */
-export function askOthers<T>(asking: Asking, call: (member: string) => Promise<Outcome<T>>, waitMs = 0) {
+export function askOthers<T>(asking: RegionAsker, call: (member: string) => Promise<Outcome<T>>, waitMs = 0) {
   const others = asking.region
     .peers()
     .filter(({ member }) => member.name !== asking.settings.machine && member.wanted !== 'left')
@@ -45,11 +45,12 @@ export function askOthers<T>(asking: Asking, call: (member: string) => Promise<O
 }
 
 /** A member that is away catches up by itself, but one with an older Idunn needs the operator. */
-export const whyUnasked = ({ code, reason, remedy }: Refusal): string => (code === 'member-too-old' ? `${reason} ${remedy}` : reason);
+export const whyUnasked = ({ code, reason, remedy }: Refusal): string =>
+  code === 'member-too-old' ? `${reason} ${remedy}` : reason;
 
 /** Sends a changed freeze to the bucket, and has every member read it. */
 export async function confirmFreeze(
-  asking: Asking,
+  asking: RegionAsker,
   request: Extract<RegionRequest, { action: 'confirm-freeze' }>,
 ): Promise<RegionConfirmed> {
   const { context, region, peers, settings, by } = asking;

@@ -1,14 +1,14 @@
 import type { Evidence } from '@idunn/kernel';
-import type { OwnEntry, Restriction } from '@idunn/region';
+import type { OwnEntry, RestrictionState } from '@idunn/region';
 import { keepText } from '@idunn/replication/packages';
 
-const textOf = (found: Evidence<Restriction>): string => (found.kind === 'seen' ? found.value.text : found.kind);
+const textOf = (found: Evidence<RestrictionState>): string => (found.kind === 'seen' ? found.value.text : found.kind);
 
 /** A restriction in a file, which an operator may change at any time. */
 export async function fileEntry(
   name: string,
   file: string,
-  read: () => Promise<Evidence<Restriction>>,
+  read: () => Promise<Evidence<RestrictionState>>,
 ): Promise<OwnEntry> {
   const found = await read();
   const replace = async (text: string): Promise<boolean> =>

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { readStop, type Stop, stewardCopyFile, stopFile, uidOf, WHOLE_FLEET } from '@idunn/authority';
 import { absent, canonicalJson, type Evidence, seen } from '@idunn/kernel';
-import type { OwnEntry, Restriction, SharedRestrictions } from '@idunn/region';
+import type { OwnEntry, RestrictionState, SharedRestrictions } from '@idunn/region';
 import { type DaemonContext, OBSERVER_TARGET } from '../../context.ts';
 import { namesIn } from '../../maintenance/context.ts';
 import { admittedOf } from '../../verify/dossier.ts';
@@ -47,7 +47,7 @@ export async function freezeEntries(
 const hasObserver = async ({ store }: DaemonContext): Promise<boolean> =>
   (await admittedOf(store, OBSERVER_TARGET)) !== null;
 
-function restrictionOf(stop: Evidence<Stop>): Evidence<Restriction> {
+function restrictionOf(stop: Evidence<Stop>): Evidence<RestrictionState> {
   if (stop.kind !== 'seen') return stop;
   const { record } = stop.value;
   return seen({ text: canonicalJson(record), strictness: Number(record.state === 'engaged') });

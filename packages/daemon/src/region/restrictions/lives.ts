@@ -1,11 +1,11 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { keptManifest } from '@idunn/replication/packages';
 import type { LifeChange, Lives, ShownLife } from '../../api/lives.ts';
-import { type Asking, askOthers, whyUnasked, whyUnsynced } from './confirm.ts';
+import { type RegionAsker, askOthers, whyUnasked, whyUnsynced } from './confirm.ts';
 import { answerOf, type BuildSurvey, combineLives, membersBehind } from './survey.ts';
 
 /** This machine's part of a command that another member coordinates. It answers under what the bucket holds now. */
-export const memberLives = (asking: Asking, here: Lives): Lives => ({
+export const memberLives = (asking: RegionAsker, here: Lives): Lives => ({
   list: () => here.list(),
   async show(build, waitMs) {
     await whyUnsynced(asking);
@@ -14,16 +14,20 @@ export const memberLives = (asking: Asking, here: Lives): Lives => ({
     if (waitMs > 0) await whyUnsynced(asking);
     return shown;
   },
-  change: (...asked) => here.change(...asked).finally(() => whyUnsynced(asking)),
+  async change(...asked) {
+    const changed = await here.change(...asked);
+    await whyUnsynced(asking);
+    return changed;
+  },
 });
 
 /** `idunn release` for a whole region. The bucket carries a change, and the calls to the members confirm it. */
 export class RegionLives implements Lives {
-  readonly #asking: Asking;
+  readonly #asking: RegionAsker;
   readonly #here: Lives;
   readonly #self: string;
 
-  constructor(asking: Asking, here: Lives) {
+  constructor(asking: RegionAsker, here: Lives) {
     this.#asking = asking;
     this.#here = here;
     this.#self = asking.settings.machine;
@@ -109,7 +113,7 @@ export class RegionLives implements Lives {
       if ((await keptManifest(context.directories.state, service, release))?.build !== build) continue;
       const because = silent.find(({ member }) => member === home?.member)?.reason ?? 'It is between two machines.';
       const remedy =
-        'Give the command where the service runs, or use --stop: the route then answers 503 until another build is live.';
+        'Run this on its machine, or use --stop: the route then answers 503 until another build is live.';
       return refusal('release-in-use', `${service} serves this build. ${because} Nothing was changed.`, { remedy });
     }
     return null;

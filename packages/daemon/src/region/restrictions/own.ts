@@ -1,6 +1,6 @@
 import { type ReleaseRecord, type ReleasesApi, releaseSchema } from '@idunn/authority';
 import { absent, canonicalJson, isDigest, seen } from '@idunn/kernel';
-import type { Claim, OwnEntry, OwnRestrictions, Restriction, SharedRestrictions } from '@idunn/region';
+import type { Claim, OwnEntry, OwnRestrictions, RestrictionState, SharedRestrictions } from '@idunn/region';
 import type { DaemonContext } from '../../context.ts';
 import type { RegionDeps } from '../membership.ts';
 import { freezeEntries, freezesOf } from './freezes.ts';
@@ -59,7 +59,7 @@ async function buildEntries(releases: ReleasesApi, shared: SharedRestrictions): 
 }
 
 /** A replacement is the work of one machine, so it is left out. The operator's word is stricter than a tenant's. */
-function restrictionOf({ replacing: _, ...record }: ReleaseRecord): Restriction {
+function restrictionOf({ replacing: _replacing, ...record }: ReleaseRecord): RestrictionState {
   const byOperator = Number(record.tenant === 'local');
   const strictness = { admitted: 0, retired: 1 + byOperator, revoked: 3 + byOperator }[record.state];
   return { text: canonicalJson(record), strictness };

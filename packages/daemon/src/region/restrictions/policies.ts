@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { absent, type Digest, type Evidence, pause, type Refusal, refusal, seen, unknown } from '@idunn/kernel';
-import type { Claim, OwnEntry, Restriction, RestrictionsRead, SharedRestrictions } from '@idunn/region';
+import type { Claim, OwnEntry, RestrictionState, RestrictionsRead, SharedRestrictions } from '@idunn/region';
 import { type BindingDocument, parseBinding, parsePolicy, readPolicy, type TrustPolicy } from '@idunn/release';
 import { keptManifest } from '@idunn/replication/packages';
 import type { DaemonContext } from '../../context.ts';
@@ -79,14 +79,14 @@ export class SharedPolicies {
     return join(this.#context.fleet.directory, 'policies', `${binding.policy}.toml`);
   }
 
-  async #read(bound: BindingDocument): Promise<Evidence<Restriction>> {
+  async #read(bound: BindingDocument): Promise<Evidence<RestrictionState>> {
     if (!existsSync(this.#fileOf(bound))) return absent;
     const read = await readPolicy(this.#context.fleet.directory, bound);
     if (!read.ok) return unknown(read.refusal.reason);
     return read.value === null ? absent : seen({ text: read.value.document.text, strictness: null });
   }
 
-  async #settled(bound: BindingDocument, shared: SharedRestrictions): Promise<Evidence<Restriction>> {
+  async #settled(bound: BindingDocument, shared: SharedRestrictions): Promise<Evidence<RestrictionState>> {
     const [name, first] = [nameOf(bound), await this.#read(bound)];
     if (first.kind !== 'seen') return first;
     const { text } = first.value;
@@ -103,7 +103,7 @@ export class SharedPolicies {
 const nameOf = ({ binding }: BindingDocument): string => `policy/${binding.policy}`;
 
 /** A policy that only a newer Idunn can read may forbid anything (I10). */
-function trustIn(policy: Restriction | undefined): TrustPolicy | undefined {
+function trustIn(policy: RestrictionState | undefined): TrustPolicy | undefined {
   if (policy === undefined) return undefined;
   const parsed = parsePolicy(policy.text, 'shared.toml');
   return parsed.ok ? parsed.value.policy.trust : { lapsed: 'stop' };
