@@ -16,7 +16,10 @@ export interface RegionAsker extends Pick<RegionMembership, 'region' | 'peers' |
 }
 
 /** Exchanges restrictions with the bucket. Returns why this machine and the bucket may still differ. */
-export async function whyUnsynced({ context, region }: RegionAsker, names: readonly string[] = []): Promise<Refusal | null> {
+export async function whyUnsynced(
+  { context, region }: RegionAsker,
+  names: readonly string[] = [],
+): Promise<Refusal | null> {
   const read = await within(context.machine.timers, SYNC_MS, region.syncRestrictions());
   if (read === 'late') return refusal('bucket-unreachable', "The region's bucket did not answer.");
   if (!read.ok) return read.refusal;

@@ -1,7 +1,7 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { keptManifest } from '@idunn/replication/packages';
 import type { LifeChange, Lives, ShownLife } from '../../api/lives.ts';
-import { type RegionAsker, askOthers, whyUnasked, whyUnsynced } from './confirm.ts';
+import { askOthers, type RegionAsker, whyUnasked, whyUnsynced } from './confirm.ts';
 import { answerOf, type BuildSurvey, combineLives, membersBehind } from './survey.ts';
 
 /** This machine's part of a command that another member coordinates. It answers under what the bucket holds now. */
@@ -112,8 +112,7 @@ export class RegionLives implements Lives {
       if (isSeen || wanted === 'down' || wanted === 'removed') continue;
       if ((await keptManifest(context.directories.state, service, release))?.build !== build) continue;
       const because = silent.find(({ member }) => member === home?.member)?.reason ?? 'It is between two machines.';
-      const remedy =
-        'Run this on its machine, or use --stop: the route then answers 503 until another build is live.';
+      const remedy = 'Run this on its machine, or use --stop: the route then answers 503 until another build is live.';
       return refusal('release-in-use', `${service} serves this build. ${because} Nothing was changed.`, { remedy });
     }
     return null;
