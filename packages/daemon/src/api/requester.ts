@@ -29,6 +29,9 @@ export const visitors = new WeakMap<IncomingMessage, Visitor>();
 /** The requests that another member of the region has sent. */
 export const forwarded = new WeakMap<IncomingMessage, Caller>();
 
+/** A visitor of another member may see the service that it asks about, but not the rest of this machine's fleet. */
+export const isGuest = ({ raw }: FastifyRequest): boolean => forwarded.has(raw) && visitors.has(raw);
+
 export const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 'object' ? { ...value } : {});
 
 /** The method and the API's own pattern, such as `GET /v1/inspect/:id`. */

@@ -28,6 +28,7 @@ import { planRoutes } from './plan-routes.ts';
 import { pushRoutes } from './push-routes.ts';
 import { atHome, forwardRequests, regionRoutes, whereElse } from './region-routes.ts';
 import { releaseRoutes } from './release-routes.ts';
+import { isGuest } from './requester.ts';
 import { submitRestart } from './restart.ts';
 import { rolloutRoutes } from './rollout-routes.ts';
 import { secretsRoutes } from './secrets-route.ts';
@@ -95,9 +96,10 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   );
   serve('getFleet', {}, () => parts.fleet());
   const readStatusOf = statusOfOne(parts);
-  serve('getStatus', {}, async ({ query: { target } }) =>
-    ok(await (target === undefined ? readStatus(parts) : readStatusOf(target))),
-  );
+  serve('getStatus', {}, async ({ query: { target }, request }) => {
+    const status = await (target === undefined ? readStatus(parts) : readStatusOf(target));
+    return ok(isGuest(request) ? { ...status, faults: [], incidents: [], batches: [], machines: [] } : status);
+  });
   serve('command', {}, async ({ body, by, signal }) => {
     const known = 'target' in body ? await knows(body.target) : ok('known' as const);
     const command = { ...body, ...(await by()) };
@@ -115,9 +117,10 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     if (view === null) return refused(refusal('transaction-unknown', `no transaction ${id} is kept`));
     return ok(transactionAnswerOf(view));
   });
-  serve('getHistory', {}, async ({ query }) =>
-    ok(historyOf((await parts.version()).fleet, await parts.history(query))),
-  );
+  serve('getHistory', {}, async ({ query, request }) => {
+    const entries = (await parts.history(query)).filter(({ subject }) => subject !== WHOLE_FLEET || !isGuest(request));
+    return ok(historyOf((await parts.version()).fleet, entries));
+  });
   serve('inspect', {}, ({ params }) => inspect(parts, params.id));
   serve('verify', { knows }, ({ params, query, signal }) => parts.verify(params.target, query, signal));
   serve('listIncidents', {}, async ({ query }) => {
