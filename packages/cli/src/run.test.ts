@@ -146,12 +146,12 @@ test('no daemon is a failure with the command that helps, in JSON too', async (t
 test('a new signer comes into service with the commit that runs already, or waits for the first', async (t) => {
   const key = { name: 'almanac', purpose: 'service-signer', keyId: 'ed25519:aa', publicKey: 'AAAA', createdAt: null };
   const status = (admitted: unknown) => ({ schema: 'idunn.status/v1', targets: [{ target: 'almanac', admitted }] });
-  const first = await stage(t, { 'POST /v1/keys/rotate': key, 'GET /v1/status': status(null) });
+  const first = await stage(t, { 'POST /v1/keys/rotate': key, 'GET /v1/status?target=almanac': status(null) });
   assert.equal(await run(first.environment(['key', 'rotate', 'almanac'])), 0);
   assert.match(first.out.join(''), /ed25519:aa/);
   const running = await stage(t, {
     'POST /v1/keys/rotate': key,
-    'GET /v1/status': status({ revision: 'd'.repeat(40) }),
+    'GET /v1/status?target=almanac': status({ revision: 'd'.repeat(40) }),
     'POST /v1/commands': { schema: 'idunn.operation-receipt/v1', transaction: 'tx-1', target: 'almanac', ahead: [] },
   });
   assert.equal(await run(running.environment(['key', 'rotate', 'almanac', '--detach'])), 4);

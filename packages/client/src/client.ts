@@ -45,7 +45,7 @@ interface RelayedRequest {
 
 /** The daemon's API. Every call returns a value or a refusal, and none throws for an error that a user can run into. */
 export interface Client extends ReturnType<typeof methodsOver> {
-  /** A client whose JSON calls and logs this member of the region answers, wherever their service runs. */
+  /** A client whose JSON calls, uploads and logs this member of the region answers, wherever their service runs. */
   on(member: string): Client;
 }
 
@@ -74,14 +74,14 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     ) => Promise<Answer<PlanAnswer>>,
     /** Sends a prebuilt artifact for an `up`. `bytes` is its size, or 0 if that is not known. */
     uploadArtifact: (target: string, content: AsyncIterable<Uint8Array>, bytes: number): Answered<'uploadArtifact'> =>
-      upload(socket, pathOf('uploadArtifact', target, { bytes }), content),
+      upload(socket, pathOf('uploadArtifact', target, { bytes }), content, choice),
     pushes: call('listPushes'),
     /** Sends a Git pack with the objects that the daemon lacks. `plan` and `up` then take the commit as `ref`. */
     push: (
       target: string,
       of: { commit: string; preview?: boolean },
       pack: AsyncIterable<Uint8Array>,
-    ): Answered<'push'> => upload(socket, pathOf('push', target, of), pack),
+    ): Answered<'push'> => upload(socket, pathOf('push', target, of), pack, choice),
     /** The plan that a rollback would run under. */
     rollbackPlan: anyRollbackPlan as (target: string, to: string | null) => Promise<Answer<PlanAnswer>>,
     /** `plan` and `rollbackPlan`, for a target that may be a static release. */

@@ -82,8 +82,9 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     context,
     drivers,
     engine,
-    served: { ...context, api: server, parts: served },
-    serving: serving.promise,
+    requester: (socket) => served.requester(socket),
+    memberGate: async () =>
+      (await import('./region/member-gate.ts')).memberGate({ ...context, api: server, parts: served }, serving.promise),
     emit(event) {
       events.append(event);
       telemetry.hear(event);

@@ -10,7 +10,7 @@ export async function regionHomes(client: Client): Promise<ReadonlyMap<string, s
   return new Map(services.map(({ service, home }) => [service, home === machine ? null : home]));
 }
 
-/** Says that the service which was just deployed is about to move, as a new one does if another machine has more room. */
+/** Says that a deployed service is about to move, as a new one does if another machine has more room. */
 export async function tellMove({ client, environment }: Context, target: string): Promise<void> {
   const view = await client.region();
   const to = view.ok ? view.value.services.find(({ service }) => service === target)?.requested : undefined;

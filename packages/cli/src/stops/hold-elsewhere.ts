@@ -32,9 +32,8 @@ export async function holdElsewhere(
     target,
     file: `on ${home}`,
     clearedBy: `idunn hold clear ${target}`,
-    also: [],
   } as const;
-  const answer = asked.then((hold) => (hold.ok ? answered({ ...hold.value, ...about }) : hold));
+  const answer = asked.then((hold) => (hold.ok ? answered({ ...hold.value, ...about, also: [] }) : hold));
   return show(opened.value, answer, (hold) => renderStop(hold, style));
 }
 

@@ -48,7 +48,7 @@ test('a tenant sees only its own builds, and changes only what concerns nobody e
   } satisfies Partial<typeof engine.releases>);
   const server = bareServer(pino({ level: 'silent' }));
   server.addHook('onRequest', async ({ raw, headers }) => {
-    const allows = { whyNotListed: () => null, whyNotPermitted: async () => null };
+    const allows = { rights: 'tenant' as const, whyNotListed: () => null, whyNotPermitted: async () => null };
     if (headers['x-test']) visitors.set(raw, { actor: 'ci', tenant: 'acme', sees: (one) => one === 'shop', ...allows });
   });
   releaseRoutes(server, fakeParts(engine));

@@ -6,7 +6,7 @@ import { KEY_HEADER } from '@idunn/client';
 import type { Evidence, Refusal } from '@idunn/kernel';
 import type { PeerCredentials } from '@idunn/kernel/ownership';
 import type { FastifyRequest } from 'fastify';
-import type { Caller } from '../region/caller.ts';
+import type { ForwardedCaller } from '../region/caller.ts';
 
 /** `(uid_t) -1`: nobody logged in. */
 const NO_LOGIN = 4_294_967_295;
@@ -15,8 +15,8 @@ const NO_LOGIN = 4_294_967_295;
 export const OPERATOR = 'operator';
 
 /** A session of the page, or a caller on a tenant's socket. Its checks get the request once the API has routed it. */
-export interface Visitor extends Requester {
-  readonly rights: Exclude<Caller['rights'], 'operator'>;
+export interface ApiVisitor extends Requester {
+  readonly rights: Exclude<ForwardedCaller['rights'], 'operator'>;
   whyNotListed(request: FastifyRequest): Refusal | null;
   whyNotPermitted(request: FastifyRequest): Promise<Refusal | null>;
   /** Whether the caller may see a target's events. If omitted, the caller sees all. */
@@ -24,10 +24,10 @@ export interface Visitor extends Requester {
 }
 
 /** The requests from the page or a tenant's socket. All others came from the operator. */
-export const visitors = new WeakMap<IncomingMessage, Visitor>();
+export const visitors = new WeakMap<IncomingMessage, ApiVisitor>();
 
 /** The requests that another member of the region has sent. */
-export const forwarded = new WeakMap<IncomingMessage, Caller>();
+export const forwarded = new WeakMap<IncomingMessage, ForwardedCaller>();
 
 /** A visitor of another member may see the service that it asks about, but not the rest of this machine's fleet. */
 export const isGuest = ({ raw }: FastifyRequest): boolean => forwarded.has(raw) && visitors.has(raw);

@@ -1,7 +1,7 @@
 import type { Requester } from '@idunn/authority';
 import type { PageRole } from '@idunn/client';
 import type { Clock } from '@idunn/kernel';
-import { fieldsOf, patternOf, type Visitor } from '../api/requester.ts';
+import { type ApiVisitor, fieldsOf, patternOf } from '../api/requester.ts';
 import { type Routed, whyNotListed, whyNotPermitted } from './permit.ts';
 
 /** A session of the page as the API checks it, whether it logged in here or on another member. */
@@ -9,7 +9,7 @@ export const sessionVisitor = (
   { actor, tenant }: Requester,
   roles: readonly PageRole[],
   deps: Pick<Routed, 'targetOf'> & { readonly clock: Pick<Clock, 'wallMs'> },
-): Visitor => ({
+): ApiVisitor => ({
   actor,
   tenant,
   rights: roles,

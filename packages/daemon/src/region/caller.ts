@@ -1,9 +1,12 @@
 import type { IncomingMessage } from 'node:http';
+import type { Requester } from '@idunn/authority';
 import type { PageRole } from '@idunn/client';
 import { z } from 'zod';
 
 /** Only the member socket reads this header, so a caller on any other socket cannot claim an identity with it. */
 export const CALLER_HEADER = 'idunn-caller';
+
+export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
 const callerSchema = z.object({
   actor: z.string(),
@@ -18,11 +21,11 @@ const callerSchema = z.object({
 });
 
 /** Who made a request, as the member that first took it has proven. The receiver checks the rights. */
-export type Caller = z.infer<typeof callerSchema>;
+export type ForwardedCaller = z.infer<typeof callerSchema>;
 
-export const callerText = (caller: Caller): string => Buffer.from(JSON.stringify(caller)).toString('base64');
+export const callerText = (caller: ForwardedCaller): string => Buffer.from(JSON.stringify(caller)).toString('base64');
 
-export function readCaller({ headers }: IncomingMessage): Caller | null {
+export function readCaller({ headers }: IncomingMessage): ForwardedCaller | null {
   try {
     return callerSchema.parse(JSON.parse(Buffer.from(String(headers[CALLER_HEADER]), 'base64').toString()));
   } catch {

@@ -19,7 +19,6 @@ import { listenForRole } from '../sockets.ts';
 import { FirstHomes } from './first-home.ts';
 import { Forwarder } from './forward.ts';
 import { optionsOf, thisMachine } from './machine.ts';
-import { memberGate } from './member-gate.ts';
 import { memberRecords } from './member-records.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';
 import { newsOf, tell } from './news.ts';
@@ -182,7 +181,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
   const member = { settings, region, peers, view: () => answerOf(region.view()) };
   const forwarder = new Forwarder(deps, member);
   const firstHomes = new FirstHomes(deps, region);
-  const gate = memberGate(deps.served, deps.serving);
+  const gate = await deps.memberGate();
 
   return ok({
     ...member,

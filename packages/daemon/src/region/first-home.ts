@@ -8,7 +8,7 @@ import { tell } from './news.ts';
 
 /**
  * Sends a new service to the member with the most room. Only this machine has its binding and secrets, so it is built
- * and proven here, and an ordinary move follows. If the daemon dies before it has asked for the move, the service stays.
+ * and proven here, and an ordinary move follows. If the daemon dies before it asks for the move, the service stays.
  */
 export class FirstHomes {
   readonly #deps: RegionDeps;

@@ -8,7 +8,7 @@ import { CALLS, type CallName } from '@idunn/schemas/calls';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { send } from '../api/answer.ts';
 import { fieldsOf, forwarded, patternOf, visitors, whoAsks } from '../api/requester.ts';
-import type { Caller } from './caller.ts';
+import type { ForwardedCaller } from './caller.ts';
 import { Homes } from './homes.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';
 import { type PeerRequest, readFrom } from './peers.ts';
@@ -110,10 +110,10 @@ export class Forwarder {
     return { member, services: subjects.filter((one) => this.#homes.ofService(one) !== null) };
   }
 
-  async #callerOf(request: FastifyRequest, { services }: Destination): Promise<Caller> {
+  async #callerOf(request: FastifyRequest, { services }: Destination): Promise<ForwardedCaller> {
     const first = forwarded.get(request.raw);
     if (first !== undefined) return { ...first, mayForward: false };
-    const { actor, tenant } = await whoAsks(this.#deps.served.parts, request);
+    const { actor, tenant } = await whoAsks(this.#deps, request);
     const rights = visitors.get(request.raw)?.rights ?? 'operator';
     return { actor: `${actor}@${this.#membership.settings.machine}`, tenant, rights, mayForward: services.length > 0 };
   }

@@ -2,8 +2,8 @@ import type { IncomingMessage } from 'node:http';
 import { pause } from '@idunn/kernel';
 import type { Claim, Region } from '@idunn/region';
 import type { CallName } from '@idunn/schemas/calls';
+import { IDUNN } from './caller.ts';
 import type { RegionDeps } from './membership.ts';
-import { IDUNN } from './news.ts';
 import type { Peers } from './peers.ts';
 
 /** How long a command waits for a service that is between two machines. */

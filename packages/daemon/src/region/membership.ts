@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import type { EngineApi, Requester } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer, RegionEventAnswer } from '@idunn/client';
 import type { RegionTraffic } from '@idunn/host';
@@ -7,21 +8,19 @@ import type { RegionSettings } from '@idunn/release';
 import type { CopiesDriver } from '@idunn/replication/copies';
 import type { PackageService } from '@idunn/replication/packages';
 import type { S3Bucket } from '@idunn/replication/s3';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Lives } from '../api/lives.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import type { TenantContext } from '../tenants/gate.ts';
-import type { Forwarder } from './forward.ts';
 import type { Peers } from './peers.ts';
 
 export interface RegionDeps {
   readonly context: DaemonContext;
   readonly drivers: Drivers;
   readonly engine: EngineApi;
-  /** This daemon's API. */
-  readonly served: TenantContext;
-  /** Resolves once the API takes requests. */
-  readonly serving: Promise<void>;
+  readonly requester: (socket: Socket) => Promise<string>;
+  /** Makes a server that gives the other members this daemon's API. */
+  readonly memberGate: () => Promise<FastifyInstance>;
   readonly emit: (event: DeepReadonly<RegionEventAnswer>) => void;
 }
 
@@ -43,7 +42,7 @@ export interface RegionMembership {
   readonly packages: PackageService;
   readonly traffic: RegionTraffic;
   readonly peers: Peers;
-  readonly forwarder: Forwarder;
+  readonly forwarder: { answer(request: FastifyRequest, reply: FastifyReply): Promise<boolean>; cut(): void };
   /** Like the region's own, but also chooses the first home of a new service. */
   readonly announce: Region['home']['announce'];
   view(): DeepReadonly<RegionAnswer>;

@@ -1,6 +1,7 @@
 import { askedEntry, type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { Json } from '@idunn/kernel';
 import type { RegionEvent } from '@idunn/region';
+import { IDUNN } from './caller.ts';
 import type { RegionDeps } from './membership.ts';
 
 export interface RegionNews {
@@ -8,8 +9,6 @@ export interface RegionNews {
   readonly subject: string;
   readonly body: Readonly<Record<string, Json>>;
 }
-
-export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
 export function newsOf({ event, ...body }: RegionEvent): RegionNews {
   return { kind: `region.${event}`, subject: 'service' in body ? body.service : WHOLE_FLEET, body };

@@ -5,8 +5,7 @@ import type { RegionTraffic } from '@idunn/host';
 import { type Outcome, pause, refusal, refused, type Timers } from '@idunn/kernel';
 import type { SeenMember } from '@idunn/region';
 import type { CallAnswer, CallName, CallRequest } from '@idunn/schemas/calls';
-import { CALLER_HEADER, type Caller, callerText } from './caller.ts';
-import { IDUNN } from './news.ts';
+import { CALLER_HEADER, callerText, type ForwardedCaller, IDUNN } from './caller.ts';
 
 /** While a request is open, the member is asked for its version this often, and has as long to answer. */
 const PULSE_MS = 10_000;
@@ -49,7 +48,7 @@ export class Peers {
   }
 
   /** Sends any request, and resolves when its response begins. The response breaks off if the member falls silent. */
-  async open(member: string, caller: Caller, request: PeerRequest): Promise<Outcome<IncomingMessage>> {
+  async open(member: string, caller: ForwardedCaller, request: PeerRequest): Promise<Outcome<IncomingMessage>> {
     const over = new AbortController();
     void this.#untilSilent(member, over.signal).then(() => over.abort());
     const signal = AbortSignal.any([over.signal, request.signal ?? over.signal]);
@@ -59,7 +58,7 @@ export class Peers {
     return opened;
   }
 
-  async #send(name: string, caller: Caller, request: PeerRequest): Promise<Outcome<IncomingMessage>> {
+  async #send(name: string, caller: ForwardedCaller, request: PeerRequest): Promise<Outcome<IncomingMessage>> {
     const peer = this.#deps.members().find(({ member }) => member.name === name && member.wanted !== 'left');
     if (peer === undefined) return refused(refusal('member-unknown', `The region has no machine ${name}.`));
     if (peer.beat?.formats.includes(CALLS_FORMAT) === false) {
@@ -71,7 +70,9 @@ export class Peers {
     const link = await this.#deps.dialDaemon({ member: name, address }, this.#deps.timers);
     if ('because' in link) {
       const reason = `${name} cannot be reached at ${address}: ${link.because}.`;
-      const remedy = `Run idunn doctor on ${name}, then repeat the command. If you know that it is off: idunn region ended ${name}`;
+      const remedy =
+        `Run idunn doctor on ${name}, then repeat the command. ` +
+        `If you know that it is off: idunn region ended ${name}`;
       return refused(refusal('member-unreachable', reason, { remedy }));
     }
     const opened = await openRequest({
@@ -101,7 +102,12 @@ export class Peers {
   }
 }
 
-const operator = ({ actor, tenant }: Requester): Caller => ({ actor, tenant, rights: 'operator', mayForward: false });
+const operator = ({ actor, tenant }: Requester): ForwardedCaller => ({
+  actor,
+  tenant,
+  rights: 'operator',
+  mayForward: false,
+});
 
 /** The JSON of a member's response, or the refusal that it carries. */
 export async function readFrom<T>(member: string, path: string, response: IncomingMessage): Promise<Outcome<T>> {

@@ -25,7 +25,7 @@ export function subjectsOf(
   return words([inPath ?? inBody ?? query['transaction'] ?? query['target'] ?? query['subject']]);
 }
 
-/** Only the fields that the call's handler reads. A stray `?target=` must not send any other call to another machine. */
+/** Only the fields that the call's handler reads. A stray `?target=` must not send a call to another machine. */
 const declared = (shape: ShapeName | 'bytes' | null, given: unknown): Record<string, unknown> =>
   shape === null || shape === 'bytes' ? {} : fieldsOf(shapeOf(shape).safeParse(given).data);
 
