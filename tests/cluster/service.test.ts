@@ -137,6 +137,8 @@ test('a service in a cluster keeps its commands', { skip }, async (t) => {
       () => names('services'),
       (all) => all.length === 1,
     );
+    // The new Service has a new address, which kube-proxy routes a moment later.
+    await web.serves('one');
     await verifies();
   });
 

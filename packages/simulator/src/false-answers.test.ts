@@ -106,7 +106,9 @@ test('I9: what lives without its lease, which a restart took that is over, is re
 
 test('I7: the lease that a deployment gave back meanwhile is read anew, and who holds it is left alone', async () => {
   const meanwhile = { target: 'app', atMs: 2_000, behaviour: 'exits-after-grant', revision: 2 } as const;
-  const scenario = { ...TOLD_DEAD, deploys: [...TOLD_DEAD.deploys, meanwhile] };
+  // The deployment needs a backoff after the failed restart, to run in.
+  const shapes = { app: { stores: 1, routed: true, backoff: { immediateRestarts: 1 } } };
+  const scenario = { ...TOLD_DEAD, shapes, deploys: [...TOLD_DEAD.deploys, meanwhile] };
   const { violations, world, results } = await new Simulation(scenario, { ports: twiceToldDead() }).run();
   assert.deepEqual(violations, []);
   assert.equal(results[1]?.outcome, 'rolled-back');

@@ -218,7 +218,9 @@ test('I9: of a program that keeps no state a spare that newer records launched i
 
 test('I9: restarts that went with their records count for none of the six that page', async () => {
   const kills = [900, 7_000, 20_000, 40_000, 80_000, 170_000, 340_000].map((atMs) => ({ target: 'app', atMs }));
-  const simulation = new Simulation({ ...diesOnce('good', ROWS), kills, restored: { takenAtMs: 500, atMs: 7_400 } });
+  // The older records know only the first restart's activation, so the second must still be waiting at the restore.
+  const shape = { ...ROWS, backoff: { immediateRestarts: 1 } };
+  const simulation = new Simulation({ ...diesOnce('good', shape), kills, restored: { takenAtMs: 500, atMs: 7_400 } });
   const { violations, world } = await simulation.run();
   assert.deepEqual(violations, []);
   const backMs = world.ledger.of('restored')[0]?.atMs ?? 0;
