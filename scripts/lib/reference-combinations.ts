@@ -29,8 +29,8 @@ export function combinationSections(): readonly string[] {
   const total = counts.reduce((sum, count) => sum + count);
   return [
     'Every feature works on the daemon’s own machine, with the driver `process` and the built-in router. ' +
-      'Each column is another choice in a binding. A target with several of them needs a yes in each. ' +
-      '`idunn doctor` names the targets that have no backups, no `idunn exec` or no maintenance mode.',
+      'Each column is another choice in a binding. A service with several of them needs a yes in each. ' +
+      '`idunn doctor` names the services that have no backups, no `idunn exec` or no maintenance mode.',
     'A **no** is refused, with the way out that is listed below. A yes means that planning accepts the pair; the ' +
       'feature’s own page says what else it needs. An empty cell is a contradiction, or a pair that another column shows.',
     `${total} cells are refused, ${refusedAt('windows').length} of them on Windows.`,

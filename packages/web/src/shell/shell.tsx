@@ -11,7 +11,7 @@ import { ThemeSwitch } from './theme-switch.tsx';
 const TABS = [
   { path: '/', title: 'Fleet', View: lazy(() => import('../views/fleet/fleet.tsx')) },
   { path: '/incidents', title: 'Incidents', View: lazy(() => import('../views/incidents/incidents.tsx')) },
-  { path: '/ladder', title: 'Ladder', View: lazy(() => import('../views/ladder/ladder.tsx')) },
+  { path: '/ladder', title: 'Environments', View: lazy(() => import('../views/ladder/ladder.tsx')) },
   { path: '/machines', title: 'Machines', View: lazy(() => import('../views/machines/machines.tsx')) },
   { path: '/activity', title: 'Activity', View: lazy(() => import('../views/activity/activity.tsx')) },
 ];

@@ -18,12 +18,12 @@ export default function Ladder() {
   return (
     <>
       <div className="row">
-        <h1>Ladder</h1>
+        <h1>Environments</h1>
         <button type="button" className="small" onClick={ask}>
           Look again
         </button>
         <span className="muted" role="status">
-          {isAsking && 'Looking at each rung…'}
+          {isAsking && 'Looking at each environment…'}
         </span>
       </div>
       {answer?.ok && <Drawn ladder={answer.value} />}

@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import { Ago, Digest, durationText } from '../../parts/index.ts';
 import { Facts, serviceLink, Tag, words } from './bits.tsx';
 
-const ROLES = { admitted: 'Admitted', candidate: 'Candidate', draining: 'Draining' };
+const ROLES = { admitted: 'Current version', candidate: 'New version', draining: 'Draining' };
 const TONES = { active: 'good', warming: 'info', degraded: 'warn', failed: 'bad' };
 const UNKNOWN = <Tag tone="warn">unknown</Tag>;
 
