@@ -8,7 +8,7 @@ export { connectPrivately, openPipe } from './pipe.ts';
 export { lives } from './process.ts';
 export { readSecretFile } from './secret-file.ts';
 export { sharedRead } from './shared-read.ts';
-export { hasSqliteHeader, SQLITE_HEADER } from './sqlite-header.ts';
+export { DATABASE_NAME, hasSqliteHeader, SQLITE_HEADER } from './sqlite-header.ts';
 export { type DatabaseSearch, databasesBelow, strayDatabases } from './stray-databases.ts';
 export { entriesOf, removeTree, takeDirectory } from './tree.ts';
 export { PathTrust, quotedPath, type Untrusted } from './trusted-path.ts';

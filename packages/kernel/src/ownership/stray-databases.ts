@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import { lstat, readdir, readlink, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { hasSqliteHeader } from './sqlite-header.ts';
+import { DATABASE_NAME, hasSqliteHeader } from './sqlite-header.ts';
 
 /** Where to look for a program's databases. All paths are as the program sees them. */
 export interface DatabaseSearch {
@@ -23,8 +23,6 @@ interface Program {
 
 const ENTRIES_LIMIT = 20_000;
 const FOUND_LIMIT = 5;
-/** SQLite writes its header only with the first table. */
-const DATABASE_NAME = /\.(?:db|sqlite3?)$/;
 
 /** Ignores errors: files come and go while the program runs, and we may not read some of them. */
 const orNull = <T>(read: Promise<T>): Promise<T | null> => read.catch(() => null);
@@ -114,6 +112,7 @@ async function* filesBelow(
 async function isDatabase(path: string): Promise<boolean> {
   const stats = await orNull(lstat(path));
   if (stats?.isFile() !== true) return false;
+  // SQLite writes its header only with the first table.
   if (stats.size === 0) return DATABASE_NAME.test(path);
   return hasSqliteHeader(path);
 }

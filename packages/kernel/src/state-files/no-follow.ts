@@ -45,6 +45,7 @@ const placeOf = ({ path }: SyncPinned): string => (ON_WINDOWS ? resolve(path) : 
 
 /** The endings of the files that SQLite keeps beside a database. */
 export const SIDE_FILES = ['-wal', '-shm', '-journal'] as const;
+export const SIDE_FILE = /-(?:wal|shm|journal)$/;
 
 /**
  * Opens a database in a pinned directory. SQLite takes no descriptor and resolves links itself, so the opened path is

@@ -1,6 +1,7 @@
 import { chmodSync, lstatSync, mkdirSync, type Stats } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { type Digest, ON_WINDOWS } from '@idunn/kernel';
+import { DATABASE_NAME } from '@idunn/kernel/ownership';
 import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
 import { copyOne, unreadAsFalse } from './artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
@@ -10,8 +11,6 @@ import { eachInTurn } from './give-way.ts';
 
 /** A release below both sizes is cheap to copy, and so shares nothing. */
 const SHARED_FROM = { files: 256, bytes: 16 * 1_048_576 } as const;
-/** A program that runs as root can write to a committed database in place, so each release has its own. */
-export const DATABASE_NAME = /\.(?:db|sqlite3?)$/;
 
 /** An installed release, whose files the next one may share. */
 export interface EarlierRelease {
@@ -179,4 +178,5 @@ class Lender {
   }
 }
 
+/** SQLite locks and writes a committed database in place, so each release has its own. */
 const isShareable = (name: string, { link }: ArtifactFile): boolean => link === undefined && !DATABASE_NAME.test(name);

@@ -84,9 +84,9 @@ test('every check tells of moved files until they are deleted', async (t) => {
 
 test('an added database is never moved, because the program would begin with an empty one', async (t) => {
   const { store, release, root, write } = await installed(t);
-  await write('server/db.sqlite3', 'SQLite format 3\0');
-  assert.match(refusalOf(await store.check(release)).reason, /the database server\/db.sqlite3 was added/);
-  assert.ok((await stat(join(root, 'server/db.sqlite3'))).isFile());
+  await write('server/app.db3', 'SQLite format 3\0');
+  assert.match(refusalOf(await store.check(release)).reason, /the database server\/app.db3 was added/);
+  assert.ok((await stat(join(root, 'server/app.db3'))).isFile());
 });
 
 test('moved files are never deleted, not even with their release', async (t) => {

@@ -1,13 +1,13 @@
 import { lstatSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
 import { chmod, lstat, mkdir, readdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { hasSqliteHeader } from '@idunn/kernel/ownership';
+import { DATABASE_NAME, hasSqliteHeader } from '@idunn/kernel/ownership';
 import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
 import { unreadAsFalse } from './artifact-files.ts';
 import { absentAsNull, unlessAbsent } from './files.ts';
 import type { Fingerprints } from './fingerprints.ts';
 import { eachInTurn, giveWay } from './give-way.ts';
-import { DATABASE_NAME, filesByName } from './install-files.ts';
+import { filesByName } from './install-files.ts';
 import { documentsOf } from './release-record.ts';
 
 /** A sealed file that is not as it was sealed. */

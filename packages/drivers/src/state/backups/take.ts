@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
 import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
-import { CopyFindings, OMISSIONS, OWN_FILES } from '@idunn/kernel/state-files';
+import { CopyFindings, OMISSIONS, OWN_FILES, SIDE_FILE } from '@idunn/kernel/state-files';
 import type { LaunchContract, StateContract } from '@idunn/release';
 import { namesIn } from '../../system/files.ts';
 import type { CopyAnswer } from '../copy/copy-orders.ts';
@@ -23,8 +23,6 @@ import { inParts, LISTING } from './parts/layout.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
 import { backedUpStores } from './stores.ts';
-
-const SIDE_FILE = /-(?:wal|shm|journal)$/;
 
 /** Whether the backup is known to hold every byte of its stores. */
 export const isComplete = ({ manifest }: BackupFile): boolean =>

@@ -1,6 +1,6 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { SyncPinned } from '@idunn/kernel/ownership';
+import { DATABASE_NAME, type SyncPinned } from '@idunn/kernel/ownership';
 import { isDatabase, pinDirectory } from '@idunn/kernel/state-files';
 import { type CopyOrders, sourceAt } from '../copy/copy-orders.ts';
 
@@ -8,7 +8,6 @@ import { type CopyOrders, sourceAt } from '../copy/copy-orders.ts';
 const SMALL = { entries: 100, bytes: 16 * 1024 * 1024 } as const;
 /** Past its first entries, the survey reads only names, and only this many. */
 const SEARCHED = { directories: 200, names: 20_000 } as const;
-const DATABASE_NAME = /\.(?:db3?|sqlite3?)$/;
 /** Past this many databases, only those in use count. The overlay copies any other when the program writes it. */
 const IDLE_DATABASES = 20;
 const LOG_NAME = /-(?:wal|journal)$/;

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { lstatSync, readdirSync, type Stats, statfsSync } from 'node:fs';
 import { isErrno } from '@idunn/kernel';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
-import { pinDirectory } from '@idunn/kernel/state-files';
+import { pinDirectory, SIDE_FILE } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
 import { outermost } from '../../copy/stores.ts';
 import { ENTRIES_LIMIT, type NameListing } from '../../copy/walk.ts';
@@ -13,7 +13,6 @@ import type { Stamp } from './shared.ts';
  * bcachefs and overlay. A network or FUSE mount may report old times, and tmpfs misses writes through mapped memory.
  */
 const TRUSTED_TYPES = [0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0xca451a4e, 0x794c7630];
-const SIDE_FILE = /-(?:wal|shm|journal)$/;
 const SPECIAL_BITS = 0o7000;
 
 export type ScannedState = Pick<StateContract, 'root' | 'stores'>;
