@@ -71,8 +71,8 @@ export async function enterIdunn(
   await addAttended(fleet, {
     target: TARGET,
     port,
-    // A release command never runs as root.
-    ...(hasReleaseCommand && IS_ROOT && { user: USER }),
+    // As `idunn init` proposes it. Root gets no release command and no shared files.
+    ...(IS_ROOT && { user: USER }),
     files: programFiles(),
     interpreter: { name: 'python3', path: PYTHON },
     service:

@@ -34,7 +34,7 @@ export class Fingerprints {
     this.#known = new Map(read.map((one) => [one[0], one]));
   }
 
-  /** The target's releases, the newest first. */
+  /** The target's releases that may lend files, the newest first. */
   get releases(): readonly Digest[] {
     return this.#releases;
   }

@@ -2,7 +2,10 @@ import { chmodSync, lstatSync, mkdirSync, type Stats } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { type Digest, ON_WINDOWS } from '@idunn/kernel';
 import { DATABASE_NAME } from '@idunn/kernel/ownership';
+import { hasOwnUser } from '../model/own-user.ts';
 import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
+import { podContractOf } from '../plan/managers/kubernetes.ts';
 import { copyOne, unreadAsFalse } from './artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import { isErrno, unlessAbsent } from './files.ts';
@@ -42,6 +45,10 @@ export function isWorthSharing(files: ReadonlyMap<string, Pick<ArtifactFile, 'by
   if (files.size >= SHARED_FROM.files) return true;
   return [...files.values()].reduce((sum, { bytes }) => sum + bytes, 0) >= SHARED_FROM.bytes;
 }
+
+/** Root can write to a read-only file. Through a link, a new version would damage the old one (I7). */
+export const mayShareFiles = ({ launch }: AnyPlan): boolean =>
+  process.geteuid?.() !== 0 || launch === undefined || hasOwnUser(launch) || podContractOf(launch) !== null;
 
 interface Installation {
   readonly root: string;

@@ -75,7 +75,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       return digests;
     },
 
-    async install(release, provenance, stage, specs, treeOf, whenCopied) {
+    async install(release, provenance, stage, specs, { mayShare = false, treeOf, whenCopied } = {}) {
       const root = releaseDirectory(directory, release.release);
       const sourceOf = sourcesIn(stagePaths(stages, stage), specs, treeOf);
       if ((await lstat(join(root, RECORD)).catch(absentAsNull)) !== null) {
@@ -83,7 +83,8 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       }
       if ((await lstat(root).catch(absentAsNull)) !== null) await remove(release.release, release.target);
       await mkdir(root, { recursive: true, mode: 0o700 });
-      const [known, earlier] = [await fingerprintsOf(release.target), await earlierOf(release.target)];
+      const known = await fingerprintsOf(release.target);
+      const earlier = mayShare ? await earlierOf(release.target) : null;
       const files = await installFiles({ root, release, earlier, known, sourceOf });
       if ('altered' in files) return changedInStage(files.altered);
       const documents = await writeDocuments(root, release, provenance);
@@ -95,7 +96,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       await syncAll(unsynced);
       await writeDurably(join(root, RECORD), `${canonicalJson(abridged(release))}\n`, 0o444);
       await chmod(root, 0o555);
-      known.releases = [...new Set([release.release, ...known.releases])].slice(0, LENDERS_LIMIT);
+      known.releases = mayShare ? [...new Set([release.release, ...known.releases])].slice(0, LENDERS_LIMIT) : [];
       await known.save();
       return ok('installed');
     },

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { type Digest, type Outcome, ok, refusal, refused, type SigningKey } from '@idunn/kernel';
 import { removeTree } from '../adapters/files.ts';
+import { mayShareFiles } from '../adapters/install-files.ts';
 import { createReleaseStore, fingerprintsDirectory, releaseDirectory } from '../adapters/release-store.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Directories } from '../fleet/directories.ts';
@@ -67,7 +68,8 @@ export function createReleaseMover({ fleet, machine, directories, host, key }: M
     await reader.unpack(stagePaths(scratch, stage).tree, artifacts);
     await keep(sealed.value.release);
     const specs = artifacts.map(({ id, kind }) => ({ id, kind, path: id }));
-    const installed = await storeOver(scratch).install(sealed.value, provenance, stage, specs);
+    const mayShare = mayShareFiles(plan);
+    const installed = await storeOver(scratch).install(sealed.value, provenance, stage, specs, { mayShare });
     if (!installed.ok && installed.refusal.code === 'stage-mismatch') throw new BrokenArchive('a file differs');
     if (!installed.ok) return installed;
     await releases.remember(sealed.value.plan, sealed.value.release);

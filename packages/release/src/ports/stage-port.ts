@@ -60,20 +60,27 @@ export interface BlobDigests {
   write(plan: AnyPlan, blobs: KnownBlobs): Promise<void>;
 }
 
+interface InstallOptions {
+  /** Without this, the release has no file in common with an earlier or a later one. */
+  readonly mayShare?: boolean;
+  /** Names another tree than the stage's that holds a path. */
+  readonly treeOf?: ((path: string) => string | undefined) | undefined;
+  /** Called when the files are installed, while the stage still exists. */
+  readonly whenCopied?: () => Promise<unknown> | undefined;
+}
+
 /** The sealed releases installed on this machine. */
 export interface ReleaseStorePort {
   /**
    * Links the files that the target's newest release holds, and copies the rest out of the stage. All are verified,
-   * read-only and durable; the completion record is written last (F27). `treeOf` names another tree that holds a path.
-   * It may delete the stage once the files are installed, and calls `whenCopied` before that.
+   * read-only and durable; the completion record is written last (F27). It may then have deleted the stage.
    */
   install(
     release: SealedRelease,
     provenance: string,
     stage: StageId,
     specs: readonly ArtifactSpec[],
-    treeOf?: (path: string) => string | undefined,
-    whenCopied?: () => Promise<unknown> | undefined,
+    options?: InstallOptions,
   ): Promise<Outcome<'installed'>>;
   /** The contents that `install` would not need from the stage, unless they are damaged. */
   shareable?(target: string): Promise<ReadonlySet<Digest>>;

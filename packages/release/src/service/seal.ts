@@ -1,4 +1,5 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { mayShareFiles } from '../adapters/install-files.ts';
 import { checkAuthorizedBuild, verifyAuthorization } from '../authorization/frozen.ts';
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
@@ -84,14 +85,11 @@ async function build(...[ports, plan, stage, signal, progress]: Parameters<typeo
   if (signal.aborted) return aborted(`Sealing ${plan.target}`);
   progress({ step: 'install', text: release.value.release });
   await ports.collector.hold(plan.target, release.value.release);
-  const installed = await ports.releases.install(
-    release.value,
-    provenance,
-    stage,
-    stagedArtifacts(plan),
-    ports.listed?.treeOf,
-    () => ports.keptStages?.keep(plan, stage),
-  );
+  const installed = await ports.releases.install(release.value, provenance, stage, stagedArtifacts(plan), {
+    mayShare: mayShareFiles(plan),
+    treeOf: ports.listed?.treeOf,
+    whenCopied: () => ports.keptStages?.keep(plan, stage),
+  });
   if (!installed.ok) return installed;
   await ports.releases.remember(planDigest(plan), release.value.release);
   await ports.stages.discard(stage);

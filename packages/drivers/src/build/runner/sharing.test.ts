@@ -40,13 +40,18 @@ profile = "build"
 argv = ["node", "-e", "for (const f of ['modules/0', 'lib/0']) fs.appendFileSync(f, process.env.IDUNN_COMMIT)"]
 `;
 
+const IS_ROOT = process.getuid?.() === 0;
+/** Every Debian has this account. */
+const OWN_USER = IS_ROOT ? '[workload]\nuser = "irc"' : '';
+
 /** A repository with enough files to be shared. */
-async function app(context: TestContext, steps = '') {
+async function app(context: TestContext, steps = '', workload = OWN_USER) {
   const { repository, first } = await appRepository(join(await temporary(context), 'origin'));
   await repository.write('deployment/idunn/recipe.toml', recipeWith(steps));
   for (let n = 0; n < 260; n++) await repository.write(`lib/${n}`, `file ${n}`);
   await repository.write('lib/data.db', 'rows');
-  const { release, fleet, calls } = await bench(context, { bindings: { app: bindingText(repository.path, first) } });
+  const bindings = { app: bindingText(repository.path, first, workload) };
+  const { release, fleet, calls } = await bench(context, { bindings });
   const { cache, releases } = fleet.directories;
   let commits = 0;
   const build = async () => {
@@ -116,6 +121,15 @@ test('I2: damage to a shared file is found in each release, reaches no later one
   assert.equal(valueOf(await release.seal(one.plan, never(), silent)).release, one.sealed.release);
   valueOf(await check(one));
   assert.equal(await text(one.file('lib/5')), 'file 5');
+});
+
+test('I7: a program that runs as root damages only its own release', { skip: !IS_ROOT && 'needs root' }, async (t) => {
+  const { calls, build, check } = await app(t, '', '');
+  const [one, two, three] = [await build(), await build(), await build()];
+  await writeFile(two.file('lib/5'), 'a cache');
+  assert.match(refusalOf(await check(two)).reason, /app\/lib\/5 differs/);
+  for (const built of [one, three]) valueOf(await check(built));
+  assert.equal(calls.stage, 3);
 });
 
 test('I2: the deletion of one release does not hide damage in another', async (t) => {
