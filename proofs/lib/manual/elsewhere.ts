@@ -22,7 +22,6 @@ interface Listed {
  */
 export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
   { page: 'README.md', begins: 'npm run quickstart', by: 'tests/package/everywhere.test.ts' },
-  { page: 'README.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
   { page: 'docs/guides/installing.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
   { page: 'docs/tutorial/first-service.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
   { page: 'docs/guides/installing.md', begins: 'npm run quickstart', by: 'tests/package/everywhere.test.ts' },
