@@ -1,7 +1,11 @@
 import { chmodSync, lstatSync, mkdirSync, type Stats } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { type Digest, ON_WINDOWS } from '@idunn/kernel';
+import { DATABASE_NAME } from '@idunn/kernel/ownership';
+import { hasOwnUser } from '../model/own-user.ts';
 import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
+import { podContractOf } from '../plan/managers/kubernetes.ts';
 import { copyOne, unreadAsFalse } from './artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import { isErrno, unlessAbsent } from './files.ts';
@@ -10,8 +14,6 @@ import { eachInTurn } from './give-way.ts';
 
 /** A release below both sizes is cheap to copy, and so shares nothing. */
 const SHARED_FROM = { files: 256, bytes: 16 * 1_048_576 } as const;
-/** A program that runs as root can write to a committed database in place, so each release has its own. */
-export const DATABASE_NAME = /\.(?:db|sqlite3?)$/;
 
 /** An installed release, whose files the next one may share. */
 export interface EarlierRelease {
@@ -43,6 +45,10 @@ export function isWorthSharing(files: ReadonlyMap<string, Pick<ArtifactFile, 'by
   if (files.size >= SHARED_FROM.files) return true;
   return [...files.values()].reduce((sum, { bytes }) => sum + bytes, 0) >= SHARED_FROM.bytes;
 }
+
+/** Root can write to a read-only file. Through a link, a new version would damage the old one (I7). */
+export const mayShareFiles = ({ launch }: AnyPlan): boolean =>
+  process.geteuid?.() !== 0 || launch === undefined || hasOwnUser(launch) || podContractOf(launch) !== null;
 
 interface Installation {
   readonly root: string;
@@ -179,4 +185,5 @@ class Lender {
   }
 }
 
+/** SQLite locks and writes a committed database in place, so each release has its own. */
 const isShareable = (name: string, { link }: ArtifactFile): boolean => link === undefined && !DATABASE_NAME.test(name);
