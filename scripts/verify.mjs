@@ -10,7 +10,7 @@ import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.m
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
 import { rerunFromOpenPlace } from './lib/open-clone.mjs';
-import { installNomad, installPostgres, installRegionTools } from './lib/preparation.mjs';
+import { installMoto, installNomad, installPostgres, installRegionTools } from './lib/preparation.mjs';
 import { prepareClone } from './lib/prepare-clone.mjs';
 import { openProgress } from './lib/progress.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
@@ -93,6 +93,7 @@ async function verify() {
     missing = await installDebianPackages(DEBIAN_PACKAGES);
     installRegionTools();
     if (all || ci || suites.length > 0) {
+      installMoto();
       installNomad();
       installPostgres();
     }

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { checkOwnNode, linkOwnNode, OWN_NODE } from './own-node.mjs';
 import { ROOT } from './root.mjs';
@@ -63,6 +63,28 @@ export function installWasmTools() {
 }
 
 export const installNomad = () => installFromConda('nomad', { nomad: 'nomad=1.11' });
+
+/** Installs moto, an emulator of AWS. Its `server` extra would bring the libraries of every other service too. */
+export function installMoto() {
+  const target = join(ROOT, 'node_modules/.cache/moto');
+  if (existsSync(target)) return;
+  console.log('installing moto');
+  const draft = `${target}-draft`;
+  rmSync(draft, { recursive: true, force: true });
+  const pip = [
+    '-m',
+    'pip',
+    'install',
+    '--quiet',
+    '--no-compile',
+    '--no-warn-conflicts',
+    '--only-binary=:all:',
+    '--target',
+    draft,
+  ];
+  if (runs('python3', [...pip, 'moto==5.2.5', 'flask==3.1.2', 'flask-cors==6.0.1'])) renameSync(draft, target);
+  else console.log('pip did not install moto: the tests that need it are skipped');
+}
 
 /** Installs the oldest and the newest supported server. Under root they run as a user who may not read the checkout. */
 export function installPostgres() {

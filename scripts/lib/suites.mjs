@@ -68,7 +68,7 @@ const SIMULATOR = 'packages/simulator';
 const WIDE_SWEEPS = [
   ['codes/codes', 'explore/explore', 'explore/teeth', 'region/explore/explore', 'false-answers', 'misfortunes'],
   ['table', 'moves', 'kinds', 'proxied', 'restored', 'run-seeds', 'postgres-migrations'],
-  ['overlap/handover', 'overlap/replicas', 'cluster/sweep'],
+  ['overlap/handover', 'overlap/replicas', 'cluster/sweep', 'region/group'],
 ]
   .flat()
   .map((name) => `src/${name}`);

@@ -93,10 +93,12 @@ export const regionRequest = z.discriminatedUnion('action', [
     name: z.exactOptional(name),
     /** Defaults to the credentials already in `[region]`. */
     credentials: z.exactOptional(bucketCredentials),
+    autoScalingGroup: z.exactOptional(z.string().min(1).max(255)),
     ...entering,
   }),
   z.strictObject({ action: z.literal('join'), code: z.string().max(32_768), ...entering }),
   z.strictObject({ action: z.literal('code') }),
+  z.strictObject({ action: z.literal('policy') }),
   z.strictObject({ action: z.literal('drain'), machine: name, ...why }),
   z.strictObject({ action: z.literal('end-drain'), machine: name, ...why }),
   z.strictObject({ action: z.literal('move'), service: name, to: name.nullable(), ...why }),
@@ -131,6 +133,9 @@ export const regionJoined = z.object({
 });
 
 export const regionCode = z.object({ schema: z.literal('idunn.region-code/v1'), name: z.string(), code: z.string() });
+
+/** `policy` is the text of a bucket policy for Amazon S3. */
+export const regionPolicy = z.object({ schema: z.literal('idunn.region-policy/v1'), policy: z.string() });
 
 const plannedMove = z.object({ service: z.string(), stamp: z.int(), from: z.string(), to: maybeText });
 
@@ -205,6 +210,7 @@ export type RegionServiceAnswer = z.infer<typeof service>;
 export type RegionRequest = z.infer<typeof regionRequest>;
 export type RegionJoined = z.infer<typeof regionJoined>;
 export type RegionCode = z.infer<typeof regionCode>;
+export type RegionPolicy = z.infer<typeof regionPolicy>;
 export type RegionMoves = z.infer<typeof regionMoves>;
 export type RegionEndFacts = z.infer<typeof regionEndFacts>;
 export type RegionConfirmed = z.infer<typeof regionConfirmed>;
@@ -218,6 +224,7 @@ export interface RegionResults {
   readonly init: RegionJoined;
   readonly join: RegionJoined;
   readonly code: RegionCode;
+  readonly policy: RegionPolicy;
   readonly drain: RegionMoves;
   readonly 'end-drain': RegionDone;
   readonly move: RegionMoves;

@@ -14,6 +14,7 @@ export interface RegionInitOptions extends JoinOptions {
   readonly name?: string;
   readonly credentialsFile?: string;
   readonly instanceRole?: boolean;
+  readonly autoScalingGroup?: string;
 }
 
 const SECRET_NOTE = 'The code holds the bucket’s key and the region’s. Treat it as a password.';
@@ -32,7 +33,8 @@ export async function regionInit(
   if (!credentials.ok) return refuse(environment, context.json, credentials.refusal);
   const name = options.name === undefined ? {} : { name: options.name };
   const request = { action: 'init', bucket, ...name, ...credentials.value, ...selfOf(environment, options) } as const;
-  return enter(context, request, ({ code }) => [
+  const { autoScalingGroup } = options;
+  return enter(context, autoScalingGroup === undefined ? request : { ...request, autoScalingGroup }, ({ code }) => [
     '',
     'On every other machine, run idunn region join --address ITS-ADDRESS and paste this code:',
     '',

@@ -26,7 +26,11 @@ function memberHost(text: string, known: ReadonlyMap<string, SshHost> = new Map(
 const withMembership = (command: Command): Command =>
   command
     .requiredOption('--address <ip[:port]>', 'where the other machines reach this one, in a private network')
-    .option('--machine <name>', 'this machine’s name in the region (default: its host name)', machineName)
+    .option(
+      '--machine <name>',
+      'this machine’s name in the region (default: its host name, or in an Auto Scaling group its instance id)',
+      machineName,
+    )
     .option('--ca-file <file>', 'the PEM file of the store’s private certificate authority');
 
 /** The commands for several machines that share one bucket. */
@@ -41,6 +45,10 @@ export function regionCommands(idunn: Command, environment: Environment, finish:
     .option('--name <name>', 'the region’s name (default: the fleet’s id)', regionName)
     .option('--credentials-file <file>', 'read the bucket’s key from this file, now and from then on')
     .addOption(new Option('--instance-role', 'use the role of this EC2 instance').conflicts('credentialsFile'))
+    .option(
+      '--auto-scaling-group <name>',
+      'grow and shrink through this EC2 Auto Scaling group, and admit only its instances',
+    )
     .addHelpText('after', INIT_HELP)
     .action(async (url: string, _options, command: Command) => {
       const { regionInit } = await import('./enter.ts');
@@ -64,6 +72,13 @@ export function regionCommands(idunn: Command, environment: Environment, finish:
     .action(async (_options, command: Command) => {
       const { regionCode } = await import('./enter.ts');
       finish(await regionCode(environment, command.optsWithGlobals()));
+    });
+  region
+    .command('policy')
+    .description('print an Amazon S3 bucket policy that keeps other tools from overwriting the region’s records')
+    .action(async (_options, command: Command) => {
+      const { regionPolicy } = await import('./policy.ts');
+      finish(await regionPolicy(environment, command.optsWithGlobals()));
     });
   region
     .command('ended')

@@ -3,6 +3,7 @@ import type { RegionCode, RegionDone, RegionEndFacts, RegionMoves, RegionRekeyed
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type PlannedMove, REGION_RECORD_KINDS } from '@idunn/region';
 import { forgetRegionKeys, noteLeft, readLeft } from '@idunn/replication/packages';
+import { recordsPolicy } from '@idunn/replication/s3';
 import type { ApiReply } from '../api/serve.ts';
 import { backUpMoment } from '../backups/from-region.ts';
 import { enter, invite } from './enter.ts';
@@ -65,6 +66,8 @@ export async function act(
         ok<RegionCode>({ schema: 'idunn.region-code/v1', name: settings.name, code: code.value }),
       );
     }
+    case 'policy':
+      return ok({ schema: 'idunn.region-policy/v1' as const, policy: recordsPolicy(open.value.bucket.location) });
     case 'drain':
       return planned(
         await told('drain-asked', WHOLE_FLEET, { machine: request.machine }, await region.drain(request.machine)),

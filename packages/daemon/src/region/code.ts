@@ -13,6 +13,7 @@ const invitationSchema = z.object({
     z.object({ accessKeyId: z.string(), secretAccessKey: z.string(), sessionToken: z.exactOptional(z.string()) }),
   ]),
   key: z.string().refine(isRegionKey),
+  autoScalingGroup: z.string().optional(),
 });
 
 /** All that a machine needs to join. */

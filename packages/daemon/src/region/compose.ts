@@ -18,15 +18,17 @@ import { createBucket } from '@idunn/replication/s3';
 import { listenForRole } from '../sockets.ts';
 import { FirstHomes } from './first-home.ts';
 import { Forwarder } from './forward.ts';
-import { optionsOf, thisMachine } from './machine.ts';
+import { applicantOf } from './identity.ts';
+import { thisMachine } from './machine.ts';
 import { memberRecords } from './member-records.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';
 import { newsOf, tell } from './news.ts';
+import { optionsOf } from './options.ts';
 import { Peers } from './peers.ts';
 import { memberLives, RegionLives } from './restrictions/lives.ts';
 import { ownRestrictions } from './restrictions/own.ts';
 import { answered, createServices } from './services.ts';
-import { applicantOf, bucketSettings, LAST_COPY_MS } from './settings.ts';
+import { bucketSettings, LAST_COPY_MS } from './settings.ts';
 import { OwnTroubles } from './troubles.ts';
 
 /** How long a command waits for the engines' background writes. */

@@ -1,8 +1,10 @@
 import { access, constants } from 'node:fs/promises';
 import type { DoctorCheck } from '@idunn/client';
 import type { Refusal } from '@idunn/kernel';
+import { KEYS } from '@idunn/region';
 import type { Fleet, RegionSettings } from '@idunn/release';
 import { bucketPolicy, RACE_AT_START } from '@idunn/replication/s3';
+import { confirmedApplicant } from './identity.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';
 
 const good = (check: string, detail: string): DoctorCheck => ({ check, verdict: 'good', detail, remedy: null });
@@ -30,6 +32,8 @@ export async function regionChecks(
   return [
     settingsCheck(membership.settings, written),
     bucket,
+    ...(bucket.verdict === 'good' ? await policyChecks(membership) : []),
+    ...(await groupChecks(context, membership.settings)),
     ...routers,
     ...loopbackChecks(fleet),
     await endCheck(written ?? membership.settings),
@@ -64,6 +68,27 @@ async function bucketCheck({ bucket, settings }: RegionMembership): Promise<Doct
   const { code, reason, remedy } = tested.refusal;
   const policy = `Give the key this policy: ${JSON.stringify(JSON.parse(bucketPolicy(bucket.location)))}`;
   return bad('bucket', { reason, remedy: code === 'bucket-access-denied' ? policy : remedy });
+}
+
+/** Tries a write without a condition. Only Amazon S3 is known to be able to deny it, so other stores get no note. */
+async function policyChecks({ bucket, settings }: RegionMembership): Promise<DoctorCheck[]> {
+  const key = `${KEYS.raceTests}unconditional-${settings.machine}`;
+  const written = await bucket.upload(key, ReadableStream.from([Buffer.from(key)]));
+  if (!written.ok) {
+    const isDenied = written.refusal.code === 'bucket-access-denied';
+    return [isDenied ? good('bucket', 'its policy denies unconditional writes') : bad('bucket', written.refusal)];
+  }
+  await bucket.remove([key]);
+  const remedy = 'Add what idunn region policy prints to the policy of the bucket.';
+  const isAmazon = bucket.location.endpoint.endsWith('.amazonaws.com');
+  return isAmazon ? [note('bucket', 'other tools can overwrite the records of the region', remedy)] : [];
+}
+
+async function groupChecks(context: RegionDeps['context'], settings: RegionSettings): Promise<DoctorCheck[]> {
+  if (settings.autoScalingGroup === undefined) return [];
+  const self = await confirmedApplicant(context, settings);
+  const detail = `this instance is in the Auto Scaling group ${settings.autoScalingGroup}`;
+  return [self.ok ? good('scaling', detail) : bad('scaling', self.refusal)];
 }
 
 function routerChecks({ region, traffic }: RegionMembership): Promise<DoctorCheck[]> {

@@ -5,6 +5,7 @@ import type { RegionJoined, RegionRequest } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { foundRegion, joinRegion } from '@idunn/region';
 import { type RegionSettings, regionAddress, regionSettings } from '@idunn/release';
+import { ec2Identity, instanceOf } from '@idunn/replication/machine-end';
 import {
   createRegionKey,
   credentialsFileIn,
@@ -26,8 +27,9 @@ import {
 import type { DaemonContext } from '../context.ts';
 import { codeOf, readCode } from './code.ts';
 import { changeFleetFile } from './fleet-file.ts';
+import { awsOf, confirmedApplicant } from './identity.ts';
 import { withSection } from './section.ts';
-import { applicantOf, bucketSettings } from './settings.ts';
+import { bucketSettings } from './settings.ts';
 
 type Entering = Extract<RegionRequest, { action: 'init' | 'join' }>;
 
@@ -35,6 +37,7 @@ interface Wish extends Pick<BucketSettings, 'url' | 'credentials'> {
   readonly name: string;
   /** `null` if this machine creates the region. */
   readonly key: RegionKey | null;
+  readonly autoScalingGroup: string | undefined;
 }
 
 /**
@@ -46,22 +49,26 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
   const { state } = context.directories;
   const wish = wishOf(request, fleet.id, fleet.region);
   if (!wish.ok) return wish;
-  const { name, url, credentials } = wish.value;
+  const { name, url, credentials, autoScalingGroup } = wish.value;
   const location = parseBucketUrl(url);
   if (!location.ok) return location;
   const address = regionAddress(request.address);
   if (address === null) return badAddress(`${request.address} is no IP address of a private network.`);
   const file =
     credentials === 'instance-role' ? null : 'file' in credentials ? credentials.file : credentialsFileIn(state);
+  const named = request.machine ?? fleet.region?.machine;
+  const machine = named === undefined ? await defaultName(context, wish.value) : ok(named);
+  if (!machine.ok) return machine;
   const change = await changeFleetFile(context.fleet.directory, (text) =>
     withSection(text, {
       name,
-      machine: request.machine ?? fleet.region?.machine ?? nameOfHost(),
+      machine: machine.value,
       bucket: url,
       credentials_file: file,
       credentials: file === null ? 'instance-role' : null,
       ...(request.caFile === undefined ? {} : { ca_file: request.caFile }),
       address: request.address,
+      ...(autoScalingGroup === undefined ? {} : { auto_scaling_group: autoScalingGroup }),
     }),
   );
   if (!change.ok) return change;
@@ -69,7 +76,7 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
   const settings = regionSettings(change.value.fleet.region);
   const fits = fleet.region === undefined ? await canListen(address) : isSameMember(fleet.region, settings);
   if (!fits.ok) return fits;
-  const self = await applicantOf(context, settings);
+  const self = await confirmedApplicant(context, settings);
   if (!self.ok) return self;
 
   const bucket = await createBucket({ ...bucketSettings(context, settings), credentials });
@@ -99,20 +106,20 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
 
 /** Creates the code with which another machine joins. */
 export async function invite(context: DaemonContext, settings: RegionSettings): Promise<Outcome<string>> {
-  const { name, bucket, credentials } = settings;
+  const { name, bucket, credentials, autoScalingGroup } = settings;
   const key = await readRegionKey(context.directories.state);
   if (!key.ok) return key;
   const read = credentials === 'instance-role' ? ok(credentials) : await readCredentialsFile(credentials.file);
   if (!read.ok) return read;
-  return ok(codeOf({ name, bucket, credentials: read.value, key: key.value }));
+  return ok(codeOf({ name, bucket, credentials: read.value, key: key.value, autoScalingGroup }));
 }
 
 function wishOf(request: Entering, fleetId: string, present: RegionSettings | undefined): Outcome<Wish> {
   if (request.action === 'join') {
     const read = readCode(request.code);
     if (!read.ok) return read;
-    const { name, bucket, credentials, key } = read.value;
-    return ok({ name, url: bucket, credentials, key });
+    const { name, bucket, credentials, key, autoScalingGroup } = read.value;
+    return ok({ name, url: bucket, credentials, key, autoScalingGroup });
   }
   const given = request.credentials ?? present?.credentials;
   if (given === undefined) return refused(refusal('bucket-credentials-unusable', 'No key was given.'));
@@ -120,7 +127,8 @@ function wishOf(request: Entering, fleetId: string, present: RegionSettings | un
     typeof given === 'object' && 'text' in given ? parseCredentials(given.text, 'The input') : ok(given);
   if (!credentials.ok) return credentials;
   const name = request.name ?? present?.name ?? fleetId;
-  return ok({ name, url: request.bucket.trim().replace(/\/$/, ''), credentials: credentials.value, key: null });
+  const url = request.bucket.trim().replace(/\/$/, '');
+  return ok({ name, url, credentials: credentials.value, key: null, autoScalingGroup: request.autoScalingGroup });
 }
 
 async function keepKeys(state: string, { credentials, key }: Wish, isMember: boolean): Promise<Outcome<unknown>> {
@@ -164,6 +172,12 @@ async function canListen(address: string): Promise<Outcome<'free'>> {
 }
 
 const badAddress = (reason: string): Outcome<never> => refused(refusal('region-address-unusable', reason));
+
+/** An instance's host name follows from its address, which a group gives to later instances too. */
+async function defaultName(context: DaemonContext, { autoScalingGroup }: Wish): Promise<Outcome<string>> {
+  const identity = autoScalingGroup === undefined ? ok('') : await ec2Identity(awsOf(context));
+  return identity.ok ? ok(instanceOf(identity.value)?.instanceId ?? nameOfHost()) : identity;
+}
 
 const nameOfHost = (): string =>
   (hostname().toLowerCase().split('.')[0] ?? '').replaceAll(/[^a-z0-9]+/g, '-').replaceAll(/^-|-$/g, '');

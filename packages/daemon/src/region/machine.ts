@@ -1,14 +1,11 @@
 import { totalmem } from 'node:os';
 import { createStops, WHOLE_FLEET } from '@idunn/authority';
-import type { Applicant, Claim, RegionOptions, ThisMachine } from '@idunn/region';
+import type { Claim, ThisMachine } from '@idunn/region';
 import { uidOf } from '@idunn/release';
-import { awsEc2End, programEnd, programScale } from '@idunn/replication/machine-end';
 import { lacking } from '@idunn/replication/packages';
-import type { DaemonContext } from '../context.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import { roomMeter } from './measure.ts';
 import type { RegionDeps } from './membership.ts';
-import { metadataOf } from './settings.ts';
 
 export function thisMachine({ context }: RegionDeps, claims: () => readonly Claim[], floor: () => number): ThisMachine {
   const { fleet, store, directories, machine } = context;
@@ -37,29 +34,5 @@ export function thisMachine({ context }: RegionDeps, claims: () => readonly Clai
       };
     },
     isFrozen: async () => (await stops.read(WHOLE_FLEET, null)).kind !== 'absent',
-  };
-}
-
-/** The getters use fleet.toml as last read, so changing these options needs no daemon restart. */
-export function optionsOf(context: DaemonContext, self: Applicant): RegionOptions {
-  const settings = () => context.fleet.last.fleet.region;
-  return {
-    self,
-    get end() {
-      const end = settings()?.end ?? null;
-      if (end === null) return undefined;
-      return {
-        driver: end.driver === 'program' ? programEnd(end.command) : awsEc2End(metadataOf(context)),
-        afterMs: end.afterMs,
-        ...(end.driver === 'program' ? { pauseMs: end.pauseMs } : {}),
-      };
-    },
-    get rebalance() {
-      return settings()?.rebalance ?? 'manual';
-    },
-    get scale() {
-      const scale = settings()?.scale ?? null;
-      return scale === null ? undefined : { driver: programScale(scale.command), least: scale.least };
-    },
   };
 }

@@ -1,9 +1,6 @@
 // Derives the settings of the region's components on this machine.
 
-import { type Outcome, ok } from '@idunn/kernel';
-import type { Applicant } from '@idunn/region';
-import type { BucketAccess, RegionSettings } from '@idunn/release';
-import { ec2Identity, machineIdentity } from '@idunn/replication/machine-end';
+import type { BucketAccess } from '@idunn/release';
 import type { BucketSettings } from '@idunn/replication/s3';
 import type { DaemonContext } from '../context.ts';
 
@@ -20,12 +17,4 @@ export function metadataOf({ machine }: OnMachine): { readonly metadataUrl?: str
 
 export function bucketSettings(context: OnMachine, { bucket, credentials, caFile }: BucketAccess): BucketSettings {
   return { url: bucket, credentials, ...(caFile === undefined ? {} : { caFile }), ...metadataOf(context) };
-}
-
-export async function applicantOf(context: DaemonContext, settings: RegionSettings): Promise<Outcome<Applicant>> {
-  const identity =
-    settings.end?.driver === 'aws-ec2' ? await ec2Identity(metadataOf(context)) : await machineIdentity();
-  if (!identity.ok) return identity;
-  const { machine: name, address } = settings;
-  return ok({ name, address, key: context.authority.record.publicKey, identity: identity.value });
 }

@@ -16,6 +16,7 @@ export function whyIneligible(claim: Claim, peer: SeenMember, claims: readonly C
   if (member.name === claim.home?.member) return 'is its home';
   if (member.wanted !== 'active') return member.wanted === 'left' ? 'has left' : 'is drained';
   if (beat === null || !isAlive(peer)) return peer.ended === true ? 'has ended' : 'is silent';
+  if (peer.doubt) return peer.doubt.because;
   if (beat.offer.updating) return 'is being updated';
   if (!sharesFormat(beat.formats)) return 'runs a version of Idunn with another format';
   if (claim.avoid.includes(member.name)) return 'did not get it ready';

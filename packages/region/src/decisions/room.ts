@@ -16,7 +16,7 @@ export const FULLNESS_STEP = 0.1;
 export const isAlive = ({ member, beat, silentMs, ended }: SeenMember): boolean =>
   beat?.run === member.run && silentMs < FRESH_BEAT_MS && ended !== true;
 
-export const isActive = (peer: SeenMember): boolean => peer.member.wanted === 'active' && isAlive(peer);
+export const isActive = (peer: SeenMember): boolean => peer.member.wanted === 'active' && !peer.doubt && isAlive(peer);
 
 /** The services that run on a member and stay, and those that are on their way to it. */
 export const placedOn = (name: string, claims: readonly Claim[]): readonly Claim[] =>

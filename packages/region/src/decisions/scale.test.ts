@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { scaleStep } from './scale.ts';
+import { choose } from './choose.ts';
+import { outsidersToDrain, scaleStep } from './scale.ts';
 import { aClaim, aPeer } from './testing/peers.ts';
 
 const TWO = [aPeer('web1'), aPeer('web2')];
@@ -51,4 +52,16 @@ test('a spare machine is given back, never below the least, and never with what 
     return scaleStep('web1', 2, peers, [aClaim('shop', 'web1', { source })]);
   });
   assert.deepEqual(steps, [null, SHRINK]);
+});
+
+test('an unconfirmed member gets nothing and counts for nothing, but only a refuted one is drained', () => {
+  const doubted = (['unchecked', 'leaving', 'foreign'] as const).map((kind) => ({
+    ...aPeer(kind),
+    doubt: { kind, because: kind },
+  }));
+  const peers = [...TWO, ...doubted];
+  assert.deepEqual(choose(aClaim('shop', 'web1'), peers, []), ['web2']);
+  assert.deepEqual(scaleStep('web1', 3, peers, []), GROW);
+  assert.deepEqual(outsidersToDrain('web1', peers), doubted.slice(1));
+  assert.deepEqual(outsidersToDrain('foreign', peers), []);
 });

@@ -8,6 +8,19 @@ export type ScaleStep =
   | { readonly step: 'grow' }
   | { readonly step: 'drain' | 'keep' | 'shrink'; readonly machine: string };
 
+export const takesPart = (peer: SeenMember): boolean => isAlive(peer) && peer.member.wanted !== 'left' && !peer.doubt;
+
+/**
+ * The members that the group is about to terminate, or does not know. A drain also binds a daemon that asks no group.
+ * Only a confirmed member drains others, so one that names the wrong group cannot empty the region.
+ */
+export function outsidersToDrain(self: string, peers: readonly SeenMember[]): readonly SeenMember[] {
+  if (!peers.some((peer) => peer.member.name === self && takesPart(peer))) return [];
+  return peers.filter(
+    (peer) => isAlive(peer) && peer.member.wanted === 'active' && peer.doubt && peer.doubt.kind !== 'unchecked',
+  );
+}
+
 /**
  * What `self` should request from the scaling group. Only one member asks: the first by name of the active members, or
  * else of the live ones.
@@ -19,7 +32,7 @@ export function scaleStep(
   claims: readonly Claim[],
 ): ScaleStep | null {
   const active = peers.filter(isActive);
-  const living = peers.filter((peer) => isAlive(peer) && peer.member.wanted !== 'left');
+  const living = peers.filter(takesPart);
   const [asker] = (active.length > 0 ? active : living).map(({ member }) => member.name).sort();
   if (asker !== self) return null;
 

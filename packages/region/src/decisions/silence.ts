@@ -86,7 +86,9 @@ function questionAbout({ member, silentMs }: SeenMember, facts: SilenceFacts): E
     ({ home, wanted }) => wanted === 'running' && home?.member === member.name && runs.includes(home.run),
   );
   const [run] = runs;
-  if (run === undefined || !isAwaited || ends.some((end) => holdsBack(end, member.name, facts.pauseMs))) return null;
+  // A driver that only reads is asked about an idle machine too, while the provider still remembers its end.
+  if (!isAwaited && facts.pauseMs > 0) return null;
+  if (run === undefined || ends.some((end) => holdsBack(end, member.name, facts.pauseMs))) return null;
 
   const open = endOf(ends, member.name, run) ?? null;
   const isOwn = open?.record.asked.by === self;

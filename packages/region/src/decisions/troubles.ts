@@ -1,6 +1,8 @@
 import type { Refusal } from '@idunn/kernel';
 import type { RegionMachineView, RegionView } from '../model/view.ts';
 import type { Trouble } from '../ports/claims.ts';
+import type { SeenMember } from '../ports/roster.ts';
+import { isAlive } from './room.ts';
 
 /** A shorter absence, such as a daemon restart or a brief bucket outage, raises no incident. */
 const TROUBLE_AFTER_MS = 30_000;
@@ -47,6 +49,14 @@ export function memberTroubles(facts: TroubleFacts): Trouble[] {
       })),
   ];
 }
+
+/** The live members that the region's Auto Scaling group does not know. One that scaling gave back is expected. */
+export const foreignTroubles = (peers: readonly SeenMember[]): Trouble[] =>
+  peers
+    .filter((peer) => isAlive(peer) && peer.member.wanted !== 'left' && !peer.member.isSpare)
+    .flatMap(({ member: { name }, doubt }) =>
+      doubt?.kind === 'foreign' ? { subject: name, code: 'member-foreign', detail: `${name} ${doubt.because}.` } : [],
+    );
 
 function silenceOf({ name, routerAnswers }: RegionMachineView, services: string, failure: string | undefined): string {
   if (routerAnswers === true) return `${name} sends no beats, but its router answers. The copies of ${services} age.`;

@@ -1,5 +1,5 @@
 import { headroomBytes, isAlive } from '../decisions/room.ts';
-import { memberTroubles } from '../decisions/troubles.ts';
+import { foreignTroubles, memberTroubles } from '../decisions/troubles.ts';
 import { machineView, serviceView, type ViewFacts } from '../decisions/view.ts';
 import type { RegionView } from '../model/view.ts';
 import type { Region, RegionEvent, RegionOptions, RegionPorts } from '../ports/region.ts';
@@ -22,7 +22,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
   const emit = (event: RegionEvent): void => {
     for (const listener of listeners) listener(event);
   };
-  const members = new Members(ports, options.self, emit);
+  const members = new Members(ports, options, emit);
   const restrictions = new RestrictionSync(ports, members.self, () => members.reader.region?.write);
   const whyNot = restrictions.whyNot.bind(restrictions);
   const claims = createClaims({ ...ports, roster: members, whyNot }, { member: members.self });
@@ -58,14 +58,14 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
       displaced: beater.displaced,
       refusals: [
         members.refusal(),
-        upkeep.scaleRefusal,
+        members.group?.refusal ?? upkeep.scaleRefusal,
         ...(ports.bucket.isQuick() ? restrictions.lastingProblems() : []),
       ],
       unreadable: reader.unreadable(),
       faults: [...members.faults(), ...ends.faults(), upkeepLoop.fault()],
       endFailures: ends.failures,
     });
-    return { ...seen, troubles: [...troubles, ...claims.troubles()] };
+    return { ...seen, troubles: [...troubles, ...foreignTroubles(facts.peers), ...claims.troubles()] };
   }
 
   async function look(): Promise<RegionView> {

@@ -1,6 +1,6 @@
 import type { Run } from './words.ts';
 
-/** The keys of everything in the bucket. */
+/** The keys of everything in the bucket. Each plain string is a record or a folder of records: see `recordsPolicy`. */
 export const KEYS = {
   region: 'region',
   restrictions: 'restrictions',

@@ -32,6 +32,8 @@ export interface Bucket {
   put(key: string, bytes: Uint8Array, condition: Condition): Promise<PutAnswer>;
   /** Everything beneath `prefix`, in key order; an empty list is `seen`. */
   list(prefix: string): Promise<Evidence<readonly Listed[]>>;
+  /** Has no condition, and may be retried. Without it, the records of forgotten members stay. */
+  remove?(keys: readonly string[]): Promise<Outcome<'removed'>>;
 }
 
 /** The same bucket, for large objects. Only drivers use it, never decisions. */

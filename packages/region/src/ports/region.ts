@@ -10,7 +10,7 @@ import type { Needs } from '../model/words.ts';
 import type { Bucket } from './bucket.ts';
 import type { MoveEvent, Trouble } from './claims.ts';
 import type { Copies } from './copies.ts';
-import type { MachineEnd, Scale } from './machine-end.ts';
+import type { MachineEnd, MachineGroup, Scale } from './machine-end.ts';
 import type { OwnRestrictions, RestrictionsRead } from './restrictions.ts';
 import type { SeenMember } from './roster.ts';
 import type { Packages, Services } from './services.ts';
@@ -39,7 +39,7 @@ export interface RegionPorts {
   readonly restrictions: OwnRestrictions;
 }
 
-/** All but `self` are read at each use, so they may be getters that follow fleet.toml. */
+/** All but `self` and `group` are read at each use, so they may be getters that follow fleet.toml. */
 export interface RegionOptions {
   readonly self: Applicant;
   /**
@@ -49,11 +49,15 @@ export interface RegionOptions {
   readonly end?: { readonly driver: MachineEnd; readonly afterMs: number; readonly pauseMs?: number } | undefined;
   readonly rebalance?: 'auto' | 'manual';
   readonly scale?: { readonly driver: Scale; readonly least: number } | undefined;
+  /** Takes the place of `scale`. */
+  readonly group?: MachineGroup | undefined;
 }
 
 export type MemberEvent = { readonly machine: string } & (
   | { readonly event: 'machine-silent' | 'machine-back' | 'end-asked' | 'displaced' }
   | { readonly event: 'grow-asked' | 'shrink-begun' | 'shrink-withdrawn' | 'shrink-asked' }
+  | { readonly event: 'machine-forgotten' }
+  | { readonly event: 'machine-drained'; readonly detail: string }
   | { readonly event: 'machine-ended'; readonly run: string; readonly ended: NonNullable<EndRecord['ended']> }
 );
 /** An event about a service has `service`. */

@@ -51,3 +51,11 @@ test('an address is private, and gets the default port', () => {
     assert.equal(regionAddress(text), null, text);
   }
 });
+
+test('an Auto Scaling group brings its own end driver, and excludes the programs', () => {
+  const table = `${LEAST}credentials = "instance-role"\nauto_scaling_group = "web"\n`;
+  assert.deepEqual(settingsOf(table).end, { driver: 'aws-ec2', afterMs: 60_000 });
+  for (const more of ['[region.scale]', '[region.end]\ndriver = "program"']) {
+    assert.match(faultLines(parse(`${table}${more}\ncommand = ["/bin/x"]`)).join(), /auto_scaling_group: either/);
+  }
+});

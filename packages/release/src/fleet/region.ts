@@ -23,6 +23,8 @@ export interface RegionSettings extends BucketAccess {
   readonly end: RegionEnd | null;
   /** The program that adds and removes machines, and the minimum number of machines. */
   readonly scale: { readonly command: readonly string[]; readonly least: number } | null;
+  /** The EC2 Auto Scaling group whose instances are the members. */
+  readonly autoScalingGroup?: string;
 }
 
 /**
@@ -67,6 +69,7 @@ export const regionTable = z
     copy_every: span('50ms', '1h').prefault('500ms'),
     keep: span('1h', '3650d').prefault('7d'),
     rebalance: z.enum(['manual', 'auto']).default('manual'),
+    auto_scaling_group: z.string().min(1).max(255).optional(),
     end: z
       .discriminatedUnion(
         'driver',
@@ -79,10 +82,15 @@ export const regionTable = z
       .optional(),
     scale: z.strictObject({ command, least: positive(1_000).default(2) }).optional(),
   })
-  .refine(hasOneCredential, ONE_CREDENTIAL);
+  .refine(hasOneCredential, ONE_CREDENTIAL)
+  .refine(({ auto_scaling_group: group, scale, end }) => group === undefined || (!scale && end?.driver !== 'program'), {
+    path: ['auto_scaling_group'],
+    message: 'either this or the programs of [region.scale] and [region.end], which it replaces',
+  });
 
 export function regionSettings(table: z.infer<typeof regionTable>): RegionSettings {
-  const { name, machine, rebalance, end } = table;
+  const { name, machine, rebalance, auto_scaling_group: group } = table;
+  const end = table.end ?? (group === undefined ? undefined : { driver: 'aws-ec2', after: after.parse(undefined) });
   return {
     name,
     machine,
@@ -93,6 +101,7 @@ export function regionSettings(table: z.infer<typeof regionTable>): RegionSettin
     rebalance,
     end: end === undefined ? null : endOf(end),
     scale: table.scale ?? null,
+    ...(group === undefined ? {} : { autoScalingGroup: group }),
   };
 }
 

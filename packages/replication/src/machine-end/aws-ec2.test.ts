@@ -69,7 +69,7 @@ async function mock(t: TestContext) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return { state, url, driver: awsEc2End({ metadataUrl: url, endpoint: url }) };
+  return { state, url, driver: awsEc2End({ metadataUrl: url, endpoint: url, autoScalingEndpoint: url }) };
 }
 
 test('an identity comes only from a document that the key of its region has signed', async (t) => {
@@ -106,7 +106,8 @@ test('only terminated, of that instance in that account, is a proof', async (t) 
     [200, described('terminated', 'i-0123456789abcdef1'), /does not show/],
     [200, described('terminated', INSTANCE, '210987654321'), /does not show/],
     [200, '<DescribeInstancesResponse><reservationSet/></DescribeInstancesResponse>', /does not show/],
-    [400, '<Errors><Error><Code>InvalidInstanceID.NotFound</Code></Error></Errors>', /InvalidInstanceID.NotFound/],
+    [400, '<Errors><Error><Code>InvalidInstanceID.NotFound</Code></Error></Errors>', /does not show/],
+    [200, '<html>a proxy</html>', /answered 200/],
     [503, described('terminated'), /answered 503/],
   ] as const) {
     Object.assign(state, { status, xml });

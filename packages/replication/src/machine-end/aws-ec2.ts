@@ -1,68 +1,67 @@
-import { type Clock, type Evidence, messageOf, seen, systemClock, unknown } from '@idunn/kernel';
+import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import type { MachineEnd } from '@idunn/region';
-import type { BucketKey } from '../s3/credentials.ts';
-import { EC2_METADATA_URL, readInstanceRole } from '../s3/instance-role.ts';
+import { type AwsOptions, askAws, xmlText, xmlTexts } from './aws-query.ts';
 import { type Ec2Instance, instanceOf } from './ec2-identity.ts';
 
-const DEADLINE_MS = 10_000;
+/** A page holds 100 activities, newest first. */
+const HISTORY_PAGES_LIMIT = 10;
 
-export interface Ec2EndOptions {
-  readonly clock?: Clock;
-  /** The source of the instance role's key. Defaults to EC2's metadata service. */
-  readonly metadataUrl?: string;
-  /** The EC2 API endpoint. Defaults to that of the member's AWS region. */
-  readonly endpoint?: string;
+export interface Ec2EndOptions extends AwsOptions {
+  /** The Auto Scaling group whose history is read once EC2 no longer shows an instance. */
+  readonly group?: string | undefined;
 }
 
-/** Asks EC2 whether a member's instance is terminated. It turns nothing off. The role needs `ec2:DescribeInstances`. */
+/** Asks AWS whether a member's instance is terminated. It turns nothing off. `stopped` proves nothing (R4). */
 export function awsEc2End(options: Ec2EndOptions = {}): MachineEnd {
   return {
     how: 'aws-ec2',
     async prove({ name, identity }) {
       const instance = instanceOf(identity);
       if (instance === null) return unknown(`${name} named no EC2 instance: its daemon last started without aws-ec2`);
-      const key = await readInstanceRole(options.metadataUrl ?? EC2_METADATA_URL);
-      if (!key.ok) return unknown(key.refusal.reason.replace(/\.$/, ''));
-      try {
-        const answer = await describe(instance, key.value, options);
-        return judge(instance, answer.status, await answer.text());
-      } catch (error) {
-        return unknown(`EC2 did not answer: ${messageOf(error)}`);
-      }
+      const shown = await describeInstance(options, instance);
+      if (shown.kind === 'unknown') return shown;
+      if (shown.kind === 'absent') return endInHistory(options, instance);
+      const { state } = shown.value;
+      return state === 'terminated' ? seen('off') : unknown(`${instance.instanceId} is ${state}, not terminated`);
     },
   };
 }
 
-/** Sends one signed request directly, because the SDK's EC2 client would add many megabytes for this one call. */
-async function describe(instance: Ec2Instance, credentials: BucketKey, options: Ec2EndOptions): Promise<Response> {
-  const { region, instanceId } = instance;
-  const { clock = systemClock(), endpoint = `https://ec2.${region}.amazonaws.com` } = options;
-  const [{ SignatureV4 }, { Sha256 }] = await Promise.all([
-    import('@smithy/signature-v4'),
-    import('@smithy/core/checksum'),
-  ]);
-  const { protocol, hostname, host } = new URL(endpoint);
-  const body = `Action=DescribeInstances&Version=2016-11-15&InstanceId.1=${instanceId}`;
-  const headers = { host, 'content-type': 'application/x-www-form-urlencoded' };
-  const signer = new SignatureV4({ service: 'ec2', region, credentials, sha256: Sha256, applyChecksum: false });
-  const request = { method: 'POST', protocol, hostname, path: '/', headers, body };
-  const signed = await signer.sign(request, { signingDate: new Date(clock.wallMs()) });
-  const signal = AbortSignal.timeout(DEADLINE_MS);
-  return fetch(endpoint, { method: 'POST', headers: signed.headers, body, signal, redirect: 'error' });
+/** What EC2 shows of exactly that instance in that account. */
+export async function describeInstance(
+  options: AwsOptions,
+  { accountId, region, instanceId }: Ec2Instance,
+): Promise<Evidence<{ readonly state: string; readonly addresses: readonly string[] }>> {
+  const answer = await askAws(options, 'ec2', region, { Action: 'DescribeInstances', 'InstanceId.1': instanceId });
+  if ('failure' in answer) return answer.code === 'InvalidInstanceID.NotFound' ? absent : unknown(answer.failure);
+  const { xml } = answer;
+  const ids = xmlTexts(xml, 'instanceId');
+  if (ids.length === 0) return absent;
+  if (ids.join() !== instanceId || !xmlTexts(xml, 'ownerId').includes(accountId)) {
+    return unknown(`EC2 does not show ${instanceId} in account ${accountId}`);
+  }
+  const addresses = [...xmlTexts(xml, 'privateIpAddress'), ...xmlTexts(xml, 'ipv6Address')];
+  return seen({ state: xmlText(xmlText(xml, 'instanceState'), 'name'), addresses });
 }
 
-/** XML escapes `<` in text, so no tag or name that a user chose can pass for one of these elements. */
-const texts = (xml: string, element: string): string[] =>
-  [...xml.matchAll(new RegExp(`<${element}>(.*?)</${element}>`, 'gs'))].map(([, text = '']) => text.trim());
-
 /**
- * Only the state `terminated`, for exactly that instance and account, is a proof. `stopped` and "not found" are not
- * (R4).
+ * EC2 shows a terminated instance for about an hour, and its group's history for six weeks. AWS does not promise that a
+ * successful activity waits for the shutdown, so the history counts only for an instance that EC2 no longer shows.
  */
-function judge({ accountId, instanceId }: Ec2Instance, status: number, xml: string): Evidence<'off'> {
-  if (status !== 200) return unknown(`EC2 answered ${texts(xml, 'Code')[0] ?? status} for ${instanceId}`);
-  const states = texts(xml, 'instanceState').flatMap((state) => texts(state, 'name'));
-  const isThatOne = texts(xml, 'instanceId').join() === instanceId && texts(xml, 'ownerId').includes(accountId);
-  if (!isThatOne || states.length !== 1) return unknown(`EC2 does not show ${instanceId} in account ${accountId}`);
-  return states[0] === 'terminated' ? seen('off') : unknown(`${instanceId} is ${states[0]}, not terminated`);
+async function endInHistory(options: Ec2EndOptions, { region, instanceId }: Ec2Instance): Promise<Evidence<'off'>> {
+  const { group } = options;
+  if (group === undefined) return unknown(`EC2 does not show ${instanceId}`);
+  const isItsEnd = (activity: string): boolean =>
+    xmlText(activity, 'Description') === `Terminating EC2 instance: ${instanceId}` &&
+    xmlText(activity, 'StatusCode') === 'Successful';
+  const first = { Action: 'DescribeScalingActivities', AutoScalingGroupName: group };
+  let NextToken = '';
+  for (let page = 0; page < HISTORY_PAGES_LIMIT; page++) {
+    const answer = await askAws(options, 'autoscaling', region, page === 0 ? first : { ...first, NextToken });
+    if ('failure' in answer) return unknown(answer.failure);
+    if (xmlTexts(answer.xml, 'member').some(isItsEnd)) return seen('off');
+    NextToken = xmlText(answer.xml, 'NextToken');
+    if (NextToken === '') break;
+  }
+  return unknown(`EC2 does not show ${instanceId}, and the history of ${group} does not show its termination`);
 }

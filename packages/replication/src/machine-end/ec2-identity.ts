@@ -1,9 +1,14 @@
-import { createPublicKey, verify } from 'node:crypto';
+import { createPublicKey, type KeyObject, verify } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
 import { decodeJson, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
 import { EC2_METADATA_URL, openMetadata } from '../s3/instance-role.ts';
 import { EC2_KEYS } from './ec2-keys.ts';
 import { machineIdentity } from './identity.ts';
+
+const ENABLE_METADATA = 'Enable the instance metadata service, or use driver = "program" in [region.end].';
+const NAME_CERTIFICATE =
+  "Save AWS's RSA certificate for that region, and name it in the daemon's IDUNN_EC2_CERTIFICATE.";
 
 const instanceSchema = z.object({
   accountId: z.string().regex(/^\d{12}$/),
@@ -17,6 +22,8 @@ export interface Ec2IdentityOptions {
   readonly metadataUrl?: string;
   /** The keys that sign identity documents; AWS's, unless others are named. */
   readonly keys?: typeof EC2_KEYS;
+  /** AWS's RSA certificate as PEM, for an AWS region that has no pinned key. */
+  readonly certificateFile?: string | undefined;
 }
 
 /** The instance that an identity names. */
@@ -30,13 +37,9 @@ export function instanceOf(identity: string): Ec2Instance | null {
  * hardware ids, so that a member is still recognized if `aws-ec2` is enabled or disabled after it joined.
  */
 export async function ec2Identity(options: Ec2IdentityOptions = {}): Promise<Outcome<string>> {
-  const { metadataUrl = EC2_METADATA_URL, keys = EC2_KEYS } = options;
-  const unusable = (because: string): Outcome<never> =>
-    refused(
-      refusal('identity-unreadable', `The EC2 identity document of this machine ${because}.`, {
-        remedy: 'Enable the instance metadata service, or use driver = "program" in [region.end].',
-      }),
-    );
+  const { metadataUrl = EC2_METADATA_URL, keys = EC2_KEYS, certificateFile } = options;
+  const unusable = (because: string, remedy = ENABLE_METADATA): Outcome<never> =>
+    refused(refusal('identity-unreadable', `The EC2 identity document of this machine ${because}.`, { remedy }));
   let document: string;
   let signature: string;
   try {
@@ -50,12 +53,22 @@ export async function ec2Identity(options: Ec2IdentityOptions = {}): Promise<Out
   const instance = 'value' in json ? instanceSchema.safeParse(json.value).data : undefined;
   if (instance === undefined) return unusable('names no instance');
   const pinned = keys.find(({ regions }) => regions.split(' ').includes(instance.region));
-  if (pinned === undefined) return unusable(`is of ${instance.region}, whose key this version does not have`);
-  const key = createPublicKey({ key: Buffer.from(pinned.key, 'base64'), format: 'der', type: 'pkcs1' });
+  const key = pinned
+    ? createPublicKey({ key: Buffer.from(pinned.key, 'base64'), format: 'der', type: 'pkcs1' })
+    : await keyIn(certificateFile);
+  if (key === null) return unusable(`is of ${instance.region}, whose key this version does not have`, NAME_CERTIFICATE);
   if (!verify('sha256', Buffer.from(document), key, Buffer.from(signature, 'base64'))) {
     return unusable('is not signed by AWS');
   }
   const hardware = await machineIdentity();
   const id = `aws-ec2:${instance.accountId}:${instance.region}:${instance.instanceId}`;
   return ok(hardware.ok ? `${id} ${hardware.value}` : id);
+}
+
+async function keyIn(file: string | undefined): Promise<KeyObject | null> {
+  if (file === undefined) return null;
+  const key = await readFile(file)
+    .then(createPublicKey)
+    .catch(() => null);
+  return key?.asymmetricKeyType === 'rsa' ? key : null;
 }

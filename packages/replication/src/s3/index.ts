@@ -3,6 +3,6 @@
 export { type BucketLimits, createBucket, type S3Bucket } from './bucket.ts';
 export { type BucketKey, credentialsText, parseCredentials, readCredentialsFile } from './credentials.ts';
 export { type BucketLocation, parseBucketUrl } from './location.ts';
-export { bucketPolicy } from './policy.ts';
+export { bucketPolicy, recordsPolicy } from './policy.ts';
 export { RACE_AT_INIT, RACE_AT_START, type RaceSize } from './race-test.ts';
 export type { BucketSettings } from './settings.ts';

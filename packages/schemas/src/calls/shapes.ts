@@ -21,6 +21,7 @@ export const regionResult = z.union([
   s.regionEndFacts,
   s.regionConfirmed,
   s.regionRekeyed,
+  s.regionPolicy,
   s.regionBackup,
 ]);
 export const eventMessage = z.union([s.engineEvent, s.regionEvent, s.transactionAnswer, z.array(s.engineEvent)]);

@@ -4,6 +4,7 @@ import { fakeBucket } from './ports/bucket.ts';
 import { fakeCopies } from './ports/copies.ts';
 import { fakeMachineEnd, fakePackages, fakeTraffic } from './ports/small.ts';
 import type { RegionScenario } from './scenario.ts';
+import type { SimulatedGroup } from './world/group.ts';
 import { DaemonLife } from './world/life.ts';
 import type { SimulatedMachine } from './world/machine.ts';
 
@@ -25,19 +26,20 @@ export const applicantOf = ({ name, address }: SimulatedMachine): Applicant => (
   name,
   address,
   key: `key-${name}`,
-  identity: `hardware-${name}`,
+  identity: `aws-ec2:account:region:${name}`,
 });
 
 export interface Surroundings {
   readonly scenario: RegionScenario;
   readonly tampering: Tampering;
+  readonly group: SimulatedGroup | undefined;
   readonly turnOff: (machine: string) => void;
 }
 
 /** Starts the real region on one machine's fakes. It resolves only if the daemon survives its start. */
 export async function startDaemon(
   machine: SimulatedMachine,
-  { scenario, tampering, turnOff }: Surroundings,
+  { scenario, tampering, group, turnOff }: Surroundings,
 ): Promise<SimulatedDaemon> {
   const life = new DaemonLife(machine);
   const authority = new FakeAuthority(life);
@@ -61,13 +63,15 @@ export async function startDaemon(
     packages: fakePackages(life, needs),
     traffic: fakeTraffic(life),
     machine: {
-      offer: () => Promise.resolve({ memoryBytes: 8 * GIGABYTE, reservedBytes: 0, lacks: [] }),
+      offer: () => Promise.resolve({ memoryBytes: 8 * GIGABYTE, reservedBytes: 0, ownServices: 0, lacks: [] }),
       isFrozen: () => Promise.resolve(false),
     },
   };
-  const end = { driver: fakeMachineEnd(life, turnOff), afterMs: END_AFTER_MS, pauseMs: END_PAUSE_MS };
+  const provider = group?.driverOf(life);
+  const end = { driver: provider ?? fakeMachineEnd(life, turnOff), afterMs: END_AFTER_MS, pauseMs: END_PAUSE_MS };
   const region = createRegion(tampering(ports, life), {
     self: applicantOf(machine),
+    group: provider,
     ...(scenario.hasDriver ? { end } : {}),
   });
   region.subscribe((event) => machine.world.ledger.say(() => `${machine.name} tells ${JSON.stringify(event)}`));

@@ -2,6 +2,7 @@ import { foundRegion, joinRegion, KEYS } from '@idunn/region';
 import { applicantOf, type SimulatedDaemon, startDaemon, type Tampering } from './daemon.ts';
 import { fakeBucket } from './ports/bucket.ts';
 import type { MachineFault, RegionScenario } from './scenario.ts';
+import { SimulatedGroup } from './world/group.ts';
 import { DaemonLife } from './world/life.ts';
 import type { SimulatedMachine } from './world/machine.ts';
 import type { RegionWorld } from './world/world.ts';
@@ -10,6 +11,7 @@ import type { RegionWorld } from './world/world.ts';
 export class RegionMachines {
   /** Machines that an operator has seen off and is declaring so. They are not turned on meanwhile. */
   readonly keptOff = new Set<SimulatedMachine>();
+  readonly group: SimulatedGroup | undefined;
   readonly #world: RegionWorld;
   readonly #scenario: RegionScenario;
   readonly #tampering: Tampering;
@@ -21,6 +23,7 @@ export class RegionMachines {
     this.#world = world;
     this.#scenario = scenario;
     this.#tampering = tampering;
+    this.group = scenario.group && new SimulatedGroup(world, scenario.group, (machine) => void this.#join(machine));
   }
 
   /** `region init` on the first machine, `region join` on the others. */
@@ -32,16 +35,20 @@ export class RegionMachines {
       );
       this.#world.store.objects.set(KEYS.region, { bytes, version: 'old' });
     }
-    for (const [index, machine] of this.#world.machines.entries()) {
-      machine.boot();
-      const life = new DaemonLife(machine);
-      const ports = { bucket: fakeBucket(life), clock: machine.clock(), timers: life.timers, ids: this.#world.ids };
-      const self = applicantOf(machine);
-      const joined = await (index === 0 ? foundRegion(ports, 'region', self) : joinRegion(ports, self));
-      if (!joined.ok) throw new Error(joined.refusal.reason);
-      life.end();
-      await this.#start(machine);
-    }
+    for (const machine of this.#world.machines.slice(0, this.#scenario.group?.launched)) await this.#join(machine);
+  }
+
+  async #join(machine: SimulatedMachine): Promise<void> {
+    machine.boot();
+    const life = new DaemonLife(machine);
+    const ports = { bucket: fakeBucket(life), clock: machine.clock(), timers: life.timers, ids: this.#world.ids };
+    const self = applicantOf(machine);
+    const joined = await (machine === this.#world.machines[0]
+      ? foundRegion(ports, 'region', self)
+      : joinRegion(ports, self));
+    if (!joined.ok) throw new Error(joined.refusal.reason);
+    life.end();
+    await this.#start(machine);
   }
 
   /** The daemon of a machine, if it takes commands now. */
@@ -102,7 +109,7 @@ export class RegionMachines {
   }
 
   turnOn(machine: SimulatedMachine): void {
-    if (machine.isOn) return;
+    if (machine.isOn || this.group?.exists(machine) === false) return;
     if (this.keptOff.has(machine)) return void this.#world.time.after(1_000, () => this.turnOn(machine));
     machine.boot();
     this.#world.ledger.say(() => `== ${machine.name} boots`);
@@ -117,7 +124,7 @@ export class RegionMachines {
       const other = this.#world.machines.find((one) => one.name === name);
       if (other !== undefined) this.strike(other, 'power-cut', this.#world.dice.pick([100, 5_000, 60_000, 3_600_000]));
     };
-    const surroundings = { scenario: this.#scenario, tampering: this.#tampering, turnOff };
+    const surroundings = { scenario: this.#scenario, tampering: this.#tampering, group: this.group, turnOff };
     this.#daemons.set(machine, await startDaemon(machine, surroundings));
   }
 }

@@ -85,8 +85,8 @@ export class Operator {
     if (first !== undefined && !machines.some(({ isOn }) => isOn)) this.#machines.turnOn(first);
     for (const machine of machines) {
       const daemon = this.#machines.daemonOf(machine);
-      const { wanted } = store.memberOf(machine.name);
-      if (wanted === 'draining') void daemon?.region.endDrain(machine.name);
+      const isDrained = store.memberOf(machine.name)?.wanted === 'draining';
+      if (isDrained && this.#machines.group === undefined) void daemon?.region.endDrain(machine.name);
       for (const [service, { isHeld }] of machine.disk.targets) if (isHeld) daemon?.authority.hold(service, false);
     }
     for (const service of services) {

@@ -1,4 +1,5 @@
 import { type Dice, dice } from '../seed.ts';
+import type { GroupScenario } from './world/group.ts';
 import type { Weather } from './world/weather.ts';
 
 /** What can strike a machine at any instant, and at any point of its daemon. */
@@ -54,6 +55,8 @@ export interface RegionScenario {
   readonly floor?: number;
   /** Whether the region has a power switch. Without one, an operator declares a machine off. */
   readonly hasDriver: boolean;
+  /** The machines belong to an Auto Scaling group, which takes the place of the power switch. */
+  readonly group?: GroupScenario;
   readonly weather: Weather;
   readonly happenings: readonly RegionHappening[];
   readonly strikes: readonly RegionStrike[];

@@ -65,6 +65,16 @@ export const membersErrors = entries({
     reason: 'Nothing identifies this machine, so it cannot be a member of a region.',
     remedy: 'Give it a machine id: systemd-machine-id-setup.',
   }),
+  'member-foreign': userFinal({
+    reason: "The machine is not an instance of the region's Auto Scaling group, so it gets no service.",
+    remedy:
+      'Attach it to the group, join with its private address, and end its drain. Or remove it: idunn region leave MACHINE.',
+  }),
+  'auto-scaling-failed': systemRetryable({
+    reason: "The region's Auto Scaling group cannot be read or resized.",
+    remedy:
+      "Check the group's name and maximum size, and the instance role's permissions. If an instance does not join, read its /var/log/cloud-init-output.log.",
+  }),
   'scale-failed': systemRetryable({
     reason: 'The program of [region.scale] failed.',
     remedy: 'Run it by hand with the same arguments, and correct it. It is called again after 10 minutes.',

@@ -175,7 +175,7 @@ export class EndAsker {
   }
 
   /** The next listing shows who won, so a lost reply need not be resolved here. */
-  async #writeQuestion({ member, run }: EndQuestion): Promise<void> {
+  async #writeQuestion({ member, run, open }: EndQuestion): Promise<void> {
     const { bucket, clock, ids } = this.#ports;
     const about = { member: member.name, run };
     const asked = { by: this.#members.self, atMs: clock.wallMs() };
@@ -183,7 +183,9 @@ export class EndAsker {
     const over = this.#members.reader.end(about)?.version ?? null;
     const result = await attemptWrite(bucket, { key: KEYS.ended(about), schema: endedSchema, record, over });
     if (result.kind !== 'won') return;
-    this.#emit({ event: 'end-asked', machine: member.name });
+    // A stopped instance is asked about for as long as it is stopped.
+    const isRoutine = open !== null && this.#options.end?.driver.how === 'aws-ec2';
+    if (!isRoutine) this.#emit({ event: 'end-asked', machine: member.name });
     await announceChange(this.#ports);
   }
 }

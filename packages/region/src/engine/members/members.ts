@@ -1,13 +1,13 @@
 import { canonicalJson, type Refusal } from '@idunn/kernel';
-import type { Applicant } from '../../decisions/membership.ts';
 import { machineState } from '../../decisions/view.ts';
 import type { BeatReport } from '../../model/beat.ts';
 import type { Claim } from '../../model/claim.ts';
 import type { RegionMember } from '../../model/member.ts';
 import type { Needs, Run } from '../../model/words.ts';
-import type { MemberEvent } from '../../ports/region.ts';
+import type { MemberEvent, RegionOptions } from '../../ports/region.ts';
 import type { EndProof, Roster, SeenMember } from '../../ports/roster.ts';
 import { BEAT_EVERY_MS, Beater, type BeaterPorts } from './beater.ts';
+import { GroupWatch } from './group-watch.ts';
 import { type RoundLoop, roundLoop } from './loop.ts';
 import { RegionReader } from './reader.ts';
 import type { TimedBucket } from './timed-bucket.ts';
@@ -20,12 +20,14 @@ export type MembersPorts = BeaterPorts & { readonly bucket: TimedBucket };
 export class Members implements Roster {
   readonly reader: RegionReader;
   readonly beater: Beater;
+  readonly group: GroupWatch | undefined;
   readonly self: string;
   claims: readonly Claim[] = [];
   readonly #ports: MembersPorts;
   readonly #emit: (event: MemberEvent) => void;
   readonly #reading: RoundLoop;
   readonly #beating: RoundLoop;
+  readonly #surveying: RoundLoop | undefined;
   readonly #listeners: (() => void)[] = [];
   readonly #states = new Map<string, string>();
   #proofs: ReadonlySet<string> | null = null;
@@ -36,7 +38,7 @@ export class Members implements Roster {
   #rounds = 0;
   #routerPeers = '';
 
-  constructor(ports: MembersPorts, self: Applicant, emit: (event: MemberEvent) => void) {
+  constructor(ports: MembersPorts, { self, group }: RegionOptions, emit: (event: MemberEvent) => void) {
     this.#ports = ports;
     this.#emit = emit;
     this.self = self.name;
@@ -44,17 +46,22 @@ export class Members implements Roster {
     this.beater = new Beater(ports, self);
     this.#reading = roundLoop(ports.timers, () => this.#read());
     this.#beating = roundLoop(ports.timers, () => this.#beat());
+    const watch = group && new GroupWatch(group, ports.clock);
+    this.group = watch;
+    this.#surveying = watch && roundLoop(ports.timers, () => watch.round(this.reader.members()));
   }
 
   start(): void {
     this.#isStarted = true;
     void this.#reading.run();
+    void this.#surveying?.run();
   }
 
   stop(): void {
     this.#isStarted = false;
     this.#reading.stop();
     this.#beating.stop();
+    this.#surveying?.stop();
   }
 
   /** Reads members, ends and beats now. False when the bucket did not answer. */
@@ -70,7 +77,7 @@ export class Members implements Roster {
   }
 
   faults(): readonly (string | null)[] {
-    return [this.#reading.fault(), this.#beating.fault()];
+    return [this.#reading.fault(), this.#beating.fault(), this.#surveying?.fault() ?? null];
   }
 
   /** Why this daemon does not act. */
@@ -91,7 +98,7 @@ export class Members implements Roster {
   peers(): readonly SeenMember[] {
     const { accepted, report, isUpdating } = this.beater;
     return this.reader.members().map((member) => {
-      const seen = this.reader.seen(member);
+      const seen = { ...this.reader.seen(member), doubt: this.group?.doubtOf(member) };
       if (member.name !== this.self || accepted === null) return seen;
       const beat = { ...accepted.beat, ...report, offer: { ...accepted.beat.offer, updating: isUpdating } };
       return { ...seen, beat, silentMs: this.#ports.clock.monotonicMs() - accepted.atMs };
@@ -201,7 +208,9 @@ export class Members implements Roster {
       const machine = peer.member.name;
       const state = machine === this.self ? this.standing() : machineState(peer, unread);
       const before = this.#states.get(machine);
-      if (state === 'unknown' || state === before || !this.#belongs(peer.member)) return [];
+      const belongs = this.#belongs(peer.member);
+      if (!belongs) this.#states.delete(machine);
+      if (state === 'unknown' || state === before || !belongs) return [];
       this.#states.set(machine, state);
       if (state === 'displaced') return [{ event: 'displaced', machine }];
       if (state === 'silent' && before === 'alive') return [{ event: 'machine-silent', machine }];

@@ -130,6 +130,7 @@ export class RegionReader {
     if (!mustList && this.#listed?.version === version && atMs - this.#listed.atMs < everyMs) return true;
     const listed = await Promise.all([this.#members.read(), this.#ends.read()]);
     this.#listed = listed.includes(false) ? null : { version, atMs };
+    for (const name of this.#heard.keys()) if (!this.#members.get(KEYS.member(name))) this.#heard.delete(name);
     this.isRead ||= this.#listed !== null;
     return this.#listed !== null;
   }

@@ -1,6 +1,7 @@
 import { type Clock, unknown } from '@idunn/kernel';
 import type { RegionView } from '../../model/view.ts';
 import type { Bucket } from '../../ports/bucket.ts';
+import { unreachable } from '../change.ts';
 
 const QUICK_MS = 1_000;
 /** Records are read every second, so an older last reply means that a request is hanging. */
@@ -8,7 +9,7 @@ const RECENT_MS = 3_000;
 const STOPPED = 'the daemon is stopping';
 
 /** A bucket that tracks its own latency and failures. */
-export interface TimedBucket extends Bucket {
+export interface TimedBucket extends Required<Bucket> {
   isQuick(): boolean;
   health(): RegionView['bucket'];
   /** No request is sent from now on. */
@@ -35,6 +36,7 @@ export function timedBucket(bucket: Bucket, clock: Clock): TimedBucket {
     list: async (prefix) => (isClosed ? unknown(STOPPED) : timed(bucket.list(prefix))),
     put: async (key, bytes, condition) =>
       isClosed ? { kind: 'unknown', because: STOPPED } : timed(bucket.put(key, bytes, condition)),
+    remove: async (keys) => (isClosed || bucket.remove === undefined ? unreachable(STOPPED) : bucket.remove(keys)),
     isQuick: () => problem === null && answered !== null && answered.tookMs <= QUICK_MS && quietMs() <= RECENT_MS,
     health: () =>
       problem === null && quietMs() <= RECENT_MS

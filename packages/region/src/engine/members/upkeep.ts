@@ -1,10 +1,11 @@
-import { type Outcome, ok, type Refusal } from '@idunn/kernel';
+import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
 import { whyNowhere } from '../../decisions/choose.ts';
-import { withWanted } from '../../decisions/membership.ts';
+import { type ForgetStep, forgetStep } from '../../decisions/forget.ts';
+import { noSuchMember, withWanted } from '../../decisions/membership.ts';
 import { AUTO_REBALANCE_GAP, type MoveWish, planRebalance, wishFor } from '../../decisions/planned-moves.ts';
-import { type ScaleStep, scaleStep } from '../../decisions/scale.ts';
+import { outsidersToDrain, type ScaleStep, scaleStep, takesPart } from '../../decisions/scale.ts';
 import type { RegionMember } from '../../model/member.ts';
-import type { Scale } from '../../ports/machine-end.ts';
+import type { MachineGroup, Scale } from '../../ports/machine-end.ts';
 import type { MemberEvent, RegionOptions } from '../../ports/region.ts';
 import { type CommandParts, changeMember, wishMoves } from './commands.ts';
 
@@ -24,9 +25,9 @@ const SCALE_EVENTS = {
   shrink: 'shrink-asked',
 } as const;
 
-/** Background work that needs no command: dropping obsolete moves, `rebalance = "auto"`, and `[region.scale]`. */
+/** Background work that needs no command: dropping obsolete moves and members, `rebalance = "auto"`, and scaling. */
 export class Upkeep {
-  /** The refusal from the last call of the scale program. */
+  /** The refusal from the last attempt to scale. */
   scaleRefusal: Refusal | null = null;
   readonly #parts: CommandParts;
   readonly #options: RegionOptions;
@@ -48,7 +49,10 @@ export class Upkeep {
     if (members.standing() !== 'present' || members.unread().size > 0 || members.beater.isUpdating) return;
     await this.#dropMoves();
     if (this.#options.rebalance === 'auto') await this.#rebalance();
-    if (this.#options.scale !== undefined) await this.#scale(this.#options.scale);
+    await this.#drainOutsiders();
+    const scale = members.group ?? this.#options.scale;
+    if (scale !== undefined) await this.#scale(scale.driver, scale.least);
+    if (this.#options.end?.driver.how === 'aws-ec2') await this.#forget();
   }
 
   /** For how long a condition has held in every round. */
@@ -94,7 +98,43 @@ export class Upkeep {
       await wishMoves(this.#parts, move.from, [move]);
   }
 
-  async #scale({ driver, least }: NonNullable<RegionOptions['scale']>): Promise<void> {
+  /** Changes what is wanted of a member, unless its record has changed since the decision. True if this call did it. */
+  async #want({ name, write }: RegionMember, wanted: RegionMember['wanted']): Promise<boolean> {
+    let isUnchanged = false;
+    const changed = await changeMember(this.#parts, name, (found) => {
+      isUnchanged = found.write === write;
+      return ok(isUnchanged ? withWanted(found, wanted) : found);
+    });
+    return changed.ok && isUnchanged;
+  }
+
+  async #drainOutsiders(): Promise<void> {
+    const { members } = this.#parts;
+    for (const { member, doubt } of outsidersToDrain(members.self, members.peers())) {
+      const machine = member.name;
+      // AWS may list a new instance late, so one survey is not enough to drain it.
+      if (doubt?.kind === 'foreign' && this.#heldMs(`foreign ${machine}`) < SCALE_AFTER_MS) continue;
+      const detail = `${machine} ${doubt?.because}.`;
+      if (await this.#want(member, 'draining')) this.#emit({ event: 'machine-drained', machine, detail });
+    }
+  }
+
+  async #forget(): Promise<void> {
+    const { members, claims, ports } = this.#parts;
+    const next = (): ForgetStep | null =>
+      members.reader.unreadable().length > 0 ? null : forgetStep(members.peers(), claims.all(), members.reader.ends());
+    if (next() === null) return;
+    // The local copy may lack a claim that the machine took just before it ended.
+    const isRead = (await members.refresh()) && (await claims.refresh());
+    const step = isRead ? next() : null;
+    if (step?.step === 'delete') {
+      for (const key of step.keys) if (!(await ports.bucket.remove([key])).ok) return;
+    } else if (step !== null && (await this.#want(step.member, 'left'))) {
+      this.#emit({ event: 'machine-forgotten', machine: step.member.name });
+    }
+  }
+
+  async #scale(driver: Scale | MachineGroup, least: number): Promise<void> {
     const { members, ports } = this.#parts;
     const step = scaleStep(members.self, least, members.peers(), members.claims);
     if (step === null) {
@@ -104,16 +144,19 @@ export class Upkeep {
     const machine = step.step === 'grow' ? members.self : step.machine;
     const name = `${step.step} ${machine}`;
     const isDue = this.#heldMs(name) >= (step.step === 'drain' ? SPARE_AFTER_MS : SCALE_AFTER_MS);
-    if (!isDue || ports.clock.monotonicMs() - (this.#scaledMs.get(name) ?? -Infinity) < SCALE_AGAIN_MS) return;
+    const nowMs = ports.clock.monotonicMs();
+    for (const [old, atMs] of this.#scaledMs) if (nowMs - atMs >= SCALE_AGAIN_MS) this.#scaledMs.delete(old);
+    if (!isDue || this.#scaledMs.has(name)) return;
     if (step.step === 'drain' && (await ports.machine.isFrozen())) return;
-    this.#scaledMs.set(name, ports.clock.monotonicMs());
+    this.#scaledMs.set(name, nowMs);
     const done = await this.#carryOut(step, driver);
     this.scaleRefusal = done.ok ? null : done.refusal;
     if (done.ok) this.#emit({ event: SCALE_EVENTS[step.step], machine });
   }
 
-  async #carryOut(step: ScaleStep, driver: Scale): Promise<Outcome<unknown>> {
-    if (step.step === 'grow') return driver.grow();
+  async #carryOut(step: ScaleStep, driver: Scale | MachineGroup): Promise<Outcome<unknown>> {
+    const peers = this.#parts.members.peers();
+    if (step.step === 'grow') return driver.grow(peers.filter(takesPart).length);
     const change = (changed: (member: RegionMember) => RegionMember): Promise<Outcome<unknown>> =>
       changeMember(this.#parts, step.machine, (member) => ok(changed(member)));
     switch (step.step) {
@@ -122,6 +165,9 @@ export class Upkeep {
       case 'keep':
         return change((one) => (one.isSpare === true ? withWanted(one, 'active') : one));
       case 'shrink': {
+        const spare = peers.find(({ member }) => member.name === step.machine);
+        // An instance passes requests on until it is terminated, so it stays a member until that is proven.
+        if ('survey' in driver) return spare ? driver.shrink(spare.member) : refused(noSuchMember(step.machine));
         const asked = await driver.shrink(step.machine);
         return asked.ok ? change((one) => withWanted(one, 'left')) : asked;
       }

@@ -167,7 +167,7 @@ export class MembersBench {
     const options = { ...more, self: { ...machine, key: `key-${machine.name}` } };
     const events: MemberEvent[] = [];
     const emit = (event: MemberEvent): void => void events.push(event);
-    const members = new Members(ports, options.self, emit);
+    const members = new Members(ports, options, emit);
     members.subscribe(() => members.know(this.claims));
     const parts = { ports, members, claims: { all: () => this.claims, refresh: async () => true, moving: () => [] } };
     const ends = new EndAsker(ports, members, options, emit);

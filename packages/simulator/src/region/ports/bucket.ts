@@ -1,4 +1,4 @@
-import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, ok, seen, unknown } from '@idunn/kernel';
 import { type Bucket, KEYS, type PutAnswer } from '@idunn/region';
 import type { DaemonLife } from '../world/life.ts';
 import type { MachineWorld } from '../world/machine.ts';
@@ -72,6 +72,11 @@ export function fakeBucket(life: DaemonLife): Bucket {
             .sort((a, b) => (a.key < b.key ? -1 : 1)),
         ),
       ),
+    remove: (keys) =>
+      life.attempt(`remove ${keys.join()}`, () => {
+        for (const key of keys) store.objects.delete(key);
+        return ok('removed');
+      }),
     put(key, bytes, condition) {
       const sent = (): Promise<PutAnswer> => send(() => store.put(run, key, bytes, condition));
       // Beats are not crash points, or they would be nearly all of them. Timed faults still hit them.

@@ -52,8 +52,9 @@ export class ObjectStore {
     return version;
   }
 
-  memberOf(name: string): RegionMember {
-    return decoded(this.objects.get(KEYS.member(name))?.bytes ?? new Uint8Array()) as RegionMember;
+  memberOf(name: string): RegionMember | undefined {
+    const object = this.objects.get(KEYS.member(name));
+    return object && (decoded(object.bytes) as RegionMember);
   }
 
   /** In the order of their positions. */

@@ -1,0 +1,39 @@
+import type { Claim } from '../model/claim.ts';
+import { KEYS } from '../model/keys.ts';
+import type { RegionMember } from '../model/member.ts';
+import type { SeenMember } from '../ports/roster.ts';
+import { endOf, type KnownEnd } from './silence.ts';
+
+/** An ended member's records outlast any write that it had sent. A claim that lands late still needs the proof. */
+export const RECORDS_KEPT_MS = 3_600_000;
+
+export type ForgetStep =
+  | { readonly step: 'leave'; readonly member: RegionMember }
+  /** In this order, so that the last key shows an interrupted deletion. */
+  | { readonly step: 'delete'; readonly keys: readonly string[] };
+
+/** The next step to forget a machine that cannot come back. A machine that is only off stays a member. */
+export function forgetStep(
+  peers: readonly SeenMember[],
+  claims: readonly Claim[],
+  ends: readonly KnownEnd[],
+): ForgetStep | null {
+  const isNamed = (name: string): boolean => claims.some(({ home, next }) => home?.member === name || next === name);
+  for (const { member, doubt } of peers) {
+    const { name, identity } = member;
+    const end = endOf(ends, name, member.run);
+    if (!end?.record.ended || isNamed(name)) continue;
+    const isTerminated = end.record.ended.how === 'aws-ec2';
+    if (member.wanted !== 'left' && (isTerminated || doubt?.kind === 'foreign')) return { step: 'leave', member };
+    // A deletion has no condition, so it could hit a new member of the same name. AWS never reuses an instance's id.
+    const isNamedById = identity.split(' ').some((id) => id.startsWith('aws-ec2:') && id.endsWith(`:${name}`));
+    if (isTerminated && isNamedById && end.ageMs >= RECORDS_KEPT_MS) {
+      return { step: 'delete', keys: [KEYS.beat(name), KEYS.member(name)] };
+    }
+  }
+  const keys = ends
+    .filter(({ record, ageMs }) => ageMs >= RECORDS_KEPT_MS && !isNamed(record.member))
+    .filter(({ record }) => peers.every(({ member }) => member.name !== record.member))
+    .map(({ record }) => KEYS.ended(record));
+  return keys.length === 0 ? null : { step: 'delete', keys };
+}

@@ -1,0 +1,65 @@
+import { type Clock, messageOf, systemClock } from '@idunn/kernel';
+import { EC2_METADATA_URL, readInstanceRole } from '../s3/instance-role.ts';
+
+const DEADLINE_MS = 10_000;
+const SERVICES = {
+  ec2: { title: 'EC2', Version: '2016-11-15', option: 'endpoint' },
+  autoscaling: { title: 'Auto Scaling', Version: '2011-01-01', option: 'autoScalingEndpoint' },
+} as const;
+
+export interface AwsOptions {
+  readonly clock?: Clock;
+  /** The source of the instance role's key. Defaults to EC2's metadata service. */
+  readonly metadataUrl?: string;
+  /** The endpoints of the EC2 and Auto Scaling APIs. They default to those of the instance's AWS region. */
+  readonly endpoint?: string | undefined;
+  readonly autoScalingEndpoint?: string | undefined;
+}
+
+/** `failure` is a sentence without its full stop. `code` is AWS's error code, if AWS answered. */
+export type AwsAnswer = { readonly xml: string } | { readonly failure: string; readonly code?: string };
+
+/** Sends one signed request, without retries. The SDK's clients would add many megabytes for five calls. */
+export async function askAws(
+  options: AwsOptions,
+  service: keyof typeof SERVICES,
+  region: string,
+  { Action, ...parameters }: { readonly Action: string } & Readonly<Record<string, string>>,
+): Promise<AwsAnswer> {
+  const { title, Version, option } = SERVICES[service];
+  const { clock = systemClock(), metadataUrl = EC2_METADATA_URL } = options;
+  const key = await readInstanceRole(metadataUrl);
+  if (!key.ok) return { failure: key.refusal.reason.replace(/\.$/, '') };
+  const [{ SignatureV4 }, { Sha256 }] = await Promise.all([
+    import('@smithy/signature-v4'),
+    import('@smithy/core/checksum'),
+  ]);
+  const signer = new SignatureV4({ service, region, credentials: key.value, sha256: Sha256, applyChecksum: false });
+  try {
+    const url = new URL(options[option] ?? `https://${service}.${region}.amazonaws.com`);
+    const { protocol, hostname, host, pathname: path } = url;
+    const body = new URLSearchParams({ Action, Version, ...parameters }).toString();
+    const headers = { host, 'content-type': 'application/x-www-form-urlencoded' };
+    const request = { method: 'POST', protocol, hostname, path, headers, body };
+    const signed = await signer.sign(request, { signingDate: new Date(clock.wallMs()) });
+    const signal = AbortSignal.timeout(DEADLINE_MS);
+    const answer = await fetch(url, { method: 'POST', headers: signed.headers, body, signal, redirect: 'error' });
+    const xml = await answer.text();
+    // A proxy's page would read as an empty list, and must not count as one (I10).
+    if (answer.status === 200 && xml.includes(`</${Action}Response>`)) return { xml };
+    const code = xmlText(xml, 'Code') || String(answer.status);
+    const message = xmlText(xml, 'Message').replace(/\.$/, '');
+    return { code, failure: `${title} answered ${code} to ${Action}${message && `: ${message}`}` };
+  } catch (error) {
+    return { failure: `${title} did not answer: ${messageOf(error)}` };
+  }
+}
+
+/**
+ * The contents of each element of that name, which must not nest in itself. XML escapes `<` in text, so no tag or name
+ * that a user chose can pass for an element.
+ */
+export const xmlTexts = (xml: string, element: string): string[] =>
+  [...xml.matchAll(new RegExp(`<${element}>(.*?)</${element}>`, 'gs'))].map(([, text = '']) => text.trim());
+
+export const xmlText = (xml: string, element: string): string => xmlTexts(xml, element)[0] ?? '';

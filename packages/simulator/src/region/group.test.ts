@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runRegion } from './run.ts';
+import { at, plain, type RegionScenario } from './scenario.ts';
+
+/** Kills a daemon before and after each of these calls. Every promise must hold. */
+async function withCrashes(calls: readonly string[], minutes: number, scenario: Partial<RegionScenario>) {
+  const points = calls.flatMap((call) => [`before ${call}`, `after ${call}`]);
+  const strikes = points.map((point) => ({ point, what: 'kill-daemon', forMs: 500 }) as const);
+  const calmFromMs = minutes * 60_000;
+  const report = await runRegion(plain({ members: 3, hasDriver: true, strikes, calmFromMs, ...scenario }));
+  assert.deepEqual(report.violations, []);
+  for (const point of points) assert.ok(report.points.includes(point), point);
+  const { machines, store } = report.world;
+  const members = machines.map(({ name, isOn }) => `${isOn ? 'on' : 'off'} ${store.memberOf(name)?.wanted ?? '-'}`);
+  return { ...report, members, keys: [...store.objects.keys()] };
+}
+
+test('a region without headroom grows by exactly one machine', async () => {
+  const { members } = await withCrashes(['survey', 'grow'], 5, { group: { launched: 1, least: 1 } });
+  assert.deepEqual(members, ['on active', 'on active', 'off -']);
+});
+
+test('a spare machine is drained, terminated and forgotten, and no record of it stays', async () => {
+  const removals = ['beats/m3', 'members/m3', 'ended/m3/boot-m3-1'].map((key) => `remove ${key}`);
+  const { members, failovers, keys } = await withCrashes(['put members/m3', 'shrink', ...removals], 90, {
+    group: { launched: 3, least: 2 },
+    services: { shop: [1], wiki: [2], forum: [3] },
+    // Skips most of the hour for which the records are kept.
+    happenings: [1, 2].map((on) => at(28 * 60_000, 'pause', on, 50 * 60_000)),
+  });
+  assert.deepEqual([members, failovers], [['on active', 'on active', 'off -'], 0]);
+  assert.doesNotMatch(keys.join(), /m3/);
+});
+
+for (const [what, title, first, lost] of [
+  ['terminate', 'the service of a terminated machine comes back, and the machine leaves', 'off left', 1],
+  ['retire', 'a machine that the group is about to terminate is drained in time', 'off left', 0],
+  ['detach', 'a machine outside the group is drained, and not terminated', 'on draining', 0],
+] as const) {
+  test(title, async () => {
+    const group = { launched: 2, least: 2, events: [{ atMs: 20_000, what, machine: 'm1' }] };
+    const { members, losses, world } = await withCrashes(['put members/m1'], 5, { group });
+    assert.deepEqual([members, losses], [[first, 'on active', 'on active'], lost]);
+    assert.notEqual(world.store.claims.get('shop')?.home?.member, 'm1');
+  });
+}

@@ -1,0 +1,170 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { generateKeyPairSync, sign } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { createServer, type IncomingMessage, type Server } from 'node:http';
+import type { AddressInfo, ListenOptions } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { Scope } from './fleet.ts';
+import type { Host } from './region.ts';
+import { until } from './until.ts';
+
+const MOTO = join(import.meta.dirname, '../../../node_modules/.cache/moto');
+export const NO_MOTO = !existsSync(MOTO) && 'moto is not installed; npm run verify -- --all installs it with pip';
+
+/** Idunn pins no key for this AWS region, so it accepts the test's. */
+export const ACCOUNT = { accountId: '123456789012', region: 'us-test-1' };
+export const GROUP = 'web & more';
+const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 1024 });
+const all = (xml: string, element: string): string[] =>
+  [...xml.matchAll(new RegExp(`<${element}>(.*?)</${element}>`, 'gs'))].map(([, inner = '']) => inner);
+
+export interface Instance {
+  readonly id: string;
+  readonly address: string;
+}
+
+/**
+ * EC2 and Auto Scaling by moto, with one group. A front adds what moto lacks: an instance's metadata, the group's
+ * history, and EC2 forgetting an instance.
+ */
+export class EmulatedAws {
+  /** The instances that EC2 no longer shows. */
+  readonly forgotten = new Set<string>();
+  /** The group's activities, newest first. The front serves one a page. */
+  readonly history: { id: string; status: string }[] = [];
+  /** Changes moto's answers, for states that it does not know. */
+  rewrite = (xml: string): string => xml;
+  readonly #scope: Pick<Scope, 'after'>;
+  #url = '';
+
+  constructor(scope: Pick<Scope, 'after'>) {
+    this.#scope = scope;
+  }
+
+  async start(size: { readonly MinSize: string; readonly MaxSize: string }): Promise<void> {
+    const env = {
+      PATH: process.env['PATH'],
+      PYTHONPATH: MOTO,
+      MOTO_EC2_LOAD_DEFAULT_AMIS: 'false',
+      AWS_ACCESS_KEY_ID: 'test',
+      AWS_SECRET_ACCESS_KEY: 'test',
+      AWS_EC2_METADATA_DISABLED: 'true',
+      AWS_CONFIG_FILE: '/dev/null',
+      AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
+    };
+    // -S keeps the machine's own Python packages out.
+    const words = ['-S', '-m', 'moto.server', '-H', '127.0.0.1', '-p', '0'];
+    const moto = spawn('python3', words, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+    this.#scope.after(async () => void moto.kill('SIGKILL'));
+    let log = '';
+    moto.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()));
+    const listening = /(?<=Running on )http:\/\/127\.0\.0\.1:\d+/;
+    await until(
+      () => log,
+      (seen) => listening.test(seen),
+    );
+    this.#url = listening.exec(log)?.[0] ?? '';
+    const CidrBlock = '172.30.0.0/24';
+    const [VpcId = ''] = all(await this.ask('ec2', 'CreateVpc', { CidrBlock }), 'vpcId');
+    const [VPCZoneIdentifier = ''] = all(await this.ask('ec2', 'CreateSubnet', { VpcId, CidrBlock }), 'subnetId');
+    await this.ask('ec2', 'CreateLaunchTemplate', {
+      LaunchTemplateName: 'idunn',
+      'LaunchTemplateData.ImageId': 'ami-12345678',
+      'LaunchTemplateData.InstanceType': 't3.small',
+    });
+    const template = { 'LaunchTemplate.LaunchTemplateName': 'idunn', VPCZoneIdentifier };
+    await this.ask('autoscaling', 'CreateAutoScalingGroup', { AutoScalingGroupName: GROUP, ...template, ...size });
+  }
+
+  async ask(service: string, Action: string, parameters: Readonly<Record<string, string>> = {}): Promise<string> {
+    const scope = `AWS4-HMAC-SHA256 Credential=test/20270101/${ACCOUNT.region}/${service}/aws4_request`;
+    const [status, xml] = await this.#pass(scope, new URLSearchParams({ Action, ...parameters }));
+    assert.equal(status, 200, xml);
+    return xml;
+  }
+
+  /** The group's instances, oldest first. */
+  async instances(): Promise<Instance[]> {
+    const ids = all(await this.ask('autoscaling', 'DescribeAutoScalingGroups'), 'InstanceId');
+    return Promise.all(
+      ids.map(async (id) => {
+        const [address = ''] = all(
+          await this.ask('ec2', 'DescribeInstances', { 'InstanceId.1': id }),
+          'privateIpAddress',
+        );
+        return { id, address };
+      }),
+    );
+  }
+
+  /** Every endpoint of a driver, on loopback. */
+  async endpoints(): Promise<Record<'metadataUrl' | 'endpoint' | 'autoScalingEndpoint', string>> {
+    const server = await this.#front('', { host: '127.0.0.1', port: 0 });
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    return { metadataUrl: url, endpoint: url, autoScalingEndpoint: url };
+  }
+
+  /** Makes a host that instance, and sets Idunn up with every endpoint on the host's loopback. */
+  async become(host: Host, { id, address }: Instance): Promise<void> {
+    await this.#front(id, { path: host.path('/srv/aws.sock') });
+    await writeFile(host.path('/etc/ec2.pem'), publicKey.export({ type: 'spki', format: 'pem' }));
+    const endpoints = ['AWS_EC2_METADATA_SERVICE_ENDPOINT', 'AWS_ENDPOINT_URL_EC2', 'AWS_ENDPOINT_URL_AUTO_SCALING']
+      .map((name) => `${name}=http://127.0.0.1:4566`)
+      .join(' ');
+    await host.sh(`ip addr add ${address}/24 dev eth0
+      systemd-run --socket-property=ListenStream=127.0.0.1:4566 /lib/systemd/systemd-socket-proxyd /srv/aws.sock
+      systemctl set-environment ${endpoints} IDUNN_EC2_CERTIFICATE=/etc/ec2.pem
+      idunn setup --yes`);
+    const { pid } = JSON.parse(await host.sh('idunn daemon --detach --json')) as { pid: number };
+    const environment = await host.sh(`cat /proc/${pid}/environ`);
+    for (const one of endpoints.split(' ')) assert.ok(environment.includes(one), `the daemon lacks ${one}`);
+  }
+
+  async #front(instanceId: string, place: ListenOptions): Promise<Server> {
+    const server = createServer((request, response) => {
+      this.#answer(instanceId, request).then(
+        ([status, body]) => response.writeHead(status).end(body),
+        () => response.destroy(),
+      );
+    });
+    await once(server.listen(place), 'listening');
+    this.#scope.after(async () => server.close().closeAllConnections());
+    return server;
+  }
+
+  async #answer(instanceId: string, request: IncomingMessage): Promise<readonly [number, string]> {
+    if (request.method !== 'POST') return metadataOf(instanceId, request.url ?? '');
+    const query = new URLSearchParams(await text(request));
+    if (this.forgotten.has(query.get('InstanceId.1') ?? '')) query.set('InstanceId.1', 'i-00000000000000000');
+    const [status, xml] = await this.#pass(request.headers.authorization ?? '', query);
+    const page = Number(query.get('NextToken'));
+    const activity = this.history[page];
+    if (query.get('Action') !== 'DescribeScalingActivities' || !activity) return [status, this.rewrite(xml)];
+    const activities = `<Activities><member><Description>Terminating EC2 instance: ${activity.id}</Description>
+      <StatusCode>${activity.status}</StatusCode></member></Activities><NextToken>${page + 1}</NextToken>`;
+    return [status, xml.replace(/<Activities\s*\/>|<Activities><\/Activities>/, activities)];
+  }
+
+  /** moto finds the service and the AWS region in the signature's scope. It needs a region that exists. */
+  async #pass(signature: string, body: URLSearchParams): Promise<readonly [number, string]> {
+    const headers = { authorization: signature.replace(ACCOUNT.region, 'eu-central-1') };
+    const answer = await fetch(this.#url, { method: 'POST', headers, body });
+    return [answer.status, await answer.text()];
+  }
+}
+
+function metadataOf(instanceId: string, path: string): readonly [number, string] {
+  const document = JSON.stringify({ ...ACCOUNT, instanceId });
+  const found = {
+    '/latest/api/token': 'token',
+    '/latest/dynamic/instance-identity/document': document,
+    '/latest/dynamic/instance-identity/signature': sign('sha256', Buffer.from(document), privateKey).toString('base64'),
+    '/latest/meta-data/iam/security-credentials/': 'role',
+    '/latest/meta-data/iam/security-credentials/role': '{"AccessKeyId":"test","SecretAccessKey":"test","Token":"test"}',
+  }[path];
+  return found === undefined ? [404, ''] : [200, found];
+}

@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { test } from 'node:test';
+import type { RegionAnswer } from '@idunn/client';
+import { status } from '@idunn/schemas';
+import { EmulatedAws, GROUP, NO_MOTO } from './lib/aws.ts';
+import { CREDENTIALS, type Host, makeRegionFixture, NO_REGION } from './lib/region.ts';
+import { ghostlightBinding, makeRepositories } from './lib/set-up.ts';
+import { until } from './lib/until.ts';
+
+const EVENTS = 'http://127.0.0.1:8090/events';
+/** Growing and failing over each wait for a minute first. */
+const PATIENTLY = { limitMs: 240_000, againMs: 1_000 };
+
+async function untilRegion(host: Host, holds: (region: RegionAnswer) => boolean): Promise<void> {
+  const look = async (): Promise<RegionAnswer | undefined> => {
+    const answer = await host.client().status();
+    return answer.ok ? status.parse(answer.value).region : undefined;
+  };
+  await until(look, (region) => region !== undefined && holds(region), PATIENTLY);
+}
+
+test('a region in an Auto Scaling group grows, and outlives its first instance', {
+  skip: NO_MOTO || NO_REGION,
+}, async (t) => {
+  const aws = new EmulatedAws(t);
+  await aws.start({ MinSize: '1', MaxSize: '3' });
+  const site = await makeRegionFixture(t, ['web1', 'web2']);
+  const [web1, web2] = [site.host('web1'), site.host('web2')];
+  const [first] = await aws.instances();
+  assert.ok(first);
+  await aws.become(web1, first);
+  await makeRepositories(web1.path('/srv/src'));
+  const init = `idunn region init ${site.minio.url} --address ${first.address} < ${CREDENTIALS} --auto-scaling-group`;
+  await assert.rejects(web1.sh(`${init} wbe`), /has no Auto Scaling group wbe/);
+  await web1.sh(`${init} '${GROUP}'`);
+  const commit = (await web1.sh('git -C /srv/src/ghostlight rev-parse HEAD')).trim();
+  const binding = `${ghostlightBinding('/srv/src/ghostlight', commit)}[region]\n`;
+  await writeFile(web1.path('/etc/idunn/bindings/ghostlight.toml'), binding);
+  await web1.sh(`mkdir /srv/ghostlight; idunn setup --yes; idunn up ghostlight
+    curl -fsS -H content-type:application/json -d '{"id":"kept","text":"t"}' ${EVENTS}`);
+  assert.match((await web1.run(['idunn', 'doctor'])).out, /this instance is in the Auto Scaling group/);
+
+  // The service has nowhere to go, so the region needs a machine.
+  assert.ok((await web1.client().askRegion({ action: 'drain', machine: first.id })).ok);
+  const [, second] = await until(
+    () => aws.instances(),
+    ({ length }) => length === 2,
+    PATIENTLY,
+  );
+  assert.ok(second);
+  await web1.sh(`idunn drain ${first.id} --end`);
+  await aws.become(web2, second);
+  const code = { input: await web1.sh('idunn region code') };
+  await assert.rejects(web2.sh(`idunn region join --address ${web2.address}`, code), /is no address of i-/);
+  await web2.sh(`idunn region join --address ${second.address}`, code);
+  await untilRegion(web1, ({ services }) => services[0]?.copies[0]?.state === 'warm');
+
+  // Only the group's history tells of this end, as after an outage of more than an hour.
+  await web1.powerOff();
+  aws.forgotten.add(first.id);
+  await aws.ask('ec2', 'TerminateInstances', { 'InstanceId.1': first.id });
+  aws.history.push({ id: first.id, status: 'Successful' });
+  await untilRegion(web2, ({ services: [one] }) => one?.home === second.id && one.state === 'serving');
+  assert.match(await web2.sh(`curl -fsS ${EVENTS}`), /"kept"/);
+  await untilRegion(web2, ({ machines }) => machines.map(({ name }) => name).join() === second.id);
+  assert.equal((await aws.instances()).length, 2, 'the replacement is enough');
+});
