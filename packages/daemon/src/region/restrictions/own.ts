@@ -35,13 +35,22 @@ export function ownRestrictions(
     async whyNot(step, service, read) {
       // A freeze stops deployments only (I8).
       const freezes = step === 'deploy' ? freezesOf(service) : [];
-      for (const [name, why] of read.behind) if (name.startsWith(BUILD) || freezes.includes(name)) return why;
+      // The record of a build that is being replaced here waits for that deployment, so it must not block it.
+      const replaced = step === 'take' ? [] : await namesBeingReplaced(engine.releases);
+      for (const [name, why] of read.behind) {
+        if (name.startsWith(BUILD) ? !replaced.includes(name) : freezes.includes(name)) return why;
+      }
       if (step === 'deploy') return policies.whyNotDeploy(service, read);
       const claim = claims().find((one) => one.service === service);
       return step === 'take' && claim !== undefined ? policies.whyNotTake(claim, read) : null;
     },
   };
 }
+
+const namesBeingReplaced = async (releases: ReleasesApi): Promise<readonly string[]> =>
+  (await releases.records([]))
+    .filter(({ replacing }) => replacing !== undefined && replacing.failure === undefined)
+    .map(({ build }) => BUILD + build);
 
 async function buildEntries(releases: ReleasesApi, shared: SharedRestrictions): Promise<readonly OwnEntry[]> {
   const named = Object.keys(shared)
