@@ -1,18 +1,18 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { keptManifest } from '@idunn/replication/packages';
-import type { LifeChange, Lives, ShownLife } from '../../api/lives.ts';
+import type { LifeChange, ListedLife, Lives, ShownLife } from '../../api/lives.ts';
 import { askOthers, type RegionAsker, whyUnasked, whyUnsynced } from './confirm.ts';
 import { answerOf, type BuildSurvey, combineLives, membersBehind } from './survey.ts';
 
 /** This machine's part of a command that another member coordinates. It answers under what the bucket holds now. */
 export const memberLives = (asking: RegionAsker, here: Lives): Lives => ({
-  list: () => here.list(),
+  list: () => here.list().then((list) => ({ ...list, builds: list.builds.map((life) => forCaller(asking, life)) })),
   async show(build, waitMs) {
     await whyUnsynced(asking);
     const shown = await here.show(build, waitMs);
     // A replacement may have ended in a revocation meanwhile.
     if (waitMs > 0) await whyUnsynced(asking);
-    return shown;
+    return shown.ok ? ok(forCaller(asking, shown.value)) : shown;
   },
   async change(...asked) {
     const changed = await here.change(...asked);
@@ -20,6 +20,23 @@ export const memberLives = (asking: RegionAsker, here: Lives): Lives => ({
     return changed;
   },
 });
+
+/**
+ * The coordinator recognizes a tenant's services by name. Another owner's service may have the same name here, so a
+ * tenant's answer calls it `SERVICE@MEMBER`.
+ */
+function forCaller<L extends ListedLife>({ context, settings, by }: RegionAsker, life: L): L {
+  if (by.tenant === 'local') return life;
+  const { bindings } = context.fleet.last.fleet;
+  const nameOf = (target: string): string =>
+    bindings.get(target)?.binding.tenant === by.tenant ? target : `${target}@${settings.machine}`;
+  return {
+    ...life,
+    sealedFor: life.sealedFor === null ? null : nameOf(life.sealedFor),
+    uses: life.uses.map((use) => ({ ...use, target: nameOf(use.target) })),
+    unseen: life.unseen.map((wait) => ({ ...wait, target: nameOf(wait.target) })),
+  };
+}
 
 /** `idunn release` for a whole region. The bucket carries a change, and the calls to the members confirm it. */
 export class RegionLives implements Lives {
