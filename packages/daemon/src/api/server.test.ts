@@ -229,3 +229,13 @@ test('what only the home of a service can do is refused elsewhere, and names the
   });
   assert.match(answer, /is web2/);
 });
+
+test('asking a fleet outside a region for its region counts as no refusal', async (t) => {
+  const counted: string[] = [];
+  const parts = { ...fakeParts(new FakeEngine()), noteRefusal: (code: string) => void counted.push(code) };
+  const server = apiServer(parts, new EventLog('life-1'), pino({ level: 'silent' }));
+  t.after(() => server.close());
+  assert.match((await server.inject('/v1/region')).body, /region-missing/);
+  await server.inject('/v1/nothing');
+  assert.deepEqual(counted, ['request-invalid']);
+});

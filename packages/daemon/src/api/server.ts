@@ -28,7 +28,7 @@ import { planRoutes } from './plan-routes.ts';
 import { pushRoutes } from './push-routes.ts';
 import { atHome, forwardRequests, regionRoutes, whereElse } from './region-routes.ts';
 import { releaseRoutes } from './release-routes.ts';
-import { isGuest } from './requester.ts';
+import { isGuest, patternOf } from './requester.ts';
 import { submitRestart } from './restart.ts';
 import { rolloutRoutes } from './rollout-routes.ts';
 import { secretsRoutes } from './secrets-route.ts';
@@ -71,8 +71,10 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     if (twice !== undefined) await invalid(reply, `${twice[0]} is given more than once`);
   });
   forwardRequests(server, parts);
-  server.addHook('preSerialization', (_request, reply, payload: Partial<Problem>, done) => {
-    if (reply.statusCode >= 400 && payload.refusal !== undefined) parts.noteRefusal?.(payload.refusal.code);
+  server.addHook('preSerialization', (request, reply, payload: Partial<Problem>, done) => {
+    // Every `idunn up` asks whether there is a region. The answer "no" is not a refusal to alert on.
+    const isCounted = reply.statusCode >= 400 && patternOf(request) !== 'GET /v1/region';
+    if (isCounted && payload.refusal !== undefined) parts.noteRefusal?.(payload.refusal.code);
     done(null, payload);
   });
 
