@@ -20,6 +20,7 @@ export interface HomeScenario {
   /** How the package that arrives behaves; a good one by default. */
   readonly behaviour?: Behaviour;
   readonly bucketAway?: true;
+  readonly pinFails?: true;
 }
 
 export const ARRIVAL_MS = 2_500;
@@ -72,6 +73,14 @@ export class StandInHome {
           this.#world.ledger.note({ kind: 'announced', target, revision });
           return ok({ stamp: this.#stamp });
         }),
+      pin: (target) =>
+        life.effect('pin-copy', () => {
+          if (this.#scenario.pinFails === true || this.#standing.kind !== 'here') {
+            return refused(refusal('copy-unfinished', 'The simulated bucket is slow.'));
+          }
+          this.#world.ledger.note({ kind: 'pinned', target });
+          return ok(null);
+        }),
       subscribe: (listener) => {
         this.#changed = () => life.deliver(() => listener(own));
       },
@@ -95,7 +104,7 @@ export class StandInHome {
       const { afterBoot = 'here' } = this.#scenario;
       if (afterBoot === 'here' && kind === 'here') return this.#set({ kind, stamp: (this.#stamp += 1) });
       if (afterBoot === 'elsewhere') this.#set({ kind: 'elsewhere', machine: 'web2' });
-      this.#tasks = afterBoot === 'elsewhere' ? ['leave'] : ['take', 'arrive'];
+      this.#tasks = afterBoot === 'elsewhere' ? ['leave'] : ['leave', 'take', 'arrive'];
       void this.#work();
     });
   }
@@ -186,6 +195,7 @@ export class StandInHome {
     const root = this.#world.stateOf(target);
     const epoch = (this.#stamp - 1) * 1_000_000 + 1;
     root.claim = { schema: 'idunn.owner-claim/v1', fleet: 'web2', target, stateId: 'theirs', highestEpoch: epoch };
+    this.#world.ledger.note({ kind: 'delivered', target, schema: state.schema });
     root.rows.clear();
     root.file.clear();
     const row = { stateId: 'theirs', activation: ELSEWHERE.activation, release: null, stateSchema: state.schema };

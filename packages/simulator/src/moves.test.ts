@@ -6,6 +6,8 @@ import { moving, movingSeed } from './moving.ts';
 import { run } from './run.ts';
 import { ALONE, GATED, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
+import { migrating } from './teeth/migrations.ts';
+import type { SimulatedMigration } from './world/migrations.ts';
 import type { TargetShape } from './world/sources.ts';
 import type { World } from './world/world.ts';
 
@@ -277,4 +279,38 @@ test('the troubles of a region are incidents of services and machines, until the
 test('a service moves amid whatever else befalls it, and no invariant is broken', async () => {
   for (let seed = 1; seed <= 30; seed += 1)
     assert.deepEqual([seed, (await run(movingSeed(seed))).violations], [seed, []]);
+});
+
+const migratingAtHome = (how: SimulatedMigration, shape: TargetShape, more: Partial<HomeScenario> = {}): Scenario => ({
+  ...migrating(how, 'good', { ...shape, region: true }),
+  home: { target: 'app', moves: [], ...more },
+});
+
+const runsIn = ({ ledger }: World): number => ledger.of('migration').filter(({ step }) => step === 'began').length;
+
+test('R10: a migration whose copy cannot be pinned does not run, and the old version returns', async () => {
+  const { violations, results, world } = await run(migratingAtHome({}, GATED, { pinFails: true }));
+  const last = results.at(-1);
+  assert.deepEqual([violations, last?.outcome, runsIn(world), remains(world).living], [[], 'rolled-back', 0, 1]);
+});
+
+test('R10: after a reboot at every point of a migration and its undo, the claim decides what goes on', async () => {
+  for (const [how, shape] of [
+    [{}, GATED],
+    [{ fails: 'run' }, ROWS],
+  ] as const) {
+    const calm = migratingAtHome(how, shape);
+    const [before, whole] = [await run({ ...calm, deploys: calm.deploys.slice(0, 1) }), await run(calm)];
+    assert.deepEqual([whole.violations, runsIn(whole.world)], [[], 1]);
+    for (let at = before.points + 1; at <= whole.points; at += 1) {
+      const afterBoot = (['here', 'arrives', 'elsewhere'] as const)[at % 3] ?? 'here';
+      const simulation = await ran({
+        ...migratingAtHome(how, shape, { afterBoot }),
+        misfortune: { at, what: 'reboot' },
+      });
+      const [read, { world }] = [await readOf(simulation), simulation];
+      const found = [read.kind === 'seen' && read.value.isMigrating, runsIn(world) <= 1, remains(world).living];
+      assert.deepEqual(found, [undefined, true, afterBoot === 'elsewhere' ? 0 : 1], `${afterBoot} at ${at}`);
+    }
+  }
 });

@@ -14,7 +14,7 @@ import { ghostlightBinding, makeRepositories } from '../../../tests/e2e/lib/set-
 
 /** An example service: ghostlight embeds Idunn, almanac knows nothing of it. `path` takes and lists its writes. */
 export interface Example {
-  readonly name: 'ghostlight' | 'almanac';
+  readonly name: 'ghostlight' | 'almanac' | 'album';
   readonly port: number;
   readonly path: 'events' | 'entries';
 }
@@ -24,6 +24,7 @@ export const ALMANAC: Example = { name: 'almanac', port: 8_080, path: 'entries' 
 
 /** Longer than the default, so that a busy machine makes a cut long and does not make it fail. */
 const HOLD_MS = 15_000;
+const ANSWER_MS = 3_000;
 const LAST_WORDS = `timeout 10 idunn status
 grep -vE '"msg":"(phase|wait)"' /var/log/idunn/main/daemon.log | tail -n 15 | cut -c 1-600`;
 const REGION_END = `
@@ -104,7 +105,7 @@ async function deploy(host: Host, { name }: Example, warmCopies: number): Promis
 }
 
 async function until(
-  site: RegionFixture,
+  site: Pick<RegionFixture, 'hosts'>,
   what: string,
   holds: (view: RegionAnswer) => boolean,
   withinMs = 120_000,
@@ -124,7 +125,7 @@ async function until(
 /** `null` of a host that is off, frozen or starting. */
 export async function viewOf(host: Host): Promise<RegionAnswer | null> {
   if (!host.isOn()) return null;
-  const answer = await Promise.race([host.client().status(), pause(3_000, null, { ref: false })]);
+  const answer = await Promise.race([host.client().status(), pause(ANSWER_MS, null, { ref: false })]);
   return answer?.ok === true ? (answer.value.region ?? null) : null;
 }
 
@@ -154,4 +155,11 @@ export async function declareEnded(stage: RegionStage, victim: Host): Promise<vo
     reason = ended.refusal.reason;
   }
   throw new Error(`${victim.name} could not be declared ended: ${reason}`);
+}
+
+/** Waits until the bucket has all that the service wrote on its home before `sinceMs`. */
+export async function copiedSince(home: Host, name: string, sinceMs: number): Promise<void> {
+  const holds = (view: RegionAnswer): boolean =>
+    Date.now() - (serviceIn(view, name)?.copiedAgoMs ?? Number.POSITIVE_INFINITY) > sinceMs + ANSWER_MS;
+  await until({ hosts: [home] }, `${name} is copied`, holds);
 }

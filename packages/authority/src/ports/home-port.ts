@@ -1,13 +1,30 @@
 import type { Digest, Outcome } from '@idunn/kernel';
 
+/** The schema of a state, and those that migrations have left behind, oldest first. */
+export interface StateSchemas {
+  readonly current: string;
+  readonly left: readonly string[];
+}
+
+/** What this machine's records say about a target's data. */
+export interface LocalData {
+  /** A migration has begun, and has neither been undone nor led to an admission. */
+  readonly isMigrating?: boolean;
+  /** A command is past its build, and may change the data or the release at any moment. */
+  readonly isSwitching?: boolean;
+  /** The release of the region that last served on the data. Absent once the service has left. */
+  readonly writer?: { readonly plan: Digest; readonly release: Digest };
+  readonly schemas?: StateSchemas;
+}
+
 /** Whether this boot of this machine may run a target of a region. */
 export type HomeStanding =
   /** No claim is known. A plan with `region` gets its first claim from `announce`. Other plans need none. */
   | { readonly kind: 'unclaimed' }
   /** The claim names this boot, and the data in place is the claim's. Epochs start at `stamp` × 1,000,000. */
-  | { readonly kind: 'here'; readonly stamp: number }
+  | { readonly kind: 'here'; readonly stamp: number; readonly schemas?: StateSchemas }
   /** The claim names this boot, and the service is about to arrive or to leave. Only `arrive` may start it. */
-  | { readonly kind: 'moving'; readonly stamp: number }
+  | { readonly kind: 'moving'; readonly stamp: number; readonly schemas?: StateSchemas }
   /** `machine: null`: no machine holds the claim. */
   | { readonly kind: 'elsewhere'; readonly machine: string | null }
   /** The target has a claim, or may have one, that this boot has not read (I10). */
@@ -19,12 +36,18 @@ export interface HomePort {
   standing(target: string): HomeStanding;
   /**
    * Called before the handover of a deployment or rollback whose plan has `region`. Stores the package, creates the
-   * first claim, and records in the data which package may write next. Safe to repeat.
+   * first claim, and records in the data which package may write next, unless it `migrates`. Safe to repeat.
    */
   announce(
     target: string,
     sealed: { readonly plan: Digest; readonly release: Digest },
+    migrates?: boolean,
   ): Promise<Outcome<{ readonly stamp: number }>>;
+  /**
+   * Called between the fence and a migration. Until the migration is over, a failover starts the present release on the
+   * data as it is now (R10). Safe to repeat. Without this method, no service of the region can migrate.
+   */
+  pin?(target: string): Promise<Outcome<unknown>>;
   /** Calls the listener when the result of `standing` may have changed. */
   subscribe(listener: (target: string) => void): void;
 }

@@ -92,6 +92,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
       return read.kind === 'unknown' || (read.kind === 'seen' && read.value.busy);
     },
     isArriving: (service) => region.claims().some((claim) => claim.service === service && !claim.settled),
+    mayThin: (service) => region.claims().some((claim) => claim.service === service && !claim.pinned),
     files: createFileCopies({ clock, timers, bucket }),
     warn: (text) => context.log.warn({ part: 'region' }, text),
     alarm(service, problem) {

@@ -27,9 +27,13 @@ export class RegionSlot implements MembershipSlot {
 
   readonly home: HomePort = {
     standing: (target) => this.#membership?.region.home.standing(target) ?? { kind: 'unclaimed' },
-    announce: async (target, sealed) => {
+    announce: async (target, sealed, migrates) => {
       const open = this.membership();
-      return open.ok ? open.value.announce(target, sealed) : open;
+      return open.ok ? open.value.announce(target, sealed, migrates) : open;
+    },
+    pin: async (target) => {
+      const open = this.membership();
+      return open.ok ? open.value.region.home.pin(target) : open;
     },
     subscribe: (listener) => void this.#listeners.add(listener),
   };

@@ -12,7 +12,7 @@ import { decideTaking } from './service/taking.ts';
 /** The next action of one machine for one service. Pure: the same evidence gives the same action. */
 export function decideService(e: ServiceEvidence): ServiceDecision {
   const decision = decide(e);
-  return decision.kind !== 'idle' && e.resting.includes(decision.kind) ? IDLE : decision;
+  return e.resting.some((kind) => kind === decision.kind) ? IDLE : decision;
 }
 
 function decide(e: ServiceEvidence): ServiceDecision {

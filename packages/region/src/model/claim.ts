@@ -53,6 +53,13 @@ export const claimSchema = z.strictObject({
   /** The digest of the package that was last admitted. */
   release: digestSchema,
   needs: needsSchema,
+  /**
+   * Format 2. A migration may have changed the data, so only this copy is known to fit `release` (R10). `null`: the
+   * service is entering the region, and no copy fits yet.
+   */
+  pinned: copySchema.nullable().exactOptional(),
+  /** Format 2. The schema of the data, and those that migrations have left behind. The stores may not say them. */
+  schemas: z.strictObject({ current: z.string(), left: z.array(z.string()).max(64).readonly() }).exactOptional(),
   /** `null` while the service still has its first home. */
   source: sourceSchema.nullable(),
   /** Only a service that is wanted `running` is started. One that is `held` stays where it is. */
@@ -77,3 +84,10 @@ export type ClaimDraft = Omit<Claim, 'write'>;
 
 /** A service that was removed leaves a claim without a home, so that its stamps never repeat. */
 export const isRemoved = (claim: ClaimDraft): boolean => claim.home === null && claim.wanted === 'removed';
+
+export const isPinned = (claim: ClaimDraft): boolean => claim.pinned !== undefined;
+
+export function unpinned(claim: Claim): Claim {
+  const { pinned: _, ...rest } = claim;
+  return rest;
+}

@@ -24,7 +24,7 @@ export type MoveEvent = { readonly service: string; readonly stamp: number } & (
  * other homes.
  */
 export interface Claims {
-  readonly home: HomePort;
+  readonly home: Required<HomePort>;
   /** Reads this machine's own records. After that, `home` works even without the bucket. */
   start(): Promise<void>;
   stop(): Promise<void>;

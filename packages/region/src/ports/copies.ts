@@ -15,6 +15,12 @@ export interface Mark {
   readonly release: Digest;
 }
 
+export interface OwnSending extends Sending {
+  readonly stamp: number;
+  /** How long it takes to look through the service's files. Every flush takes that, however little has changed. */
+  readonly scanMs?: number;
+}
+
 export interface Following {
   readonly stamp: number;
   readonly pace: FollowPace;
@@ -58,9 +64,11 @@ export interface Copies {
   /** Starts copying the data to the path of `stamp`. `source` is a copy that this path may start from. */
   send(service: string, stamp: number, source: Copy | null): Promise<Outcome<'sending'>>;
   /** The copiers' last report, from a local cache. Returns `null` if nothing is being sent. */
-  sending(service: string): (Sending & { readonly stamp: number }) | null;
+  sending(service: string): OwnSending | null;
   /** Called repeatedly before a release, so that files that are copied at intervals catch up in time. */
   hasten?(service: string): void;
+  /** Returns a copy with everything that was written before the call. The program may run, and the copying goes on. */
+  flush(service: string, withinMs: number): Promise<Outcome<Copy>>;
   /**
    * Call this while no program writes. It writes `mark`, uploads everything, confirms that the bucket lists it, and
    * confirms that the copiers have exited (R3). A refusal comes within `withinMs`, and `send` then resumes the copying.

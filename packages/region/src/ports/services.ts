@@ -1,8 +1,9 @@
+import type { LocalData } from '@idunn/authority';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { Needs } from '../model/words.ts';
 
 /** What this machine's own records say of a service. */
-export interface LocalService {
+export interface LocalService extends LocalData {
   /** `admitted`: a process is admitted, or is being restarted. `stopped`: it is down, has left, or never ran. */
   readonly state: 'admitted' | 'stopped';
   /** What an operator did on this machine: `down`, `remove` or a hold. A move does not change it. */

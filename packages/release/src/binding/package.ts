@@ -1,6 +1,5 @@
 import { DIGEST_PATTERN } from '@idunn/kernel';
 import { z } from 'zod';
-import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { isRepository, REPOSITORY_FORM, TAG_PATTERN } from '../package/reference.ts';
@@ -11,8 +10,6 @@ export const packageShape = {
   tag: z.string().regex(TAG_PATTERN, 'up to 128 letters, digits and "_.-"').optional(),
   digest: z.string().regex(DIGEST_PATTERN, 'sha256: and 64 hexadecimal digits').optional(),
 } as const;
-
-const IMMOVABLE = 'region: a service from a package cannot move between the machines of a region';
 
 /** A source is either a package or Git commits, and may have only the fields of one kind. */
 export function checkPackage(document: Document): readonly ConfigFault[] {
@@ -28,12 +25,10 @@ export function checkPackage(document: Document): readonly ConfigFault[] {
     const idle = fields.filter(isOwn).map((field) => not(['source', field], 'there is no source.package'));
     return 'minimum_revision' in source ? idle : [...idle, missing('minimum_revision')];
   }
-  const inRegion = 'region' in document.value ? refusedCell('package', ['region']) : null;
   return [
     ...fields.flatMap((field) => (isOwn(field) ? [] : not(['source', field], 'it is for commits, not for a package'))),
     ...('tag' in source || 'digest' in source ? [] : [missing('tag', ': a package needs a tag or a digest')]),
     ...('tag' in source && 'digest' in source ? [not(['source', 'tag'], 'there is a digest; name only one')] : []),
     ...('prebuilt' in document.value ? [not(['prebuilt'], 'a package brings the artifacts')] : []),
-    ...cellFaults(inRegion, document, ['region'], 'invalid-value', IMMOVABLE),
   ];
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Digest, type Outcome, ok, refusal, refused, type SigningKey } from '@idunn/kernel';
+import { type Clock, type Digest, type Outcome, ok, refusal, refused, type SigningKey } from '@idunn/kernel';
 import { removeTree } from '../adapters/files.ts';
 import { mayShareFiles } from '../adapters/install-files.ts';
 import { createReleaseStore, fingerprintsDirectory, releaseDirectory } from '../adapters/release-store.ts';
@@ -17,6 +17,7 @@ import { changedInterpreter, hostInterpreters } from '../service/interpreters.ts
 import { orDiskRefusal } from '../service/work.ts';
 import { stageId, stagePaths } from '../source/stage-paths.ts';
 import { type Archive, ArchiveReader, BrokenArchive, packArchive } from './archive.ts';
+import { holdDocuments, packDocuments } from './documents.ts';
 import { relocatePlan, relocationQuestions } from './relocate.ts';
 
 /** A build that another machine sealed. */
@@ -40,6 +41,9 @@ export interface ReleaseMover {
   /** `keep` is awaited before the first byte is installed, so garbage collection cannot delete the release. */
   seal(plan: Plan, from: ArrivingBuild, keep: (release: Digest) => Promise<void>): Promise<Outcome<SealedRelease>>;
   discard(release: Digest): Promise<void>;
+  /** The documents and signatures of an OCI package, as bytes for `holdDocuments` on another machine. */
+  packDocuments(digest: Digest): Promise<Outcome<Uint8Array>>;
+  holdDocuments(digest: Digest, release: Digest, packed: Uint8Array): Promise<Outcome<unknown>>;
 }
 
 export interface MoverOptions {
@@ -48,9 +52,10 @@ export interface MoverOptions {
   readonly directories: Pick<Directories, 'cache' | 'releases'>;
   readonly host: HostPort;
   readonly key: SigningKey;
+  readonly clock: Clock;
 }
 
-export function createReleaseMover({ fleet, machine, directories, host, key }: MoverOptions): ReleaseMover {
+export function createReleaseMover({ fleet, machine, directories, host, key, clock }: MoverOptions): ReleaseMover {
   const scratchOf = (target: string): string => join(directories.cache, 'arriving', target);
   const fingerprints = fingerprintsDirectory(directories.cache);
   const storeOver = (stages: string) => createReleaseStore({ directory: directories.releases, stages, fingerprints });
@@ -79,6 +84,8 @@ export function createReleaseMover({ fleet, machine, directories, host, key }: M
   return {
     record: async (release) => (await releases.record?.(release)) ?? null,
     discard: (release) => releases.remove(release),
+    packDocuments: (digest) => packDocuments(directories.releases, digest),
+    holdDocuments: (...what) => holdDocuments({ releases: directories.releases, clock }, ...what),
     pack: (release) =>
       orDiskRefusal('Reading the release', async () => {
         const sealed = await releases.verify(release);

@@ -6,8 +6,6 @@ const ROUTER = 'Use driver = "router" in [route] of the binding.';
 const OWN_PAGES = 'Take service.error_pages out of the recipe, or use the built-in router.';
 const NO_REGION = 'Take [region] out of the binding, so that the service stays on one machine.';
 const LINUX = 'Run the service on a machine with Linux.';
-const MIGRATE_AT_START = 'Let the program migrate its state when it starts.';
-const START_SCRIPT = 'Run the command in the start script, before the server.';
 const INGRESS = 'Take it out of [route], and configure it in the cluster’s ingress.';
 const NO_DRIVER = 'Take route.driver out of the binding: a Service carries the route.';
 
@@ -82,11 +80,8 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     replicas: NO_REGION,
     static: 'Bind the site on each machine, without [region].',
     maintenance: NO_REGION,
-    migration: MIGRATE_AT_START,
-    'release-command': START_SCRIPT,
     postgres: NO_REGION,
     dependencies: NO_REGION,
-    package: 'Deploy the service from commits.',
     signer: 'Take [signer] out of the binding.',
   },
   haproxy: {

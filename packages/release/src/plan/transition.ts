@@ -1,22 +1,16 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
-import { cellFaults, refusedCell } from '../combinations/cells.ts';
-import { placesOfBinding } from '../combinations/places.ts';
 import { runtimeHas } from '../combinations/runtimes.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { PlannedMigration } from '../model/migration.ts';
 import type { Plan } from '../model/plan.ts';
-import { IN_START_SCRIPT } from '../recipe/check-release-command.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { migrationProgram, migrationsAsked, programsAsked, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileProgram, launchValue } from './launch.ts';
 
 const BACKUP_ONLY = { reversible: true, timeout_ms: 600_000 } as const;
-const UNSUPPORTED = 'feature-not-yet-supported';
-/** Of the places that a binding chooses, only a region refuses migrations. */
-const IN_REGION = 'in a region: not yet supported';
 
 /**
  * Whether a migration between two schemas is needed depends on the state, so the engine checks the permissions for it.
@@ -25,12 +19,6 @@ export function checkTransition(asked: RecipeDocument, bound: BindingDocument, h
   const { binding, document } = bound;
   const { state, workload } = binding;
   if (state === undefined) return [];
-  const places = placesOfBinding(binding);
-  const noCommand = asked.recipe.release_command && refusedCell('release-command', places);
-  if (noCommand) {
-    const message = `[release_command] ${IN_REGION}; ${IN_START_SCRIPT}`;
-    return cellFaults(noCommand, asked.document, ['release_command'], UNSUPPORTED, message, document.place(['region']));
-  }
   const faults = checkCommandGranted(asked, bound, host);
   const place = asked.recipe.migration.findIndex(({ from }) => from === undefined);
   const not = (field: string, message: string): void =>
@@ -50,10 +38,7 @@ export function checkTransition(asked: RecipeDocument, bound: BindingDocument, h
     const message = `${what} never runs as root: name a user in [workload] of the binding`;
     faults.push(faultAt(asked.document, program.at, 'not-admitted', message, document.place(['workload'])));
   }
-  if (state.transition === 'none' && state.backup_on_deploy !== true) return faults;
-  const field = state.transition === 'none' ? 'backup_on_deploy' : 'transition';
-  const cell = refusedCell('migration', places);
-  return [...faults, ...cellFaults(cell, document, ['state', field], UNSUPPORTED, `state.${field} ${IN_REGION}`)];
+  return faults;
 }
 
 function checkCommandGranted(asked: RecipeDocument, bound: BindingDocument, { unconfined }: HostFacts): ConfigFault[] {

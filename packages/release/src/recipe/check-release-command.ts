@@ -4,7 +4,7 @@ import type { Sections } from '../configuration/sections.ts';
 import { migrationProgram, type RecipeShape } from './schema.ts';
 
 /** The remedy wherever a release command cannot run. */
-export const IN_START_SCRIPT = 'take it out, and run the command in the start script, before the server';
+const IN_START_SCRIPT = 'take it out, and run the command in the start script, before the server';
 
 /** A release command is rehearsed without a network, on a copy of the stores, so its data must be in the stores. */
 export function checkReleaseCommand(document: Document, recipe: Sections<RecipeShape>): ConfigFault[] {

@@ -107,6 +107,17 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
       for (const store of sent.get(service)?.stores ?? []) copierOf(store).hasten?.(store);
     },
 
+    flush: (service, withinMs) =>
+      attempt('copy-unfinished', `The data of ${service} is not all in the bucket`, async () => {
+        const known = sent.get(service);
+        if (known === undefined) throw new Error('its copying has not begun');
+        const untilMs = clock.wallMs();
+        const flushes = known.stores.map(
+          async (store) => [store.id, must(await copierOf(store).flush(store, withinMs))] as const,
+        );
+        return { stamp: known.stamp, positions: Object.fromEntries(await all(flushes)), untilMs };
+      }),
+
     finish(service, mark, withinMs) {
       const dueMs = clock.monotonicMs() + withinMs;
       const leftMs = (): number => dueMs - clock.monotonicMs();

@@ -34,6 +34,8 @@ export interface CopiesOptions {
   readonly isBusy: (service: string) => Promise<boolean>;
   /** Whether the service has arrived but does not serve yet. Its first copy waits briefly for that. */
   readonly isArriving?: (service: string) => boolean;
+  /** False while the claim is unread or pins a copy. No position of the service is merged or deleted then. */
+  readonly mayThin?: (service: string) => boolean;
   /** The copier of stores of files. */
   readonly files: StoreCopier;
   /** Reports a problem that an operator must see, such as a copy that differed from its database. */

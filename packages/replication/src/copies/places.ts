@@ -39,13 +39,15 @@ export async function placesOf(options: CopiesOptions, service: string): Promise
     const gone = await options.whyStateGone?.(service);
     if (gone) throw new Error(gone.reason.replace(/\.$/, ''));
   };
+  const mayThin = (): boolean => options.mayThin?.(service) ?? true;
+  const shared = { service, root, filesEvery, requireState, mayThin };
   const found: CopiedStore[] = [];
   for (const { id, kind, path } of stores.toSorted((a, b) => a.path.length - b.path.length)) {
     // A Postgres store lives on its server, not on this machine.
     if (kind === 'postgres') continue;
     const inside = stores.filter((other) => other.kind !== 'postgres' && other.path.startsWith(`${path}/`));
     const inner = inside.map((other) => other.path.slice(path.length + 1));
-    found.push({ service, id, kind, root, path, inner, work: join(work, 'stores', id), filesEvery, requireState });
+    found.push({ ...shared, id, kind, path, inner, work: join(work, 'stores', id) });
     await makePrivate(join(work, 'stores', id));
   }
   return { service, root, directory, work, stores: found };

@@ -22,6 +22,8 @@ export interface StorePlace {
   readonly filesEvery: number | 'continuous';
   /** Throws if the root does not hold the service's state, so that other data never becomes its newest copy. */
   readonly requireState?: () => Promise<void>;
+  /** Whether old positions may be merged or deleted now. */
+  readonly mayThin?: () => boolean;
 }
 
 /** Identifies one restorable version of one store in the bucket. */
@@ -38,6 +40,8 @@ export interface StoreSending {
   readonly untilMs: number | null;
   /** For a store that is copied at intervals: the copy is not overdue before this time. */
   readonly dueMs?: number;
+  /** How long the last look through a store of files took. */
+  readonly scanMs?: number;
   readonly percent: number | null;
   readonly problem: string | null;
 }
@@ -58,6 +62,8 @@ export interface StoreCopier {
   sending(store: StorePlace): StoreSending | null;
   /** Called shortly before the claim is released. A store that is copied at intervals uploads its changes now. */
   hasten?(store: StorePlace): void;
+  /** For a store that is being sent: returns a position with everything that was written before the call. */
+  flush(store: StorePlace, withinMs: number): Promise<Outcome<number>>;
   /** Requires that no program writes. Uploads everything under `stamp`, ends the copying, and returns the position. */
   finish(store: StorePlace, stamp: number, withinMs: number): Promise<Outcome<number>>;
   /** Ends copying and following without a flush, and deletes a followed copy. No bucket write starts afterwards. */

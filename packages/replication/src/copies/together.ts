@@ -19,8 +19,10 @@ export function sendingOf(
   const percents = all.flatMap(({ percent }) => percent ?? []);
   const untils = all.flatMap(({ untilMs }) => untilMs ?? []);
   const dueMs = Math.min(...all.map((part) => part.dueMs ?? part.untilMs ?? nowMs));
+  const scanMs = all.reduce((sum, part) => sum + (part.scanMs ?? 0), 0);
   return {
     stamp,
+    ...(scanMs > 0 && { scanMs }),
     whole: all.every(({ position }) => position !== null),
     percent: percents.length === 0 ? null : Math.min(...percents),
     positions: Object.fromEntries(parts.flatMap(([id, { position }]) => (position === null ? [] : [[id, position]]))),

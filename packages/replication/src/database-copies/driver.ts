@@ -57,6 +57,14 @@ export class DatabaseCopier implements StoreCopier {
     return this.#senders.get(keyOf(store))?.sending ?? null;
   }
 
+  flush(store: StorePlace, withinMs: number): Promise<Outcome<number>> {
+    return attempt('copy-unfinished', `${named(store)} is not all in the bucket`, async () => {
+      const sender = this.#senders.get(keyOf(store));
+      if (sender === undefined) throw new Error('its copying has not begun');
+      return sender.flush(withinMs);
+    });
+  }
+
   /**
    * The WAL reader keeps the database open, so that a home that keeps serving or retakes its claim needs no full copy.
    */

@@ -36,7 +36,7 @@ export async function keepUp(deps: Deps, store: StorePlace, sent: Sent, signal: 
     await pause(deps.timers, everyMs, signal);
     if (signal.aborted) return;
     const { position, problem } = sent.sending;
-    if (position === null || problem !== null) continue;
+    if (position === null || problem !== null || store.mayThin?.() === false) continue;
     // Ignore errors here. A bucket or disk failure also stops the sender, which reports it.
     if (position !== thinned || times % IDLE_TIMES === 0) await thin(deps, sent, signal).catch(() => {});
     thinned = position;

@@ -63,6 +63,7 @@ export async function cleanUp(
   signal: AbortSignal,
 ): Promise<void> {
   signal.throwIfAborted();
+  if (claim.pinned) return;
   const data = await listed(bucket, KEYS.stamps(claim.service));
   const stamps = stampsToDelete(claim, data, retention).map((stamp) => KEYS.data(claim.service, stamp));
   const lists = data.filter(({ key }) => key.slice(KEYS.stamps(claim.service).length).split('/')[1] === 'files');

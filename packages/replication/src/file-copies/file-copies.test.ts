@@ -32,6 +32,18 @@ describe('copies of files, over a real MinIO', { skip: NO_MINIO, timeout: 120_00
   after(() => Promise.all(ends.map((end) => end())));
   const newBucket = (): Promise<BlobBucket> => minio.bucket(randomUUID());
 
+  test('a flush holds every earlier write, and its list outlasts the later ones while it is pinned', async (t) => {
+    const bucket = await newBucket();
+    const [home, next] = [siteOf(t, bucket, { mayThin: () => false }), siteOf(t, bucket)];
+    valueOf(await home.copier.send(home.store, 1, null));
+    const positions: number[] = [];
+    for (let round = 0; round < 40; round++) {
+      home.write('round', `${round}`);
+      positions.push(valueOf(await home.copier.flush(home.store, AMPLE_MS)));
+    }
+    assert.equal(fs.readFileSync(join(await fetched(next, positions[1] ?? 0), 'round'), 'utf8'), '1');
+  });
+
   test('a moment gets the last list before it, of the latest stamp that reaches back so far', async (t) => {
     const bucket = await newBucket();
     const [home, next] = [siteOf(t, bucket), siteOf(t, bucket)];

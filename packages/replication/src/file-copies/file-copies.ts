@@ -12,6 +12,7 @@ import {
   seen,
   type Timers,
   unknown,
+  within,
 } from '@idunn/kernel';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import type { BlobBucket } from '@idunn/region';
@@ -109,6 +110,17 @@ export function createFileCopies(ports: FileCopiesPorts): StoreCopier {
     sending: (store) => works.get(store.work)?.sender?.sending() ?? null,
 
     hasten: (store) => works.get(store.work)?.sender?.hasten(),
+
+    flush(store, withinMs) {
+      const flushing = async (): Promise<number> => {
+        const { sender } = workOn(store);
+        if (sender === null) throw new Error('their copying has not begun');
+        const position = await within(timers, withinMs, sender.flush());
+        if (position === 'late') throw new Error(`it took more than ${withinMs} ms`);
+        return position;
+      };
+      return outcomeOf('files-not-stored', store, flushing());
+    },
 
     async finish(store, stamp, withinMs) {
       const late = new AbortController();

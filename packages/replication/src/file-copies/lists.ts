@@ -7,8 +7,8 @@ import { type BlobBucket, KEYS, type Listed } from '@idunn/region';
 import { z } from 'zod';
 import type { StorePlace } from '../copies/store-copier.ts';
 
-/** Maximum entries per store, because its list is held in memory. */
-export const ENTRIES_LIMIT = 200_000;
+/** A store's list is held in memory. This leaves room for 200,000 files, each in a directory of its own. */
+export const ENTRIES_LIMIT = 400_001;
 const LIST_LIMIT_BYTES = 256 * 2 ** 20;
 
 /** A name need not be UTF-8, so a path holds one character for each of its bytes. `.` is the store itself. */

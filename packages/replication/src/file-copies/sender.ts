@@ -5,13 +5,12 @@ import { leftOutOf } from './scan.ts';
 import type { Uploader, UploadPorts } from './uploader.ts';
 import { Watches } from './watches.ts';
 
-/** `continuous` writes a full list for each change, so it supports only this many files. */
-export const CONTINUOUS_FILES_LIMIT = 20_000;
+/** Each round looks at every file. A rest of this many scans after it keeps a large store from taking a whole core. */
+const REST_SCANS = 3;
 /** Writes that follow the first within this time go into the same upload. */
 const GATHER_MS = 250;
 const UNWATCHED_EVERY_MS = 1_000;
 const WATCHED_EVERY_MS = 600_000;
-const OVER_LIMIT_EVERY_MS = 60_000;
 const FIRST_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 const SAVE_EVERY_MS = 60_000;
@@ -37,6 +36,10 @@ export class FileSender {
   #dueMs: number | null = null;
   #problem: string | null = null;
   #failures = 0;
+  /** When the rest after the last round ends. */
+  #restedMs = 0;
+  /** Those who wait for the next round to begin and end. */
+  readonly #flushes: (() => void)[] = [];
   #savedMs = Number.NEGATIVE_INFINITY;
 
   constructor(ports: SenderPorts, store: StorePlace, uploader: Uploader, source: StorePosition | null) {
@@ -56,11 +59,25 @@ export class FileSender {
 
   /** Uploads the changes soon, so that few are left when the claim is released. */
   hasten(): void {
-    if (this.#problem === null && this.#watches?.isWhole !== true) this.#loop.within(UNWATCHED_EVERY_MS);
+    if (this.#problem === null && this.#watches?.isWhole !== true) this.#soon(UNWATCHED_EVERY_MS);
+  }
+
+  /** Returns the position after a round that begins from now on. */
+  async flush(): Promise<number> {
+    this.#loop.within(0);
+    await new Promise<void>((ended) => this.#flushes.push(ended));
+    const { position } = this.#uploader;
+    if (this.#problem !== null || position === null) throw new Error(this.#problem ?? 'no list is stored');
+    return position;
+  }
+
+  /** Asks for a round after the rest. A running round asks by itself when it ends, if something was written. */
+  #soon(leastMs: number): void {
+    if (this.#dueMs !== null) this.#loop.within(Math.max(leastMs, this.#restedMs - this.#ports.clock.monotonicMs()));
   }
 
   sending(): StoreSending {
-    const { stamp, position, untilMs, percent } = this.#uploader;
+    const { stamp, position, untilMs, percent, scanMs } = this.#uploader;
     const isPlanned = this.#problem === null && untilMs !== null;
     return {
       stamp,
@@ -68,6 +85,7 @@ export class FileSender {
       untilMs: untilMs === null ? null : Math.max(untilMs, this.#quietUntilMs()),
       // A running round is never overdue, because each of its requests has a deadline.
       ...(isPlanned ? { dueMs: this.#dueMs ?? this.#ports.clock.wallMs() } : {}),
+      scanMs,
       percent: position === null ? percent : null,
       problem: this.#problem,
     };
@@ -92,6 +110,7 @@ export class FileSender {
     const [old, watches] = [this.#watches, store.filesEvery === 'continuous' ? this.#watch(store) : null];
     this.#wasQuietMs = this.#quietUntilMs();
     [this.#watches, this.#isChanged, this.#dueMs] = [null, false, null];
+    const flushes = this.#flushes.splice(0);
     let everyMs: number;
     try {
       await this.#uploader.resume(store, this.#source, signal);
@@ -100,12 +119,8 @@ export class FileSender {
       const round = await this.#uploader.round(store, { signal, ...(onDirectory && { onDirectory }) });
       [this.#problem, this.#failures] = [round.flaw, 0];
       everyMs = store.filesEvery === 'continuous' ? WATCHED_EVERY_MS : store.filesEvery;
-      if (watches !== null && round.files > CONTINUOUS_FILES_LIMIT) {
-        this.#problem = `over ${CONTINUOUS_FILES_LIMIT} files are too many for "continuous": give [region] an interval`;
-        everyMs = OVER_LIMIT_EVERY_MS;
-        watches.close();
-      } else if (watches?.isWhole === false) everyMs = UNWATCHED_EVERY_MS;
-      everyMs = Math.max(GATHER_MS, everyMs - (clock.monotonicMs() - beganMs));
+      if (watches?.isWhole === false) everyMs = UNWATCHED_EVERY_MS;
+      everyMs = Math.max(GATHER_MS, REST_SCANS * this.#uploader.scanMs, everyMs - (clock.monotonicMs() - beganMs));
     } catch (error) {
       this.#problem = messageOf(error);
       everyMs = Math.min(FIRST_RETRY_MS * 2 ** this.#failures++, LONGEST_RETRY_MS);
@@ -113,6 +128,9 @@ export class FileSender {
     }
     [this.#watches, this.#dueMs] = [watches, clock.wallMs() + everyMs];
     old?.close();
+    this.#restedMs = clock.monotonicMs() + REST_SCANS * this.#uploader.scanMs;
+    if (this.#isChanged) this.#soon(GATHER_MS);
+    for (const ended of flushes) ended();
     if (signal.aborted) return everyMs;
     if (said() !== before) tell();
     if (beganMs - this.#savedMs >= SAVE_EVERY_MS) {
@@ -127,7 +145,7 @@ export class FileSender {
     return new Watches((path) => {
       if (leftOut.has(path)) return;
       [this.#wasQuietMs, this.#isChanged] = [this.#quietUntilMs(), true];
-      this.#loop.within(GATHER_MS);
+      this.#soon(GATHER_MS);
     });
   }
 }

@@ -24,7 +24,6 @@ export interface UploadPorts {
 
 export interface Round {
   readonly position: number;
-  readonly files: number;
   /** A file that changed while it was read. */
   readonly torn: string | null;
   /** Why a file is not stored. */
@@ -41,6 +40,8 @@ export class Uploader {
   untilMs: number | null = null;
   /** The progress of the current round, by bytes read. */
   percent: number | null = null;
+  /** How long the last look through the tree took. */
+  scanMs = 0;
   readonly #ports: UploadPorts;
   readonly #digests: Digests;
   readonly #lists: Lists;
@@ -108,10 +109,9 @@ export class Uploader {
         options.signal,
       );
     }
-    const files = filesOf(list);
-    const torn = files.find((file) => file.torn === true);
+    const torn = filesOf(list).find((file) => file.torn === true);
     const flaw = [...flaws.values()][0] ?? null;
-    return { position, files: files.length, torn: torn === undefined ? null : shown(torn.path), flaw };
+    return { position, torn: torn === undefined ? null : shown(torn.path), flaw };
   }
 
   /**
@@ -128,7 +128,9 @@ export class Uploader {
       if (directory.status.uid !== 0) this.#owners.add(directory.status.uid);
       options.onDirectory?.(directory, path);
     };
+    const beganMs = this.#ports.clock.monotonicMs();
     const tree = await scan(top, { ...options, onDirectory });
+    this.scanMs = this.#ports.clock.monotonicMs() - beganMs;
     this.#digests.keep(tree);
     const entries = tree.map((one): ListEntry | null => {
       const { kind, path, mode, target } = one;
@@ -187,7 +189,7 @@ export class Uploader {
     await writeSent(store, { stamp: this.stamp, position });
     await this.#lists.write(position, list, signal);
     [this.position, this.untilMs] = [position, list.untilMs];
-    if (position % THIN_EVERY === 0) void this.#thin(signal);
+    if (position % THIN_EVERY === 0 && store.mayThin?.() !== false) void this.#thin(signal);
   }
 
   /**

@@ -50,7 +50,7 @@ export async function cleanBucket(options: PackagesOptions, service: string): Pr
     const text = await readText(filesOf(context.directories.state, service).manifest(release));
     // Without the manifest, the package's build is unknown, so delete nothing (I10).
     if (text === null) return ok(null);
-    needed.add(PACKAGE_KEYS.build(service, manifestIn(text).build));
+    needed.add(PACKAGE_KEYS.build(service, manifestIn(text).build)).add(PACKAGE_KEYS.documents(service, release));
   }
   const beforeMs = context.machine.clock.wallMs() - keepMs;
   for (const prefix of [PACKAGE_KEYS.builds(service), ...(isRemoved ? [PACKAGE_KEYS.manifests(service)] : [])]) {

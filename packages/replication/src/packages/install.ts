@@ -1,8 +1,9 @@
-import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { buffer } from 'node:stream/consumers';
+import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { hasOwnUser, type Plan, rebasedPlan, type SealedRelease } from '@idunn/release';
 import { makeAccounts } from './accounts.ts';
 import { arrivingBinding, placeBinding } from './binding.ts';
-import { isHome, type PackagesOptions, required } from './context.ts';
+import { isHome, type PackagesOptions, required, unreachable } from './context.ts';
 import { fetchManifest, keptManifest } from './fetch.ts';
 import { makeStateRoot } from './files.ts';
 import { changeInventory, type HeldPackage, readInventory, withFirst } from './inventory.ts';
@@ -42,10 +43,27 @@ export async function installPackage(
   };
   const sealed = await seal(options, manifest.value, plan.value, present, (digest) => note(digest, false));
   if (!sealed.ok) return sealed;
+  const documents = await fetchDocuments(options, plan.value, release, sealed.value.release);
+  if (!documents.ok) return documents;
   const placed = await placeBinding(options, manifest.value, known?.isWhole === true ? 'if-missing' : 'if-unedited');
   if (!placed.ok) return placed;
   await note(sealed.value.release, true);
   return ok({ plan: plan.value, release: sealed.value });
+}
+
+/** A policy judges a build from an OCI package by that package's documents. A failover must not need the registry. */
+async function fetchDocuments(
+  { drivers, bucket }: PackagesOptions,
+  { target, package: from }: Plan,
+  release: Digest,
+  sealed: Digest,
+): Promise<Outcome<unknown>> {
+  if (from === undefined) return ok(null);
+  const key = PACKAGE_KEYS.documents(target, release);
+  const body = required(key, await bucket.download(key));
+  if (!body.ok) return body;
+  const packed = await buffer(body.value).then(ok, (error) => unreachable(`${key} was not read`, messageOf(error)));
+  return packed.ok ? (await drivers.mover()).holdDocuments(from.digest, sealed, packed.value) : packed;
 }
 
 /** Plans for this machine, and runs every check that can refuse before the build is fetched (F1). */

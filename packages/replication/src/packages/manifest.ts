@@ -42,6 +42,8 @@ export const PACKAGE_KEYS = {
   manifest: (service: string, release: Digest): string => `packages/${service}/${hexOf(release)}`,
   builds: (service: string): string => `builds/${service}/`,
   build: (service: string, build: Digest): string => `builds/${service}/${hexOf(build)}`,
+  /** The documents of the OCI package that a release came from. They are deleted like a build. */
+  documents: (service: string, release: Digest): string => `builds/${service}/${hexOf(release)}.documents`,
 } as const;
 
 export const signManifest = (manifest: PackageManifest, key: SigningKey): string =>

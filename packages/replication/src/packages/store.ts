@@ -82,7 +82,14 @@ async function upload(
   const file = filesOf(context.directories.state, service).manifest(release);
   const text = await readText(file);
   if (text === null) return refused(refusal('package-not-kept', `${file} is gone.`));
-  const key = PACKAGE_KEYS.build(service, manifestIn(text).build);
+  const { build, plan } = manifestIn(text);
+  if (plan.package !== undefined) {
+    const packed = await (await drivers.mover()).packDocuments(plan.package.digest);
+    if (!packed.ok) return packed;
+    const stored = await bucket.upload(PACKAGE_KEYS.documents(service, release), ReadableStream.from([packed.value]));
+    if (!stored.ok) return stored;
+  }
+  const key = PACKAGE_KEYS.build(service, build);
   const listed = await bucket.list(key);
   if (listed.kind === 'unknown') return unreachable(`The package of ${service} was not stored`, listed.because);
   if (listed.kind === 'absent' || listed.value.length === 0) {

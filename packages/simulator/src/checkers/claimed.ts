@@ -31,6 +31,8 @@ class Claim {
   #sinceMs = 0;
   #isArriving = false;
   #hasLeft = false;
+  /** The region has pinned a copy with every write so far. */
+  #isPinned = false;
 
   constructor(world: World, target: string) {
     this.#world = world;
@@ -57,7 +59,15 @@ class Claim {
         return this.#standing.kind === 'unclaimed' ? null : this.whyNotStart(entry.activation, entry.atMs);
       case 'granted':
         return this.whyNotStart(entry.activation, entry.atMs) ?? this.#whyNotGrant(entry);
+      case 'pinned':
+        this.#isPinned = true;
+        return null;
+      case 'migration':
+        if (entry.target !== this.#target) return null;
+        if (this.#hasLeft) return 'a migration went on after its service had left';
+        return entry.step === 'began' && !this.#isPinned ? 'a migration began without a pinned copy (R10)' : null;
       case 'write':
+        this.#isPinned = false;
         return this.#hasLeft ? `${entry.activation} wrote after its service had left` : null;
       default:
         return null;

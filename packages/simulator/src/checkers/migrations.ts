@@ -43,6 +43,7 @@ class Content {
 
   take(entry: Entry): readonly Finding[] {
     if (entry.kind === 'migration') return entry.target === this.#target ? this.#migrates(entry) : [];
+    if (entry.kind === 'delivered' && entry.target === this.#target) this.#schema = entry.schema;
     if (entry.kind === 'reboot') this.#isRunning = false;
     if (entry.kind === 'row' && entry.store.startsWith(`${this.#target}/`))
       this.#rows.set(entry.store, entry.activation);

@@ -36,6 +36,12 @@ export class Operator {
       case 'deploy':
         this.#releases += 1;
         return there()?.authority.deploy(service, digestJson({ release: this.#releases }));
+      case 'migrate':
+      case 'migrate-badly': {
+        this.#releases += 1;
+        const migration = command === 'migrate' ? 'succeeds' : 'fails';
+        return there()?.authority.deploy(service, digestJson({ release: this.#releases }), migration);
+      }
       case 'down':
         there()?.authority.stop(service, 'down');
         return this.#machines.lasting(forMs, () => this.give('deploy', service, this.homeOf(service) ?? machine));
@@ -98,7 +104,7 @@ export class Operator {
       // No power switch is used for a service that is down.
       if (claim?.wanted === 'down' && !home.isOn && !this.#machines.keptOff.has(home)) void this.#declareOff(home);
       const hasCopy = (claim?.source?.copy ?? null) !== null || store.uploads(service, claim?.stamp ?? 0).length > 0;
-      if (claim?.wanted === 'held' || !hasCopy) this.#machines.turnOn(home);
+      if (claim?.wanted === 'held' || claim?.pinned === null || !hasCopy) this.#machines.turnOn(home);
     }
   }
 

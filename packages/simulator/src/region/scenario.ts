@@ -20,7 +20,17 @@ export const FAULTS = [
 ] as const;
 export type MachineFault = (typeof FAULTS)[number];
 
-export const COMMANDS = ['deploy', 'drain', 'move', 'rebalance', 'down', 'hold', 'remove', 'revoke'] as const;
+export const COMMANDS = [
+  'deploy',
+  'drain',
+  'move',
+  'rebalance',
+  'down',
+  'hold',
+  'remove', 'revoke',
+  'migrate',
+  'migrate-badly',
+] as const;
 /**
  * `declare-off` is an operator declaring a machine off that may still be running. No seed draws it, because it voids
  * the guarantees.

@@ -1,16 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runRegion } from './run.ts';
-import { at, type MachineFault, plain, REVOKED_UNHEARD, type RegionScenario } from './scenario.ts';
+import { at, FOR_EVER_MS, type MachineFault, plain, REVOKED_UNHEARD, type RegionScenario } from './scenario.ts';
 
 const MOVE = plain({ happenings: [at(5_000, 'move')], calmFromMs: 10_000 });
 const FAILOVER = plain({ happenings: [at(5_000, 'power-cut')], hasDriver: true, calmFromMs: 45_000 });
 
 /** Lets a fault strike at each point of a scenario from the first one named `from` on, one run for each. */
-async function sweep(scenario: RegionScenario, what: MachineFault, from: string): Promise<readonly string[]> {
+async function sweep(
+  scenario: RegionScenario,
+  what: MachineFault,
+  from: string,
+  forMs = 500,
+): Promise<readonly string[]> {
   const { points } = await runRegion(scenario);
   for (let point = points.indexOf(from) + 1; point <= points.length; point += 1) {
-    const { violations } = await runRegion({ ...scenario, strikes: [{ point, what, forMs: 500 }] });
+    const { violations } = await runRegion({ ...scenario, strikes: [{ point, what, forMs }] });
     assert.deepEqual(violations, [], `${what} at point ${point}, ${points[point - 1]}`);
   }
   return points.slice(points.indexOf(from));
@@ -41,3 +46,20 @@ test('R11: a revocation holds through a failover, after a death of the daemon at
     assert.ok(struck.includes(point), point);
   }
 });
+
+for (const [command, last] of [
+  ['migrate', 'migrated 1 of shop'],
+  ['migrate-badly', 'restored shop'],
+] as const) {
+  test(`R10, ${command}: release and data fit after a death, a reboot or a failover at each point`, async () => {
+    const scenario = plain({ happenings: [at(5_000, command)], calmFromMs: 10_000 });
+    for (const [what, forMs] of [
+      ['kill-daemon', 500],
+      ['power-cut', 500],
+      ['power-cut', FOR_EVER_MS],
+    ] as const) {
+      const struck = await sweep(scenario, what, 'before pin shop', forMs);
+      assert.ok(struck.slice(struck.indexOf(last)).includes('amid put claims/shop'), 'the unpinning was struck');
+    }
+  });
+}

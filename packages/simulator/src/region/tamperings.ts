@@ -74,3 +74,12 @@ export const forgetsItsRelease: Tampering = (ports, { machine }) => {
   };
   return { ...ports, store: { ...ports.store, commit } };
 };
+
+/** The authority seems to be at rest while it migrates. */
+export const overlooksMigrations: Tampering = (ports) => {
+  const read: typeof ports.services.read = async (service) => {
+    const local = await ports.services.read(service);
+    return local.kind === 'seen' ? seen({ ...local.value, isMigrating: false, isSwitching: false }) : local;
+  };
+  return { ...ports, services: { ...ports.services, read } };
+};

@@ -4,7 +4,13 @@ import type { RegionPromise } from './checkers/violation.ts';
 import type { Tampering } from './daemon.ts';
 import { runRegion } from './run.ts';
 import { at, FAIR, plain, REVOKED_UNHEARD, type RegionScenario } from './scenario.ts';
-import { forgetsItsRelease, inventsProofs, takesOwnWritesForOthers, withCopies } from './tamperings.ts';
+import {
+  forgetsItsRelease,
+  inventsProofs,
+  overlooksMigrations,
+  takesOwnWritesForOthers,
+  withCopies,
+} from './tamperings.ts';
 
 /** A region whose ports are altered to break one guarantee, and the run that must expose it. */
 export interface RegionTooth {
@@ -33,6 +39,16 @@ export const TEETH: readonly RegionTooth[] = [
     tampering: inventsProofs(({ name, world }) =>
       world.ledger.facts.some((fact) => fact.kind === 'proof' && fact.of.member === name),
     ),
+  },
+  {
+    name: 'unpins the copy in the middle of a migration',
+    breaks: 'fits',
+    scenario: plain({
+      happenings: [at(10_000, 'migrate')],
+      strikes: [{ point: 'migrated 1 of shop', what: 'power-cut', forMs: 60_000 }],
+      calmFromMs: 60_000,
+    }),
+    tampering: overlooksMigrations,
   },
   {
     name: 'reads a lost answer as refused',

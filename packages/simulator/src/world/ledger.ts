@@ -102,6 +102,8 @@ export type Deed =
   /** The region's view of this machine's home status changed. */
   | { readonly kind: 'standing'; readonly target: string; readonly standing: HomeStanding }
   /** The region has the package of this incarnation's commit. */
+  | { readonly kind: 'pinned'; readonly target: string }
+  | { readonly kind: 'delivered'; readonly target: string; readonly schema: string }
   | { readonly kind: 'announced'; readonly target: string; readonly revision: string }
   /**
    * The region requested an arrival, or received a reply. `code` is the refusal code. `living` lists the target's

@@ -12,6 +12,7 @@ import { migrateWithOverlap } from '../migration/overlap.ts';
 import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
+import { inheritedMigrations } from '../region/home.ts';
 import { setSizeOf } from '../replicas/count.ts';
 import { hasUnrehearsedBuild, pauseReplicas } from '../replicas/pausing.ts';
 import { passStages } from '../rollout/stages.ts';
@@ -40,11 +41,12 @@ export function* publishExpected(
   }
   const published = attempt(e, effect, { what: 'the observer’s acknowledgement', untilMs });
   const { request } = tx;
-  const adopted = request.kind === 'arrive' ? adoptState(tx, e, request, untilMs) : adoptIfMoved(e, subject);
+  const adopted =
+    request.kind === 'arrive' ? adoptState(tx, e, request, untilMs) : adoptIfMoved(e, subject, tx.migration?.from);
   const [, highestEpoch] = yield* together([published, adopted]);
   if (highestEpoch === e.target.highestEpoch) return issue(tx, e, subject);
   const known = yield* acceptState(e, plan, untilMs);
-  return { ...issue(tx, e, subject), target: { highestEpoch, ...known } };
+  return { ...issue(tx, e, subject), target: { highestEpoch, ...known, ...inheritedMigrations(e.home) } };
 }
 
 /** Issues an activation. Its id is durable before anything is minted under it (I6). */

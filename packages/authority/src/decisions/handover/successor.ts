@@ -8,6 +8,7 @@ import { checkFiles, recordWarning } from '../checks/release-files.ts';
 import { checksLeaseRow, handoverEndsFirst, handoverStandsAlone, isGated, standsAlone } from '../checks/strategy.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { endProcess } from '../recovery/clearing.ts';
+import { leastEpoch } from '../region/home.ts';
 import { setSizeOf } from '../replicas/count.ts';
 import { firstPresenceUntilMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
@@ -59,7 +60,7 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
   if (row === null) return persist(h.state, time);
   const heard = checksLeaseRow(plan) && (yield* echoOf(e, subject.plan, next.launch, handover.predecessors, untilMs));
   const echoed = heard ? [...handover.echoed, launch.id].slice(-64) : handover.echoed;
-  const epoch = Math.max(row.epoch, e.target.highestEpoch) + 1;
+  const epoch = Math.max(row.epoch, e.target.highestEpoch, leastEpoch(e.home)) + 1;
   const move = { from: row, to: { epoch, activation: launch.id } };
   return { ...amend(h, { move, echoed }), ...time, target: { highestEpoch: epoch } };
 }

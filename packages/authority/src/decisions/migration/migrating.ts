@@ -7,6 +7,7 @@ import { stopPredecessors } from '../handover/fence.ts';
 import { type HandoverContext, podsEndMs } from '../handover/progress.ts';
 import { holdRoute, keepHolding } from '../handover/route-hold.ts';
 import { expiredBy } from '../operator/withdrawing.ts';
+import { pinCopy } from '../region/announce.ts';
 import { isPast, outOfTime, overdue } from '../steps/deadline.ts';
 import { type Decision, type Persist, persist } from '../steps/decision.ts';
 import { attempt, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
@@ -86,6 +87,7 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
     yield* finishMove(fencing, migration.from);
   }
   yield* holdRoute(h);
+  yield* pinCopy(h);
   const step = runsNothing(plan, migration) ? 'ran' : 'backed-up';
   if (migration.withoutBackup) return persist(h.state, { migration: { ...migration, step }, clock: 'restart' });
   const backingUp = { what: `the backup before ${named(migration)}`, untilMs: h.untilMs, failFast: true };

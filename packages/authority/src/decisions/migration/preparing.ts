@@ -8,6 +8,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitRestart, blockedBy, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { prepareStop } from '../candidate/stopping.ts';
 import { passFirstDatabase } from '../database/first.ts';
+import { arrivedSchemas } from '../region/home.ts';
 import { deadlineMs, isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -30,7 +31,7 @@ export function* planMigration(
   const chosen = migrationFor(e.target, plan, found, onDuty(e.target)?.plan === digest && !isNewState);
   if (!chosen.ok) return yield fail(chosen.refusal);
   if (chosen.value !== null) return { migration: chosen.value };
-  yield* failOn(whyForeign(tx, e, plan));
+  if (arrivedSchemas(e.target, e.home) === undefined) yield* failOn(whyForeign(tx, e, plan));
   return rehearsalOnly(plan, found);
 }
 
@@ -109,6 +110,9 @@ const layoutOf = ({ root, lease, stores, postgres }: StateContract): string =>
  * written.
  */
 function* currentState(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<FoundState | null> {
+  // A lease file does not move with the data, so the one here is missing or old.
+  const arrived = arrivedSchemas(e.target, e.home);
+  if (arrived !== undefined && plan.state?.lease === 'file') return { schema: arrived.current, state: plan.state };
   const untilMs = deadlineMs(tx, 'planned', null);
   const what = 'the schema in the lease rows';
   const last = lastServed(e.target)?.plan ?? e.target.cut?.plan ?? null;

@@ -107,5 +107,7 @@ function stayDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stop
   const changes = wasDown ? {} : { target, extra };
   if (tx.request.kind === 'arrive') return startArrival(tx, e, tx.request, changes);
   if (tx.request.kind === 'remove') return enter({ phase: 'removing', cleared: false }, changes);
-  return conclude(state, wasDown ? 'unchanged' : 'done', resultAbout(last, null), changes);
+  // An unfinished migration is of the data here, on which a service that has left never runs again (R10).
+  const ended = { ...changes, ...(left && { cut: null }) };
+  return conclude(state, wasDown ? 'unchanged' : 'done', resultAbout(last, null), ended);
 }

@@ -1,5 +1,6 @@
 import { blockedBy, type CandidateContext } from '../candidate/intent.ts';
-import { attempt, type Fallible } from '../steps/steps.ts';
+import type { HandoverContext } from '../handover/progress.ts';
+import { attempt, bestEffort, type Fallible } from '../steps/steps.ts';
 import { isRegional, whyNotClaimed } from './home.ts';
 
 /**
@@ -12,8 +13,19 @@ export function* announce(at: CandidateContext): Fallible {
   const { kind } = tx.request;
   if (!isRegional(plan) || kind === 'arrive' || kind === 'continuity') return;
   if (kind !== 'restart' || e.home?.kind === 'unclaimed') {
-    const effect = { kind: 'announce', plan: subject.plan, release: subject.release } as const;
+    const migrates = tx.migration === undefined ? {} : ({ migrates: true } as const);
+    const effect = { kind: 'announce', plan: subject.plan, release: subject.release, ...migrates } as const;
     yield* attempt(e, effect, { what: 'the region to store the release', untilMs });
   }
   yield* blockedBy(at, whyNotClaimed(tx.target, e.home, plan) === null ? null : 'the claim to name this machine');
+}
+
+/**
+ * Before a migration, has the region pin the copy of the fenced data (R10). Requests wait meanwhile, so the old version
+ * returns after one refusal. A deployment that takes the service out of its region needs no bucket.
+ */
+export function* pinCopy({ e, plan, untilMs }: HandoverContext): Fallible {
+  const what = 'the region to store the data from before the migration';
+  if (isRegional(plan)) yield* attempt(e, { kind: 'pin-copy' }, { what, untilMs, failFast: true });
+  else if (e.home?.kind === 'here') yield* bestEffort(e, { kind: 'pin-copy' }, what, 1);
 }

@@ -5,6 +5,7 @@ import type { Deployable } from '../../records/replica.ts';
 import { type Admitted, onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { handoverContext, mayAbort } from '../handover/progress.ts';
+import { comparesSchemas } from '../migration/choose.ts';
 import { takeToStop } from '../operator/stop-everything.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { giveUp } from '../recovery/failing.ts';
@@ -12,7 +13,7 @@ import { isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, earliest, enter, type Persist, resultAbout } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, bestEffort, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
-import { firstEpochOf, whyNotHome } from './home.ts';
+import { claimedSchemas, firstEpochOf, whyNotHome } from './home.ts';
 
 /**
  * An arrival first confirms that every process of the target is gone, as `down` does. It then runs as a first
@@ -47,7 +48,7 @@ export function startArrival(
 ): Persist {
   const arrival = { transaction: tx.id, stamp, ...(dataUntilMs === undefined ? {} : { dataUntilMs }), at: e.now };
   const target = { ...stopped.target, takenBy: null, arrival };
-  return enter({ phase: 'expected-published', subject }, { ...stopped, target, note: `stamp ${stamp}` });
+  return enter({ phase: 'expected-published', subject }, { ...stopped, target, cut: null, note: `stamp ${stamp}` });
 }
 
 /**
@@ -60,12 +61,16 @@ export function* adoptState(
   { subject, stamp }: ArriveRequest,
   untilMs: number | null,
 ): Fallible<number> {
-  const { state } = planOf(e, subject.plan);
+  const plan = planOf(e, subject.plan);
+  const { state } = plan;
   const { highestEpoch } = e.target;
   if (state === null) return highestEpoch;
   const epoch = Math.max(firstEpochOf(stamp), highestEpoch);
   const options = { what: 'the lease rows of the data that arrived', untilMs, failFast: true };
-  const rows = Object.values(yield* attempt(e, { kind: 'adopt-lease', plan: subject.plan, epoch }, options));
+  // A build without migrations may have changed the schema by itself, before the claim could say so.
+  const schema = claimedSchemas(e.home)?.current;
+  const said = schema !== undefined && (state.accepts.includes(schema) || comparesSchemas(plan)) ? { schema } : {};
+  const rows = Object.values(yield* attempt(e, { kind: 'adopt-lease', plan: subject.plan, epoch, ...said }, options));
   const foreign = rows.find(({ stateSchema }) => !state.accepts.includes(stateSchema));
   if (foreign !== undefined) yield fail(movedOn(target, subject, foreign.stateSchema));
   return Math.max(epoch, ...rows.map((row) => row.epoch));
@@ -75,12 +80,14 @@ export function* adoptState(
  * A service that is down moves without an arrival. Its first deployment under the new stamp takes over the rows if it
  * can. If it cannot, the handover reports what is wrong with them.
  */
-export function* adoptIfMoved(e: DeployEvidence, { plan }: Deployable): Steps<number> {
+export function* adoptIfMoved(e: DeployEvidence, { plan }: Deployable, migratesFrom?: string): Steps<number> {
   const { home, others, target } = e;
   const epoch = home?.kind === 'here' ? firstEpochOf(home.stamp) : 0;
   const isEmpty = onDuty(target) === null && others.kind === 'seen' && others.value.length === 0;
   if (!isEmpty || epoch <= target.highestEpoch || planOf(e, plan).state === null) return target.highestEpoch;
-  const rows = yield* bestEffort(e, { kind: 'adopt-lease', plan, epoch }, 'the lease rows of the data that arrived', 1);
+  const schema = migratesFrom ?? claimedSchemas(home)?.current;
+  const effect = { kind: 'adopt-lease', plan, epoch, ...(schema !== undefined && { schema }) } as const;
+  const rows = yield* bestEffort(e, effect, 'the lease rows of the data that arrived', 1);
   return Math.max(target.highestEpoch, ...Object.values(rows ?? {}).map((row) => row.epoch));
 }
 

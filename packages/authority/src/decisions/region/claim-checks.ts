@@ -5,6 +5,8 @@ import { isMove } from '../../records/move.ts';
 import { onDuty } from '../../records/target.ts';
 import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
 import { type HandoverContext, handoverContext, mayHaveMoved, planFor } from '../handover/progress.ts';
+import { revokeGrant } from '../migration/grant.ts';
+import { grantOf } from '../migration/undo.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { endProcess } from '../recovery/clearing.ts';
 import { giveUp } from '../recovery/failing.ts';
@@ -69,20 +71,29 @@ export function underClaim(tx: TransactionRecord, e: DeployEvidence, next: Decis
   const why = whyNotClaimed(tx.target, e.home, planFor(e, state.passage));
   if (why === null) return next;
   const h = handoverContext(tx, e, state, state.passage);
-  const isBlocked = next.kind === 'act' && [next.effect, ...(next.beside ?? [])].some(needsClaim);
+  // The region can neither read nor set aside data that is half restored. So a restore needs the claim only to begin.
+  if (isRestoring(tx)) return next;
+  const isBlocked =
+    next.kind === 'act'
+      ? [next.effect, ...(next.beside ?? [])].some(needsClaim)
+      : next.kind === 'persist' && isRestoring(next);
   const isOver = e.target.move !== undefined || e.home?.kind === 'elsewhere';
   // A successor that already has its grant continues to its admission. Any other successor would never get a grant.
   if (isOver && (isBlocked || h.progress.at !== 'granted')) return decideBy(giveWay(h, why));
   return isBlocked ? waitForHome(e, why, null) : next;
 }
 
+const isRestoring = ({ migration }: Pick<TransactionRecord, 'migration'>): boolean =>
+  migration?.restoreEpoch !== undefined && migration.step !== 'restored';
+
 const needsClaim = (effect: Effect): boolean =>
   effect.kind === 'swap' ? effect.move.to.activation !== null : STARTS.has(effect.kind);
 
-const STARTS: ReadonlySet<Effect['kind']> = new Set(['start', 'grant', 'start-companion']);
+const STARTS: ReadonlySet<Effect['kind']> = new Set(['start', 'grant', 'start-companion', 'pin-copy', 'migrate']);
 
 function* giveWay(h: HandoverContext, why: Refusal): Steps<Decision> {
-  const { e, state, kind, progress, handover } = h;
+  const { tx, e, state, kind, progress, handover } = h;
+  if (kind === 'deployment' && tx.migration?.step === 'backed-up') yield* revokeGrant(e, grantOf(h, tx.migration));
   const isUnmoved = kind === 'deployment' && progress.at !== 'granted' && !mayHaveMoved(progress, handover.origin);
   if (isUnmoved || kind === 'restart') return yield* abandon(h, why, false);
   if (state.phase === 'returning') {

@@ -1,6 +1,7 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
-import type { HomeStanding } from '../../ports/home-port.ts';
+import type { HomeStanding, StateSchemas } from '../../ports/home-port.ts';
+import { onDuty, type TargetRecord } from '../../records/target.ts';
 
 /** Epochs start at the stamp times this, so that they rise across machines too (I5). */
 const EPOCHS_PER_STAMP = 1_000_000;
@@ -9,6 +10,19 @@ export const firstEpochOf = (stamp: number): number => stamp * EPOCHS_PER_STAMP;
 
 export const leastEpoch = (home: HomeStanding | undefined): number =>
   home !== undefined && 'stamp' in home ? firstEpochOf(home.stamp) : 0;
+
+/** What the claim says about data that came from another machine, until this machine has taken over its lease. */
+export const arrivedSchemas = (target: TargetRecord, home: HomeStanding | undefined): StateSchemas | undefined =>
+  onDuty(target) === null && leastEpoch(home) > target.highestEpoch ? claimedSchemas(home) : undefined;
+
+export const claimedSchemas = (home: HomeStanding | undefined): StateSchemas | undefined =>
+  home !== undefined && 'stamp' in home ? home.schemas : undefined;
+
+/** The earlier homes' migrations, so that an older build here does not take the state for one of its own schema. */
+export function inheritedMigrations(home: HomeStanding | undefined): Pick<TargetRecord, 'migrated'> {
+  const schemas = claimedSchemas(home);
+  return schemas?.left.length ? { migrated: { left: schemas.left, to: schemas.current } } : {};
+}
 
 export const isRegional = (plan: Plan | null | undefined): boolean => plan?.region !== undefined;
 

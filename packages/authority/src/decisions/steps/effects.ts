@@ -97,10 +97,11 @@ export interface EffectShapes extends SiteEffectShapes {
   rehearse: { asks: { subject: Deployable } & Explicit; answers: { tookMs: number; warnings?: readonly string[] } };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };
   'prepare-lease': { asks: { plan: Digest }; answers: LeaseRows };
-  'adopt-lease': { asks: { plan: Digest; epoch: number }; answers: LeaseRows };
+  'adopt-lease': { asks: { plan: Digest; epoch: number; schema?: string }; answers: LeaseRows };
   /** Returns the id of the state that is stored in the root. */
   'mark-state': { asks: { state: StateContract; marking: Marking }; answers: string | null };
-  announce: { asks: { plan: Digest; release: Digest }; answers: { stamp: number } };
+  announce: { asks: { plan: Digest; release: Digest; migrates?: true }; answers: { stamp: number } };
+  'pin-copy': { asks: object; answers: unknown };
   /** `ahead`: the activation is a spare. */
   mint: { asks: { subject: Deployable; activation: string; ahead?: true }; answers: Activation };
   start: {
@@ -242,6 +243,7 @@ const OVERTAKEN: ReadonlySet<EffectKind> = new Set([
   'replace-state',
   'open-channel',
   'announce',
+  'pin-copy',
   'install-site',
   'check-site',
 ]);
@@ -269,6 +271,7 @@ export function effectKey(effect: Effect): string {
     case 'mark-state':
     case 'close-state':
     case 'announce':
+    case 'pin-copy':
     case 'release-route':
     case 'hold-route':
     case 'await-requests':

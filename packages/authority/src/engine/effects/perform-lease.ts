@@ -60,7 +60,7 @@ export async function lease(
       return port.prepare(state);
     case 'adopt-lease':
       return (
-        port.adopt?.(state, effect.epoch) ??
+        port.adopt?.({ ...state, schema: effect.schema ?? state.schema }, effect.epoch) ??
         refused(refusal('lease-row-unreadable', 'The lease driver cannot take over the state of another machine.'))
       );
     case 'write-claim':

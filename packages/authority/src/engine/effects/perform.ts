@@ -133,8 +133,10 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     }
     case 'announce': {
       const { plan, release } = effect;
-      return ports.home === undefined ? unfit(effect) : ports.home.announce(target, { plan, release });
+      return ports.home === undefined ? unfit(effect) : ports.home.announce(target, { plan, release }, effect.migrates);
     }
+    case 'pin-copy':
+      return ports.home?.pin?.(target) ?? unfit(effect);
     case 'order-replica':
       return ports.replicas?.order(effect.transaction, effect.replica, effect.order) ?? unfit(effect);
     case 'erase': {

@@ -9,6 +9,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import { spanMs } from '../actor/apply.ts';
 import type { EngineCore } from '../core.ts';
+import type { Versioned } from '../journal.ts';
 import { takeInMove } from './move-intake.ts';
 import type { LocalStanding, MovesApi, SealedPlan } from './moves-api.ts';
 import { prepareArrival } from './prepare-arrival.ts';
@@ -23,6 +24,8 @@ export class MoveCoordinator implements MovesApi {
   readonly #turns = new Map<string, PromiseWithResolvers<void>>();
   /** The state of each target that the listeners were last notified of. */
   readonly #lastReported = new WeakMap<TargetActor, string>();
+  /** The schema in each lease file. Whatever changes it also changes the target's record afterwards. */
+  readonly #schemas = new Map<string, { readonly version: string; readonly current: string }>();
 
   constructor(core: EngineCore, actorOf: (target: string) => TargetActor) {
     this.#core = core;
@@ -31,9 +34,10 @@ export class MoveCoordinator implements MovesApi {
 
   async read(target: string): Promise<Evidence<LocalStanding>> {
     const { journal, library, ports } = this.#core;
-    const record = (await journal.read('target', target))?.value;
+    const stored = await journal.read('target', target);
     // A removal keeps only the receipts.
-    if (record === undefined) return (await journal.read('receipts', target)) === null ? absent : seen(REMOVED);
+    if (stored === null) return (await journal.read('receipts', target)) === null ? absent : seen(REMOVED);
+    const record = stored.value;
     const queue = await Promise.all(record.queue.map((id) => journal.read('transaction', id)));
     const commands = queue.flatMap((held) => (held === null || isMove(held.value.request) ? [] : [held.value]));
     // The `down` of a revoked build runs outside the queue.
@@ -50,7 +54,25 @@ export class MoveCoordinator implements MovesApi {
       wanted: isOut ? 'removed' : (stoppedBy(record, atWork) ?? (isHeld ? 'held' : 'running')),
       admitted: last === null ? null : { plan: last.plan, release: last.release },
       busy: commands.length > 0,
+      ...(record.cut !== undefined && { isMigrating: true }),
+      ...(commands.some(({ state }) => !HARMLESS.has(state.phase)) && { isSwitching: true }),
+      ...(last && plan?.region && { writer: { plan: last.plan, release: last.release } }),
+      ...(plan?.region && plan.state && (await this.#schemasOf(stored, plan.state))),
     });
+  }
+
+  /** A row in a store is copied with the store, so only a lease file is read. */
+  async #schemasOf(stored: Versioned<TargetRecord>, state: StateContract): Promise<Pick<LocalStanding, 'schemas'>> {
+    const { target, migrated, instance } = stored.value;
+    const left = migrated?.left ?? [];
+    if (state.lease !== 'file') return { schemas: { current: state.schema, left } };
+    const [known, version] = [this.#schemas.get(target), `${instance} ${stored.generation}`];
+    if (known?.version === version) return { schemas: { current: known.current, left } };
+    const rows = await machineFor(this.#core.ports, target).lease.read(state);
+    const current = rows.kind === 'seen' ? Object.values(rows.value)[0]?.stateSchema : undefined;
+    if (current === undefined) return {};
+    this.#schemas.set(target, { version, current });
+    return { schemas: { current, left } };
   }
 
   prepare(target: string, seal: () => Promise<Outcome<SealedPlan>>): Promise<Outcome<Deployable>> {
@@ -154,6 +176,9 @@ export class MoveCoordinator implements MovesApi {
     return refused(refusal('move-interrupted', `The daemon ends before the ${request.kind} of ${target} has.`));
   }
 }
+
+/** The phases in which a command changes neither the data nor the admitted release. */
+const HARMLESS: ReadonlySet<string> = new Set(['queued', 'planned', 'materialized', 'sealed', 'draining', 'complete']);
 
 const REMOVED: LocalStanding = { state: 'stopped', wanted: 'removed', admitted: null, busy: false };
 

@@ -24,7 +24,7 @@ export async function takeInMove(
     if (held === null) {
       return request.kind === 'leave' ? ok(null) : refused(refusal('release-missing', `${name} was not prepared.`));
     }
-    if (request.kind === 'leave' && isAtRest(held.value)) return ok(null);
+    if (request.kind === 'leave' && isAtRest(held.value) && held.value.cut === undefined) return ok(null);
     const read = await Promise.all(held.value.queue.map((id) => journal.read('transaction', id)));
     const queue = read.flatMap((one) => one?.value ?? []);
     const newest = queue.find(({ id }) => id === held.value.move);

@@ -1,5 +1,6 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { Plan, SealedRelease, StateContract } from '@idunn/release';
+import type { LocalData } from '../../ports/home-port.ts';
 import type { ArriveRequest } from '../../records/move.ts';
 import type { Deployable } from '../../records/replica.ts';
 
@@ -12,7 +13,7 @@ export interface SealedPlan {
 }
 
 /** A target's status according to this machine's records and the target's hold. */
-export interface LocalStanding {
+export interface LocalStanding extends LocalData {
   readonly state: 'admitted' | 'stopped';
   /** The state that an operator requested. A leave does not change it. */
   readonly wanted: 'running' | 'down' | 'held' | 'removed';

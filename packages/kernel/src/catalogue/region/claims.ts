@@ -13,6 +13,10 @@ export const claimsErrors = entries({
     reason: 'The home of a service ended before the bucket held a whole copy of its data.',
     remedy: 'Start that machine again: it takes the service back with the data on its disk.',
   }),
+  'copy-pinned': systemFinal({
+    reason: 'A migration is unfinished. The service cannot move, and a failover goes back to before the migration.',
+    remedy: 'Restore the backup that idunn status names on its home, or deploy a corrected build.',
+  }),
   'copy-stalled': systemRetryable({
     reason: "A service's writes do not reach the bucket, so a failover would lose them.",
     remedy: 'Run idunn doctor on its home: it tries the bucket. Check the free disk space there.',

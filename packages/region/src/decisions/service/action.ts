@@ -25,6 +25,7 @@ export type ServiceAction =
       readonly withinMs: number;
       readonly dataUntilMs: number | null;
     }
+  | { readonly kind: 'flush' }
   | { readonly kind: 'leave' }
   | { readonly kind: 'finish'; readonly mark: Mark }
   | { readonly kind: 'halt' }
@@ -39,7 +40,8 @@ export interface Idle {
   readonly trouble?: { readonly code: Code; readonly detail: string };
 }
 
-export type ServiceDecision = ServiceAction | Idle;
+/** `unpin` is several actions, between which no migration may begin. */
+export type ServiceDecision = ServiceAction | Idle | { readonly kind: 'unpin' };
 
 export const IDLE: Idle = { kind: 'idle' };
 

@@ -1,5 +1,5 @@
 import type { Digest } from '@idunn/kernel';
-import type { Claim } from '../../model/claim.ts';
+import { type Claim, isPinned, unpinned } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
 import { choose, FRESH_BEAT_MS } from '../choose.ts';
 import { changed, IDLE, record, type ServiceAction, type ServiceDecision } from './action.ts';
@@ -29,7 +29,7 @@ export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecis
     const before = source.how === 'rebooted' && e.tenure !== null && isLive(e.tenure) ? e.tenure : null;
     // After an ordinary reboot, the engine restarts its own process and finishes any transaction in progress.
     const isUnbroken = source.marker !== null && !installed.fetched && before?.claim.stamp === stamp - 1;
-    const phase = isUnbroken && before.phase === 'serving' ? 'serving' : 'arriving';
+    const phase = isPinned(claim) || (isUnbroken && before.phase === 'serving') ? 'serving' : 'arriving';
     return record(tenure, { phase, ran: before?.ran ?? false });
   }
   const next = successorOf(e, claim);
@@ -39,6 +39,10 @@ export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecis
   }
   if (source.from !== e.me.member && e.memory.prepared !== release) return { kind: 'prepare', release };
   const { copy, marker, how } = source;
+  // The copy may be from before a migration, so neither that migration nor its build may go on with it.
+  const local = known(e.local);
+  const isInUse = local?.state === 'admitted' || local?.busy === true || local?.isMigrating === true;
+  if (how === 'rebooted' && marker === null && isInUse && e.memory.done.left === undefined) return { kind: 'leave' };
   return { kind: 'install', request: { stamp, copy, marker, released: how === 'released', release } };
 }
 
@@ -83,7 +87,7 @@ export function successorOf(e: ServiceEvidence, claim: Claim): string | null {
 
 /** The service has left the region. Its open claim has no source, so no member takes it. */
 export function giveUp(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceAction {
-  const open = changed(e, claim, { home: null, next: null, source: null, wanted: 'removed' });
+  const open = changed(e, unpinned(claim), { home: null, next: null, source: null, wanted: 'removed' });
   return record(tenure, { phase: 'releasing', claim: open });
 }
 

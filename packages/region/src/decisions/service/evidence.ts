@@ -1,9 +1,9 @@
 import type { Evidence } from '@idunn/kernel';
-import type { FollowedCopy, Sending } from '../../model/beat.ts';
+import type { FollowedCopy } from '../../model/beat.ts';
 import type { Claim } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
 import type { Run } from '../../model/words.ts';
-import type { Following, Mark } from '../../ports/copies.ts';
+import type { Following, Mark, OwnSending } from '../../ports/copies.ts';
 import type { EndProof, SeenMember } from '../../ports/roster.ts';
 import type { LocalService } from '../../ports/services.ts';
 import type { ActionKind } from './action.ts';
@@ -14,6 +14,8 @@ export interface ServiceEvidence {
   readonly me: Run;
   readonly standing: 'present' | 'displaced' | 'unknown';
   readonly isBucketQuick: boolean;
+  /** The format that every member reads. The default is 1. */
+  readonly floor?: number;
   /** The claim as this daemon last read it. */
   readonly claim: Evidence<Claim>;
   /** The time since this daemon first read this exact claim. */
@@ -29,7 +31,7 @@ export interface ServiceEvidence {
   readonly tenure: Tenure | null;
   readonly local: Evidence<LocalService>;
   readonly mark: Evidence<Mark>;
-  readonly sending: (Sending & { readonly stamp: number }) | null;
+  readonly sending: OwnSending | null;
   readonly following: Following | null;
 
   readonly memory: ServiceMemory;

@@ -1,4 +1,4 @@
-import { type Claim, isRemoved } from '../../model/claim.ts';
+import { type Claim, isRemoved, unpinned } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
 import { isSameRun } from '../../model/words.ts';
 import { changed, IDLE, record, type ServiceDecision, troubled, writeClaim } from './action.ts';
@@ -19,7 +19,7 @@ export function decideLeaving(e: ServiceEvidence, tenure: Tenure, claim: Claim):
   }
   const source = { how: 'released', from: e.me.member, ...finished, proof: null, atMs: e.wallMs } as const;
   const failed = claim.settled ? {} : { next: successorOf(e, claim), avoid: avoiding(claim, e.me.member) };
-  return record(tenure, { phase: 'releasing', claim: changed(e, claim, { home: null, source, ...failed }) });
+  return record(tenure, { phase: 'releasing', claim: changed(e, unpinned(claim), { home: null, source, ...failed }) });
 }
 
 /**

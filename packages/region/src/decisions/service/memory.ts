@@ -102,6 +102,7 @@ export function afterSuccess(before: ServiceMemory, action: ServiceAction, resul
       return did({ setAside: true });
     case 'write-claim':
     case 'write-mark':
+    case 'flush':
     case 'follow':
       return memory;
   }

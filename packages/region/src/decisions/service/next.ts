@@ -8,6 +8,8 @@ import { copyOn, peerOf, type ServiceEvidence } from './evidence.ts';
 export const DEPARTURES_AT_ONCE = 2;
 
 const COPY_LAG_MS = 5_000;
+/** One copy of many files, with the writing of their list, may take as long as this many scans. */
+export const SCANS_PER_COPY = 4;
 
 /** The change to `next` that a drain or a move needs. Returns `null` if `next` is already right. */
 export function nameNext(e: ServiceEvidence, claim: Claim): Partial<Claim> | null {
@@ -51,4 +53,4 @@ export function mayRelease(e: ServiceEvidence): boolean {
 
 /** Clients wait during the flush, so a serving service leaves only when its copy is nearly up to date. */
 export const isFlushShort = ({ sending, wallMs }: ServiceEvidence): boolean =>
-  wallMs - (sending?.untilMs ?? wallMs) < COPY_LAG_MS;
+  wallMs - (sending?.untilMs ?? wallMs) < COPY_LAG_MS + SCANS_PER_COPY * (sending?.scanMs ?? 0);

@@ -34,7 +34,7 @@ const whyStuck = (e: ServiceEvidence): Trouble | null =>
 export function hostedOf(e: ServiceEvidence): Hosted | null {
   const claim = known(e.claim) ?? liveTenure(e)?.claim ?? null;
   if (claim === null || !isSameRun(claim.home, e.me)) return null;
-  const { stamp: sent, ...sending } = e.sending ?? { stamp: null };
+  const { stamp: sent, scanMs: _, ...sending } = e.sending ?? { stamp: null, scanMs: 0 };
   const { service, stamp, write } = claim;
   const shown = sent === stamp && 'whole' in sending ? sending : null;
   return { service, stamp, claim: write, state: stateOf(e, claim), sending: shown, arrival: e.memory.arrival };
@@ -86,7 +86,7 @@ function whyNotCopied(e: ServiceEvidence): string | null {
   if (liveTenure(e) === null) return null;
   const claim = known(e.claim);
   const isStaying = claim?.settled === true && claim.next === null;
-  const kinds = ['send', 'write-mark', 'store-package'] as const;
+  const kinds = ['send', 'write-mark', 'store-package', 'flush'] as const;
   const behindMs = e.wallMs - (e.sending?.dueMs ?? e.sending?.untilMs ?? e.wallMs);
   const stall = behindMs > STALLED_MS ? (e.sending?.problem ?? 'The copy has stood still for over a minute.') : null;
   return reasonOf(e, isStaying ? kinds : [...kinds, 'finish'], REPEATS) ?? stall;

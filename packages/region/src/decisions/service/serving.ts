@@ -1,9 +1,11 @@
-import type { Claim } from '../../model/claim.ts';
+import { canonicalJson } from '@idunn/kernel';
+import { type Claim, isPinned } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
 import { IDLE, record, type ServiceAction, type ServiceDecision, writeClaim } from './action.ts';
 import { arrive, giveUp, releasesFor, sendIfNeeded, successorOf } from './arriving.ts';
 import { failuresOf, known, type ServiceEvidence } from './evidence.ts';
 import { isFlushShort, isNextReady, mayRelease, nameNext } from './next.ts';
+import { decidePinned, withSchemas } from './pinned.ts';
 
 /** The home keeps the copy, the mark and the claim in line with what runs, and leaves when the next home is ready. */
 export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
@@ -12,6 +14,8 @@ export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim):
   if (wanted === 'removed') return giveUp(e, tenure, claim);
   const send = sendIfNeeded(e, claim);
   if (send !== null) return send;
+  // Only the bucket says whether the claim is pinned: the tenure's copy may be older.
+  if (isPinned(claim) || local?.isMigrating === true) return decidePinned(e, claim, wanted);
   if (e.local.kind === 'unknown' || local?.busy === true) return IDLE;
   const isAdmitted = local?.state === 'admitted';
   if (isAdmitted && !tenure.ran) return record(tenure, { claim, ran: true });
@@ -35,7 +39,7 @@ export function wantedHere(e: ServiceEvidence, tenure: Tenure, claim: Claim): Cl
   const isStopped = local?.wanted === 'down' || local?.wanted === 'removed';
   if (isStopped && tenure.found !== undefined && local.wanted !== tenure.found) return local.wanted;
   // A first deployment that failed leaves no claim behind.
-  if (claim.source === null && !claim.settled) return 'removed';
+  if ((claim.source === null && !claim.settled) || claim.pinned === null) return 'removed';
   if (claim.wanted === 'down' || claim.wanted === 'removed') return claim.wanted;
   return local?.wanted === 'held' ? 'held' : 'running';
 }
@@ -61,13 +65,15 @@ function correct(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): Ser
   const mark = isKnown ? correctMark(e, claim.stamp, release) : null;
   if (mark !== null && !e.resting.includes('write-mark')) return mark;
   if (e.claim.kind !== 'seen') return IDLE;
-  if (claim.settled && claim.wanted === wanted && claim.release === release) {
+  const described = isKnown && e.tenure?.ran === true ? withSchemas(e, claim, release) : claim;
+  const isDescribed = canonicalJson(described.schemas ?? null) === canonicalJson(claim.schemas ?? null);
+  if (claim.settled && claim.wanted === wanted && claim.release === release && isDescribed) {
     return isKnown && mark === null && e.mark.kind !== 'unknown' ? null : IDLE;
   }
   const avoid = claim.release === release ? claim.avoid : [];
   const start = arrival === null ? {} : { startMs: arrival.startMs };
   const took = claim.settled || claim.source === null ? {} : { arrivalMs };
-  return writeClaim(e, claim, { settled: true, attempts: 0, wanted, release, needs, avoid, ...start, ...took });
+  return writeClaim(e, described, { settled: true, attempts: 0, wanted, release, needs, avoid, ...start, ...took });
 }
 
 /** Corrects the release recorded with the local data, which a failed deployment or a restore may have left wrong. */

@@ -25,7 +25,9 @@ export function standingOf(e: Facts): HomeStanding {
   const claim = known(e.claim);
   const live = liveTenure(e);
   if (live !== null && !isDeposed(e, live)) {
-    return { kind: live.phase === 'serving' ? 'here' : 'moving', stamp: live.claim.stamp };
+    const { stamp, schemas, pinned } = claim ?? live.claim;
+    const described = schemas === undefined || pinned !== undefined ? {} : { schemas };
+    return { kind: live.phase === 'serving' ? 'here' : 'moving', stamp, ...described };
   }
   if (e.standing === 'displaced') return { kind: 'unknown', because: 'this boot was declared ended, or is a copy' };
   if (e.claim.kind === 'unknown') return { kind: 'unknown', because: e.claim.because };

@@ -1,10 +1,11 @@
-import { type Claim, LOSSES_KEPT, type Source } from '../../model/claim.ts';
+import { type Claim, isPinned, LOSSES_KEPT, type Source, unpinned } from '../../model/claim.ts';
 import { type Copy, isSameRun, type Run } from '../../model/words.ts';
 import type { RestrictedStep } from '../../ports/restrictions.ts';
 import type { EndProof } from '../../ports/roster.ts';
 import { choose } from '../choose.ts';
 import { IDLE, type ServiceAction, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { copyOn, known, peerOf, type ServiceEvidence } from './evidence.ts';
+import { isAccountedFor } from './pinned.ts';
 import { wantedHere } from './serving.ts';
 
 /**
@@ -78,12 +79,16 @@ function takeOver(e: ServiceEvidence, claim: Claim, proof: EndProof): ServiceDec
   const { survey } = e.memory.done;
   const look = { kind: 'survey', stamp: claim.stamp, own: false, isLast: proof.knownForMs >= LAST_UPLOAD_MS } as const;
   if (survey?.stamp !== claim.stamp) return look;
-  const copy = survey.newest ?? claim.source?.copy ?? null;
+  const copy = copyToTake(claim, survey.newest);
   if (copy === null) return look.isLast && !survey.isLast ? look : withoutCopy(proof.run);
   // The machine that released that copy may still have the data, and then needs to fetch nothing.
-  const marker = survey.newest === null && claim.source?.how === 'released' ? claim.source.marker : null;
+  const marker =
+    survey.newest === null && !isPinned(claim) && claim.source?.how === 'released' ? claim.source.marker : null;
   const source = { how: 'ended', from: proof.run.member, copy, marker, proof: proof.run } as const;
-  return take(e, claim, { source: { ...source, atMs: e.wallMs }, losses: withLoss(e, claim, copy, proof.seenMs) });
+  return take(e, unpinned(claim), {
+    source: { ...source, atMs: e.wallMs },
+    losses: withLoss(e, claim, copy, proof.seenMs),
+  });
 }
 
 /** The new boot is the proof. The machine's own data counts if it is the claim's and not behind the bucket (R7). */
@@ -102,16 +107,21 @@ function takeAfterReboot(e: ServiceEvidence, claim: Claim, home: Run): ServiceDe
   const { survey } = e.memory.done;
   const look = { kind: 'survey', stamp: claim.stamp, own, isLast: e.claimKnownForMs >= LAST_UPLOAD_MS } as const;
   if (survey?.stamp !== claim.stamp) return look;
-  const copy = survey.newest ?? claim.source?.copy ?? null;
+  const copy = copyToTake(claim, survey.newest);
   const source = { ...bare, copy };
-  if (own && survey.reaches) {
+  if (isPinned(claim) && e.local.kind === 'unknown') return IDLE;
+  if (own && (survey.reaches || claim.pinned === null) && isAccountedFor(e, claim)) {
     // Keep an existing marker, because an earlier take that names it may still land.
     if (mark.marker === null) return { kind: 'write-mark', mark: { ...mark, marker: e.freshId } };
     return take(e, claim, { source: { ...source, marker: mark.marker }, wanted });
   }
   if (copy === null) return look.isLast && !survey.isLast ? look : withoutCopy(home);
-  return take(e, claim, { source, wanted, losses: withLoss(e, claim, copy, e.wallMs) });
+  return take(e, unpinned(claim), { source, wanted, losses: withLoss(e, claim, copy, e.wallMs) });
 }
+
+/** Whatever is newer than a pinned copy may be half migrated (R10). */
+const copyToTake = ({ pinned, source }: Claim, newest: Copy | null): Copy | null =>
+  pinned === undefined ? (newest ?? source?.copy ?? null) : pinned;
 
 function take(e: ServiceEvidence, claim: Claim, changes: Partial<Claim>): ServiceAction {
   const { stamp, attempts } = claim;

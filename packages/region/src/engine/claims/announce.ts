@@ -6,6 +6,7 @@ import { type Claim, isRemoved } from '../../model/claim.ts';
 import { isSameRun } from '../../model/words.ts';
 import type { SealedRef, StoredPackage } from '../../ports/services.ts';
 import type { ClaimsContext } from './context.ts';
+import { flush, heldClaim, mayPin } from './pin.ts';
 import type { ServiceState } from './service-state.ts';
 
 type Announced = Outcome<{ readonly stamp: number }>;
@@ -19,13 +20,16 @@ export async function announce(
   state: ServiceState,
   service: string,
   sealed: SealedRef,
+  migrates = false,
 ): Promise<Announced> {
   const restricted = await context.ports.whyNot('deploy', service);
   if (restricted !== null) return refused(restricted);
+  const able = migrates ? mayPin(context, service) : ok(null);
+  if (!able.ok) return able;
   const stored = await context.ports.packages.store(service, sealed);
   if (!stored.ok) return stored;
   if (standingOf(state.evidence()).kind !== 'here') {
-    const claimed = await claimFirst(context, state, service, stored.value);
+    const claimed = await claimFirst(context, state, service, stored.value, migrates);
     if (!claimed.ok) return claimed;
   }
   const standing = standingOf(state.evidence());
@@ -34,6 +38,12 @@ export async function announce(
     return refused(refusal('claim-not-held', `${service} is ${where}.`));
   }
   const { stamp } = standing;
+  if (migrates) {
+    // The mark stays, because the data does not fit the new release yet. What is uploaded now delays no request later.
+    const held = await heldClaim(state, service);
+    const flushed = held.ok && held.value.claim.pinned !== null ? await flush(state, held.value.claim) : held;
+    return flushed.ok ? ok({ stamp }) : flushed;
+  }
   const marked = await state.act(
     { kind: 'write-mark', mark: { stamp, marker: null, release: stored.value.release } },
     null,
@@ -47,6 +57,7 @@ async function claimFirst(
   state: ServiceState,
   service: string,
   { release, needs }: StoredPackage,
+  migrates: boolean,
 ): Promise<Outcome<unknown>> {
   if (ports.roster.standing() !== 'present' || !(await state.view.read())) {
     return refused(refusal('bucket-unreachable', `The claim of ${service} cannot be read.`));
@@ -73,6 +84,7 @@ async function claimFirst(
       needs,
       wanted: 'running',
       ...fresh,
+      ...(migrates && { pinned: null }),
     };
     const written = await state.act({ kind: 'write-claim', claim }, version);
     if (!written.ok) return written;

@@ -11,6 +11,7 @@ import type { Claims, MoveEvent, Trouble } from '../../ports/claims.ts';
 import { announce } from './announce.ts';
 import { UNREAD } from './claim-view.ts';
 import type { ClaimsContext, ClaimsPorts } from './context.ts';
+import { pin } from './pin.ts';
 import { ServiceActor } from './service-actor.ts';
 
 /** All claims are read this often, in case a hint was missed. */
@@ -109,6 +110,16 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
     for (const actor of actors.values()) actor.wake();
   }
 
+  async function forEngine<T>(target: string, work: (actor: ServiceActor) => Promise<T>): Promise<T> {
+    const actor = actorOf(target);
+    try {
+      return await actor.inTurn(() => work(actor));
+    } finally {
+      actor.state.localChanged();
+      actor.wake();
+    }
+  }
+
   return {
     home: {
       standing(target) {
@@ -118,15 +129,9 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
         const claim = listedAtMs === null ? UNREAD : ({ kind: 'absent' } as const);
         return standingOf({ me, standing: roster.standing(), claim, heardStamp: 0, tenure: null });
       },
-      async announce(target, sealed) {
-        const actor = actorOf(target);
-        try {
-          return await actor.inTurn(() => announce(context, actor.state, target, sealed));
-        } finally {
-          actor.state.localChanged();
-          actor.wake();
-        }
-      },
+      announce: (target, sealed, migrates) =>
+        forEngine(target, ({ state }) => announce(context, state, target, sealed, migrates)),
+      pin: (target) => forEngine(target, ({ state }) => pin(context, state, target)),
       subscribe: (listener) => void hearers.standings.push(listener),
     },
     async start() {

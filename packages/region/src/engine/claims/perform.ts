@@ -1,11 +1,14 @@
 import { type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ServiceAction } from '../../decisions/service/action.ts';
 import type { ActionResult } from '../../decisions/service/memory.ts';
+import { SCANS_PER_COPY } from '../../decisions/service/next.ts';
 import { tenureKey } from '../../model/tenure.ts';
 import type { ClaimsPorts } from './context.ts';
 
 /** A flush that takes longer is abandoned, and the service keeps serving. Requests are held during the flush. */
 const FINISH_MS = 4_000;
+/** The limit of a flush around a migration. The upload goes on after it, and counts for the next attempt. */
+const FLUSH_MS = 10_000;
 
 type Performed = Outcome<ActionResult>;
 
@@ -20,6 +23,8 @@ export async function perform(
   action: Exclude<ServiceAction, { kind: 'write-claim' }>,
 ): Promise<Performed> {
   const { copies, services, packages } = ports;
+  // A flush waits for the copy that is being made, and then makes its own.
+  const filesMs = (): number => Math.round(2 * SCANS_PER_COPY * (copies.sending(service)?.scanMs ?? 0));
   switch (action.kind) {
     case 'record': {
       const mutation = { key: tenureKey(service), expect: 'any', next: action.tenure } as const;
@@ -45,10 +50,12 @@ export async function perform(
       const request = { stamp, release, withinMs, ...(dataUntilMs === null ? {} : { dataUntilMs }) };
       return as(await services.arrive(service, request), (arrived) => ({ arrived }));
     }
+    case 'flush':
+      return as(await copies.flush(service, FLUSH_MS + filesMs()), (copy) => ({ copy }));
     case 'leave':
       return done(await services.leave(service));
     case 'finish':
-      return as(await copies.finish(service, action.mark, FINISH_MS), (copy) => ({ copy }));
+      return as(await copies.finish(service, action.mark, FINISH_MS + filesMs()), (copy) => ({ copy }));
     case 'halt':
       return done(await copies.halt(service));
     case 'set-aside':

@@ -12,6 +12,7 @@ import type { Tenure } from '../../model/tenure.ts';
 import type { ClaimsContext } from './context.ts';
 import { CutTimer } from './cut-timer.ts';
 import { EdgeKeeper } from './edge-keeper.ts';
+import { unpin } from './pin.ts';
 import { ServiceState } from './service-state.ts';
 
 const UNSURE_READ_MS = 250;
@@ -88,7 +89,8 @@ export class ServiceActor {
       if (decision.kind === 'leave' && e.tenure?.phase === 'leaving') {
         this.#leaving = new CutTimer(e.tenure.claim.stamp, ports.clock.monotonicMs());
       }
-      await this.state.act(decision, version);
+      if (decision.kind === 'unpin') await unpin(this.#context, this.state, this.#service);
+      else await this.state.act(decision, version);
     }
   }
 

@@ -53,6 +53,7 @@ export class ServiceState {
       me,
       standing: roster.standing(),
       isBucketQuick: roster.isBucketQuick(),
+      floor: roster.floor(),
       claim: this.view.claim,
       claimKnownForMs: this.view.knownForMs,
       proof: home === null ? null : roster.proofOf(home),

@@ -35,6 +35,7 @@ export function countsOf(facts: readonly Dated[]): Counts {
 export function* check(world: RegionWorld, services: readonly string[]): Iterable<RegionViolation> {
   const { facts } = world.ledger;
   for (const fact of facts) if (fact.kind === 'fault') yield { of: 'fault', atMs: fact.atMs, detail: fact.detail };
+  for (const fact of facts) if (fact.kind === 'misfit') yield { of: 'fits', atMs: fact.atMs, detail: fact.detail };
   for (const service of services) {
     const own = facts.filter((fact) => !('service' in fact) || fact.service === service);
     const found = [

@@ -42,7 +42,18 @@ export function* losses(facts: readonly Dated[], skewMs: number): Iterable<Regio
   let atHome: Commit | null = null;
   let released: Commit | null = null;
   let copied: Commit | null = null;
+  let pinned: Claim['pinned'];
+  const uploads = new Map<string, Commit>();
   for (const fact of facts) {
+    if (fact.kind === 'uploaded') uploads.set(String(fact.position), fact.data);
+    if (fact.kind === 'claim') {
+      // Of a pinned claim, a taker owes only the pinned copy (R10).
+      if (pinned !== undefined && fact.claim.source?.copy?.untilMs === pinned?.untilMs) {
+        copied = uploads.get(Object.values(pinned?.positions ?? {}).join()) ?? null;
+      }
+      if (pinned === null && !fact.claim.settled) copied = null;
+      ({ pinned } = fact.claim);
+    }
     if (fact.kind === 'wrote') writes.push(fact);
     if (fact.kind === 'uploaded') uploaded.add(fact.data);
     if (fact.kind === 'wrote' || fact.kind === 'installed') atHome = fact.data;

@@ -9,6 +9,7 @@ export type RegionPromise =
   | 'one-path'
   | 'exact-source'
   | 'no-stale-data'
+  | 'fits'
   | 'released'
   | 'copied'
   | 'loss-said'

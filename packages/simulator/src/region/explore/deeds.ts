@@ -138,6 +138,7 @@ export function perform(state: ExploredState, member: ExploredMember, action: Se
       return {};
     case 'store-package':
     case 'prepare':
+    case 'flush':
     case 'follow':
       return {};
   }

@@ -48,7 +48,8 @@ export function* stepsOf(
     yield { name: 'restarts what is admitted', take: start };
   }
   const decision = decide(evidence);
-  if (decision.kind !== 'idle') yield* waysOf(state, member, decision);
+  // No explored service migrates.
+  if (decision.kind !== 'idle' && decision.kind !== 'unpin') yield* waysOf(state, member, decision);
   if (home?.run === run && state.claim.settled && state.moveOf !== state.claim.stamp) {
     yield { name: 'is asked to move it', spends: 'moves', take: (s) => (s.moveOf = s.claim.stamp) };
   }

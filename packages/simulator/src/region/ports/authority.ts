@@ -1,11 +1,13 @@
 import type { HomePort } from '@idunn/authority';
 import { absent, type Digest, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
 import type { Arrived, LocalService, OwnRestrictions, Services } from '@idunn/region';
+import { committed } from '../world/data.ts';
 import type { Target, Work } from '../world/disk.ts';
 import type { DaemonLife } from '../world/life.ts';
 import { no } from '../world/no.ts';
 
 const RESTART_MS = 300;
+const MIGRATION_STEP_MS = 700;
 /** How long a deployment waits for a standing that is not known yet. */
 const PATIENCE_MS = 30_000;
 
@@ -78,10 +80,12 @@ export class FakeAuthority {
   }
 
   /** `idunn up`. */
-  deploy(service: string, release: Digest): void {
+  deploy(service: string, release: Digest, migration?: 'succeeds' | 'fails'): void {
     const kind = this.#home?.standing(service).kind;
     if ((kind !== 'here' && kind !== 'unclaimed') || this.#target(service).work !== null) return;
-    void this.#begin(service, { kind: 'deploy', sealed: { plan: release, release } });
+    const { machine } = this.#life;
+    machine.world.schemas.set(release, (machine.dataOf(service)?.schema ?? 0) + Number(migration !== undefined));
+    void this.#begin(service, { kind: 'deploy', sealed: { plan: release, release }, ...(migration && { migration }) });
   }
 
   /** `idunn down` and `idunn remove`. */
@@ -110,8 +114,50 @@ export class FakeAuthority {
       if (machine.programs.get(service)?.isReady === true || this.#home?.standing(service).kind !== 'here') return;
       if (machine.faults['never-ready'] > 0) return void this.#life.after(5_000, () => this.continuity(service));
       machine.world.ledger.note({ kind: 'launched', run: machine.run, service, release });
-      machine.startProgram(service).isReady = true;
+      this.#start(service, release).isReady = true;
     });
+  }
+
+  #start(service: string, release: Digest): { isReady: boolean } {
+    const { machine } = this.#life;
+    const [opens, found] = [machine.world.schemas.get(release), machine.dataOf(service)?.schema ?? 0];
+    const detail = `${machine.name} starts a build of schema ${opens} on ${service}'s data of schema ${found}`;
+    if (opens !== found) machine.world.ledger.note({ kind: 'misfit', detail });
+    return machine.startProgram(service);
+  }
+
+  #setSchema(service: string, schema: number): void {
+    const { machine } = this.#life;
+    machine.place(service, { ...committed(machine.dataOf(service)), schema });
+  }
+
+  /** Fences, pins and migrates. Each state lasts long enough to be copied. */
+  async #migrate(service: string, succeeds: boolean, isAtWork: () => boolean): Promise<boolean> {
+    const life = this.#life;
+    life.machine.stopProgram(service);
+    const pinned = await life.call(`pin ${service}`, () => this.#home?.pin?.(service));
+    if (pinned?.ok !== true || !isAtWork()) return false;
+    const cut = life.machine.dataOf(service)?.schema ?? 0;
+    this.#change(service, { cut });
+    for (const progress of succeeds ? [0.5, 1] : [0.5]) {
+      this.#setSchema(service, cut + progress);
+      await life.sleep(MIGRATION_STEP_MS);
+      await life.point(`migrated ${progress} of ${service}`);
+      if (!isAtWork()) return false;
+    }
+    return succeeds;
+  }
+
+  /** Restores what an unfinished migration has changed, once the claim is read. */
+  async #undo(service: string, isAtWork: () => boolean): Promise<void> {
+    const { cut } = this.#target(service);
+    if (cut === undefined) return;
+    while (isAtWork() && this.#home?.standing(service).kind !== 'here') await this.#life.sleep(500);
+    if (!isAtWork()) return;
+    this.#life.machine.stopProgram(service);
+    this.#setSchema(service, cut);
+    await this.#life.point(`restored ${service}`);
+    this.#change(service, { cut: undefined });
   }
 
   #has(release: Digest): boolean {
@@ -163,6 +209,7 @@ export class FakeAuthority {
     const working = this.#carryOut(service, work, () => target.work === work);
     this.#working.set(service, working);
     const outcome = await working;
+    await this.#undo(service, () => target.work === work);
     if (target.work === work) this.#change(service, { work: null });
     return outcome;
   }
@@ -175,14 +222,18 @@ export class FakeAuthority {
     await life.point(`amid ${work.kind} ${service}`);
     if (work.kind === 'leave') {
       machine.stopProgram(service);
-      this.#change(service, { state: 'stopped' });
+      this.#change(service, { state: 'stopped', cut: undefined, hasLeft: true });
       return ok({ startMs: 0 });
     }
+    if (this.#target(service).cut !== undefined) return no('Its migration was interrupted.');
     const may = work.kind === 'arrive' ? this.#mayArrive(service, work.stamp) : await this.#announce(service, work);
     if (!isAtWork()) return no('It was ended by a leave.');
     if (!may) {
       if (work.kind === 'arrive' || machine.programs.get(service)?.isReady === false) machine.stopProgram(service);
       return no('This run is not its home.');
+    }
+    if (work.kind === 'deploy' && work.migration !== undefined) {
+      if (!(await this.#migrate(service, work.migration === 'succeeds', isAtWork))) return no('It did not migrate.');
     }
     const about = { run: machine.run, service, release: work.sealed.release };
     if (machine.disk.revoked.has(about.release)) {
@@ -191,7 +242,7 @@ export class FakeAuthority {
     }
     ledger.note({ kind: 'launched', ...about });
     if (work.kind === 'deploy') ledger.note({ kind: 'handover', ...about });
-    const program = machine.startProgram(service);
+    const program = this.#start(service, work.sealed.release);
     const startMs = dice.between(50, 600);
     const untilMs = work.kind === 'arrive' ? work.untilMs : 0;
     await life.point(`launched ${service}`);
@@ -204,22 +255,36 @@ export class FakeAuthority {
     }
     program.isReady = true;
     ledger.note({ kind: work.kind === 'arrive' ? 'arrived' : 'deployed', ...about });
-    this.#change(service, { state: 'admitted', asked: 'running', admitted: work.sealed });
+    this.#change(service, {
+      state: 'admitted',
+      asked: 'running',
+      admitted: work.sealed,
+      cut: undefined,
+      hasLeft: false,
+    });
     return ok({ startMs });
   }
 
-  async #announce(service: string, { sealed }: Extract<Work, { readonly kind: 'deploy' }>): Promise<boolean> {
+  async #announce(
+    service: string,
+    { sealed, migration }: Extract<Work, { readonly kind: 'deploy' }>,
+  ): Promise<boolean> {
     for (let ms = 0; ms < PATIENCE_MS && this.#home?.standing(service).kind === 'unknown'; ms += 500) {
       await this.#life.sleep(500);
     }
-    const announced = await this.#life.call(`announce ${service}`, () => this.#home?.announce(service, sealed));
+    const announced = await this.#life.call(`announce ${service}`, () =>
+      this.#home?.announce(service, sealed, migration !== undefined),
+    );
     return announced?.ok === true && this.#home?.standing(service).kind === 'here';
   }
 }
 
-const localOf = ({ state, asked, isHeld, admitted, work }: Target): LocalService => ({
+const localOf = ({ state, asked, isHeld, admitted, work, cut, hasLeft }: Target): LocalService => ({
   state,
   wanted: asked === 'running' && isHeld ? 'held' : asked,
   admitted,
   busy: work?.kind === 'deploy',
+  isSwitching: work?.kind === 'deploy',
+  isMigrating: cut !== undefined,
+  ...(admitted !== null && hasLeft !== true && asked !== 'removed' && { writer: admitted }),
 });

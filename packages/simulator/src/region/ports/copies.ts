@@ -61,6 +61,17 @@ export function fakeCopies(life: DaemonLife): Copies {
     return no('The last writes could not be stored in time.');
   }
 
+  async function flush(service: string, withinMs: number): Promise<Outcome<Copy>> {
+    const [data, untilMs] = [machine.dataOf(service), machine.wallMs()];
+    for (let waitedMs = 0; waitedMs < withinMs; waitedMs += 100) {
+      const copier = machine.copiers.get(service);
+      if (data && copier?.sent && holds(copier.sent.data, data))
+        return ok(copyOf(copier.stamp, { ...copier.sent, untilMs }));
+      await life.sleep(100);
+    }
+    return no('The writes could not be stored in time.');
+  }
+
   async function install(service: string, request: InstallRequest): Promise<Outcome<Installed>> {
     const local = machine.dataOf(service);
     if (local?.mark?.stamp === request.stamp) return ok({ mark: local.mark, bytes: local.length, fetched: false });
@@ -117,6 +128,7 @@ export function fakeCopies(life: DaemonLife): Copies {
       const positions = last === null ? {} : copyOf(stamp, last).positions;
       return { stamp, whole: last !== null, percent: null, positions, untilMs: last?.untilMs ?? null, problem: null };
     },
+    flush: (service, withinMs) => life.attempt(`flush ${service}`, () => flush(service, withinMs)),
     finish: (service, mark, withinMs) => life.attempt(`finish ${service}`, () => finish(service, mark, withinMs)),
     halt: (service) =>
       life.attempt(`halt ${service}`, () => {

@@ -8,12 +8,15 @@ export interface Commit {
   readonly before: Commit | null;
   readonly length: number;
   readonly mark: Mark | null;
+  /** How often the data was migrated. A fraction is half a migration. */
+  readonly schema: number;
 }
 
 export const committed = (before: Commit | null, mark: Mark | null = before?.mark ?? null): Commit => ({
   before,
   length: (before?.length ?? 0) + 1,
   mark,
+  schema: before?.schema ?? 0,
 });
 
 /** The database as it was when it had `length` commits. */

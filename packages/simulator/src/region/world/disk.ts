@@ -7,7 +7,7 @@ import type { Weather } from './weather.ts';
 
 /** A transaction of the authority. It is durable, so the next daemon resumes it. */
 export type Work =
-  | { readonly kind: 'deploy'; readonly sealed: SealedRef }
+  | { readonly kind: 'deploy'; readonly sealed: SealedRef; readonly migration?: 'succeeds' | 'fails' }
   | { readonly kind: 'arrive'; readonly sealed: SealedRef; readonly stamp: number; readonly untilMs: number }
   | { readonly kind: 'leave' };
 
@@ -19,6 +19,9 @@ export interface Target {
   isHeld: boolean;
   admitted: SealedRef | null;
   work: Work | null;
+  /** The schema from before an unfinished migration. */
+  cut?: number | undefined;
+  hasLeft?: boolean;
 }
 
 export interface Disk {

@@ -48,6 +48,8 @@ export type Fact =
       readonly data: Commit | null;
       readonly fetched: boolean;
     }
+  /** A release started on a schema that it cannot open. */
+  | { readonly kind: 'misfit'; readonly detail: string }
   /** A port was called against its contract, or the engine threw. */
   | { readonly kind: 'fault'; readonly detail: string };
 
@@ -87,6 +89,7 @@ function inWords(fact: Fact): string {
       return `PROOF of ${nameOf(fact.of)}`;
     case 'revoked':
       return `REVOKED ${fact.releases.join(', ')}`;
+    case 'misfit':
     case 'fault':
       return `FAULT ${fact.detail}`;
     case 'run-ended':

@@ -13,6 +13,7 @@ import type { Weather } from './weather.ts';
 export interface MachineWorld {
   readonly time: VirtualTime;
   readonly dice: Dice;
+  readonly schemas: Map<string, number>;
   readonly ledger: RegionLedger;
   readonly store: ObjectStore;
   readonly machines: readonly SimulatedMachine[];

@@ -10,6 +10,8 @@ import type { Weather } from './weather.ts';
 export class RegionWorld implements MachineWorld {
   readonly time = new VirtualTime();
   readonly dice: Dice;
+  /** The one schema that each release opens. */
+  readonly schemas = new Map<string, number>();
   readonly ledger: RegionLedger;
   readonly store: ObjectStore;
   readonly machines: readonly SimulatedMachine[];

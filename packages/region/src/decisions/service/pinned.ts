@@ -1,0 +1,39 @@
+import type { Claim } from '../../model/claim.ts';
+import { type ActionKind, IDLE, type ServiceDecision, troubled, writeClaim } from './action.ts';
+import { known, type ServiceEvidence } from './evidence.ts';
+
+/** The format of the region from which a claim may have `pinned` and `schemas`. */
+export const PIN_FORMAT = 2;
+
+const UNPINNING: readonly ActionKind[] = ['store-package', 'write-mark', 'send', 'flush', 'write-claim'];
+
+/** While its claim is pinned, the home neither starts a release nor gives the service away (R10). */
+export function decidePinned(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): ServiceDecision {
+  if (e.claim.kind !== 'seen') return IDLE;
+  if (claim.wanted !== wanted) return writeClaim(e, claim, { wanted });
+  if (mayUnpin(e, claim)) return UNPINNING.some((kind) => e.resting.includes(kind)) ? IDLE : { kind: 'unpin' };
+  if (known(e.local)?.busy !== false) return IDLE;
+  const failover = claim.pinned === null ? 'has no copy to fail over to' : 'would fail over to the data from before it';
+  return troubled('copy-pinned', `A migration of ${claim.service} is unfinished. It cannot move, and ${failover}.`);
+}
+
+/** Whether the migration is over, done or undone, so that one release fits the data again. */
+export function mayUnpin(e: ServiceEvidence, claim: Claim): boolean {
+  const local = known(e.local);
+  if (local === null || local.isMigrating === true || local.isSwitching === true) return false;
+  return local.writer !== undefined || claim.pinned !== null;
+}
+
+/** After a reboot, data that is newer than the pinned copy counts only if this machine's records describe it. */
+export function isAccountedFor(e: ServiceEvidence, { pinned = null }: Claim): boolean {
+  const local = known(e.local);
+  return pinned === null || local?.isMigrating === true || local?.writer !== undefined;
+}
+
+/** The claim with the schemas of the local data. If those are unknown, another release drops the old ones. */
+export function withSchemas(e: ServiceEvidence, claim: Claim, release: Claim['release']): Claim {
+  const schemas = (e.floor ?? 1) < PIN_FORMAT ? undefined : known(e.local)?.schemas;
+  if (schemas !== undefined) return { ...claim, schemas };
+  const { schemas: _, ...bare } = claim;
+  return release === claim.release ? claim : bare;
+}

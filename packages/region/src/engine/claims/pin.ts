@@ -1,0 +1,93 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { writeClaim } from '../../decisions/service/action.ts';
+import { sendIfNeeded } from '../../decisions/service/arriving.ts';
+import { known } from '../../decisions/service/evidence.ts';
+import { mayUnpin, PIN_FORMAT, withSchemas } from '../../decisions/service/pinned.ts';
+import { standingOf } from '../../decisions/service/standing.ts';
+import { type Claim, unpinned } from '../../model/claim.ts';
+import type { Copy } from '../../model/words.ts';
+import type { SealedRef, StoredPackage } from '../../ports/services.ts';
+import type { ClaimsContext } from './context.ts';
+import type { ServiceState } from './service-state.ts';
+
+// Each of these takes one turn of the service's actor. So no migration begins between the flush and the write.
+
+/** Implements `HomePort.pin`. It always writes the claim, so that an earlier write that is still on its way fails. */
+export async function pin(context: ClaimsContext, state: ServiceState, service: string): Promise<Outcome<unknown>> {
+  const able = mayPin(context, service);
+  const held = able.ok ? await heldClaim(state, service) : able;
+  if (!held.ok) return held;
+  const { claim, version } = held.value;
+  const local = known(state.evidence().local);
+  const isEntering = claim.pinned === null || (claim.source === null && !claim.settled);
+  if (local?.isMigrating === true || (isEntering && local?.writer === undefined)) {
+    return write(context, state, { ...claim, pinned: claim.pinned ?? null }, version);
+  }
+  const matched = await matchData(state, claim);
+  return matched.ok ? write(context, state, { ...matched.value.claim, pinned: matched.value.copy }, version) : matched;
+}
+
+/** One write names the new release and frees the newer copies, once the bucket has every store as it is now. */
+export async function unpin(context: ClaimsContext, state: ServiceState, service: string): Promise<void> {
+  const held = await heldClaim(state, service);
+  if (!held.ok || !mayUnpin(state.evidence(), held.value.claim)) return;
+  const matched = await matchData(state, held.value.claim);
+  if (matched.ok) await write(context, state, unpinned(matched.value.claim), held.value.version);
+}
+
+/** An older member could not read a pinned claim. */
+export function mayPin({ ports: { roster } }: ClaimsContext, service: string): Outcome<unknown> {
+  if (roster.floor() >= PIN_FORMAT) return ok(null);
+  if (roster.standing() === 'unknown') return refused(refusal('bucket-unreachable', 'The region is not read yet.'));
+  const reason = `${service} cannot run a migration or release command while its region allows an older Idunn.`;
+  return refused(refusal('versions-differ', reason, { remedy: 'Run idunn region upgrade, and deploy again.' }));
+}
+
+/** Uploads all that is written so far. */
+export async function flush(state: ServiceState, claim: Claim): Promise<Outcome<Copy>> {
+  const send = sendIfNeeded(state.evidence(), claim);
+  const sent = send === null ? ok(null) : await state.act(send, null);
+  const flushed = sent.ok ? await state.act({ kind: 'flush' }, null) : sent;
+  return flushed.ok ? ok(flushed.value.copy as Copy) : flushed;
+}
+
+/** Reads this machine's records afresh, because the engine does not report each step of a deployment. */
+export async function heldClaim(
+  state: ServiceState,
+  service: string,
+): Promise<Outcome<{ readonly claim: Claim; readonly version: string | null }>> {
+  state.localChanged();
+  await state.look();
+  const e = state.evidence();
+  if (standingOf(e).kind !== 'here') return refused(refusal('claim-not-held', `${service} is not on this machine.`));
+  if (e.local.kind === 'unknown') return refused(refusal('store-fault', `${e.local.because}.`));
+  if (e.claim.kind === 'seen') return ok({ claim: e.claim.value, version: state.view.version });
+  return refused(refusal('bucket-unreachable', `The claim of ${service} cannot be read.`));
+}
+
+/** Puts the data and the release that wrote it into the bucket. Returns the copy, and a claim for that release. */
+async function matchData(state: ServiceState, claim: Claim): Promise<Outcome<{ claim: Claim; copy: Copy }>> {
+  const e = state.evidence();
+  const writer = known(e.local)?.writer;
+  const stored: Outcome<StoredPackage> = writer === undefined ? ok(claim) : await packageOf(state, writer);
+  if (!stored.ok) return stored;
+  const { release, needs } = stored.value;
+  if (writer !== undefined) {
+    const marked = await state.act({ kind: 'write-mark', mark: { stamp: claim.stamp, marker: null, release } }, null);
+    if (!marked.ok) return marked;
+  }
+  const avoid = claim.release === release ? claim.avoid : [];
+  const matching = { ...withSchemas(e, claim, release), release, needs, avoid };
+  const copy = await flush(state, matching);
+  return copy.ok ? ok({ claim: matching, copy: copy.value }) : copy;
+}
+
+async function packageOf(state: ServiceState, sealed: SealedRef): Promise<Outcome<StoredPackage>> {
+  const { stored } = state.evidence().memory;
+  if (stored?.sealed.release === sealed.release && stored.sealed.plan === sealed.plan) return ok(stored);
+  const done = await state.act({ kind: 'store-package', sealed }, null);
+  return done.ok ? ok(done.value.stored as StoredPackage) : done;
+}
+
+const write = ({ ports }: ClaimsContext, state: ServiceState, claim: Claim, over: string | null) =>
+  state.act(writeClaim({ freshId: ports.ids.fresh('write') }, claim, {}), over);
