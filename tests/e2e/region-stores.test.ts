@@ -83,6 +83,7 @@ test('a service with files and migrations in a region', { skip: NO_REGION }, asy
       input: FILL,
     });
     const tree = await treeOn(web1);
+    await copiedSince(web1, 'album', Date.now(), PATIENCE_MS);
     const writers = new Writers(ALBUM, stage.hosts, 500);
     step.after(() => writers.stop());
     await writers.more(5);
@@ -103,7 +104,7 @@ test('a service with files and migrations in a region', { skip: NO_REGION }, asy
   await t.test('they fail over with what was changed, renamed and deleted since', async () => {
     await web2.sh('echo more >> many/0/1; mv many/1 many/renamed; rm -r many/2', UPLOADS);
     const tree = await treeOn(web2);
-    await copiedSince(web2, 'album', Date.now());
+    await copiedSince(web2, 'album', Date.now(), PATIENCE_MS);
     await web2.powerOff();
     await declareEnded(stage, web2);
     const isBack = (view: Parameters<typeof serviceIn>[0]): boolean =>

@@ -158,8 +158,8 @@ export async function declareEnded(stage: RegionStage, victim: Host): Promise<vo
 }
 
 /** Waits until the bucket has all that the service wrote on its home before `sinceMs`. */
-export async function copiedSince(home: Host, name: string, sinceMs: number): Promise<void> {
+export async function copiedSince(home: Host, name: string, sinceMs: number, withinMs?: number): Promise<void> {
   const holds = (view: RegionAnswer): boolean =>
     Date.now() - (serviceIn(view, name)?.copiedAgoMs ?? Number.POSITIVE_INFINITY) > sinceMs + ANSWER_MS;
-  await until({ hosts: [home] }, `${name} is copied`, holds);
+  await until({ hosts: [home] }, `${name} is copied`, holds, withinMs);
 }

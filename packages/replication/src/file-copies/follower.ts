@@ -30,6 +30,7 @@ export class FileFollower {
   /** When the tree last held the newest file list that was seen. */
   #currentMs: number | null = null;
   #problem: string | null = null;
+  #lastStepMs = 0;
 
   constructor(ports: FollowerPorts, store: StorePlace, stamp: number, pace: FollowPace) {
     this.stamp = stamp;
@@ -56,9 +57,20 @@ export class FileFollower {
     return this.#loop.end();
   }
 
+  /**
+   * What was written during a long step is still to be fetched, and in a move requests would wait for that. With many
+   * files no step is short, so the copy has also caught up once its steps take about equally long.
+   */
+  #hasCaughtUp(tookMs: number): boolean {
+    const lastMs = this.#lastStepMs;
+    this.#lastStepMs = tookMs;
+    return tookMs <= BEHIND_MS[this.#pace] || (tookMs > lastMs / 2 && tookMs < 2 * lastMs);
+  }
+
   async #step(signal: AbortSignal): Promise<number> {
     const { bucket, clock, digests, tell } = this.#ports;
     const before = JSON.stringify(this.following());
+    const beganMs = clock.monotonicMs();
     try {
       const lists = new Lists(bucket, this.#store, this.stamp);
       const newest = await lists.newest();
@@ -68,7 +80,8 @@ export class FileFollower {
         await mirror({ bucket, digests, signal }, this.#store.work, entries);
         this.position = newest;
       }
-      [this.#currentMs, this.#problem] = [newest === null ? null : clock.monotonicMs(), null];
+      const isCurrent = this.#hasCaughtUp(clock.monotonicMs() - beganMs) && newest !== null;
+      [this.#currentMs, this.#problem] = [isCurrent ? clock.monotonicMs() : null, null];
     } catch (error) {
       this.#problem = messageOf(error);
     }

@@ -27,7 +27,8 @@ export const COMMANDS = [
   'rebalance',
   'down',
   'hold',
-  'remove', 'revoke',
+  'remove',
+  'revoke',
   'migrate',
   'migrate-badly',
 ] as const;
