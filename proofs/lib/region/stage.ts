@@ -93,7 +93,9 @@ async function deploy(host: Host, { name }: Example, warmCopies: number): Promis
   const file = host.path(`/etc/idunn/bindings/${name}.toml`);
   if (name === 'almanac') await host.sh(`idunn init; ${COMMIT}`, { directory });
   else {
-    await writeFile(file, ghostlightBinding(directory, (await host.sh('git rev-parse HEAD', { directory })).trim()));
+    const text = ghostlightBinding(directory, (await host.sh('git rev-parse HEAD', { directory })).trim());
+    // An upgrade replaces the Node inside Idunn's package, so the service uses this clone's.
+    await writeFile(file, text.replaceAll(/\/usr\/local\/lib\/node_modules\/idunn\/[^"]+/g, process.execPath));
     await host.sh('mkdir -p /srv/ghostlight; idunn setup --yes');
   }
   const binding = (await readFile(file, 'utf8')).replace(
