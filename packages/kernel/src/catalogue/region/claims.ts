@@ -36,7 +36,9 @@ export const claimsErrors = entries({
   }),
   'restrictions-unshared': systemRetryable({
     reason: 'This machine cannot exchange a revocation, freeze or policy with its region.',
-    remedy: 'Correct the file that the message names, or run idunn doctor, which tries the bucket. Idunn keeps trying.',
+    remedy:
+      'Correct the file that the message names, or run idunn doctor, which tries the bucket. If the bucket’s object ' +
+      '`restrictions` is damaged, delete it, and then check your freezes and revocations. Idunn keeps trying.',
   }),
   'service-unplaced': systemRetryable({
     reason: 'A service has no home, and no machine of the region can take it.',
