@@ -1,7 +1,8 @@
 import { existsSync, mkdtempSync, renameSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Scope } from '../../tests/e2e/lib/fleet.ts';
+import { run } from '../router/programs.ts';
 import { fill } from './service.ts';
 
 const IN_FOLDER = 100;
@@ -17,6 +18,8 @@ export function sharedUploads(scope: Scope, base: string): LendUploads {
     const [kept, lent] = [join(home, String(count)), join(stateRoot, 'uploads/earlier')];
     if (!existsSync(kept)) await fill(kept, count, IN_FOLDER);
     renameSync(kept, lent);
+    // Uploads belong to the service's user, who would have written them.
+    await run(['chown', '--recursive', `--reference=${dirname(lent)}`, lent]);
     turn.after(() => Promise.resolve(renameSync(lent, kept)));
   };
 }
