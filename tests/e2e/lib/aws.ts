@@ -14,6 +14,8 @@ import { until } from './until.ts';
 
 const MOTO = join(import.meta.dirname, '../../../node_modules/.cache/moto');
 export const NO_MOTO = !existsSync(MOTO) && 'moto is not installed; npm run verify -- --all installs it with pip';
+/** The first start compiles moto and its libraries. */
+const MOTO_START_MS = 180_000;
 
 /** Idunn pins no key for this AWS region, so it accepts the test's. */
 export const ACCOUNT = { accountId: '123456789012', region: 'us-test-1' };
@@ -66,6 +68,7 @@ export class EmulatedAws {
     await until(
       () => log,
       (seen) => listening.test(seen),
+      { limitMs: MOTO_START_MS },
     );
     this.#url = listening.exec(log)?.[0] ?? '';
     const CidrBlock = '172.30.0.0/24';

@@ -14,7 +14,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['status', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
     ['release show', 'release revoke', 'release retire', 'release admit', 'release push', 'release pull'],
     ['certificate list', 'certificate renew', 'machine add', 'machine list', 'machine remove'],
-    ['region init', 'region join', 'region code', 'region ended', 'region leave', 'region dismiss'],
+    ['region init', 'region join', 'region code', 'region policy', 'region ended', 'region leave', 'region dismiss'],
     ['offsite init', 'offsite list', 'offsite backup'],
     ['drain', 'move', 'rebalance', 'update begin', 'region upgrade'],
     ['authorize', 'key list', 'key show', 'key create', 'key rotate', 'key authorizer', 'key publisher', 'completion'],
@@ -25,7 +25,7 @@ const REMOTE: ReadonlySet<string> = new Set(
 const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
   backup: ['list', 'reason'],
   'offsite init': ['key', 'recipient', 'instanceRole'],
-  'region init': ['address', 'machine', 'name', 'instanceRole'],
+  'region init': ['address', 'machine', 'name', 'instanceRole', 'autoScalingGroup'],
   'region join': ['address', 'machine'],
   remove: ['confirm', 'deleteState', 'backup', 'reason', 'operationId', 'detach', 'timeout', 'plain'],
 };
