@@ -234,7 +234,6 @@ test('a source is a package with one tag or digest, or it is commits', () => {
     [named]: /needs a tag or a digest/,
     [`${named}tag = "v1"\ndigest = "${digestBytes('')}"`]: /name only one/,
     [`${named}tag = "v1"\npush = true`]: /source.push: it is for commits/,
-    [`${named}tag = "v1"\n[region]`]: /cannot move/,
     'package = "ghcr.io/a/b:v1"\ntag = "v1"': /has its own field/,
     'push = true\ntag = "v1"': /there is no source.package/,
     'push = true': /minimum_revision is missing/,

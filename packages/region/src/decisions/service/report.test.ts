@@ -35,6 +35,9 @@ test('a failure is no trouble once its action is not wanted any more', () => {
   const unflushed = { memory: aMemory(failed('finish', 3)) };
   assert.equal(troublesOf(atHome({ ...claim, next: 'b' }, unflushed))[0]?.code, 'copy-stalled');
   assert.deepEqual(troublesOf(atHome(claim, unflushed)), []);
+  const migrating = { memory: aMemory(failed('flush', 3)) };
+  assert.equal(troublesOf(atHome({ ...claim, pinned: null }, migrating))[0]?.code, 'copy-stalled');
+  assert.deepEqual(troublesOf(atHome(claim, migrating)), []);
   const stopped = { local: aLocal({ state: 'stopped' }), memory: aMemory(failed('arrive')) };
   assert.deepEqual(troublesOf(atHome({ ...claim, wanted: 'down' }, stopped)), []);
 });

@@ -1,5 +1,5 @@
 import type { FollowedCopy, Hosted } from '../../model/beat.ts';
-import { type Claim, isRemoved } from '../../model/claim.ts';
+import { type Claim, isPinned, isRemoved } from '../../model/claim.ts';
 import { isSameRun } from '../../model/words.ts';
 import type { SeenMember } from '../../ports/roster.ts';
 import type { Edge } from '../../ports/traffic.ts';
@@ -86,7 +86,9 @@ function whyNotCopied(e: ServiceEvidence): string | null {
   if (liveTenure(e) === null) return null;
   const claim = known(e.claim);
   const isStaying = claim?.settled === true && claim.next === null;
-  const kinds = ['send', 'write-mark', 'store-package', 'flush'] as const;
+  const kinds: ActionKind[] = ['send', 'write-mark', 'store-package'];
+  // The home repeats a flush only while the claim is pinned, so nothing would clear another flush's failure.
+  if (claim !== null && isPinned(claim)) kinds.push('flush');
   const behindMs = e.wallMs - (e.sending?.dueMs ?? e.sending?.untilMs ?? e.wallMs);
   const stall = behindMs > STALLED_MS ? (e.sending?.problem ?? 'The copy has stood still for over a minute.') : null;
   return reasonOf(e, isStaying ? kinds : [...kinds, 'finish'], REPEATS) ?? stall;
