@@ -14,6 +14,7 @@ export function checkPlanFitsFloor(plan: Plan, floor: number | undefined): Outco
     'service.port or a writable image':
       manager?.driver === 'container' ? (manager.port ?? manager.writable) : undefined,
     'route.sticky': plan.route?.sticky,
+    'an OCI package': plan.package,
     [`companions or jobs with the driver ${manager?.driver}`]:
       manager?.driver === 'systemd' ? undefined : manager && (companions ?? jobs),
   }).flatMap(([name, value]) => (value === undefined ? [] : name));
