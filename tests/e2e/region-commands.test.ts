@@ -57,7 +57,7 @@ async function linkTo(t: TestContext, host: Host, role: 'view' | 'operate' | `st
       .then(async (body) => {
         const opened = await host.client().relayPage({ ...head, body, port, session: link.value.id, signal: t.signal });
         assert.ok(opened.ok);
-        await pipeline(opened.value, answer.writeHead(opened.value.statusCode ?? 500, opened.value.headers));
+        return pipeline(opened.value, answer.writeHead(opened.value.statusCode ?? 500, opened.value.headers));
       })
       .catch(() => answer.destroy());
   });

@@ -69,9 +69,9 @@ for (const release of ['56900372', null] as const) {
     const foldersOf = (paths: Set<string>) => new Set([...paths].map((path) => path.split('/')[3]));
     assert.deepEqual([...denied], []);
     assert.deepEqual(foldersOf(data), new Set(['blobs', 'builds', 'data']));
-    assert.ok(
-      foldersOf(records).isSupersetOf(new Set(['region', 'members', 'beats', 'claims', 'packages', 'secrets'])),
-    );
+    for (const folder of ['region', 'members', 'beats', 'claims', 'packages', 'secrets']) {
+      assert.ok(foldersOf(records).has(folder), `nothing was written to ${folder}`);
+    }
     for (const path of records) assert.ok(denies(policy, path, {}), `${path} can be overwritten`);
     if (release !== null) return;
     assert.ok(foldersOf(records).has('restrictions'));

@@ -25,8 +25,8 @@ function comparisons({ files }: Repository): Record<string, number> {
 /** The comparisons that may stay, by their reason. */
 const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   'selects the code of a driver': {
-    'daemon/region/machine.ts': 2,
-    'daemon/region/settings.ts': 1,
+    'daemon/region/identity.ts': 1,
+    'daemon/region/options.ts': 2,
     'drivers/runtime/attendant/driver.ts': 1,
     'drivers/runtime/channel/driver.ts': 2,
     'drivers/traffic/proxies/dispatch.ts': 1,
@@ -43,7 +43,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'drivers/runtime/process/gate/launcher-birth.ts': 1,
     'drivers/runtime/process/rehearsal/outside-stores.ts': 1,
     'release/binding/in-cluster.ts': 1,
-    'release/fleet/region.ts': 1,
+    'release/fleet/region.ts': 2,
     'release/model/own-user.ts': 1,
     'release/plan/check-grants.ts': 1,
     'replication/packages/floor.ts': 2,

@@ -135,8 +135,10 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const { plan, release } = effect;
       return ports.home === undefined ? unfit(effect) : ports.home.announce(target, { plan, release }, effect.migrates);
     }
-    case 'pin-copy':
-      return ports.home?.pin?.(target) ?? unfit(effect);
+    case 'pin-copy': {
+      const pinned = (await ports.home?.pin?.(target)) ?? unfit(effect);
+      return pinned.ok ? ok('pinned') : pinned;
+    }
     case 'order-replica':
       return ports.replicas?.order(effect.transaction, effect.replica, effect.order) ?? unfit(effect);
     case 'erase': {
