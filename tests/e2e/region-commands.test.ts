@@ -176,7 +176,8 @@ test('any member takes any command', { skip: NO_REGION }, async (t) => {
 
   await t.test('the page moves and drains', { skip: NO_BROWSER }, async (t) => {
     const link = await linkTo(t, web1, 'operate');
-    await using browser = await launchBrowser();
+    const browser = await launchBrowser();
+    t.after(() => browser.close());
     const { page } = await openTab(browser, link.origin);
     await page.goto(`/machines${link.hash}`);
     const confirm = (name: string) => page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
