@@ -248,8 +248,12 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
 async function storesOf(packages: RegionPackages, service: string): Promise<Outcome<ServiceStores>> {
   const packaged = await packages.storesOf(service);
   if (packaged === null) return refused(refusal('target-unknown', `No package of ${service} is on this machine.`));
-  const { state, region } = packaged;
+  const { state, region, plan } = packaged;
+  const { identity } = plan.launch;
+  // Of two users, only the start decides who gets the state.
+  const hasOwner = identity?.users.length === 1 && process.geteuid?.() === 0;
   return ok({
+    ...(hasOwner && { owner: { uid: identity.users[0].uid, gid: (state?.group ?? identity.group).gid } }),
     root: state?.root ?? null,
     stores: state?.stores ?? [],
     filesEvery: region.filesEveryMs ?? 'continuous',

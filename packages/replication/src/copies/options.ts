@@ -1,10 +1,10 @@
 import type { Clock, Digest, Outcome, Refusal, Timers } from '@idunn/kernel';
 import type { BlobBucket, Copies } from '@idunn/region';
 import type { StateStore } from '@idunn/release';
-import type { StoreCopier } from './store-copier.ts';
+import type { StoreCopier, StorePlace } from './store-copier.ts';
 
 /** A service's state, according to the plan of its installed package. */
-export interface ServiceStores {
+export interface ServiceStores extends Pick<StorePlace, 'owner'> {
   /** `null` if the service has no state. */
   readonly root: string | null;
   readonly stores: readonly StateStore[];

@@ -30,7 +30,7 @@ export const databasesOf = ({ stores }: StorePlaces): readonly CopiedStore[] =>
   stores.filter(({ kind }) => kind === 'sqlite');
 
 export async function placesOf(options: CopiesOptions, service: string): Promise<StorePlaces> {
-  const { root, stores, filesEvery } = must(await options.storesOf(service));
+  const { root, stores, filesEvery, owner } = must(await options.storesOf(service));
   const directory = directoryOf(options, service);
   await makePrivate(directory);
   if (root === null) return { service, root, directory, work: directory, stores: [] };
@@ -40,7 +40,8 @@ export async function placesOf(options: CopiesOptions, service: string): Promise
     if (gone) throw new Error(gone.reason.replace(/\.$/, ''));
   };
   const mayThin = (): boolean => options.mayThin?.(service) ?? true;
-  const shared = { service, root, filesEvery, requireState, mayThin };
+  const isArriving = (): boolean => options.isArriving?.(service) ?? false;
+  const shared = { service, root, filesEvery, requireState, mayThin, isArriving, ...(owner && { owner }) };
   const found: CopiedStore[] = [];
   for (const { id, kind, path } of stores.toSorted((a, b) => a.path.length - b.path.length)) {
     // A Postgres store lives on its server, not on this machine.

@@ -24,6 +24,10 @@ export interface StorePlace {
   readonly requireState?: () => Promise<void>;
   /** Whether old positions may be merged or deleted now. */
   readonly mayThin?: () => boolean;
+  /** Whether the service has arrived but does not serve yet. */
+  readonly isArriving?: () => boolean;
+  /** Who gets fetched files. A change of owner at the start would hold requests, and have every file read again. */
+  readonly owner?: { readonly uid: number; readonly gid: number };
 }
 
 /** Identifies one restorable version of one store in the bucket. */

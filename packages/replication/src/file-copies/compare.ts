@@ -3,8 +3,7 @@ import { type BlobBucket, KEYS } from '@idunn/region';
 import type { StorePlace } from '../copies/store-copier.ts';
 import { digestAt } from './digests.ts';
 import { filesOf, found, type ListEntry } from './lists.ts';
-import { differenceOf } from './mirror.ts';
-import { bytesOf, scan, shown } from './scan.ts';
+import { bytesOf, type Found, scan, shown } from './scan.ts';
 
 /**
  * Describes the first difference between a tree and a list, or returns `null`. Reads every byte of the tree, and checks
@@ -23,7 +22,7 @@ export async function compare(
     const entry = listed.get(one.path);
     if (entry === undefined) return `${shown(one.path)} is not in the copy`;
     const digest = one.kind === 'file' ? await digestAt(bytesOf(directory, one.path), one.size) : undefined;
-    const difference = differenceOf(one, digest, entry);
+    const difference = differenceOf(entryOf(one, digest), entry);
     if (difference !== null) return `${shown(one.path)} ${difference}`;
     listed.delete(one.path);
   }
@@ -33,4 +32,20 @@ export async function compare(
   const sizes = new Map(blobs.map(({ key, bytes }) => [key, bytes]));
   const lost = filesOf(entries).find(({ blob, size }) => sizes.get(blob) !== size);
   return lost === undefined ? null : `the bucket lacks the bytes of ${shown(lost.path)}`;
+}
+
+/** What a list would say of an entry on the disk, without the key of its content. */
+export function entryOf({ kind, path, mode, size, modifiedMs, target }: Found, digest = ''): ListEntry {
+  if (kind === 'file') return { kind, path, mode, size, modifiedMs, digest, blob: '' };
+  return kind === 'link' ? { kind, path, target } : { kind, path, mode };
+}
+
+/** Describes how `one` differs, or returns `null` if they are equal. */
+export function differenceOf(one: ListEntry, entry: ListEntry): string | null {
+  if (one.kind === 'link' && entry.kind === 'link') return one.target === entry.target ? null : 'leads elsewhere';
+  if (one.kind === 'file' && entry.kind === 'file') {
+    if (one.digest !== entry.digest) return 'has other bytes';
+    if (one.modifiedMs !== entry.modifiedMs) return 'has another time';
+  } else if (one.kind !== 'directory' || entry.kind !== 'directory') return `is a ${one.kind}, not a ${entry.kind}`;
+  return one.mode === entry.mode ? null : 'has another mode';
 }

@@ -19,8 +19,8 @@ import type { BlobBucket } from '@idunn/region';
 import type { StoreCopier, StorePlace } from '../copies/store-copier.ts';
 import { compare } from './compare.ts';
 import { Digests } from './digests.ts';
-import { FileFollower } from './follower.ts';
-import { filesOf, Lists } from './lists.ts';
+import { FileFollower, mirrored } from './follower.ts';
+import { Lists } from './lists.ts';
 import { dropMirror, mirror, treeIn } from './mirror.ts';
 import { FileSender } from './sender.ts';
 import { readSent } from './sent.ts';
@@ -41,6 +41,7 @@ interface Work {
   follower: FileFollower | null;
   /** The upload round of a `finish`, which may still be ending after that call was refused. */
   finishing: Promise<unknown>;
+  fetchedFiles: number;
 }
 
 /** Copies stores of files: blobs that never change, and numbered lists that name them. */
@@ -57,6 +58,7 @@ export function createFileCopies(ports: FileCopiesPorts): StoreCopier {
       sender: null,
       follower: null,
       finishing: Promise.resolve(),
+      fetchedFiles: 0,
     };
     works.set(store.work, work);
     return work;
@@ -102,7 +104,7 @@ export function createFileCopies(ports: FileCopiesPorts): StoreCopier {
       if (work.sender !== null && work.uploader?.stamp === stamp) work.sender.update(store);
       else {
         await end(work);
-        work.sender = new FileSender(portsOf(store), store, uploaderOf(store, stamp), source);
+        work.sender = new FileSender(portsOf(store), store, uploaderOf(store, stamp), source, work.fetchedFiles);
       }
       return ok('sending');
     },
@@ -176,11 +178,15 @@ export function createFileCopies(ports: FileCopiesPorts): StoreCopier {
       const work = workOn(store);
       const fetching = async () => {
         const { follower, digests } = work;
-        const [{ entries }] = await Promise.all([new Lists(bucket, store, stamp).read(position), end(work)]);
-        if (follower?.stamp !== stamp || follower.position !== position) {
-          await mirror({ bucket, digests, signal: closing.signal }, store.work, entries);
+        let held = follower?.stamp === stamp ? await follower.handOver(store, closing.signal) : null;
+        await end(work);
+        if (held?.position !== position) {
+          const { entries } = await new Lists(bucket, store, stamp).read(position);
+          await mirror({ bucket, digests, signal: closing.signal }, store, entries, held?.entries);
+          held = mirrored(position, entries);
         }
-        return { path: treeIn(store.work), bytes: filesOf(entries).reduce((sum, { size }) => sum + size, 0) };
+        work.fetchedFiles = held.files;
+        return { path: treeIn(store.work), bytes: held.bytes };
       };
       return outcomeOf('files-not-fetched', store, fetching());
     },

@@ -2,7 +2,7 @@ import { type Clock, Loop, messageOf, type Timers } from '@idunn/kernel';
 import type { BlobBucket, Following, FollowPace } from '@idunn/region';
 import type { StorePlace } from '../copies/store-copier.ts';
 import type { Digests } from './digests.ts';
-import { Lists } from './lists.ts';
+import { filesOf, type ListEntry, Lists } from './lists.ts';
 import { mirror } from './mirror.ts';
 
 const LOOK_EVERY_MS: Readonly<Record<FollowPace, number>> = { warm: 5_000, close: 250 };
@@ -18,15 +18,29 @@ export interface FollowerPorts {
   readonly tell: () => void;
 }
 
+/** The file list that a private tree matches. */
+export interface Mirrored {
+  readonly position: number;
+  readonly files: number;
+  readonly bytes: number;
+  /** Kept only during a move, so that requests do not wait for another scan. */
+  readonly entries?: readonly ListEntry[];
+}
+
+export function mirrored(position: number, entries: readonly ListEntry[]): Mirrored {
+  const files = filesOf(entries);
+  return { position, files: files.length, bytes: files.reduce((sum, { size }) => sum + size, 0) };
+}
+
 /** Keeps a private tree up to date with the newest file list of a stamp. */
 export class FileFollower {
   readonly stamp: number;
-  /** The position of the list that the tree matches, or `null` while the tree is being updated. */
-  position: number | null = null;
   readonly #ports: FollowerPorts;
   readonly #store: StorePlace;
   readonly #loop: Loop;
   #pace: FollowPace;
+  /** `null` until the first update has ended, and after one has failed. */
+  #held: Mirrored | null = null;
   /** When the tree last held the newest file list that was seen. */
   #currentMs: number | null = null;
   #problem: string | null = null;
@@ -58,6 +72,20 @@ export class FileFollower {
   }
 
   /**
+   * Ends, and returns what the tree holds for `store`. A step that only applies changes may finish until `signal`
+   * aborts, because an interrupted one would cost a scan.
+   */
+  async handOver({ owner }: StorePlace, signal: AbortSignal): Promise<Mirrored | null> {
+    await this.#loop.end(this.#held?.entries && signal);
+    return owner?.uid === this.#store.owner?.uid ? this.#held : null;
+  }
+
+  /** A move begins with one scan, in case somebody has changed the tree since its last update. */
+  get #isFitForPace(): boolean {
+    return (this.#pace === 'close') === (this.#held?.entries !== undefined);
+  }
+
+  /**
    * What was written during a long step is still to be fetched, and in a move requests would wait for that. With many
    * files no step is short, so the copy has also caught up once its steps take about equally long.
    */
@@ -74,13 +102,15 @@ export class FileFollower {
     try {
       const lists = new Lists(bucket, this.#store, this.stamp);
       const newest = await lists.newest();
-      if (newest !== null && newest !== this.position) {
+      if (newest !== null && (newest !== this.#held?.position || !this.#isFitForPace)) {
         const { entries } = await lists.read(newest, signal);
-        this.position = null;
-        await mirror({ bucket, digests, signal }, this.#store.work, entries);
-        this.position = newest;
+        await mirror({ bucket, digests, signal }, this.#store, entries, this.#held?.entries).catch((error) => {
+          this.#held = null;
+          throw error;
+        });
+        this.#held = { ...mirrored(newest, entries), ...(this.#pace === 'close' && { entries }) };
       }
-      const isCurrent = this.#hasCaughtUp(clock.monotonicMs() - beganMs) && newest !== null;
+      const isCurrent = this.#hasCaughtUp(clock.monotonicMs() - beganMs) && newest !== null && this.#isFitForPace;
       [this.#currentMs, this.#problem] = [isCurrent ? clock.monotonicMs() : null, null];
     } catch (error) {
       this.#problem = messageOf(error);

@@ -1,11 +1,14 @@
-import { chmod, lstat, mkdir, open, rename, rmdir, symlink, unlink, utimes } from 'node:fs/promises';
-import { join } from 'node:path';
+import { chmodSync, lchownSync, lstatSync, renameSync, utimesSync } from 'node:fs';
+import { chmod, copyFile, mkdir, open, rename, rmdir, symlink, unlink } from 'node:fs/promises';
+import { join, posix } from 'node:path';
 import { sideBySide } from '@idunn/kernel';
 import { pinSync, removeTree } from '@idunn/kernel/ownership';
 import type { BlobBucket } from '@idunn/region';
+import type { StorePlace } from '../copies/store-copier.ts';
+import { differenceOf, entryOf } from './compare.ts';
 import { type Digests, digestAt, reading } from './digests.ts';
 import { BucketFault, type FileEntry, filesOf, found, type ListEntry } from './lists.ts';
-import { bytesOf, type Found, fingerprintOf, scan, shown } from './scan.ts';
+import { bytesOf, fingerprintOf, scan, shown } from './scan.ts';
 
 const FILES_AT_ONCE = 16;
 
@@ -24,98 +27,141 @@ export interface MirrorPorts {
   readonly signal: AbortSignal;
 }
 
-/**
- * Makes the private tree in `work` contain exactly `entries`, synced to disk. Reuses whatever is already there, so a
- * crash loses only the files in progress.
- */
-export async function mirror(ports: MirrorPorts, work: string, entries: readonly ListEntry[]): Promise<void> {
-  const { digests, signal } = ports;
-  const [tree, drafts] = [treeIn(work), draftsIn(work)];
-  await removeTree(drafts);
-  for (const directory of [tree, drafts]) await mkdir(directory, { recursive: true, mode: 0o700 });
-  await digests.load();
-  using top = pinSync(tree);
-  if (top === null) throw new Error(`${tree} is gone`);
-  const present = await scan(top, { signal });
-  digests.keep(present);
-  const { kept, spare, modes } = await clear(ports, work, present, entries);
+type Place = Pick<StorePlace, 'work' | 'owner'>;
 
-  for (const entry of entries) {
-    if (kept.has(entry.path)) continue;
-    if (entry.kind === 'directory') await mkdir(bytesOf(tree, entry.path), 0o700);
-    if (entry.kind === 'link') await symlink(Buffer.from(entry.target, 'latin1'), bytesOf(tree, entry.path));
-  }
-  const missing = filesOf(entries).filter(({ path }) => !kept.has(path));
-  await sideBySide(missing.entries(), FILES_AT_ONCE, async ([index, file]) => {
-    const isSpare = spare.delete(file.digest);
-    const [draft, name] = [join(drafts, isSpare ? file.digest : String(index)), bytesOf(tree, file.path)];
-    if (!isSpare) await download(ports, file, draft);
-    await using handle = await open(draft);
-    await utimes(draft, new Date(file.modifiedMs), new Date(file.modifiedMs));
-    await chmod(draft, file.mode);
-    await handle.sync();
-    await rename(draft, name);
-    digests.set(fingerprintOf(await lstat(name)), file.digest);
-  });
-
-  const directories = entries.filter((entry) => entry.kind === 'directory').toReversed();
-  await sideBySide(directories, FILES_AT_ONCE, async (directory) => {
-    const name = bytesOf(tree, directory.path);
-    // Only a directory that its owner may write can be moved into another.
-    const mode = directory.mode | (directory.path === '.' ? 0o700 : 0o500);
-    if (modes.get(directory.path) !== mode) await chmod(name, mode);
-    if (digests.get(fingerprintOf(await lstat(name))) !== undefined) return;
-    await using handle = await open(name);
-    await handle.sync();
-    digests.set(fingerprintOf(await handle.stat()), '');
-  });
-  await removeTree(drafts);
+/** One update of a private tree. */
+interface Update extends MirrorPorts, Place {
+  readonly at: (path: string) => Buffer;
+  /** The directories that need their mode and a sync at the end. */
+  readonly touched: Set<string>;
+  /** The digests of removed files. They wait among the drafts, for reuse at another path. */
+  readonly spare: Set<string>;
 }
 
 /**
- * Removes entries that the list does not have at that path. Their files are kept as spare drafts, for reuse at another
- * path.
+ * Makes the private tree in `work` contain exactly `entries`, synced to disk. Reuses whatever is already there, so a
+ * crash loses only the files in progress. `before` is what the last call has just made for the same place: the disk is
+ * then touched only where the two differ.
  */
-async function clear(
-  { digests, signal }: MirrorPorts,
-  work: string,
-  present: readonly Found[],
+export async function mirror(
+  ports: MirrorPorts,
+  place: Place,
   entries: readonly ListEntry[],
-): Promise<{ kept: Set<string>; spare: Set<string>; modes: Map<string, number> }> {
-  const wanted = new Map(entries.map((entry) => [entry.path, entry]));
-  const [kept, spare, modes] = [new Set<string>(), new Set<string>(), new Map<string, number>()];
-  const at = (path: string): Buffer => bytesOf(treeIn(work), path);
-  for (const { kind, path, mode } of present) {
-    if (kind === 'directory' && (mode & 0o700) !== 0o700) await chmod(at(path), mode | 0o700);
-    if (kind === 'directory') modes.set(path, mode | 0o700);
+  before?: readonly ListEntry[],
+): Promise<void> {
+  const [tree, drafts] = [treeIn(place.work), draftsIn(place.work)];
+  await removeTree(drafts);
+  for (const directory of [tree, drafts]) await mkdir(directory, { recursive: true, mode: 0o700 });
+  const update: Update = {
+    ...place,
+    ...ports,
+    at: (path) => bytesOf(tree, path),
+    touched: new Set(),
+    spare: new Set(),
+  };
+  const missing = await clear(update, before ?? (await survey(update)), entries);
+  for (const entry of missing) {
+    touch(update, posix.dirname(entry.path));
+    if (entry.kind === 'file') continue;
+    const name = update.at(entry.path);
+    await (entry.kind === 'link' ? symlink(Buffer.from(entry.target, 'latin1'), name) : mkdir(name, 0o700));
+    if (entry.kind === 'directory') update.touched.add(entry.path);
+    giveToOwner(update, name);
   }
-  for (const one of present.toReversed()) {
-    const entry = wanted.get(one.path);
+  await addFiles(update, filesOf(missing));
+  const directories = entries.filter((entry) => entry.kind === 'directory');
+  await sideBySide(
+    directories.filter(({ path }) => update.touched.has(path)),
+    FILES_AT_ONCE,
+    async ({ path, mode }) => {
+      // Only a directory that its owner may write can be moved into another.
+      await chmod(update.at(path), mode | (path === '.' ? 0o700 : 0o500));
+      await using handle = await open(update.at(path));
+      await handle.sync();
+      ports.digests.set(fingerprintOf(await handle.stat()), '');
+    },
+  );
+  await removeTree(drafts);
+}
+
+/** Makes a directory writable until the end of the update. */
+function touch({ touched, at }: Update, path: string): void {
+  if (!touched.has(path)) chmodSync(at(path), 0o700);
+  touched.add(path);
+}
+
+function giveToOwner({ owner }: Update, name: string | Buffer): void {
+  if (owner !== undefined) lchownSync(name, owner.uid, owner.gid);
+}
+
+/** Lists what the tree holds, and corrects its owners. */
+async function survey(update: Update): Promise<readonly ListEntry[]> {
+  const { digests, signal, work, owner, at } = update;
+  await digests.load();
+  using top = pinSync(treeIn(work));
+  if (top === null) throw new Error(`${treeIn(work)} is gone`);
+  const present = await scan(top, { signal });
+  digests.keep(present);
+  const entries: ListEntry[] = [];
+  for (const one of present) {
+    if (one.path !== '.' && owner !== undefined && one.uid !== owner.uid) giveToOwner(update, at(one.path));
     let digest = digests.get(one.fingerprint);
-    if (one.kind === 'file' && digest === undefined) {
+    if (digest === undefined && one.kind === 'directory') touch(update, one.path);
+    if (digest === undefined && one.kind === 'file') {
       digest = await digestAt(at(one.path), one.size, signal);
       digests.set(one.fingerprint, digest);
     }
-    if (entry !== undefined && differenceOf(one, digest, entry) === null) kept.add(one.path);
-    else if (one.kind === 'directory' && entry?.kind === 'directory') kept.add(one.path);
-    else if (one.kind === 'directory') await rmdir(at(one.path));
-    else if (digest === undefined || spare.has(digest)) await unlink(at(one.path));
-    else {
-      await rename(at(one.path), join(draftsIn(work), digest));
-      spare.add(digest);
-    }
+    entries.push(entryOf(one, digest));
   }
-  for (const path of modes.keys()) if (!kept.has(path)) modes.delete(path);
-  return { kept, spare, modes };
+  return entries;
 }
 
-/** Describes the difference, or returns `null` if they are equal. */
-export function differenceOf(one: Found, digest: string | undefined, entry: ListEntry): string | null {
-  if (one.kind !== entry.kind) return `is a ${one.kind}, not a ${entry.kind}`;
-  if (entry.kind === 'link') return one.target === entry.target ? null : 'leads elsewhere';
-  if (entry.kind === 'file' && digest !== entry.digest) return 'has other bytes';
-  if (entry.kind === 'file' && one.modifiedMs !== entry.modifiedMs) return 'has another time';
-  return one.mode === entry.mode ? null : 'has another mode';
+/** Removes the entries that the list does not have at that path. Returns those that the tree then lacks. */
+async function clear(
+  update: Update,
+  present: readonly ListEntry[],
+  entries: readonly ListEntry[],
+): Promise<readonly ListEntry[]> {
+  const { work, spare, at } = update;
+  const missing = new Map<string, ListEntry>();
+  for (const entry of entries) missing.set(entry.path, entry);
+  for (const one of present.toReversed()) {
+    const entry = missing.get(one.path);
+    const isSame = entry !== undefined && differenceOf(one, entry) === null;
+    if (isSame || (one.kind === 'directory' && entry?.kind === 'directory')) {
+      if (!isSame) touch(update, one.path);
+      missing.delete(one.path);
+      continue;
+    }
+    touch(update, posix.dirname(one.path));
+    if (one.kind === 'directory') await rmdir(at(one.path));
+    else if (one.kind === 'link' || spare.has(one.digest)) await unlink(at(one.path));
+    else {
+      await rename(at(one.path), join(draftsIn(work), one.digest));
+      spare.add(one.digest);
+    }
+  }
+  return [...missing.values()];
+}
+
+async function addFiles(update: Update, files: readonly FileEntry[]): Promise<void> {
+  const { digests, signal, work, spare, at } = update;
+  const addedByDigest = new Map<string, string>();
+  await sideBySide(files.entries(), FILES_AT_ONCE, async ([index, file]) => {
+    signal.throwIfAborted();
+    const [isSpare, equal] = [spare.delete(file.digest), addedByDigest.get(file.digest)];
+    const draft = join(draftsIn(work), isSpare ? file.digest : String(index));
+    if (!isSpare) await (equal === undefined ? download(update, file, draft) : copyFile(at(equal), draft));
+    await using handle = await open(draft);
+    // These calls do not wait for the disk, and cost several times as much through the thread pool.
+    utimesSync(draft, new Date(file.modifiedMs), new Date(file.modifiedMs));
+    giveToOwner(update, draft);
+    chmodSync(draft, file.mode);
+    await handle.sync();
+    renameSync(draft, at(file.path));
+    digests.set(fingerprintOf(lstatSync(at(file.path))), file.digest);
+    addedByDigest.set(file.digest, file.path);
+  });
 }
 
 async function download({ bucket, signal }: MirrorPorts, file: FileEntry, draft: string): Promise<void> {

@@ -41,7 +41,7 @@ export async function fetchFilesAt(
     for (const stamp of stamps.filter(Number.isInteger).toSorted((a, b) => b - a)) {
       const list = await lastBefore(new Lists(bucket, moment, stamp), atMs, signal);
       if (list === null) continue;
-      await mirror({ bucket, digests: new Digests(work), signal }, work, list.entries);
+      await mirror({ bucket, digests: new Digests(work), signal }, { work }, list.entries);
       return ok({ path: treeIn(work), storedMs: list.untilMs, ...flawsOf(list, moment) });
     }
     const reason = `The bucket has no copy of ${id} of ${service} from ${new Date(atMs).toISOString()} or before.`;

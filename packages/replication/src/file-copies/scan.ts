@@ -19,6 +19,7 @@ export interface Found {
   readonly path: string;
   /** Excludes a file's setuid and setgid bits, because on another machine the file has another owner. */
   readonly mode: number;
+  readonly uid: number;
   readonly size: number;
   readonly modifiedMs: number;
   readonly fingerprint: string;
@@ -62,7 +63,7 @@ export async function scan(top: SyncPinned, { inner = [], signal, onDirectory }:
       if (all.length >= ENTRIES_LIMIT) throw new Error(`it has more than ${ENTRIES_LIMIT} entries`);
       if (path.length > PATH_LIMIT_BYTES) throw new Error(`it has a path of more than ${PATH_LIMIT_BYTES} bytes`);
       if (all.length % SLICE === 0) await nextTurn(undefined, { signal });
-      const name = bytesOf(directory.path, own);
+      const name = Buffer.from(`${directory.path}/${own}`, 'latin1');
       try {
         const status = lstatSync(name);
         if (status.isFile()) all.push(foundAt('file', path, status));
@@ -85,6 +86,7 @@ export const foundAt = (kind: Found['kind'], path: string, status: Stats, target
   kind,
   path,
   mode: status.mode & (kind === 'directory' ? 0o3777 : 0o777),
+  uid: status.uid,
   size: status.size,
   modifiedMs: Math.round(status.mtimeMs),
   fingerprint: fingerprintOf(status),

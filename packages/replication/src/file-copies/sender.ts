@@ -14,6 +14,9 @@ const WATCHED_EVERY_MS = 600_000;
 const FIRST_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 const SAVE_EVERY_MS = 60_000;
+/** After a move, the first round waits at most this long for the program's start, which it would slow down. */
+const ARRIVAL_MS_PER_FILE = 0.1;
+const ARRIVAL_LOOK_MS = 100;
 
 export interface SenderPorts extends UploadPorts {
   readonly timers: Timers;
@@ -27,6 +30,7 @@ export class FileSender {
   readonly #uploader: Uploader;
   readonly #source: StorePosition | null;
   readonly #loop: Loop;
+  readonly #firstRoundByMs: number;
   #store: StorePlace;
   #watches: Watches | null = null;
   /** Something was written since the last round began. */
@@ -42,7 +46,14 @@ export class FileSender {
   readonly #flushes: (() => void)[] = [];
   #savedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(ports: SenderPorts, store: StorePlace, uploader: Uploader, source: StorePosition | null) {
+  constructor(
+    ports: SenderPorts,
+    store: StorePlace,
+    uploader: Uploader,
+    source: StorePosition | null,
+    fetchedFiles: number,
+  ) {
+    this.#firstRoundByMs = ports.clock.monotonicMs() + ARRIVAL_MS_PER_FILE * fetchedFiles;
     this.#ports = ports;
     this.#store = store;
     this.#uploader = uploader;
@@ -105,6 +116,7 @@ export class FileSender {
   async #step(signal: AbortSignal): Promise<number> {
     const { clock, digests, tell } = this.#ports;
     const store = this.#store;
+    if (clock.monotonicMs() < this.#firstRoundByMs && store.isArriving?.() === true) return ARRIVAL_LOOK_MS;
     const said = (): string => `${this.#uploader.position} ${this.#problem}`;
     const [before, beganMs] = [said(), clock.monotonicMs()];
     const [old, watches] = [this.#watches, store.filesEvery === 'continuous' ? this.#watch(store) : null];

@@ -4,6 +4,7 @@ import type { SyncPinned } from '@idunn/kernel/ownership';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import { type BlobBucket, KEYS, listsToDelete } from '@idunn/region';
 import type { StorePlace, StorePosition } from '../copies/store-copier.ts';
+import { entryOf } from './compare.ts';
 import { StoredContents } from './contents.ts';
 import type { Digests } from './digests.ts';
 import { type FileList, filesOf, type ListEntry, Lists } from './lists.ts';
@@ -132,11 +133,7 @@ export class Uploader {
     const tree = await scan(top, { ...options, onDirectory });
     this.scanMs = this.#ports.clock.monotonicMs() - beganMs;
     this.#digests.keep(tree);
-    const entries = tree.map((one): ListEntry | null => {
-      const { kind, path, mode, target } = one;
-      if (kind === 'file') return this.#contents.known(one);
-      return kind === 'link' ? { kind, path, target } : { kind, path, mode };
-    });
+    const entries = tree.map((one) => (one.kind === 'file' ? this.#contents.known(one) : entryOf(one)));
     const isNew = (one: Found, index: number): boolean =>
       one.kind === 'directory' ? this.#digests.get(one.fingerprint) === undefined : entries[index] === null;
     const changed = [...tree.entries()].filter(([index, one]) => isNew(one, index));
