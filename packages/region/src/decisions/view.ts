@@ -80,7 +80,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
     stays: whyItStays(claim, state, home, facts),
     copiedAgoMs: lagMs === null ? null : Math.max(0, Math.round(lagMs + (home?.silentMs ?? 0))),
     firstCopy: sending?.whole === false ? { percent: sending.percent } : null,
-    copyProblem: sending?.problem ?? (claim.pinned === undefined ? null : claim.pinned ? PINNED : NONE_PINNED),
+    copyProblem: copyProblemOf(claim, sending?.problem ?? null),
     copies: facts.peers.filter(isAlive).flatMap((peer) => {
       const copy = peer.beat?.copies.find((one) => one.service === service && one.stamp === stamp);
       return copy === undefined ? [] : [{ machine: peer.member.name, state: copy.state, problem: copy.problem }];
@@ -141,5 +141,9 @@ function whyItStays(
   return problems.includes(null) ? null : problems.join('; ') || null;
 }
 
-const PINNED = 'until its migration is over and copied, a failover goes back to before it';
-const NONE_PINNED = 'until its migration is over and copied, it cannot fail over';
+/** A copy that stalls keeps the pin, so the operator must see both. */
+function copyProblemOf({ pinned }: Claim, problem: string | null): string | null {
+  if (pinned === undefined) return problem;
+  const failover = pinned === null ? 'it cannot fail over' : 'a failover goes back to before it';
+  return `${problem === null ? '' : `${problem}; `}until its migration is over and copied, ${failover}`;
+}
