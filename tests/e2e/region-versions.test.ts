@@ -33,7 +33,7 @@ test('two versions in one region', { skip: NO_REGION || NO_SSHD || lacksRelease(
     await ends(
       0,
       current,
-      `sed -i '/^hold_ms/d' ${BINDING}; cd /opt/src/almanac; echo second > second; git add second
+      `cd /opt/src/almanac; echo second > second; git add second
       git -c user.name=a -c user.email=a@b commit -qm Second; idunn up almanac`,
     );
     const sticky = await ends(5, current, `sed -i 's/^.route.$/&\\nsticky = true/' ${BINDING}; idunn up almanac`);

@@ -47,6 +47,18 @@ test('a cut: the old home holds, passes on once the new one is named, and that w
   assert.equal((await ask(web.port(a))).body, 'two');
 });
 
+test('during a move, the old home holds requests as long as the region says', async () => {
+  const [one, two] = [await a.backend('one'), await b.backend('two')];
+  const web = await service([a, b], one.member, { holdMs: 60_000 });
+  await web.point(a, 1, a, true);
+  await a.serve({ ...web.contract(a), holdMs: 0 }, [], web.name);
+  const answer = ask(web.port(a));
+  await holds(a, web, 1);
+  await web.point(b, 2, b, true);
+  await web.serve(b, [two.member]);
+  assert.equal((await answer).body, 'two');
+});
+
 test('a stream that is held goes on to the new home', async (t) => {
   const backend = (name: string) => startStreamBackend(t, name, (socket) => socket.end(name));
   const mail = await service([a, b, c], (await backend('one')).member, { protocol: 'tcp', holdMs: 60_000 });

@@ -119,6 +119,7 @@ export {
   LONG_HOLD_MS,
   LONGEST_HOLD_MS,
   longestHoldMs,
+  withMoveHold,
   withRehearsalTime,
 } from './plan/waits.ts';
 export { namesPath, wayToState } from './plan/way-to-state.ts';

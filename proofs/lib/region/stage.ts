@@ -22,8 +22,6 @@ export interface Example {
 export const GHOSTLIGHT: Example = { name: 'ghostlight', port: 8_090, path: 'events' };
 export const ALMANAC: Example = { name: 'almanac', port: 8_080, path: 'entries' };
 
-/** Longer than the default, so that a busy machine makes a cut long and does not make it fail. */
-const HOLD_MS = 15_000;
 const ANSWER_MS = 3_000;
 const LAST_WORDS = `timeout 10 idunn status
 grep -vE '"msg":"(phase|wait)"' /var/log/idunn/main/daemon.log | tail -n 15 | cut -c 1-600`;
@@ -100,7 +98,7 @@ async function deploy(host: Host, { name }: Example, warmCopies: number): Promis
   }
   const binding = (await readFile(file, 'utf8')).replace(
     /^listen = \{ host = "127.0.0.1"/m,
-    `hold_ms = ${HOLD_MS}\nlisten = { host = "0.0.0.0"`,
+    'listen = { host = "0.0.0.0"',
   );
   await writeFile(file, `${binding}\n[region]\nwarm_copies = ${warmCopies}\n`);
   await host.sh(`idunn up ${name}`);

@@ -12,7 +12,7 @@ export interface Written {
   readonly epoch: number | null;
 }
 
-/** Longer than a route holds a request. */
+/** A request that takes longer counts as failed. */
 const PATIENCE_MS = 20_000;
 const CLIENTS_PER_HOST = 2;
 

@@ -58,6 +58,15 @@ export function holdMsFor({ route, deadlines }: Plan, measuredMs: number | null,
   return Math.min(Math.max(neededMs, LONG_HOLD_MS), longestHoldMs(route, explicit));
 }
 
+/** The most that a router accepts in a contract. */
+const LONGEST_CONTRACT_HOLD_MS = 60_000;
+
+/** A route as the routers of a region get it. Its `holdMs` is how long a request may wait for a move. */
+export const withMoveHold = (route: RouteContract, explicit: readonly string[]): RouteContract => ({
+  ...route,
+  holdMs: Math.min(longestHoldMs(route, explicit), LONGEST_CONTRACT_HOLD_MS),
+});
+
 /** How many requests may wait for a deployment. */
 export const holdRequestsFor = ({ holdRequests }: RouteContract, explicit: readonly string[] = []): number =>
   isLeftOut('route.hold_requests', holdRequests, explicit) ? LONG_HOLD_REQUESTS : holdRequests;

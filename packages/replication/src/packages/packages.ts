@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
 import { type Digest, findProgram, type Outcome, ok, within } from '@idunn/kernel';
 import type { Needs, Trouble } from '@idunn/region';
-import { createLanes, rebased } from '@idunn/release';
+import { createLanes, explicitWaits, parseBinding, rebased, withMoveHold } from '@idunn/release';
 import { readCarried } from './carried.ts';
 import { claimOf, isHome, orNotKept, type PackagesOptions } from './context.ts';
 import { fetchManifest, keptManifest } from './fetch.ts';
@@ -78,7 +78,9 @@ export function createPackages(options: PackagesOptions): PackageService {
           kept === null ? await inTurn(service, () => fetchManifest(options, service, release)) : ok(kept);
         if (!manifest.ok) return manifest;
         const route = rebased(manifest.value.plan.route, manifest.value.fleetRoot, context.fleet.last.fleet.root);
-        return ok(route && (await packagedIn(context).route(service, route)));
+        const bound = parseBinding(manifest.value.binding, `${service}.toml`);
+        const explicit = bound.ok ? explicitWaits(bound.value) : [];
+        return ok(route && withMoveHold(await packagedIn(context).route(service, route), explicit));
       }),
     start: () => keeper.start(),
     stop: () => keeper.stop(),

@@ -236,7 +236,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   }
 
   get holdMs(): number {
-    return Math.max(this.contract?.holdMs ?? 0, this.#longHold.waitMs);
+    const moveMs = this.#edge?.moving === true ? this.#edge.contract?.holdMs : 0;
+    return Math.max(this.contract?.holdMs ?? 0, this.#longHold.waitMs, moveMs ?? 0);
   }
 
   get holdRequests(): number {
