@@ -155,6 +155,12 @@ function summarize(entries: Entries): Summary {
   }
 }
 
+const TAKEOVER_CAUSES: Body = {
+  released: 'that machine handed it over',
+  ended: 'that machine is off',
+  rebooted: 'that machine rebooted',
+};
+
 function regionOf(step: string, body: Body): Summary {
   const machine = text(body['machine']);
   const loss = objectIn(body['loss']);
@@ -166,12 +172,12 @@ function regionOf(step: string, body: Body): Summary {
       return { what: `move to ${text(body['next']) || 'any machine'}`, outcome: 'released' };
     case 'taken':
       return {
-        what: `take from ${text(body['from'])}`,
-        outcome: `stamp ${text(body['stamp'])}`,
-        why: text(body['how']),
+        what: `take over from ${text(body['from'])}`,
+        outcome: 'begun',
+        why: text(TAKEOVER_CAUSES[text(body['how'])] ?? body['how']),
       };
     case 'settled':
-      return { what: 'claim', outcome: `settled under stamp ${text(body['stamp'])}` };
+      return { what: 'start on this machine', outcome: 'done' };
     case 'loss':
       return {
         what: `writes on ${text(loss['machine'])}`,
@@ -193,7 +199,7 @@ const CAUSES: Body = {
   'process-ended': 'one of its further processes ended',
   'node-lost': 'its node stopped answering',
   rebooted: 'the machine rebooted',
-  stranded: 'it served without an admission',
+  stranded: 'it served, but was not recorded as live',
 };
 
 /** Requests that concern a commit. Next to a restore, a commit would be mistaken for the backup's. */

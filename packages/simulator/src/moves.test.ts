@@ -121,7 +121,7 @@ test('R1: a leave, or a reboot that loses the claim, at any moment of a deployme
 test('what has left stays stopped over a reboot, is no incident, and names its home to every command', async () => {
   const simulation = await ran({ ...moving(ROWS, [LEAVES]), reboots: [{ atMs: 2_000 }] });
   const view = await viewOf(simulation);
-  assert.deepEqual([view?.down?.left, view?.away?.reason, view?.incidents], [true, 'The home of app is web2.', []]);
+  assert.deepEqual([view?.down?.left, view?.away?.reason, view?.incidents], [true, 'app is on web2.', []]);
   const read = await readOf(simulation);
   assert.ok(read.kind === 'seen' && read.value.admitted !== null);
   assert.deepEqual([read.value.state, read.value.wanted, read.value.busy], ['stopped', 'running', false]);

@@ -167,7 +167,7 @@ export const several: Chapter = [
     begins: 'idunn release list web',
     before: 'cd /srv/src/web; echo 2 > VERSION; commit; idunn up web',
     fill: { '3f9c2a1': '$(git -C /srv/src/web rev-parse --short=7 HEAD)' },
-    shows: /BUILD +COMMIT +RELEASE +ADMITTED +BY +ROLE[^]*previous/,
+    shows: /BUILD +COMMIT +RELEASE +DEPLOYED +BY +ROLE[^]*previous/,
   },
   {
     page: 'docs/guides/revoking.md',

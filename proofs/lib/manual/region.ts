@@ -40,7 +40,7 @@ export const region: Chapter = [
     powerOff: 'web1',
     before: 'eventually "status_has \'web1.*silent\'"',
     answers: { 'to go on: ': 'echo web1 is off' },
-    shows: /web1 has sent no beat for/,
+    shows: /web1 has sent no heartbeat for/,
     after: `eventually "status_has 'may be lost: writes on web1'"; eventually "has_note 8100 first"`,
   },
   {
@@ -55,7 +55,7 @@ export const region: Chapter = [
     begins: 'idunn drain',
     on: 'web1',
     before: 'idunn move album web1',
-    shows: /→ web2 +moved +cut [^]*web1 has no service of the region and takes none until/,
+    shows: /→ web2 +moved +pause [^]*web1 has no service of the region and takes none until/,
   },
   { page: 'docs/guides/region.md', begins: 'idunn region rekey', on: 'web1' },
 ];

@@ -88,7 +88,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ['start', startOf(plan)],
     ['health', healthOf(plan)],
     ...(plan.rehearsal === null ? [] : [['rehearsal', rehearsalOf(plan.rehearsal, plan)] satisfies [string, string]]),
-    ['rollout', `${rolloutOf(plan)}, switch within ${duration(deadlines.handoverMs)}, ${openRequestsOf(plan)}`],
+    ['rollout', `${strategyOf(plan)}switch within ${duration(deadlines.handoverMs)}, ${openRequestsOf(plan)}`],
   ];
 }
 
@@ -132,8 +132,9 @@ export function prebuiltRows(
 const cacheOf = ({ inputs, outputs }: NonNullable<PlanAnswer['steps'][number]['cache']>): string =>
   `makes ${outputs.join(', ')} from ${inputs.join(', ') || 'no file'}; reused while nothing of it changes`;
 
-const rolloutOf = ({ rollout }: PlanAnswer): string =>
-  rollout.strategy === 'stop-then-start' ? `${rollout.strategy} (${rollout.reason})` : rollout.strategy;
+/** Empty for the default, which the `start` row describes. */
+const strategyOf = ({ rollout }: PlanAnswer): string =>
+  rollout.strategy === 'stop-then-start' ? `${rollout.strategy} (${rollout.reason}), ` : '';
 
 type Interpreter = Extract<PlanAnswer['launch']['program'], { kind: 'interpreter' }>;
 
@@ -220,7 +221,7 @@ function transitionRows({ transition, state }: PlanAnswer): [string, string][] {
       `${when}: ${backupText(state, isStanding)}, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`,
     ];
   });
-  return kind === 'fresh-root' ? [...rows, ['fresh root', 'a state of another schema is set aside']] : rows;
+  return kind === 'fresh-root' ? [...rows, ['new schema', 'data of another schema is set aside']] : rows;
 }
 
 /** What this deployment would do to the current state. */
@@ -233,7 +234,7 @@ export function stateChangeRows(
   if (refusal !== null) return [['this time', `refused, ${refusal.code}: ${refusal.reason} ${refusal.remedy}`]];
   if (migration === null) return [['this time', 'no migration runs']];
   const { kind, from, to, migrations } = migration;
-  if (kind === 'fresh-root') return [['this time', `the state of ${from} is set aside; ${to} begins empty`]];
+  if (kind === 'fresh-root') return [['this time', `the data of ${from} is set aside; ${to} begins empty`]];
   const isCommand = transition?.releaseCommand === true && from === to && migrations.length === 1;
   if (isCommand) return [['this time', `${backupText(state, true)}, then the release command`]];
   const schemas = from === to ? `on ${to}` : `from ${from} to ${to}`;

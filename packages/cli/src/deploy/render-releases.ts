@@ -5,7 +5,7 @@ import { table } from '../render/table.ts';
 import { dateTimeOf, short } from '../render/words.ts';
 
 /** One line for each release, then the reason for each that a rollback would refuse. */
-export function renderReleases({ target, releases }: Releases, style: Style): string[] {
+export function renderReleases({ target, releases }: Releases, style: Style, isTerminal: boolean): string[] {
   if (releases.length === 0) return [`${target} has no release yet; idunn up ${target} deploys the first.`];
   const rows = releases.map(({ directory, build, commit, release, admittedAt, actor, reason, role, refusal }) => [
     ...(directory === undefined ? [] : [directory]),
@@ -14,7 +14,10 @@ export function renderReleases({ target, releases }: Releases, style: Style): st
     short(release),
     dateTimeOf(admittedAt),
     printable(actor ?? 'unknown'),
-    [role === 'admitted' ? style.good(role) : role, ...(refusal === null ? [] : [style.bad(refusal.code)])].join(', '),
+    [
+      role === 'admitted' ? style.good(isTerminal ? 'live' : role) : role,
+      ...(refusal === null ? [] : [style.bad(refusal.code)]),
+    ].join(', '),
     printable(reason ?? ''),
   ]);
   const reasons = releases.flatMap(({ directory, release, refusal }) =>
@@ -26,8 +29,15 @@ export function renderReleases({ target, releases }: Releases, style: Style): st
         ],
   );
   const first = releases[0]?.directory === undefined ? [] : ['DIRECTORY'];
-  const heads = [...first, 'BUILD', 'COMMIT', 'RELEASE', 'ADMITTED', 'BY', 'ROLE', 'REASON'].map((head) =>
-    style.dim(head),
-  );
+  const heads = [
+    ...first,
+    'BUILD',
+    'COMMIT',
+    'RELEASE',
+    isTerminal ? 'DEPLOYED' : 'ADMITTED',
+    'BY',
+    'ROLE',
+    'REASON',
+  ].map((head) => style.dim(head));
   return [...table([heads, ...rows]).map((line) => line.trimEnd()), ...(reasons.length === 0 ? [] : ['', ...reasons])];
 }

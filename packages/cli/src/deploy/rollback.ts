@@ -25,5 +25,5 @@ export async function listReleases(environment: Environment, target: string, opt
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, style } = opened.value;
-  return show(opened.value, client.releases(target), (value) => renderReleases(value, style));
+  return show(opened.value, client.releases(target), (value) => renderReleases(value, style, environment.out.terminal));
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { stripVTControlCharacters } from 'node:util';
 import type { HistoryEntryAnswer } from '@idunn/client';
 import { happeningsOf } from '@idunn/client/happenings';
 import { run } from '../run.ts';
@@ -138,5 +139,37 @@ test('the start after a restore does not read like a crash', () => {
   assert.deepEqual(
     lines(['continuity.restart', { transaction: 'a', cause: 'died', afterRestore: true }, 'continuity']),
     ['restart|continuity|queued|the start after the restore'],
+  );
+});
+
+test('a terminal gets plain words, and a script the names of the JSON', async (t) => {
+  const entries = entriesOf([
+    up,
+    ['transaction.outcome', { transaction: 'a', outcome: 'admitted' }],
+    ['continuity.restart', { transaction: 'b', cause: 'died' }, 'continuity'],
+    ['transaction.outcome', { transaction: 'b', outcome: 'restored' }],
+    ['release.admitted', { build: 'f00d' }],
+    ['command.accepted', { transaction: 'c', request: { kind: 'restart' } }],
+    ['transaction.phase', { transaction: 'c', phase: 'incumbent-fenced' }],
+    ['region.taken', { stamp: 2, from: 'web1', how: 'ended' }, 'idunn'],
+  ]);
+  const { environment, out } = await stage(t, {
+    'GET /v1/history?limit=1000': { schema: 'idunn.history-view/v1', fleet: 'test', entries },
+  });
+  const piped = environment(['history']);
+  await run(piped);
+  assert.match(out.splice(0).join(''), /admitted[^]*continuity +restored[^]*in incumbent-fenced/);
+  await run({ ...piped, out: { ...piped.out, terminal: true } });
+  const rows = stripVTControlCharacters(out.join('')).trim().split('\n');
+  assert.deepEqual(
+    rows.map((row) => row.split(/ {2,}/).slice(1).join('|')),
+    [
+      'service|what|who|outcome|why',
+      'notes|deploy|login:ada|done|hotfix',
+      'notes|restart|idunn|done|the process exited',
+      'notes|build f00d|login:ada|allowed',
+      'notes|restart|login:ada|in progress|c',
+      'notes|take over from web1|idunn|begun|that machine is off',
+    ],
   );
 });

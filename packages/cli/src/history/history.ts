@@ -40,7 +40,9 @@ export async function history(
     if (!known.ok) return refuse(environment, json, known.refusal);
   }
   return show(opened.value, Promise.resolve(answer), (value) =>
-    isFull ? renderHistory(value, style) : renderHappenings(happeningsOf(value.entries).slice(-lines), style),
+    isFull
+      ? renderHistory(value, style)
+      : renderHappenings(happeningsOf(value.entries).slice(-lines), style, environment.out.terminal),
   );
 }
 

@@ -10,23 +10,32 @@ const BODY_CHARACTERS = 160;
 /** A longer command is truncated. --full shows more of it. */
 const WHAT_COLUMNS = 48;
 
-/** One line for each thing that happened, oldest first. */
-export function renderHappenings(happenings: readonly Happening[], style: Style): string[] {
+/** One line for each thing that happened, oldest first. A script gets the outcomes and actors as JSON names them. */
+export function renderHappenings(happenings: readonly Happening[], style: Style, isTerminal: boolean): string[] {
   if (happenings.length === 0) return ['Nothing has happened yet.'];
   const rows = happenings.map(({ at, subject, what, who, outcome, why, transaction }) => [
     style.dim(`${at.slice(0, 10)} ${at.slice(11, 19)}`),
     subject,
     style.bold(fit(printable(what), WHAT_COLUMNS)),
-    printable(who),
-    printable(outcome),
+    printable(isTerminal && who === 'continuity' ? 'idunn' : who),
+    printable(isTerminal ? outcomeText(outcome, transaction) : outcome),
     // `inspect` and `cancel` take this id. It is omitted for successful transactions.
     [printable(why), transaction === null || WELL.has(outcome) ? '' : style.dim(transaction)].join('  ').trim(),
   ]);
-  const head = ['when (UTC)', 'target', 'what', 'who', 'outcome', 'why'].map((word) => style.dim(word));
+  const head = ['when (UTC)', isTerminal ? 'service' : 'target', 'what', 'who', 'outcome', 'why'].map((word) =>
+    style.dim(word),
+  );
   return table([head, ...rows]).map((line) => line.trimEnd());
 }
 
 const WELL: ReadonlySet<string> = new Set(['admitted', 'restored', 'unchanged', 'done']);
+
+function outcomeText(outcome: string, transaction: string | null): string {
+  // Outside a transaction, only a build is admitted.
+  if (transaction === null) return outcome === 'admitted' ? 'allowed' : outcome;
+  if (outcome === 'admitted' || outcome === 'restored') return 'done';
+  return outcome.startsWith('in ') ? 'in progress' : outcome;
+}
 
 /** Every entry, oldest first. */
 export const renderHistory = ({ entries }: History, style: Style): string[] =>

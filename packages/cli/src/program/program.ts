@@ -258,6 +258,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .description('verify the live release, from its files to the running process')
     .argument('<target>', 'a service', targetName)
     .option('--source', 'also check the tree and recipe against the repository’s commit')
+    .option('--verbose', 'on a terminal, show each check with its hashes')
     .action(async (target: string, _options, command: Command) => {
       const { verify } = await import('../verify/verify.ts');
       finish(await verify(environment, target, command.optsWithGlobals()));

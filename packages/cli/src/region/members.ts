@@ -27,7 +27,7 @@ export async function regionEnded(environment: Environment, machine: string, opt
   if (runs.length === 0) {
     const done = { schema: 'idunn.region-done/v1', action: 'ended', subject: machine };
     const answer = Promise.resolve({ ok: true, value: done } as const);
-    return show(opened.value, answer, () => [`The end of ${machine} is proven already.`]);
+    return show(opened.value, answer, () => [`${machine} is already confirmed off.`]);
   }
   printLines(environment.err, factLines(facts.value, view.value));
   const words = `${machine} is off`;
@@ -41,7 +41,7 @@ export async function regionEnded(environment: Environment, machine: string, opt
     return EXIT.usage;
   }
   return show(opened.value, client.askRegion({ action: 'ended', machine, runs, beat, ...reasonIn(options) }), () => [
-    `The end of ${machine} is recorded.`,
+    `${machine} is recorded as off.`,
     ...(services.length === 0 ? [] : [`The others now take ${services.join(', ')}; follow it: idunn status --watch`]),
   ]);
 }
@@ -49,11 +49,11 @@ export async function regionEnded(environment: Environment, machine: string, opt
 function factLines({ machine, silentForMs, routerAnswers, services }: RegionEndFacts, view: RegionAnswer): string[] {
   const own = view.services.filter(({ service }) => services.includes(service));
   return [
-    `${machine} has sent no beat for ${span(silentForMs)}.`,
+    `${machine} has sent no heartbeat for ${span(silentForMs)}.`,
     routerAnswers
       ? 'ITS ROUTER STILL ANSWERS: the machine is on, and its services may be writing.'
       : 'Its router does not answer. A machine that is only cut off from the network looks the same.',
-    ...(own.length === 0 ? ['It is home to no service.'] : []),
+    ...(own.length === 0 ? ['It runs no service.'] : []),
     ...own.map(({ service, copiedAgoMs }) =>
       copiedAgoMs === null
         ? `  ${service}: ${machine} has named no copy of it`

@@ -99,7 +99,7 @@ test('drain calls a service moved only when its copy is whole, and waits for the
   assert.deepEqual(out.join('').split('\n'), [
     'forum → web2  preparing',
     'forum → web2  serves; first copy (40 %)',
-    'forum → web2  moved  cut 240 ms, 90 ms of it the program’s start  2 KiB  37 requests held, 0 failed',
+    'forum → web2  moved  pause 240 ms, 90 ms of it the program’s start  2 KiB  37 requests held, 0 failed',
     'web1 has no service of the region and takes none until: idunn drain web1 --end',
     '',
   ]);
@@ -109,10 +109,10 @@ test('drain names no count of requests that the router did not give', async (t) 
   const cut = { cutMs: 240, held: null, failed: null };
   const { environment, out } = await follow(t, forum({ stamp: 2, home: 'web2', cut }));
   assert.equal(await run(environment(['drain', 'web1'], hurried())), 0);
-  assert.match(out.join(''), /moved {2}cut 240 ms {2}held and failed requests unknown\n/);
+  assert.match(out.join(''), /moved {2}pause 240 ms {2}held and failed requests unknown\n/);
 });
 
-test('dismiss asks before it deletes old data that no beat has named', async (t) => {
+test('dismiss asks before it deletes old data that no heartbeat has named', async (t) => {
   const troubles = [{ subject: 'forum', code: 'data-kept', detail: 'It lies in /srv/forum.kept.' }];
   const { environment, asked, out } = await stage(t, {
     'POST /v1/region': { schema: 'idunn.region-done/v1', action: 'dismiss', subject: 'forum' },
@@ -152,7 +152,7 @@ test('only the typed words declare an end, and they are about the facts that wer
   assert.deepEqual(declared(), []);
   assert.match(
     err.join(''),
-    /no beat for 2 min 4 s\.\nITS ROUTER STILL ANSWERS.*\n {2}forum: last copied 2 min 5 s ago/,
+    /no heartbeat for 2 min 4 s\.\nITS ROUTER STILL ANSWERS.*\n {2}forum: last copied 2 min 5 s ago/,
   );
   assert.equal(await run(environment(words, { ask: () => Promise.resolve('web1 is off ') })), 0);
   assert.deepEqual(declared(), [{ action: 'ended', machine: 'web1', runs: ['boot-1'], beat: 'w7' }]);
@@ -184,7 +184,7 @@ test('status says who waits for a silent machine, what to type, and what may be 
   );
   assert.deepEqual(renderRegion(view, [], NOW_MS, style), [
     'region fra  2 machines  bucket answers in 31 ms',
-    '  web1  silent for 2 min 4 s. Its end is not proven, so forum waits.',
+    '  web1  silent for 2 min 4 s. It is not confirmed off, so forum waits.',
     '        If you know that it is off: idunn region ended web1',
     '  web2  0 services  61 % free  this machine',
     '',

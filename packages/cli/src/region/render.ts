@@ -81,15 +81,15 @@ function machineLines(one: RegionMachineAnswer, region: RegionAnswer, nowMs: num
 
 function absenceLines(one: RegionMachineAnswer, nowMs: number, style: Style): string[] {
   const { name, state, services, end, routerAnswers } = one;
-  if (state === 'joined') return ['has joined, and has sent no beat yet'];
-  if (state === 'unknown') return [style.note('its beat cannot be read')];
+  if (state === 'joined') return ['has joined, and has sent no heartbeat yet'];
+  if (state === 'unknown') return [style.note('its heartbeat cannot be read')];
   if (end?.ended) return [`${style.bad('off')}, seen at ${when(end.ended.seenMs, nowMs)} by ${end.ended.by}`];
   const silent = style.bad(`silent for ${span(one.silentForMs)}`);
   if (routerAnswers === true) return [`${silent}, but its router answers. Start its daemon: idunn daemon --detach`];
   if (services.length === 0) return [`${silent}; it has no service`];
   return [
-    `${silent}. Its end is not proven, so ${services.join(', ')} ${services.length === 1 ? 'waits' : 'wait'}.`,
-    ...(end === null ? [] : [`${end.asked.by} asked for its end at ${when(end.asked.atMs, nowMs)}.`]),
+    `${silent}. It is not confirmed off, so ${services.join(', ')} ${services.length === 1 ? 'waits' : 'wait'}.`,
+    ...(end === null ? [] : [`${end.asked.by} asked to turn it off at ${when(end.asked.atMs, nowMs)}.`]),
     `If you know that it is off: idunn region ended ${name}`,
   ];
 }
@@ -148,7 +148,7 @@ export function moveLine(move: RegionMoves['moves'][number], style: Style): stri
   const start = arrival === null ? '' : `, ${duration(arrival.startMs)} of it the program’s start`;
   return [
     `${way}  ${style.good('moved')}`,
-    cut === null ? `${from} has not told the cut` : `cut ${duration(cut.cutMs)}${start}`,
+    cut === null ? `${from} has not reported the pause` : `pause ${duration(cut.cutMs)}${start}`,
     ...(arrival === null ? [] : [bytes(arrival.bytes)]),
     ...(cut === null ? [] : [countsText(cut)]),
   ].join('  ');

@@ -1,23 +1,58 @@
 import type { Verify, VerifyCheck } from '@idunn/client';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { plural, short } from '../render/words.ts';
+import { abridged, plural, short } from '../render/words.ts';
 
-/** One line for each check, then one sentence. A check that could not run is never shown as passed. */
-export function renderVerify({ target, incarnation, revision, verdict, checks }: Verify, style: Style): string[] {
+/** What the checks are about. Any other check, such as that of a prebuilt artifact, keeps a line of its own. */
+const TOPICS = [
+  {
+    name: 'release',
+    checks: /^(?:incarnation|completion record|plan|build|launch contract|package)$/,
+    passed: 'the records of its build and settings agree',
+  },
+  { name: 'signature', checks: /^(?:provenance.*|machine)$/, passed: 'the build’s signature is valid' },
+  { name: 'files', checks: /^(?:artifact .*|release directory|interpreter)$/, passed: 'unchanged since the build' },
+  { name: 'process', checks: /^(?:process.*|executable|argv|entry)$/, passed: 'it runs this release' },
+  { name: 'lease', checks: /^write lease$/, passed: 'the live version has it' },
+  { name: 'health', checks: /^(?:three truths|ready receipt)$/, passed: 'it has passed its health check' },
+] as const;
+
+/** One line for a topic whose checks all passed. Otherwise, one for each check that did not. */
+function byTopic(checks: readonly VerifyCheck[]): VerifyCheck[] {
+  const named = checks.map(({ check, verdict, detail }) => {
+    const own = check.replace(/^replica \d+: /, '');
+    const topic = TOPICS.find((one) => one.checks.test(own));
+    if (topic === undefined) return { check, verdict, detail: verdict === 'ok' ? abridged(detail) : detail };
+    // These details do not say which part of the topic they are about.
+    const part = /^(?:artifact .*|process .*|executable|argv|plan|build)$/.test(own) ? `${own}: ` : '';
+    return { check: check.replace(own, topic.name), verdict, detail: verdict === 'ok' ? topic.passed : part + detail };
+  });
+  return [...Map.groupBy(named, ({ check }) => check).values()].flatMap((group) => {
+    const failed = group.filter(({ verdict }) => verdict !== 'ok');
+    return failed.length > 0 ? failed : group.slice(0, 1);
+  });
+}
+
+/** One line for each check or topic, then one sentence. A check that could not run is never shown as passed. */
+export function renderVerify(
+  { target, incarnation, revision, verdict, checks }: Verify,
+  style: Style,
+  isBrief: boolean,
+): string[] {
   const count = (wanted: VerifyCheck['verdict']): number => checks.filter((check) => check.verdict === wanted).length;
-  const name = `${style.bold(target)} at ${short(revision)} (${short(incarnation)})`;
+  const name = `${style.bold(target)} at ${short(revision)}${isBrief ? '' : ` (${short(incarnation)})`}`;
   const signs = signsOf(style);
   const sentence = {
-    ok: `${style.good(`${signs.yes} ok:`)} ${name} is what was sealed, in all ${plural(checks.length, 'check')}.`,
+    ok: `${style.good(`${signs.yes} ok:`)} ${name} is what was deployed, in all ${plural(checks.length, 'check')}.`,
     differs:
       `${style.bad(`${signs.no} differs:`)} ${name} ` +
-      `is not what was sealed, in ${plural(count('differs'), 'check')}.`,
+      `is not what was deployed, in ${plural(count('differs'), 'check')}.`,
     unknown:
       `${style.note(`${signs.doubt} not checkable:`)} ${plural(count('unknown'), 'check')} of ${name} could not ` +
       'run, which counts as a failure.',
   }[verdict];
-  return [...table(checks.map((check) => [mark(check, style), check.check, check.detail])), '', sentence];
+  const rows = (isBrief ? byTopic(checks) : checks).map((check) => [mark(check, style), check.check, check.detail]);
+  return [...table(rows), '', sentence, ...(isBrief ? [style.dim('--verbose shows each check')] : [])];
 }
 
 function mark({ verdict }: VerifyCheck, style: Style): string {

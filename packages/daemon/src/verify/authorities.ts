@@ -19,12 +19,12 @@ export function authorityChecks({ body, plan }: Dossier, view: TargetView, socke
           return {
             check,
             verdict: 'unknown',
-            detail: present === null ? 'it has sent no presence' : 'it is not seen ready',
+            detail: present === null ? 'it has sent no heartbeat' : 'it is not seen ready',
           };
         }
         return present.fresh
           ? { check, verdict: 'ok', detail: `expected, ${present.state} by its own report, and seen ready` }
-          : { check, verdict: 'unknown', detail: `its last presence, ${present.state}, is stale` };
+          : { check, verdict: 'unknown', detail: `its last heartbeat, ${present.state}, is stale` };
       }),
   ];
 }

@@ -18,6 +18,6 @@ export function replicasCheck({ replicas, admitted: first }: TargetView): AuditC
     if (admitted === null) return [`replica ${replica} is missing`];
     return admitted.release === first?.release ? [] : [`replica ${replica} runs ${admitted.release}`];
   });
-  const detail = wrong.join('; ') || `${replicas.wanted} admitted, all of one release`;
+  const detail = wrong.join('; ') || `${replicas.wanted} deployed, all of one release`;
   return [{ check: 'replicas', verdict: wrong.length === 0 ? 'ok' : 'differs', detail }];
 }

@@ -25,7 +25,7 @@ export function runtimeChecks(
   }
   return [
     { check, verdict: 'ok', detail: `${describeRuntime(identity)}, the one that was admitted` },
-    same('executable', executable, release.executableDigest, 'was sealed'),
+    same('executable', executable, release.executableDigest, 'was deployed'),
     body.handle.argv === undefined
       ? { check: 'argv', verdict: 'unknown', detail: 'how it was launched is not on record' }
       : same('argv', argv, body.handle.argv, 'is how it was launched'),
@@ -42,7 +42,7 @@ function entryChecks(
   const check = 'entry';
   const name = sealed.path === '' ? sealed.artifact : `${sealed.artifact}/${sealed.path}`;
   if (entry === null) return [{ check, verdict: 'differs', detail: `it was started without ${name}` }];
-  if (entry.digest !== sealed.digest) return [same(check, entry.digest, sealed.digest, `was sealed as ${name}`)];
+  if (entry.digest !== sealed.digest) return [same(check, entry.digest, sealed.digest, `was deployed as ${name}`)];
   if (place === null) return [{ check, verdict: 'unknown', detail: `${name} cannot be read in the installed release` }];
   return place.device === entry.device && place.inode === entry.inode
     ? [{ check, verdict: 'ok', detail: `${name}, the installed file itself: ${entry.digest}` }]

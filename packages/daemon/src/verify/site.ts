@@ -24,5 +24,5 @@ export async function siteChecks(
   }
   // The carried file is not part of the sealed release, so a change to its source is not a mismatch.
   const changed = checked.value.carry === carried ? '' : '; the site file has changed since, and idunn up carries it';
-  return [{ check: 'directory', verdict: 'ok', detail: `${id} holds the sealed files${changed}` }, ...seen];
+  return [{ check: 'directory', verdict: 'ok', detail: `${id} holds the files of the build${changed}` }, ...seen];
 }

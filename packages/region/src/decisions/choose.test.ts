@@ -14,7 +14,7 @@ test('each machine is judged by itself', () => {
   for (const [peer, why] of [
     [aPeer('web2'), null],
     [aPeer('web2', { silentMs: 14_999, offer: { reservedBytes: 900, lacks: ['/usr/bin/ruby'] } }), null],
-    [aPeer('web1'), 'is its home'],
+    [aPeer('web1'), 'already runs it'],
     [aPeer('web3'), 'did not get it ready'],
     [aPeer('web2', { member: { wanted: 'draining' } }), 'is drained'],
     [aPeer('web2', { member: { wanted: 'left' } }), 'has left'],

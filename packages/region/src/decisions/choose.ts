@@ -13,7 +13,7 @@ const othersThan = (claim: Claim, claims: readonly Claim[]): readonly Claim[] =>
 export function whyIneligible(claim: Claim, peer: SeenMember, claims: readonly Claim[]): string | null {
   const { member, beat } = peer;
   const { needs } = claim;
-  if (member.name === claim.home?.member) return 'is its home';
+  if (member.name === claim.home?.member) return 'already runs it';
   if (member.wanted !== 'active') return member.wanted === 'left' ? 'has left' : 'is drained';
   if (beat === null || !isAlive(peer)) return peer.ended === true ? 'has ended' : 'is silent';
   if (peer.doubt) return peer.doubt.because;

@@ -25,7 +25,7 @@ test('a silence is a trouble after 30 s, when a service waits for it', () => {
   assert.deepEqual(memberTroubles(factsOf(60_000, { claims: [] })), []);
   const endFailures = new Map([['web2', { because: 'i-1 is stopped' }]]);
   const detail =
-    'web2 is silent and its end is not proven, so nobody takes shop. The end driver proved nothing: i-1 is stopped.';
+    'web2 is silent but not confirmed off, so nobody takes shop. The end driver proved nothing: i-1 is stopped.';
   assert.deepEqual(memberTroubles({ ...factsOf(30_000), endFailures }), [
     { subject: 'web2', code: 'machine-silent', detail },
   ]);

@@ -59,7 +59,8 @@ export const foreignTroubles = (peers: readonly SeenMember[]): Trouble[] =>
     );
 
 function silenceOf({ name, routerAnswers }: RegionMachineView, services: string, failure: string | undefined): string {
-  if (routerAnswers === true) return `${name} sends no beats, but its router answers. The copies of ${services} age.`;
+  if (routerAnswers === true)
+    return `${name} sends no heartbeats, but its router answers. The copies of ${services} age.`;
   const driver = failure === undefined ? '' : ` The end driver proved nothing: ${failure}.`;
-  return `${name} is silent and its end is not proven, so nobody takes ${services}.${driver}`;
+  return `${name} is silent but not confirmed off, so nobody takes ${services}.${driver}`;
 }

@@ -41,7 +41,7 @@ export async function auditArtifact(directory: string, artifact: SealedArtifact)
       .slice(0, SHOWN)
       .map((path) => (path === '' ? id : `${id}/${path}`));
     const more = wrong.size > SHOWN ? ` and ${wrong.size - SHOWN} more` : '';
-    return differs(check, `not as sealed: ${named.join(', ')}${more}`);
+    return differs(check, `changed since the build: ${named.join(', ')}${more}`);
   } catch (error) {
     return unread(check, error, `${root} is not there`);
   }

@@ -60,7 +60,7 @@ function auditSeal(record: SealedRelease, plan: AnyPlan): AuditCheck[] {
     ...(plan.prebuilt?.artifacts ?? []).map(({ id, sha256, broughtBy }) =>
       good(
         `prebuilt ${id}`,
-        `sealed from ${sha256}, which ${broughtBy} brought; Idunn did not build it from the commit`,
+        `taken from ${sha256}, which ${broughtBy} brought; Idunn did not build it from the commit`,
       ),
     ),
   ];
@@ -105,7 +105,7 @@ async function auditInterpreter(program: LaunchProgram): Promise<AuditCheck[]> {
     return [
       digest === program.digest
         ? good(check, `${program.path} is ${digest}`)
-        : differs(check, `${program.path} is ${digest} now, and ${program.digest} was sealed`),
+        : differs(check, `${program.path} is ${digest} now, and ${program.digest} was deployed`),
     ];
   } catch (error) {
     return [unread(check, error, `${program.path} is not there any more`)];

@@ -59,9 +59,9 @@ export function whyNotClaimed(target: string, home: HomeStanding | undefined, pl
 
 function elsewhere(target: string, machine: string | null): Refusal {
   if (machine === null) {
-    const remedy = 'Wait until idunn status shows its new home, and run the command there.';
+    const remedy = 'Wait until idunn status shows its new machine, and run the command there.';
     return refusal('service-elsewhere', `${target} is between two machines.`, { remedy });
   }
   const remedy = `Run the command on ${machine}, or move the service with idunn move ${target} MACHINE.`;
-  return refusal('service-elsewhere', `The home of ${target} is ${machine}.`, { remedy, detail: { machine } });
+  return refusal('service-elsewhere', `${target} is on ${machine}.`, { remedy, detail: { machine } });
 }

@@ -20,7 +20,8 @@ export function differentVersions(upgrades: ReadonlyMap<string, Upgrade>): strin
 /** What worked before a member's upgrade and does not yet in that member's own view; `null` if all does. */
 export function whyNotBack(before: RegionAnswer, now: RegionAnswer): string | null {
   if (now.standing !== 'present' || now.bucket.problem !== null) {
-    return `it takes no part in the region: ${now.bucket.problem ?? now.troubles[0]?.detail ?? 'it has sent no beat'}`;
+    const why = now.bucket.problem ?? now.troubles[0]?.detail ?? 'it has sent no heartbeat';
+    return `it takes no part in the region: ${why}`;
   }
   for (const was of before.services.filter(({ home, state }) => home === now.machine && state === 'serving')) {
     const is = now.services.find(({ service }) => service === was.service);

@@ -36,7 +36,7 @@ export const bucketErrors = entries({
     remedy: "Set this machine's clock, for example with timedatectl set-ntp true.",
   }),
   'bucket-unfit': userFinal({
-    reason: 'The store does not keep the conditions of writes, so two machines could both win a claim.',
+    reason: 'The store does not keep the conditions of writes, so two machines could both take a service.',
     remedy: 'Use a store that honours If-None-Match and If-Match on PUT, and a bucket without versioning.',
   }),
   'bucket-upload-failed': systemRetryable({

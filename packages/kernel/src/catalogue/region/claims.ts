@@ -6,23 +6,23 @@ export const claimsErrors = entries({
     remedy: 'Read idunn logs SERVICE on that machine. Correct the cause, or deploy another build there.',
   }),
   'claim-not-held': userRetryable({
-    reason: "The service's claim does not name this machine, or the service is moving.",
-    remedy: 'Give the command on the home that idunn status names, once the move is over.',
+    reason: 'The service is not assigned to this machine, or it is moving.',
+    remedy: 'Give the command on the machine that idunn status names, once the move is over.',
   }),
   'copy-missing': systemFinal({
-    reason: 'The home of a service ended before the bucket held a whole copy of its data.',
+    reason: 'The machine of a service was lost before the bucket held a whole copy of its data.',
     remedy: 'Start that machine again: it takes the service back with the data on its disk.',
   }),
   'copy-pinned': systemFinal({
     reason: 'A migration is unfinished. The service cannot move, and a failover goes back to before the migration.',
-    remedy: 'Restore the backup that idunn status names on its home, or deploy a corrected build.',
+    remedy: 'Restore the backup that idunn status names on the service’s machine, or deploy a corrected build.',
   }),
   'copy-stalled': systemRetryable({
     reason: "A service's writes do not reach the bucket, so a failover would lose them.",
-    remedy: 'Run idunn doctor on its home: it tries the bucket. Check the free disk space there.',
+    remedy: 'Run idunn doctor on the service’s machine: it tries the bucket. Check the free disk space there.',
   }),
   'data-kept': systemFinal({
-    reason: 'A former home has data of a service with writes that may be in no copy.',
+    reason: 'A machine has old data of a service, with writes that may be in no copy.',
     remedy: 'Take what you need from the path in the message, then run idunn region dismiss SERVICE on that machine.',
   }),
   'home-fenced': systemFinal({
@@ -41,7 +41,7 @@ export const claimsErrors = entries({
       '`restrictions` is damaged, delete it, and then check your freezes and revocations. Idunn keeps trying.',
   }),
   'service-unplaced': systemRetryable({
-    reason: 'A service has no home, and no machine of the region can take it.',
+    reason: 'A service runs nowhere, and no machine of the region can take it.',
     remedy:
       'Add a machine, end a drain, or install what idunn status says is missing. The service then starts by itself.',
   }),

@@ -15,7 +15,7 @@ export const copiesErrors = entries({
     remedy: 'Check the free disk space here, and run idunn doctor, which tries the bucket.',
   }),
   'copy-incomplete': systemFinal({
-    reason: 'A released copy does not end with the last write of its home, so nothing starts on it.',
+    reason: 'A released copy does not end with the last write on the old machine, so nothing starts on it.',
     remedy: 'The machine that released the service still has its data, and takes it back. Keep that machine running.',
   }),
   'copy-differs': systemFinal({
@@ -24,7 +24,7 @@ export const copiesErrors = entries({
   }),
   'database-damaged': systemFinal({
     reason: 'The file of a service’s database is damaged, and so is its copy. A failover or a move would refuse it.',
-    remedy: 'On its home, run idunn restore --at with a time before the damage, or repair it with .recover of sqlite3.',
+    remedy: 'Run idunn restore --at with a time before the damage, or repair it with .recover of sqlite3.',
   }),
   'copy-unproven': systemRetryable({
     reason: 'A copy could not be restored and compared with its data.',

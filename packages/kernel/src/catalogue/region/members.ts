@@ -33,7 +33,7 @@ export const membersErrors = entries({
     remedy: 'Make sure that only one machine has this name, then reboot this one.',
   }),
   'machine-silent': systemRetryable({
-    reason: 'A member sends no beats, and its end is not proven.',
+    reason: 'A machine sends no heartbeats, and is not confirmed off.',
     remedy: 'Bring the machine or its daemon back. If you know that it is off: idunn region ended MACHINE.',
   }),
   'machine-alive': userFinal({

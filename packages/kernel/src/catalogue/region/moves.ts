@@ -2,12 +2,12 @@ import { entries, systemRetryable, userFinal } from '../entry.ts';
 
 export const movesErrors = entries({
   'service-elsewhere': userFinal({
-    reason: 'The service has its home on another machine of the region.',
+    reason: 'The service is on another machine of the region.',
     remedy: 'Run the command on that machine, or bring the service here with idunn move.',
   }),
   'service-moving': systemRetryable({
     reason: 'The service is arriving on this machine or leaving it.',
-    remedy: 'Wait until idunn status shows its home, and repeat the command.',
+    remedy: 'Wait until idunn status shows its machine, and repeat the command.',
   }),
   'member-too-old': userFinal({
     reason: 'The other machine runs an older Idunn, which takes no commands from other machines.',
@@ -22,8 +22,8 @@ export const movesErrors = entries({
     remedy: 'Once idunn status shows that machine again, read idunn history SERVICE before you repeat the command.',
   }),
   'home-unknown': systemRetryable({
-    reason: 'This boot of the machine has not read a claim that lets it run the service.',
-    remedy: 'Run idunn doctor, which tries the bucket. The service starts once its claim names this machine.',
+    reason: 'Since it booted, this machine has not read from the bucket that it may run the service.',
+    remedy: 'Run idunn doctor, which tries the bucket. The service starts once the bucket names this machine.',
   }),
   'region-missing': userFinal({
     reason: 'The service belongs to a region, and this machine is a member of none.',
@@ -35,7 +35,7 @@ export const movesErrors = entries({
   }),
   'move-interrupted': systemRetryable({
     reason: 'A later move, a reboot or the end of the daemon interrupted the move on this machine.',
-    remedy: 'Nothing: the region reads the claim again and goes on. idunn status shows where the service is.',
+    remedy: 'Nothing: the region reads the bucket again and goes on. idunn status shows where the service is.',
   }),
   'region-trouble': systemRetryable({
     reason: 'Something is wrong with a service or a machine of the region.',

@@ -11,12 +11,11 @@ export const packagesErrors = entries({
   }),
   'package-missing': systemRetryable({
     reason: "A package or its build is not in the region's bucket.",
-    remedy: 'Deploy the service again on its home: idunn up SERVICE. Let nothing but Idunn delete from the bucket.',
+    remedy: 'Deploy the service again on its machine: idunn up SERVICE. Let nothing but Idunn delete from the bucket.',
   }),
   'package-damaged': systemRetryable({
     reason: 'What came from the bucket is not the package that a member signed.',
-    remedy:
-      'Idunn tries again. If that fails too, deploy a new commit on the home, and check who writes to the bucket.',
+    remedy: 'Idunn tries again. If that fails too, deploy a new commit, and check who writes to the bucket.',
   }),
   'package-unfit': userRetryable({
     reason: 'This machine lacks something that a service of the region needs.',
@@ -32,7 +31,7 @@ export const packagesErrors = entries({
   }),
   'binding-differs': userRetryable({
     reason: "This machine's binding of a service was edited, and is not the one that came with its package.",
-    remedy: "Delete the file to get the package's binding, or run idunn up here once this machine is the home.",
+    remedy: "Delete the file to get the package's binding, or run idunn up here once this machine runs the service.",
   }),
   'region-key-unusable': systemRetryable({
     reason: "This machine's copy of the region key is missing, damaged, or not the one that sealed the secrets.",

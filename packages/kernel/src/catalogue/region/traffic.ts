@@ -16,7 +16,7 @@ export const trafficErrors = entries({
   }),
   'route-certificate-awaited': systemRetryable({
     reason: 'This machine does not have the certificate of a route of the region yet.',
-    remedy: 'Wait until the home of the service has obtained it; idunn status on the home shows the order.',
+    remedy: 'Wait until the service’s machine has obtained it; idunn status there shows the order.',
   }),
   'service-name-taken': userRetryable({
     reason: 'A service of this machine alone has the name of a service of the region, and keeps its route here.',

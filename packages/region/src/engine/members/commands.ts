@@ -114,8 +114,8 @@ export function regionCommands(parts: CommandParts): Commands {
         );
         return withdrawn.ok ? ok({ service, stamp: claim.stamp, from, to }) : withdrawn;
       }
-      if (!isAlive(home)) return cannot(`its home ${from} is silent`);
-      if (home.beat?.offer.updating === true) return cannot(`its home ${from} is being updated`);
+      if (!isAlive(home)) return cannot(`its machine ${from} is silent`);
+      if (home.beat?.offer.updating === true) return cannot(`its machine ${from} is being updated`);
       const nowhere = whyNowhere(claim, to, peers.value, claims.all());
       if (nowhere !== null) return cannot(nowhere);
       const best = to ?? claim.next ?? choose(claim, peers.value, claims.all())[0] ?? null;

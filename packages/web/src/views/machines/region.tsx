@@ -77,7 +77,7 @@ function Member({ member, region }: { readonly member: RegionMachineAnswer; read
       </div>
       {said !== undefined && (
         <p>
-          {word === 'silent' && `No beat for ${durationText(silentForMs)}, since at least ${timeText(sinceMs)}. `}
+          {word === 'silent' && `No heartbeat for ${durationText(silentForMs)}, since at least ${timeText(sinceMs)}. `}
           {said}
         </p>
       )}

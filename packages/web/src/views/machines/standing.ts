@@ -21,8 +21,8 @@ export function standingOf(member: RegionMachineAnswer, { bucket, machine }: Reg
   if (bucket.problem !== null && name !== machine) {
     return { health: 'unknown', word: 'unknown', said: `It was ${state} when the bucket last answered.` };
   }
-  if (state === 'joined') return { health: 'never-run', word: 'joined', said: 'It has sent no beat yet.' };
-  if (state === 'unknown') return { health: 'unknown', word: 'unknown', said: 'Its beat cannot be read.' };
+  if (state === 'joined') return { health: 'never-run', word: 'joined', said: 'It has sent no heartbeat yet.' };
+  if (state === 'unknown') return { health: 'unknown', word: 'unknown', said: 'Its heartbeat cannot be read.' };
   if (state === 'ended') return { health: 'down', word: 'off' };
   if (state === 'alive') {
     if (wanted !== 'draining') return { health: 'healthy', word: 'alive' };
@@ -33,7 +33,7 @@ export function standingOf(member: RegionMachineAnswer, { bucket, machine }: Reg
     return { ...silent, said: 'Its router answers.', next: ['Start its daemon, there:', 'idunn daemon --detach'] };
   }
   const waiting = services.length === 0 ? '' : `, so no other machine takes ${services.join(', ')}`;
-  const asked = end === null ? '' : ` ${end.asked.by} asked for its end at ${timeText(end.asked.atMs)}.`;
+  const asked = end === null ? '' : ` ${end.asked.by} asked to turn it off at ${timeText(end.asked.atMs)}.`;
   return {
     ...silent,
     said: `Nothing proves that it is off${waiting}.${asked}`,
