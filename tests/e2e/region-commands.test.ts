@@ -107,6 +107,16 @@ test('any member takes any command', { skip: NO_REGION }, async (t) => {
     await servesOn('web1', 'shop');
   });
 
+  await t.test('I12: a command that is repeated after a move does not run again, on either machine', async () => {
+    const restart = async (host: Host) =>
+      /tx-\w{32}/.exec(await host.sh('idunn restart shop --operation-id once --json'))?.[0] ?? assert.fail();
+    const first = await restart(web1);
+    await web1.sh('idunn move shop web2');
+    assert.deepEqual([await restart(web1), await restart(web2)], [first, first]);
+    await web1.sh('idunn move shop web1');
+    await servesOn('web1', 'shop');
+  });
+
   await t.test('up shows its progress, a followed log shows the new build, and rollback goes back', async () => {
     await web1.sh('systemd-run -q sh -c "idunn logs almanac -f > /run/followed 2>&1"');
     await awaitText('/run/followed', /On web2:[^]*almanac 1\.0\.0 listens/);

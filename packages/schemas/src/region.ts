@@ -112,6 +112,8 @@ export const regionRequest = z.discriminatedUnion('action', [
     service: name.nullable(),
     onlyHere: z.exactOptional(z.boolean()),
   }),
+  /** The answer's `subject` is the service for which this machine has taken a command with that id, or `null`. */
+  z.strictObject({ action: z.literal('find-operation'), operationId }),
   z.strictObject({ action: z.literal('dismiss'), service: name, ...why }),
   z.strictObject({ action: z.literal('begin-update') }),
   z.strictObject({ action: z.literal('raise-floor'), ...why }),
@@ -233,6 +235,7 @@ export interface RegionResults {
   readonly ended: RegionDone;
   readonly leave: RegionDone;
   readonly 'confirm-freeze': RegionConfirmed;
+  readonly 'find-operation': RegionDone;
   readonly dismiss: RegionDone;
   readonly 'begin-update': RegionDone;
   readonly 'raise-floor': RegionDone;

@@ -32,5 +32,5 @@ test('I12: a daemon that dies before it answers is asked again, under the same o
 test('F2: it is asked for a minute, and the words that go on are told then', async (t) => {
   const { environment, err } = await stage(t, { 'POST /v1/commands': dying(1_000) });
   assert.equal(await run(environment(['up', 'ghostlight'], atOnce)), 1);
-  assert.match(err.join(''), /daemon --detach.*--operation-id op-1: it is never run twice/);
+  assert.match(err.join(''), /daemon --detach.*--operation-id op-1: no machine runs it twice/);
 });

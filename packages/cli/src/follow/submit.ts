@@ -88,7 +88,7 @@ export async function askUntilAnswered<T>(
   }
   const words = `the command with --operation-id ${operationId}`;
   const before = isDaemon ? 'Run idunn daemon --detach, then' : 'Once the server answers, run';
-  const remedy = `${before} ${words}: it is never run twice.`;
+  const remedy = `${before} ${words}: no machine runs it twice.`;
   return { ok: false, refusal: { ...first.refusal, remedy } };
 }
 

@@ -7,7 +7,7 @@ export type Finish = (code: number) => void;
 
 export const operation = new Option(
   '--operation-id <id>',
-  'idempotency key: a request repeated with this id runs only once',
+  'idempotency key: no machine runs a request with this id twice',
 ).argParser(operationName);
 export const reason = new Option('--reason <text>', 'why you ask; idunn history shows it').argParser(reasonText);
 export const detach = new Option('--detach', 'return once the command is recorded');

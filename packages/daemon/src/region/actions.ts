@@ -8,6 +8,7 @@ import type { ApiReply } from '../api/serve.ts';
 import { backUpMoment } from '../backups/from-region.ts';
 import { enter, invite } from './enter.ts';
 import { changeFleetFile } from './fleet-file.ts';
+import { serviceOfOperation } from './homes.ts';
 import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 import { type RegionNews, tell } from './news.ts';
 import { confirmFreeze } from './restrictions/confirm.ts';
@@ -105,6 +106,8 @@ export async function act(
     }
     case 'confirm-freeze':
       return ok(await confirmFreeze({ ...open.value, context: deps.context, by }, request));
+    case 'find-operation':
+      return done(await serviceOfOperation(deps, request.operationId), ok(null));
     case 'dismiss': {
       const dismissed = await region.dismiss(request.service);
       if (dismissed.ok) open.value.dismissAlarms(request.service);

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer } from '@idunn/client';
 import { memberSocket } from '@idunn/drivers';
-import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { createRegion, type Region, type RegionView, type Services } from '@idunn/region';
 import type { RegionSettings } from '@idunn/release';
 import { createCopies, type ServiceStores } from '@idunn/replication/copies';
@@ -30,10 +30,10 @@ import { ownRestrictions } from './restrictions/own.ts';
 import { answered, createServices } from './services.ts';
 import { bucketSettings, LAST_COPY_MS } from './settings.ts';
 import { OwnTroubles } from './troubles.ts';
+import { until } from './until.ts';
 
 /** How long a command waits for the engines' background writes. */
 const WRITTEN_WITHIN_MS = 10_000;
-const LOOK_MS = 50;
 
 /** Wires this machine's membership in a region. Reads only local files, and makes no request to the bucket. */
 export async function composeRegion(deps: RegionDeps, settings: RegionSettings): Promise<Outcome<RegionMembership>> {
@@ -173,12 +173,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
       .filter(({ home, wanted }) => home?.member === settings.machine && wanted === 'running')
       .map(({ service }) => service);
 
-  async function until(holds: () => boolean): Promise<void> {
-    const untilMs = clock.monotonicMs() + WRITTEN_WITHIN_MS;
-    while (!holds() && clock.monotonicMs() < untilMs) {
-      await pause(timers, LOOK_MS);
-    }
-  }
+  const written = (holds: () => boolean): Promise<void> => until(context.machine, WRITTEN_WITHIN_MS, holds);
 
   const peers = new Peers({ timers, members: () => region.peers(), dialDaemon: traffic.dialDaemon });
   const member = { settings, region, peers, view: () => answerOf(region.view()) };
@@ -221,9 +216,9 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
       own.start();
     },
     firstBeat: () =>
-      until(() => region.view().machines.some(({ name, state }) => name === settings.machine && state === 'alive')),
+      written(() => region.view().machines.some(({ name, state }) => name === settings.machine && state === 'alive')),
     async end() {
-      await until(() => untold().length === 0);
+      await written(() => untold().length === 0);
       if (untold().length > 0) {
         context.log.warn({ part: 'region', services: untold() }, 'the bucket does not know that these are down');
       }

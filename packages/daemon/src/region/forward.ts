@@ -9,7 +9,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import { send } from '../api/answer.ts';
 import { fieldsOf, forwarded, patternOf, visitors, whoAsks } from '../api/requester.ts';
 import type { ForwardedCaller } from './caller.ts';
-import { Homes } from './homes.ts';
+import { Homes, serviceOfOperation } from './homes.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';
 import { type PeerRequest, readFrom } from './peers.ts';
 import { subjectsOf } from './subjects.ts';
@@ -100,9 +100,15 @@ export class Forwarder {
     if (named === THIS_MEMBER || named === this.#membership.settings.machine) return null;
     if (typeof named === 'string') return { member: named, services: [] };
     // A path is the home's. But if the backup is here, another file of that name must not be restored there.
-    const { file } = fieldsOf(request.body);
+    const { file, operationId } = fieldsOf(request.body);
     if (isOperator(request) && typeof file === 'string' && (await stat(file).catch(() => null))) return null;
     const subjects = subjectsOf(name, request);
+    if (typeof operationId === 'string' && subjects.length === 1 && name !== 'submitBatch') {
+      const [service = ''] = subjects;
+      if ((await serviceOfOperation(this.#deps, operationId)) === service) return null;
+      const first = forwarded.has(request.raw) ? null : await this.#homes.ofRepeat(service, operationId, signal);
+      if (first !== null) return { member: first, services: [] };
+    }
     if (request.method === 'POST') await this.#homes.afterMove(subjects, signal);
     if (forwarded.get(request.raw)?.mayForward === false) return null;
     const [member = null, ...others] = new Set(await Promise.all(subjects.map((one) => this.#homes.of(one, signal))));

@@ -19,7 +19,7 @@ export const authorityErrors = entries({
   }),
   'intake-uncertain': systemRetryable({
     reason: 'The store did not confirm whether the command was taken.',
-    remedy: 'Run the same command again with the same operation id; it is never run twice.',
+    remedy: 'Run the same command again with the same operation id; no machine runs it twice.',
   }),
   'foreign-claim': userFinal({
     reason: 'The data belongs to another fleet or service.',

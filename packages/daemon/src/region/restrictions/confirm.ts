@@ -4,7 +4,7 @@ import { type Outcome, type Refusal, refusal, refused, within } from '@idunn/ker
 import type { DaemonContext } from '../../context.ts';
 import type { RegionMembership } from '../membership.ts';
 import { freezesOf } from './freezes.ts';
-import { sharedClaims } from './own.ts';
+import { isShared } from './own.ts';
 
 /** How long a command waits for the bucket, and for another member, which may wait for the bucket itself. */
 const SYNC_MS = 3_000;
@@ -59,11 +59,11 @@ export async function confirmFreeze(
   const { context, region, peers, settings, by } = asking;
   const { service, onlyHere = false } = request;
   const schema = 'idunn.region-confirmed/v1';
-  const isShared =
+  const isRegional =
     service === null ||
     context.fleet.last.fleet.bindings.get(service)?.binding.region !== undefined ||
-    sharedClaims(context, region.claims()).some((claim) => claim.service === service);
-  if (!isShared) return { schema, unconfirmed: [] };
+    region.claims().some((claim) => claim.service === service && isShared(context, claim));
+  if (!isRegional) return { schema, unconfirmed: [] };
   const why = await whyUnsynced(asking, freezesOf(service ?? WHOLE_FLEET));
   if (why !== null) return { schema, unconfirmed: [`${settings.machine}: ${why.reason}`] };
   const body = { ...request, onlyHere: true };

@@ -8,12 +8,11 @@ import { SharedPolicies } from './policies.ts';
 
 const BUILD = 'build/';
 
-/** The claims of the region's services, except those whose name belongs to a service outside the region here. */
-export const sharedClaims = ({ fleet }: DaemonContext, claims: readonly Claim[]): readonly Claim[] =>
-  claims.filter(({ service, wanted }) => {
-    const bound = fleet.last.fleet.bindings.get(service);
-    return wanted !== 'removed' && (bound === undefined || bound.binding.region !== undefined);
-  });
+/** False for a removed service, and for one whose name belongs to a service outside the region here. */
+export function isShared({ fleet }: DaemonContext, { service, wanted }: Claim): boolean {
+  const bound = fleet.last.fleet.bindings.get(service);
+  return wanted !== 'removed' && (bound === undefined || bound.binding.region !== undefined);
+}
 
 /** Gives the region the records and files that this machine's engine obeys, inside a region as outside one. */
 export function ownRestrictions(
@@ -24,7 +23,7 @@ export function ownRestrictions(
   const policies = new SharedPolicies(context, self);
   return {
     async read(shared) {
-      const live = sharedClaims(context, claims());
+      const live = claims().filter((claim) => isShared(context, claim));
       const services = live.map(({ service }) => service);
       return [
         ...(await policies.entries(live, shared)),
