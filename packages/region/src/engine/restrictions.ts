@@ -38,7 +38,9 @@ export class RestrictionSync {
   readonly #ports: Ports;
   readonly #self: string;
   readonly #hint: () => string | undefined;
-  #agreed: Map<string, Digest> | null = null;
+  #agreed: Map<string, AgreedRestriction> | null = null;
+  /** Of the record as last read or sent. Empty while there is none. */
+  #origin = '';
   #copy: { shared: SharedRestrictions; version: string | null; hint: string | undefined; atMs: number } | null = null;
   #last: Outcome<RestrictionsRead> | null = null;
   #mustRead = false;
@@ -94,6 +96,7 @@ export class RestrictionSync {
       const read = await readRecord(bucket, KEYS.restrictions, restrictionsSchema);
       if (read.kind === 'unknown') return unread(read.because);
       const found = read.kind === 'seen' ? read.value : null;
+      this.#origin = found?.record.origin ?? '';
       this.#copy = { shared: found?.record.entries ?? {}, version: found?.version ?? null, hint, atMs };
     }
     const { shared, version } = this.#copy;
@@ -102,21 +105,15 @@ export class RestrictionSync {
 
     this.#copy = null;
     const entries = { ...shared, ...Object.fromEntries(changes) };
-    const record = { schema: 'idunn.restrictions/v1', write: ids.fresh('write'), entries } as const;
-    const sent = await attemptWrite(bucket, {
-      key: KEYS.restrictions,
-      schema: restrictionsSchema,
-      record,
-      over: version,
-    });
+    const [key, write] = [KEYS.restrictions, ids.fresh('write')];
+    this.#origin ||= write;
+    const record = { schema: 'idunn.restrictions/v1', write, origin: this.#origin, entries } as const;
+    const sent = await attemptWrite(bucket, { key, schema: restrictionsSchema, record, over: version });
     if (sent.kind === 'lost' && attempts > 1) return this.#round(attempts - 1);
     if (sent.kind !== 'won') {
       const because = sent.kind === 'lost' ? 'other machines kept writing' : sent.because;
-      return ok({
-        shared,
-        behind,
-        unsent: unshared(`A revocation, freeze or policy is not in the bucket yet: ${because}.`),
-      });
+      const unsent = unshared(`A revocation, freeze or policy is not in the bucket yet: ${because}.`);
+      return ok({ shared, behind, unsent });
     }
     for (const [name, { text }] of changes) await this.#agree(name, text);
     await announceChange(this.#ports);
@@ -130,13 +127,13 @@ export class RestrictionSync {
     this.#agreed ??= new Map(
       (await recordsOf(store, AGREED_KIND, null)).map(({ key, value }) => [
         key.id,
-        (value as AgreedRestriction).digest,
+        value as AgreedRestriction,
       ]),
     );
     for (const entry of all) {
       const { name, label = name, found } = entry;
       const [own, theirs] = [found.kind === 'seen' ? found.value : null, shared[name] ?? null];
-      const merge = mergeRestriction(own, theirs, this.#agreed.get(name) ?? null);
+      const merge = mergeRestriction(own, theirs, this.#agreedOn(name));
       let why: Refusal | null = null;
       if (found.kind === 'unknown') why = unshared(`${this.#self} cannot read ${label}: ${found.because}`);
       else if (merge === 'conflict')
@@ -158,12 +155,18 @@ export class RestrictionSync {
     return null;
   }
 
+  /** A record that was deleted may come back from a member that is behind, so no earlier agreement counts. */
+  #agreedOn(name: string): Digest | null {
+    const agreed = this.#agreed?.get(name);
+    return agreed?.origin === this.#origin ? agreed.digest : null;
+  }
+
   /** The next round repeats a commit that failed. Without the record, a difference is settled for the stricter side. */
   async #agree(name: string, text: string): Promise<void> {
-    const next: AgreedRestriction = { schema: 'idunn.restriction-agreed/v1', digest: digestBytes(text) };
-    if (this.#agreed?.get(name) === next.digest) return;
+    const next = { schema: 'idunn.restriction-agreed/v1', origin: this.#origin, digest: digestBytes(text) } as const;
+    if (this.#agreedOn(name) === next.digest) return;
     const key = { space: AGREED_KIND.space, kind: AGREED_KIND.kind, id: name };
     const result = await this.#ports.store.commit({ mutations: [{ key, expect: 'any', next }] }).catch(() => null);
-    if (result?.kind === 'committed') this.#agreed?.set(name, next.digest);
+    if (result?.kind === 'committed') this.#agreed?.set(name, next);
   }
 }

@@ -14,12 +14,14 @@ export type RestrictionState = z.infer<typeof restrictionSchema>;
 export const restrictionsSchema = z.strictObject({
   schema: z.literal('idunn.restrictions/v1'),
   ...writeShape,
+  /** The write that created the record. A record that was deleted and sent again has another. */
+  origin: nameSchema,
   /** By `KIND/ID`. A member keeps the entries of kinds that it does not know. */
   entries: z.record(nameSchema, restrictionSchema),
 });
 export type SharedRestrictions = Readonly<Record<string, RestrictionState>>;
 
-const agreedSchema = z.strictObject({ schema: z.literal('idunn.restriction-agreed/v1'), digest: digestSchema });
+const agreedSchema = z.strictObject({ schema: z.literal('idunn.restriction-agreed/v1'), origin: nameSchema, digest: digestSchema });
 export type AgreedRestriction = z.infer<typeof agreedSchema>;
 
 /**
