@@ -1,12 +1,12 @@
-import { chmod, chown, open, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { type Outcome, ok, refusal, refused, syncToDisk } from '@idunn/kernel';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type FleetDocument, parseFleet } from '@idunn/release';
+import { rewriteFile } from './rewrite-file.ts';
 
 export interface FleetFileChange {
   readonly file: string;
   readonly fleet: FleetDocument['fleet'];
-  /** Replaces the file atomically, keeping its owner and mode. A symlink to it stays a symlink. */
   write(): Promise<Outcome<'written'>>;
 }
 
@@ -27,22 +27,9 @@ export async function changeFleetFile(
   });
 }
 
-async function put(link: string, text: string): Promise<Outcome<'written'>> {
-  const file = await realpath(link);
-  const next = join(dirname(file), '.fleet.toml.next');
+async function put(file: string, text: string): Promise<Outcome<'written'>> {
   try {
-    const { mode, uid, gid } = await stat(file);
-    await rm(next, { force: true });
-    {
-      await using handle = await open(next, 'wx', 0o600);
-      await handle.writeFile(text);
-      await handle.sync();
-    }
-    // Only root can change the owner. For any other user, the file already belongs to that user or to root.
-    await chown(next, uid, gid).catch(() => undefined);
-    await chmod(next, mode & 0o777);
-    await rename(next, file);
-    await syncToDisk(dirname(file));
+    await rewriteFile(file, text);
     return ok('written');
   } catch (error) {
     const remedy = 'Give it the text above yourself, and run the command again.';

@@ -1,7 +1,6 @@
 export { isEdited } from './binding.ts';
 export { type PackagesOptions, required } from './context.ts';
 export { keptManifest } from './fetch.ts';
-export { keepText } from './files.ts';
 export { openManifest, PACKAGE_KEYS } from './manifest.ts';
 export type { MemberRecords } from './member.ts';
 export { packagedIn } from './packaged.ts';

@@ -1,6 +1,6 @@
 import type { Evidence } from '@idunn/kernel';
 import type { OwnEntry, RestrictionState } from '@idunn/region';
-import { keepText } from '@idunn/replication/packages';
+import { rewriteFile } from '../rewrite-file.ts';
 
 const textOf = (found: Evidence<RestrictionState>): string => (found.kind === 'seen' ? found.value.text : found.kind);
 
@@ -12,6 +12,6 @@ export async function fileEntry(
 ): Promise<OwnEntry> {
   const found = await read();
   const replace = async (text: string): Promise<boolean> =>
-    textOf(await read()) === textOf(found) && keepText(file, text, 'public');
+    textOf(await read()) === textOf(found) && rewriteFile(file, text).then(() => true);
   return { name, label: file, found, replace };
 }
