@@ -1,24 +1,9 @@
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import type { RegionAnswer } from '@idunn/client';
-import { status } from '@idunn/schemas';
 import { EmulatedAws, GROUP, NO_MOTO } from './lib/aws.ts';
-import { CREDENTIALS, type Host, makeRegionFixture, NO_REGION } from './lib/region.ts';
-import { ghostlightBinding, makeRepositories } from './lib/set-up.ts';
+import { deployGhostlight, EVENTS, PATIENTLY, untilRegion } from './lib/aws-region.ts';
+import { CREDENTIALS, makeRegionFixture, NO_REGION } from './lib/region.ts';
 import { until } from './lib/until.ts';
-
-const EVENTS = 'http://127.0.0.1:8090/events';
-/** Growing and failing over each wait for a minute first. */
-const PATIENTLY = { limitMs: 240_000, againMs: 1_000 };
-
-async function untilRegion(host: Host, holds: (region: RegionAnswer) => boolean): Promise<void> {
-  const look = async (): Promise<RegionAnswer | undefined> => {
-    const answer = await host.client().status();
-    return answer.ok ? status.parse(answer.value).region : undefined;
-  };
-  await until(look, (region) => region !== undefined && holds(region), PATIENTLY);
-}
 
 test('a region in an Auto Scaling group grows, and outlives its first instance', {
   skip: NO_MOTO || NO_REGION,
@@ -30,15 +15,10 @@ test('a region in an Auto Scaling group grows, and outlives its first instance',
   const [first] = await aws.instances();
   assert.ok(first);
   await aws.become(web1, first);
-  await makeRepositories(web1.path('/srv/src'));
   const init = `idunn region init ${site.minio.url} --address ${first.address} < ${CREDENTIALS} --auto-scaling-group`;
   await assert.rejects(web1.sh(`${init} wbe`), /has no Auto Scaling group wbe/);
   await web1.sh(`${init} '${GROUP}'`);
-  const commit = (await web1.sh('git -C /srv/src/ghostlight rev-parse HEAD')).trim();
-  const binding = `${ghostlightBinding('/srv/src/ghostlight', commit)}[region]\n`;
-  await writeFile(web1.path('/etc/idunn/bindings/ghostlight.toml'), binding);
-  await web1.sh(`mkdir /srv/ghostlight; idunn setup --yes; idunn up ghostlight
-    curl -fsS -H content-type:application/json -d '{"id":"kept","text":"t"}' ${EVENTS}`);
+  await deployGhostlight(web1);
   assert.match((await web1.run(['idunn', 'doctor'])).out, /this instance is in the Auto Scaling group/);
 
   // The service has nowhere to go, so the region needs a machine.

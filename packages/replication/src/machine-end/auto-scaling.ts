@@ -76,6 +76,7 @@ export class AutoScalingGroup implements MachineGroup {
     if (accountId !== this.#own.accountId || region !== this.#own.region || state === undefined) {
       return foreign(`is not in the Auto Scaling group ${this.#name}`);
     }
+    if (state.endsWith('Standby')) return ok({ kind: 'standby', because: 'is on standby in the Auto Scaling group' });
     if (!stays(state)) return ok({ kind: 'leaving', because: `is leaving the Auto Scaling group (${state})` });
     const host = address.replaceAll(/^\[|\]?:\d+$/g, '');
     if (this.#addresses.get(instanceId) !== host) {

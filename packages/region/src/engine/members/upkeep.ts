@@ -99,11 +99,11 @@ export class Upkeep {
   }
 
   /** Changes what is wanted of a member, unless its record has changed since the decision. True if this call did it. */
-  async #want({ name, write }: RegionMember, wanted: RegionMember['wanted']): Promise<boolean> {
+  async #want({ name, write }: RegionMember, wanted: RegionMember['wanted'], isSpare = false): Promise<boolean> {
     let isUnchanged = false;
     const changed = await changeMember(this.#parts, name, (found) => {
       isUnchanged = found.write === write;
-      return ok(isUnchanged ? withWanted(found, wanted) : found);
+      return ok(isUnchanged ? { ...withWanted(found, wanted), ...(isSpare && { isSpare }) } : found);
     });
     return changed.ok && isUnchanged;
   }
@@ -115,7 +115,9 @@ export class Upkeep {
       // AWS may list a new instance late, so one survey is not enough to drain it.
       if (doubt?.kind === 'foreign' && this.#heldMs(`foreign ${machine}`) < SCALE_AFTER_MS) continue;
       const detail = `${machine} ${doubt?.because}.`;
-      if (await this.#want(member, 'draining')) this.#emit({ event: 'machine-drained', machine, detail });
+      // Once it is back from standby, scaling keeps it or gives it back, like any spare machine.
+      const isSpare = doubt?.kind === 'standby';
+      if (await this.#want(member, 'draining', isSpare)) this.#emit({ event: 'machine-drained', machine, detail });
     }
   }
 
@@ -147,7 +149,7 @@ export class Upkeep {
     const nowMs = ports.clock.monotonicMs();
     for (const [old, atMs] of this.#scaledMs) if (nowMs - atMs >= SCALE_AGAIN_MS) this.#scaledMs.delete(old);
     if (!isDue || this.#scaledMs.has(name)) return;
-    if (step.step === 'drain' && (await ports.machine.isFrozen())) return;
+    if ((step.step === 'drain' || step.step === 'shrink') && (await ports.machine.isFrozen())) return;
     this.#scaledMs.set(name, nowMs);
     const done = await this.#carryOut(step, driver);
     this.scaleRefusal = done.ok ? null : done.refusal;

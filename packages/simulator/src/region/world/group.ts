@@ -6,6 +6,7 @@ import { no } from './no.ts';
 import type { RegionWorld } from './world.ts';
 
 const LAUNCH_MS = 40_000;
+const STANDBY_MS = 90_000;
 /** How long a lifecycle hook holds a termination back. */
 const HOOK_MS = 120_000;
 
@@ -13,8 +14,8 @@ export interface GroupScenario {
   /** The machines that run at first. The group launches the others when it needs them. */
   readonly launched: number;
   readonly least: number;
-  /** What the provider does unasked. It replaces the machine each time. `retire` waits for the lifecycle hook. */
-  readonly events?: readonly { atMs: number; what: 'terminate' | 'retire' | 'detach'; machine: string }[];
+  /** What the provider does unasked. It replaces the machine if it can. `retire` waits for the lifecycle hook. */
+  readonly events?: readonly { atMs: number; what: 'terminate' | 'retire' | 'detach' | 'standby'; machine: string }[];
 }
 
 /** An Auto Scaling group. An instance's id is its machine's name. */
@@ -32,7 +33,10 @@ export class SimulatedGroup {
     for (const { atMs, what, machine } of scenario.events ?? []) {
       world.time.after(atMs, () => {
         if (what === 'detach') this.states.set(machine, 'foreign');
-        else this.#terminate(machine, what === 'retire' ? HOOK_MS : 0);
+        else if (what === 'standby') {
+          this.states.set(machine, what);
+          world.time.after(STANDBY_MS, () => this.states.set(machine, 'confirmed'));
+        } else this.#terminate(machine, what === 'retire' ? HOOK_MS : 0);
         this.#launch();
       });
     }
