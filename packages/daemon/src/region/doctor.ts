@@ -7,6 +7,8 @@ import { bucketPolicy, RACE_AT_START } from '@idunn/replication/s3';
 import { confirmedApplicant } from './identity.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';
 
+const MISSED_REKEY = 'If a member was off during idunn region rekey, repeat that on another one.';
+
 const good = (check: string, detail: string): DoctorCheck => ({ check, verdict: 'good', detail, remedy: null });
 const note = (check: string, detail: string, remedy: string): DoctorCheck => ({
   check,
@@ -99,7 +101,7 @@ function routerChecks({ region, traffic }: RegionMembership): Promise<DoctorChec
       if (answer.kind === 'seen' && answer.value.member === name)
         return good('member', `${name} answers at ${address}`);
       const because = answer.kind === 'unknown' ? answer.because : 'another router answers there';
-      const remedy = `Check that ${name} runs, and that no firewall keeps the members from ${address} (TCP).`;
+      const remedy = `Check that ${name} runs, and that no firewall keeps the members from ${address} (TCP). ${MISSED_REKEY}`;
       return bad('member', { reason: `${name} does not answer at ${address}: ${because}`, remedy });
     }),
   );

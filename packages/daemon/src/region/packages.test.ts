@@ -312,6 +312,19 @@ test('a new key reaches every member, one that lost its key too, and none that l
   );
 });
 
+test('a member that missed the key of a forgotten member is told how to get it', options, async (t) => {
+  const { machines, web1, web2, release } = await region(t);
+  must(await (await machines.add('gone')).packages.rekey());
+  await web1.packages.refresh();
+  machines.members = machines.members.filter(({ name }) => name !== 'gone');
+  await web2.packages.refresh();
+  assert.match(refusalOf(await web2.packages.install('shop', release)).remedy, /rekey on a member without this problem/);
+  must(await web1.packages.rekey());
+  await web2.packages.refresh();
+  must(await web2.packages.install('shop', release));
+  assert.deepEqual(await web2.secrets(), SECRETS);
+});
+
 test('the routers are told of a new key once, when every member has had time to read it', options, async (t) => {
   const { web1 } = await region(t);
   const { context } = web1.options;
