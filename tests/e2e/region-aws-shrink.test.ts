@@ -8,7 +8,9 @@ import { until } from './lib/until.ts';
 const CURL = `. ${CREDENTIALS}; curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
   -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY"`;
 
-test('an instance on standby is drained, and then given back and forgotten', { skip: NO_MOTO || NO_REGION }, async (t) => {
+test('an instance on standby is drained, and then given back and forgotten', {
+  skip: NO_MOTO || NO_REGION,
+}, async (t) => {
   const aws = new EmulatedAws(t);
   await aws.start({ MinSize: '3', MaxSize: '3' });
   const site = await makeRegionFixture(t, ['web1', 'web2', 'web3']);
@@ -34,7 +36,11 @@ test('an instance on standby is drained, and then given back and forgotten', { s
 
   await aws.ask('autoscaling', 'ExitStandby', instance);
   assert.equal((await aws.instances()).length, 3);
-  await until(() => aws.instances(), ({ length }) => length < 3, PATIENTLY);
+  await until(
+    () => aws.instances(),
+    ({ length }) => length < 3,
+    PATIENTLY,
+  );
   await web1.powerOff();
   await untilRegion(web2, ({ machines }) => machines.length === 2);
   assert.deepEqual(await aws.instances(), [second, third]);

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { operationId } from './command.ts';
 import { instant } from './common.ts';
 
 const name = z.string().min(1).max(512);

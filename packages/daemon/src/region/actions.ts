@@ -36,6 +36,8 @@ export async function act(
   };
   const done = (subject: string | null, outcome: Outcome<unknown>): Outcome<RegionDone> =>
     outcome.ok ? ok({ schema: 'idunn.region-done/v1', action: request.action, subject }) : outcome;
+  const doneTo = async (machine: string, kind: string, outcome: Outcome<unknown>): Promise<Outcome<RegionDone>> =>
+    done(machine, await told(kind, WHOLE_FLEET, { machine }, outcome));
 
   if (request.action === 'init' || request.action === 'join') {
     return slot.inTurn(async () => {
@@ -52,7 +54,7 @@ export async function act(
   const open = slot.membership();
   if (!open.ok && request.action === 'leave') {
     const machine = await slot.inTurn(() => finishLeave(deps, request.machine));
-    if (machine !== null) return done(machine, await told('left', WHOLE_FLEET, { machine }, ok(null)));
+    if (machine !== null) return doneTo(machine, 'left', ok(null));
   }
   if (!open.ok) return request.action === 'begin-update' ? done(null, ok(null)) : open;
   const { region, settings } = open.value;
@@ -60,12 +62,8 @@ export async function act(
     case 'code': {
       const code = await invite(deps.context, deps.context.fleet.last.fleet.region ?? settings);
       if (!code.ok) return code;
-      return told(
-        'code-shown',
-        WHOLE_FLEET,
-        {},
-        ok<RegionCode>({ schema: 'idunn.region-code/v1', name: settings.name, code: code.value }),
-      );
+      const shown: RegionCode = { schema: 'idunn.region-code/v1', name: settings.name, code: code.value };
+      return told('code-shown', WHOLE_FLEET, {}, ok(shown));
     }
     case 'policy':
       return ok({ schema: 'idunn.region-policy/v1' as const, policy: recordsPolicy(open.value.bucket.location) });
@@ -73,10 +71,8 @@ export async function act(
       return planned(
         await told('drain-asked', WHOLE_FLEET, { machine: request.machine }, await region.drain(request.machine)),
       );
-    case 'end-drain': {
-      const { machine } = request;
-      return done(machine, await told('drain-ended', WHOLE_FLEET, { machine }, await region.endDrain(machine)));
-    }
+    case 'end-drain':
+      return doneTo(request.machine, 'drain-ended', await region.endDrain(request.machine));
     case 'move': {
       const { service, to } = request;
       const move = await told('move-asked', service, { machine: to }, await region.move(service, to));
@@ -102,7 +98,7 @@ export async function act(
       const left = await (machine === settings.machine
         ? slot.inTurn(() => leave(deps, slot, open.value))
         : region.leave(machine));
-      return done(machine, await told('left', WHOLE_FLEET, { machine }, left));
+      return doneTo(machine, 'left', left);
     }
     case 'confirm-freeze':
       return ok(await confirmFreeze({ ...open.value, context: deps.context, by }, request));

@@ -48,6 +48,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
   if (!made.ok) return made;
   const bucket = made.value;
 
+  const claims: Region['claims'] = () => region.claims();
   const host = drivers.hosts.local;
   const packages: PackageService = createPackages({
     context,
@@ -60,7 +61,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
     bucket,
     floor: () => region.view().floor,
     members: () => region.members(),
-    claims: () => region.claims(),
+    claims,
   });
   const local = createServices({ engine, sealPackage: (service, release) => packages.local(service, release) });
   const services: Services = {
@@ -114,11 +115,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
     return recorded.ok ? installed : recorded;
   };
   const { store } = context;
-  const machine = thisMachine(
-    deps,
-    () => region.claims(),
-    () => region.floor(),
-  );
+  const machine = thisMachine(deps, claims, () => region.floor());
   const region: Region = createRegion(
     {
       clock,
@@ -131,17 +128,18 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
       packages,
       traffic,
       machine,
-      restrictions: ownRestrictions(deps, settings.machine, () => region.claims()),
+      restrictions: ownRestrictions(deps, settings.machine, claims),
     },
     optionsOf(context, self.value),
   );
 
+  const ownClaims = () => region.claims().filter(({ home }) => home?.member === settings.machine);
   const stopCleanUp = startCleanUp({
     clock,
     timers,
     bucket,
     keepMs: settings.keepMs,
-    claims: () => region.claims().filter(({ home }) => home?.member === settings.machine),
+    claims: ownClaims,
     onFault: (because) => context.log.warn({ part: 'region', because }, 'the bucket was not cleaned up'),
   });
 
@@ -167,12 +165,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
   });
 
   /** Services that are down here but whose claim still says `running`. Other members would start them. */
-  const untold = (): string[] =>
-    region
-      .claims()
-      .filter(({ home, wanted }) => home?.member === settings.machine && wanted === 'running')
-      .map(({ service }) => service);
-
+  const untold = (): string[] => ownClaims().flatMap(({ service, wanted }) => (wanted === 'running' ? service : []));
   const written = (holds: () => boolean): Promise<void> => until(context.machine, WRITTEN_WITHIN_MS, holds);
 
   const peers = new Peers({ timers, members: () => region.peers(), dialDaemon: traffic.dialDaemon });
@@ -197,14 +190,12 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
     dismissAlarms: (service) => own.dismiss(service),
     async logs() {
       const files = new Map<string, readonly string[]>();
-      for (const { service } of region.claims().filter(({ home }) => home?.member === settings.machine)) {
+      for (const { service } of ownClaims()) {
         const kept = (await packages.storesOf(service))?.state ?? null;
-        const databases = kept?.stores.filter(({ kind }) => kind === 'sqlite') ?? [];
-        if (kept !== null)
-          files.set(
-            service,
-            databases.map(({ path }) => `${join(kept.root, path)}-wal`),
-          );
+        const logs = kept?.stores.flatMap(({ kind, path }) =>
+          kind === 'sqlite' ? `${join(kept.root, path)}-wal` : [],
+        );
+        if (logs !== undefined) files.set(service, logs);
       }
       return files;
     },

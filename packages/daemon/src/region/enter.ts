@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import type { RegionJoined, RegionRequest } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { foundRegion, joinRegion } from '@idunn/region';
-import { type RegionSettings, regionAddress, regionSettings } from '@idunn/release';
+import { addressOf, type RegionSettings, regionAddress, regionSettings } from '@idunn/release';
 import { ec2Identity, instanceOf } from '@idunn/replication/machine-end';
 import {
   createRegionKey,
@@ -150,24 +150,15 @@ function isSameMember(present: RegionSettings, wanted: RegionSettings): Outcome<
 }
 
 async function canListen(address: string): Promise<Outcome<'free'>> {
-  const colon = address.lastIndexOf(':');
-  const server = createServer().listen(
-    Number(address.slice(colon + 1)),
-    address.slice(0, colon).replaceAll(/[[\]]/g, ''),
-  );
+  const server = createServer().listen(addressOf(address));
   try {
     await once(server, 'listening');
     await once(server.close(), 'close');
     return ok('free');
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    const because =
-      code === 'EADDRNOTAVAIL'
-        ? 'it is no address of this machine'
-        : code === 'EADDRINUSE'
-          ? 'the port is taken'
-          : code;
-    return badAddress(`The router cannot listen on ${address}: ${because}.`);
+    const { code = '' } = error as NodeJS.ErrnoException;
+    const because = { EADDRNOTAVAIL: 'it is no address of this machine', EADDRINUSE: 'the port is taken' }[code];
+    return badAddress(`The router cannot listen on ${address}: ${because ?? code}.`);
   }
 }
 

@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os';
 import { createStops, WHOLE_FLEET } from '@idunn/authority';
-import type { Claim, ThisMachine } from '@idunn/region';
+import { type Claim, FORMAT_2, type ThisMachine } from '@idunn/region';
 import { uidOf } from '@idunn/release';
 import { lacking } from '@idunn/replication/packages';
 import { admittedDossier } from '../verify/dossier.ts';
@@ -29,7 +29,7 @@ export function thisMachine({ context }: RegionDeps, claims: () => readonly Clai
         reservedBytes,
         ownServices,
         // A member of format 1 cannot read a beat with this field.
-        ...(floor() >= 2 && { measured: measure() }),
+        ...(floor() >= FORMAT_2 && { measured: measure() }),
         lacks: lacking(asked),
       };
     },

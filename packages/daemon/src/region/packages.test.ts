@@ -318,7 +318,10 @@ test('a member that missed the key of a forgotten member is told how to get it',
   await web1.packages.refresh();
   machines.members = machines.members.filter(({ name }) => name !== 'gone');
   await web2.packages.refresh();
-  assert.match(refusalOf(await web2.packages.install('shop', release)).remedy, /rekey on a member without this problem/);
+  assert.match(
+    refusalOf(await web2.packages.install('shop', release)).remedy,
+    /rekey on a member without this problem/,
+  );
   must(await web1.packages.rekey());
   await web2.packages.refresh();
   must(await web2.packages.install('shop', release));

@@ -3,14 +3,12 @@ import type { Requester } from '@idunn/authority';
 import { type ApiRequest, answered, openRequest, readAnswer, requestOf } from '@idunn/client';
 import type { RegionTraffic } from '@idunn/host';
 import { type Outcome, pause, refusal, refused, type Timers } from '@idunn/kernel';
-import type { SeenMember } from '@idunn/region';
+import { FORMAT_2, type SeenMember } from '@idunn/region';
 import type { CallAnswer, CallName, CallRequest } from '@idunn/schemas/calls';
 import { CALLER_HEADER, callerText, type ForwardedCaller, IDUNN } from './caller.ts';
 
 /** While a request is open, the member is asked for its version this often, and has as long to answer. */
 const PULSE_MS = 10_000;
-/** The first format whose routers pass calls on to their daemon. */
-const CALLS_FORMAT = 2;
 
 export type PeerRequest = Omit<ApiRequest, 'socket'>;
 
@@ -61,7 +59,7 @@ export class Peers {
   async #send(name: string, caller: ForwardedCaller, request: PeerRequest): Promise<Outcome<IncomingMessage>> {
     const peer = this.#deps.members().find(({ member }) => member.name === name && member.wanted !== 'left');
     if (peer === undefined) return refused(refusal('member-unknown', `The region has no machine ${name}.`));
-    if (peer.beat?.formats.includes(CALLS_FORMAT) === false) {
+    if (peer.beat?.formats.includes(FORMAT_2) === false) {
       const reason = `${name} runs an older Idunn, which takes no commands from other machines.`;
       const remedy = `Run the command on ${name}, or upgrade Idunn there.`;
       return refused(refusal('member-too-old', reason, { remedy }));

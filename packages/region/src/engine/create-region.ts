@@ -1,3 +1,4 @@
+import { within } from '@idunn/kernel';
 import { headroomBytes, isAlive } from '../decisions/room.ts';
 import { foreignTroubles, memberTroubles } from '../decisions/troubles.ts';
 import { machineView, serviceView, type ViewFacts } from '../decisions/view.ts';
@@ -71,9 +72,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
   async function look(): Promise<RegionView> {
     // `drain` calls this several times a second. Those requests would slow down the move that it is waiting for.
     await claims.afterCuts(LOOK_WITHIN_MS);
-    const read = Promise.withResolvers<unknown>();
-    const withdraw = ports.timers.after(LOOK_WITHIN_MS, () => read.resolve(null));
-    await Promise.race([read.promise, Promise.all([members.refresh(), claims.refresh()])]).finally(withdraw);
+    await within(ports.timers, LOOK_WITHIN_MS, Promise.all([members.refresh(), claims.refresh()]));
     const answering = ends.routerAnswers();
     const living = members
       .peers()

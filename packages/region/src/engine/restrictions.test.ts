@@ -23,7 +23,7 @@ function member(bench: MembersBench, name: string, isPolicy: boolean) {
     text = edited;
     const read = await new RestrictionSync({ ...ports, store, restrictions }, name, () => undefined).sync();
     assert.ok(read.ok, JSON.stringify(read));
-    return [text, ...read.value.behind.values().map(({ code }) => code)].join();
+    return [text, ...Array.from(read.value.behind.values(), ({ code }) => code)].join();
   };
 }
 

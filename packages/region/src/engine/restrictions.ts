@@ -125,10 +125,7 @@ export class RestrictionSync {
     const { store } = this.#ports;
     const [behind, changes] = [new Map<string, Refusal>(), new Map<string, RestrictionState>()];
     this.#agreed ??= new Map(
-      (await recordsOf(store, AGREED_KIND, null)).map(({ key, value }) => [
-        key.id,
-        value as AgreedRestriction,
-      ]),
+      (await recordsOf(store, AGREED_KIND, null)).map(({ key, value }) => [key.id, value as AgreedRestriction]),
     );
     for (const entry of all) {
       const { name, label = name, found } = entry;

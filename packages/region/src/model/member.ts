@@ -1,8 +1,10 @@
 import { z } from 'zod';
 import { nameSchema, writeShape } from './words.ts';
 
+/** Adds calls between members, restrictions, measured room, and `pinned` and `schemas` in a claim. */
+export const FORMAT_2 = 2;
 /** The newest format of the bucket's records. A new region starts with it. */
-export const REGION_FORMAT = 2;
+export const REGION_FORMAT: number = FORMAT_2;
 /** The formats in which this version can take part. */
 export const REGION_FORMATS: readonly number[] = [1, REGION_FORMAT];
 

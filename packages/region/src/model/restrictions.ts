@@ -21,7 +21,11 @@ export const restrictionsSchema = z.strictObject({
 });
 export type SharedRestrictions = Readonly<Record<string, RestrictionState>>;
 
-const agreedSchema = z.strictObject({ schema: z.literal('idunn.restriction-agreed/v1'), origin: nameSchema, digest: digestSchema });
+const agreedSchema = z.strictObject({
+  schema: z.literal('idunn.restriction-agreed/v1'),
+  origin: nameSchema,
+  digest: digestSchema,
+});
 export type AgreedRestriction = z.infer<typeof agreedSchema>;
 
 /**

@@ -12,7 +12,9 @@ export interface SeenMember {
   /** The member's current boot has an end proof. */
   readonly ended?: boolean;
   /** The region's Auto Scaling group does not confirm the member, so it gets no service. */
-  readonly doubt?: { readonly kind: 'unchecked' | 'leaving' | 'standby' | 'foreign'; readonly because: string } | undefined;
+  readonly doubt?:
+    | { readonly kind: 'unchecked' | 'leaving' | 'standby' | 'foreign'; readonly because: string }
+    | undefined;
 }
 
 export interface EndProof {

@@ -1,5 +1,6 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { GroupMember, GroupVerdict, MachineGroup } from '@idunn/region';
+import { addressOf } from '@idunn/release';
 import { describeInstance } from './aws-ec2.ts';
 import { type AwsOptions, askAws, xmlText, xmlTexts } from './aws-query.ts';
 import { type Ec2Instance, instanceOf } from './ec2-identity.ts';
@@ -78,7 +79,7 @@ export class AutoScalingGroup implements MachineGroup {
     }
     if (state.endsWith('Standby')) return ok({ kind: 'standby', because: 'is on standby in the Auto Scaling group' });
     if (!stays(state)) return ok({ kind: 'leaving', because: `is leaving the Auto Scaling group (${state})` });
-    const host = address.replaceAll(/^\[|\]?:\d+$/g, '');
+    const { host } = addressOf(address);
     if (this.#addresses.get(instanceId) !== host) {
       const shown = await describeInstance(this.#options, instance);
       if (shown.kind === 'unknown') return failed(shown.because);

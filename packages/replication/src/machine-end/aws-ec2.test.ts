@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { seen } from '@idunn/kernel';
+import { FakeTime } from '@idunn/kernel/testing';
 import { awsEc2End } from './aws-ec2.ts';
 import { ec2Identity } from './ec2-identity.ts';
 import { EC2_KEYS } from './ec2-keys.ts';
@@ -44,9 +45,10 @@ function isSigned({ headers }: IncomingMessage, body: string): boolean {
 
 /** A metadata service and an EC2 endpoint on loopback. */
 async function mock(t: TestContext) {
-  const state = { document: DOCUMENT, status: 200, xml: '' };
+  const state = { document: DOCUMENT, status: 200, xml: '', sessions: 0 };
   async function answer(request: IncomingMessage): Promise<readonly [number, string]> {
     const body = await text(request);
+    state.sessions += Number(request.method === 'PUT');
     if (request.method === 'PUT') return [200, 'token'];
     if (request.method === 'POST') {
       const isAsked = body === `Action=DescribeInstances&Version=2016-11-15&InstanceId.1=${INSTANCE}`;
@@ -113,5 +115,15 @@ test('only terminated, of that instance in that account, is a proof', async (t) 
     Object.assign(state, { status, xml });
     const answer = await driver.prove(MEMBER);
     assert.match(answer.kind === 'unknown' ? answer.because : answer.kind, because);
+  }
+});
+
+test("the role's key is read once a minute", async (t) => {
+  const [{ state, url }, time] = [await mock(t), new FakeTime()];
+  const driver = awsEc2End({ clock: time.clock, metadataUrl: url, endpoint: url, autoScalingEndpoint: url });
+  for (const sessions of [1, 1, 2]) {
+    await driver.prove(MEMBER);
+    assert.equal(state.sessions, sessions);
+    time.pass(40_000);
   }
 });

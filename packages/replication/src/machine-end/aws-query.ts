@@ -1,4 +1,5 @@
-import { type Clock, messageOf, systemClock } from '@idunn/kernel';
+import { type Clock, messageOf, type Outcome, systemClock } from '@idunn/kernel';
+import { type BucketKey, KEY_KEPT_MS } from '../s3/credentials.ts';
 import { EC2_METADATA_URL, readInstanceRole } from '../s3/instance-role.ts';
 
 const DEADLINE_MS = 10_000;
@@ -19,6 +20,8 @@ export interface AwsOptions {
 /** `failure` is a sentence without its full stop. `code` is AWS's error code, if AWS answered. */
 export type AwsAnswer = { readonly xml: string } | { readonly failure: string; readonly code?: string };
 
+const keys = new WeakMap<AwsOptions, { readonly key: Outcome<BucketKey>; readonly untilMs: number }>();
+
 /** Sends one signed request, without retries. The SDK's clients would add many megabytes for five calls. */
 export async function askAws(
   options: AwsOptions,
@@ -28,8 +31,10 @@ export async function askAws(
 ): Promise<AwsAnswer> {
   const { title, Version, option } = SERVICES[service];
   const { clock = systemClock(), metadataUrl = EC2_METADATA_URL } = options;
-  const key = await readInstanceRole(metadataUrl);
+  const kept = keys.get(options);
+  const key = kept && clock.monotonicMs() < kept.untilMs ? kept.key : await readInstanceRole(metadataUrl);
   if (!key.ok) return { failure: key.refusal.reason.replace(/\.$/, '') };
+  if (key !== kept?.key) keys.set(options, { key, untilMs: clock.monotonicMs() + KEY_KEPT_MS });
   const [{ SignatureV4 }, { Sha256 }] = await Promise.all([
     import('@smithy/signature-v4'),
     import('@smithy/core/checksum'),

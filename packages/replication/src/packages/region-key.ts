@@ -39,8 +39,9 @@ export async function writeRegionKey(state: string, ...newest: readonly RegionKe
 /** Where the bucket's key is kept, unless the operator names a file. */
 export const credentialsFileIn = (state: string): string => join(state, 'keys', 'region-bucket');
 
-export async function writeCredentials(state: string, text: string): Promise<Outcome<'written'>> {
-  const file = credentialsFileIn(state);
+export const writeCredentials = (state: string, text: string) => keep(credentialsFileIn(state), text);
+
+async function keep(file: string, text: string): Promise<Outcome<'written'>> {
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   const written = await replaceFile(file, text);
   return written.kind === 'durable' ? ok('written') : refused(refusal('files-unusable', `${file}: ${written.because}`));
@@ -49,11 +50,7 @@ export async function writeCredentials(state: string, text: string): Promise<Out
 /** A marker that distinguishes keys left by an interrupted leave from keys whose `[region]` was deleted by mistake. */
 const leftFileIn = (state: string): string => join(state, 'keys', 'region-left');
 
-export async function noteLeft(state: string, machine: string): Promise<Outcome<'written'>> {
-  const file = leftFileIn(state);
-  const written = await replaceFile(file, machine);
-  return written.kind === 'durable' ? ok('written') : refused(refusal('files-unusable', `${file}: ${written.because}`));
-}
+export const noteLeft = (state: string, machine: string) => keep(leftFileIn(state), machine);
 
 /** The name under which this machine left the region. Available until its keys are deleted. */
 export const readLeft = (state: string): Promise<string | null> =>

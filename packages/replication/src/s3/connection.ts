@@ -1,7 +1,7 @@
 import { S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
 import { type Outcome, ok, systemClock } from '@idunn/kernel';
 import { trustedAuthorities } from './authorities.ts';
-import type { BucketKey } from './credentials.ts';
+import { type BucketKey, KEY_KEPT_MS } from './credentials.ts';
 import { Refused } from './faults.ts';
 import { type BucketLocation, parseBucketUrl } from './location.ts';
 import { type BucketSettings, readKey } from './settings.ts';
@@ -9,7 +9,6 @@ import { type BucketSettings, readKey } from './settings.ts';
 /** How long a transfer may stall. */
 export const STALL_MS = 30_000;
 const CONNECT_MS = 5_000;
-const KEY_KEPT_MS = 60_000;
 /** The SDK asks for a key again from this long before its expiry. */
 const SDK_MARGIN_MS = 300_000;
 

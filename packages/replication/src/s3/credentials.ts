@@ -2,6 +2,8 @@ import { realpath } from 'node:fs/promises';
 import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { readSecretFile } from '@idunn/kernel/ownership';
 
+export const KEY_KEPT_MS = 60_000;
+
 export interface BucketKey {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { refusal, systemTimers } from '@idunn/kernel';
+import { pause, refusal, systemTimers } from '@idunn/kernel';
 import { type Condition, KEYS } from '@idunn/region';
 import type { S3Connection } from './connection.ts';
 import { Refused, statusOf } from './faults.ts';
@@ -52,7 +52,7 @@ export async function raceTest(
       if (winners.length > 0) throw unfit('accepted a conditional write, and then showed other content');
       if (failure === undefined) return null;
       if (tried === TRIES) throw failure;
-      await pause();
+      await pause(systemTimers, AGAIN_MS);
     }
   }
 
@@ -89,8 +89,6 @@ async function patiently<T>(request: () => Promise<T>, pauseMs = AGAIN_MS / 10):
     } catch (error) {
       if (isFinal(error) || tried === TRIES || (error as Error).name === 'AbortError') throw error;
     }
-    await pause(pauseMs);
+    await pause(systemTimers, pauseMs);
   }
 }
-
-const pause = (delayMs = AGAIN_MS): Promise<void> => new Promise((resolve) => systemTimers.after(delayMs, resolve));

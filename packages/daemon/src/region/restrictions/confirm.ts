@@ -1,6 +1,7 @@
 import { type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { RegionConfirmed, RegionRequest } from '@idunn/client';
 import { type Outcome, type Refusal, refusal, refused, within } from '@idunn/kernel';
+import { FORMAT_2 } from '@idunn/region';
 import type { DaemonContext } from '../../context.ts';
 import type { RegionMembership } from '../membership.ts';
 import { freezesOf } from './freezes.ts';
@@ -36,7 +37,7 @@ export function askOthers<T>(asking: RegionAsker, call: (member: string) => Prom
   const others = asking.region
     .peers()
     .filter(({ member }) => member.name !== asking.settings.machine && member.wanted !== 'left')
-    .filter(({ ended, beat }) => ended !== true || beat?.offer.ownServices !== 0 || !beat.formats.includes(2));
+    .filter(({ ended, beat }) => ended !== true || beat?.offer.ownServices !== 0 || !beat.formats.includes(FORMAT_2));
   return Promise.all(
     others.map(async ({ member: { name: member }, ended }): Promise<{ member: string; answer: Outcome<T> }> => {
       const silent = (how: string) => ({ member, answer: refused(refusal('member-unreachable', `${member} ${how}.`)) });

@@ -6,7 +6,8 @@ import { test } from 'node:test';
 import { absent } from '@idunn/kernel';
 import { fileEntry } from './file-entry.ts';
 
-const adopt = async (file: string, text: string) => (await fileEntry('policy/web', file, async () => absent)).replace(text);
+const adopt = async (file: string, text: string) =>
+  (await fileEntry('policy/web', file, async () => absent)).replace(text);
 
 test('an adopted policy keeps its symlink and its mode', async (t) => {
   const root = await mkdtemp(join(tmpdir(), 'idunn-policy-'));

@@ -63,10 +63,11 @@ export class RegionLives implements Lives {
     return { ...own, builds, unanswered: others.flatMap(({ answer }) => (answer.ok ? [] : answer.refusal.reason)) };
   }
 
-  async show(build: string, waitMs: number): Promise<Outcome<ShownLife>> {
+  async show(build: string, waitMs: number, areAllTold = false): Promise<Outcome<ShownLife>> {
     const first = await this.#survey(build, waitMs);
     // One member may have answered just before another sent the revocation.
-    const survey = first.ok && membersBehind(first.value).length > 0 ? await this.#survey(build, 0) : first;
+    const isEarly = !areAllTold && first.ok && membersBehind(first.value).length > 0;
+    const survey = isEarly ? await this.#survey(build, 0) : first;
     return survey.ok ? ok(answerOf(survey.value)) : survey;
   }
 
@@ -77,12 +78,13 @@ export class RegionLives implements Lives {
     const changed = urgent === null || isUnknown(urgent) ? await this.#changeWhereUsed(named, asked) : urgent;
     if (!changed.ok) return changed;
     const { build, state } = changed.value;
-    if (asked.verb === 'revoke' && state === 'revoked') {
+    const isRevoked = asked.verb === 'revoke' && state === 'revoked';
+    if (isRevoked) {
       // Tell the members directly too, because the bucket may be down.
       const stop = { verb: 'revoke', reason: asked.reason, inUse: 'stop' } as const;
       await askOthers(this.#asking, (member) => this.#changeOn(member, build, stop));
     }
-    const shown = await this.show(build, waitMs);
+    const shown = await this.show(build, waitMs, isRevoked);
     if (shown.ok && asked.verb === 'admit' && shown.value.state !== 'admitted') {
       const remedy = 'Run idunn status to see which machine cannot reach the bucket, then repeat the command.';
       return refused(
@@ -105,12 +107,8 @@ export class RegionLives implements Lives {
     const [lead = first, ...more] = asked.verb === 'revoke' ? serving : [];
     // Each member counts its own generations, and the caller has read those of the first.
     if (lead !== first && expect && (expect.generation !== generation || expect.stateVersion !== stateVersion)) {
-      return refused(
-        refusal(
-          'state-changed',
-          `The generation is ${generation}, at state version ${stateVersion}. Nothing was done.`,
-        ),
-      );
+      const reason = `The generation is ${generation}, at state version ${stateVersion}. Nothing was done.`;
+      return refused(refusal('state-changed', reason));
     }
     let changed = await this.#changeOn(lead.member, build, lead === first ? asked : anyhow);
     for (const { member } of more) if (changed.ok) changed = await this.#changeOn(member, build, anyhow);
@@ -160,15 +158,8 @@ export class RegionLives implements Lives {
       answer.ok || isUnknown(answer) ? [] : { member, reason: whyUnasked(answer.refusal) },
     );
     if (first === undefined) {
-      return refused(
-        refusal(
-          'release-unknown',
-          [own.ok ? [] : own.refusal, silent]
-            .flat()
-            .map(({ reason }) => reason)
-            .join(' '),
-        ),
-      );
+      const reasons = [own.ok ? [] : own.refusal, silent].flat().map(({ reason }) => reason);
+      return refused(refusal('release-unknown', reasons.join(' ')));
     }
     if (more.some(({ life }) => life.build !== first.life.build))
       return refused(refusal('release-unknown', `${named} fits several builds.`));

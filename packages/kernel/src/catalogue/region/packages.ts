@@ -35,6 +35,7 @@ export const packagesErrors = entries({
   }),
   'region-key-unusable': systemRetryable({
     reason: "This machine's copy of the region key is missing, damaged, or not the one that sealed the secrets.",
-    remedy: 'Run idunn region rekey on a member without this problem, while this one is up. If this daemon started without a key, repeat idunn region join here.',
+    remedy:
+      'Run idunn region rekey on a member without this problem, while this one is up. If this daemon started without a key, repeat idunn region join here.',
   }),
 });

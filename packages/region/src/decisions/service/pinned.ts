@@ -1,9 +1,7 @@
 import type { Claim } from '../../model/claim.ts';
+import { FORMAT_2 } from '../../model/member.ts';
 import { type ActionKind, IDLE, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { known, type ServiceEvidence } from './evidence.ts';
-
-/** The format of the region from which a claim may have `pinned` and `schemas`. */
-export const PIN_FORMAT = 2;
 
 const UNPINNING: readonly ActionKind[] = ['store-package', 'write-mark', 'send', 'flush', 'write-claim'];
 
@@ -32,7 +30,7 @@ export function isAccountedFor(e: ServiceEvidence, { pinned = null }: Claim): bo
 
 /** The claim with the schemas of the local data. If those are unknown, another release drops the old ones. */
 export function withSchemas(e: ServiceEvidence, claim: Claim, release: Claim['release']): Claim {
-  const schemas = (e.floor ?? 1) < PIN_FORMAT ? undefined : known(e.local)?.schemas;
+  const schemas = (e.floor ?? 1) < FORMAT_2 ? undefined : known(e.local)?.schemas;
   if (schemas !== undefined) return { ...claim, schemas };
   const { schemas: _, ...bare } = claim;
   return release === claim.release ? claim : bare;

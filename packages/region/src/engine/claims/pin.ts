@@ -2,9 +2,10 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { writeClaim } from '../../decisions/service/action.ts';
 import { sendIfNeeded } from '../../decisions/service/arriving.ts';
 import { known } from '../../decisions/service/evidence.ts';
-import { mayUnpin, PIN_FORMAT, withSchemas } from '../../decisions/service/pinned.ts';
+import { mayUnpin, withSchemas } from '../../decisions/service/pinned.ts';
 import { standingOf } from '../../decisions/service/standing.ts';
 import { type Claim, unpinned } from '../../model/claim.ts';
+import { FORMAT_2 } from '../../model/member.ts';
 import type { Copy } from '../../model/words.ts';
 import type { SealedRef, StoredPackage } from '../../ports/services.ts';
 import type { ClaimsContext } from './context.ts';
@@ -37,7 +38,7 @@ export async function unpin(context: ClaimsContext, state: ServiceState, service
 
 /** An older member could not read a pinned claim. */
 export function mayPin({ ports: { roster } }: ClaimsContext, service: string): Outcome<unknown> {
-  if (roster.floor() >= PIN_FORMAT) return ok(null);
+  if (roster.floor() >= FORMAT_2) return ok(null);
   if (roster.standing() === 'unknown') return refused(refusal('bucket-unreachable', 'The region is not read yet.'));
   const reason = `${service} cannot run a migration or release command while its region allows an older Idunn.`;
   return refused(refusal('versions-differ', reason, { remedy: 'Run idunn region upgrade, and deploy again.' }));
