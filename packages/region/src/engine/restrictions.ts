@@ -96,7 +96,7 @@ export class RestrictionSync {
       const read = await readRecord(bucket, KEYS.restrictions, restrictionsSchema);
       if (read.kind === 'unknown') return unread(read.because);
       const found = read.kind === 'seen' ? read.value : null;
-      this.#origin = found?.record.origin ?? '';
+      this.#origin = found === null ? '' : originOf(found.record);
       this.#copy = { shared: found?.record.entries ?? {}, version: found?.version ?? null, hint, atMs };
     }
     const { shared, version } = this.#copy;
@@ -155,7 +155,7 @@ export class RestrictionSync {
   /** A record that was deleted may come back from a member that is behind, so no earlier agreement counts. */
   #agreedOn(name: string): Digest | null {
     const agreed = this.#agreed?.get(name);
-    return agreed?.origin === this.#origin ? agreed.digest : null;
+    return agreed !== undefined && originOf(agreed) === this.#origin ? agreed.digest : null;
   }
 
   /** The next round repeats a commit that failed. Without the record, a difference is settled for the stricter side. */
@@ -167,3 +167,5 @@ export class RestrictionSync {
     if (result?.kind === 'committed') this.#agreed?.set(name, next);
   }
 }
+
+const originOf = ({ origin = 'unnamed' }: { readonly origin?: string }): string => origin;

@@ -15,7 +15,7 @@ export const restrictionsSchema = z.strictObject({
   schema: z.literal('idunn.restrictions/v1'),
   ...writeShape,
   /** The write that created the record. A record that was deleted and sent again has another. */
-  origin: nameSchema,
+  origin: z.exactOptional(nameSchema),
   /** By `KIND/ID`. A member keeps the entries of kinds that it does not know. */
   entries: z.record(nameSchema, restrictionSchema),
 });
@@ -23,7 +23,7 @@ export type SharedRestrictions = Readonly<Record<string, RestrictionState>>;
 
 const agreedSchema = z.strictObject({
   schema: z.literal('idunn.restriction-agreed/v1'),
-  origin: nameSchema,
+  origin: z.exactOptional(nameSchema),
   digest: digestSchema,
 });
 export type AgreedRestriction = z.infer<typeof agreedSchema>;
