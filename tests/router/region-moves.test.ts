@@ -47,11 +47,11 @@ test('a cut: the old home holds, passes on once the new one is named, and that w
   assert.equal((await ask(web.port(a))).body, 'two');
 });
 
-test('during a move, the old home holds requests as long as the region says', async () => {
+test('during a move, the old home holds requests by the limits of the region', async () => {
   const [one, two] = [await a.backend('one'), await b.backend('two')];
   const web = await service([a, b], one.member, { holdMs: 60_000 });
   await web.point(a, 1, a, true);
-  await a.serve({ ...web.contract(a), holdMs: 0 }, [], web.name);
+  await a.serve({ ...web.contract(a), holdMs: 0, holdRequests: 0 }, [], web.name);
   const answer = ask(web.port(a));
   await holds(a, web, 1);
   await web.point(b, 2, b, true);

@@ -119,6 +119,7 @@ export {
   LONG_HOLD_MS,
   LONGEST_HOLD_MS,
   longestHoldMs,
+  type MovableRoute,
   withMoveHold,
   withRehearsalTime,
 } from './plan/waits.ts';

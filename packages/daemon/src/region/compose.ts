@@ -4,7 +4,7 @@ import type { DeepReadonly, RegionAnswer } from '@idunn/client';
 import { memberSocket } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { createRegion, type Region, type RegionView, type Services } from '@idunn/region';
-import type { RegionSettings } from '@idunn/release';
+import type { Plan, RegionSettings } from '@idunn/release';
 import { createCopies, type ServiceStores } from '@idunn/replication/copies';
 import { createFileCopies, startCleanUp } from '@idunn/replication/file-copies';
 import {
@@ -235,13 +235,16 @@ async function storesOf(packages: RegionPackages, service: string): Promise<Outc
   const packaged = await packages.storesOf(service);
   if (packaged === null) return refused(refusal('target-unknown', `No package of ${service} is on this machine.`));
   const { state, region, plan } = packaged;
-  const { identity } = plan.launch;
-  // Of two users, only the start decides who gets the state.
-  const hasOwner = identity?.users.length === 1 && process.geteuid?.() === 0;
   return ok({
-    ...(hasOwner && { owner: { uid: identity.users[0].uid, gid: (state?.group ?? identity.group).gid } }),
+    ...(process.geteuid?.() === 0 && { owner: ownerOfCopy(plan) }),
     root: state?.root ?? null,
     stores: state?.stores ?? [],
     filesEvery: region.filesEveryMs ?? 'continuous',
   });
+}
+
+/** Of two users, only the start decides who gets the state. It checks few owners, so a copy must have just one. */
+function ownerOfCopy({ launch: { identity }, state }: Plan): NonNullable<ServiceStores['owner']> {
+  if (identity?.users.length !== 1) return { uid: 0, gid: 0 };
+  return { uid: identity.users[0].uid, gid: (state?.group ?? identity.group).gid };
 }

@@ -75,7 +75,7 @@ test('a repeat needs no bucket, also in a new daemon, and a new package does', o
   assert.equal(must(await home.store('shop', sealed)).release, release);
   assert.equal(must(await home.local('shop', release)).release.release, sealed.release);
   assert.equal(must(await other.routeOf('shop', release))?.listen.port, 8443);
-  assert.equal(must(await other.routeOf('shop', release))?.holdMs, 60_000);
+  assert.deepEqual(must(await other.routeOf('shop', release))?.moveHold, { holdMs: 60_000, holdRequests: 8_192 });
   assert.equal((await other.storesOf('shop'))?.state?.stores[0]?.id, 'db');
   put(join(web2.fleet, 'bin', 'sh'), 'upgraded');
   assert.equal(must(await other.local('shop', release)).release.executableDigest, digestBytes('upgraded'));

@@ -7,7 +7,7 @@ import {
 } from '@idunn/drivers';
 import { type Digest, type Evidence, type Outcome, ok, seen, type Timers, unknown } from '@idunn/kernel';
 import type { Edge, Traffic } from '@idunn/region';
-import type { RouteContract } from '@idunn/release';
+import type { MovableRoute, RouteContract } from '@idunn/release';
 
 export interface TrafficOptions {
   readonly router: Pick<RouterDriver, 'region' | 'subscribe'>;
@@ -19,7 +19,7 @@ export interface TrafficOptions {
   /** The proxy in front of the router, for a route whose binding names one. */
   readonly front?: RouteDispatch['region'];
   /** A package's route, with this machine's certificate paths. `null` if the package has no route. */
-  readonly routeOf: (service: string, release: Digest) => Promise<Outcome<RouteContract | null>>;
+  readonly routeOf: (service: string, release: Digest) => Promise<Outcome<MovableRoute | null>>;
 }
 
 export interface RegionTraffic extends Traffic {
@@ -85,6 +85,15 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
     });
   }
 
+  /** Only the router holds requests for a move, so a proxy in front of it gets the route as it was deployed. */
+  async function contractFor({ service, release }: Edge): Promise<Outcome<RouteContract | null>> {
+    const packaged = await routeOf(service, release);
+    if (!packaged.ok || packaged.value === null) return packaged;
+    const { moveHold, ...deployed } = packaged.value;
+    const route = (await front?.open(service, deployed)) ?? ok(deployed);
+    return route.ok ? ok({ ...route.value, ...moveHold }) : route;
+  }
+
   const sendPeers = (): Promise<Outcome<'set'>> => inRegion(() => call('region-peers', { peers: peers ?? [] }));
 
   async function tellAgain(): Promise<void> {
@@ -124,9 +133,7 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
       const sent = await send(service);
       if (!sent.ok) return sent;
       if (wish.contract !== undefined) return ok('set');
-      const packaged = await routeOf(service, release);
-      const route =
-        (packaged.ok && packaged.value !== null ? await front?.open(service, packaged.value) : null) ?? packaged;
+      const route = await contractFor(edge);
       if (!route.ok) {
         unread.set(service, { service, refusal: route.refusal });
         return route;

@@ -5,7 +5,7 @@ import { rulesOf } from '../proxies/check.ts';
 import type { BoundRoute } from '../proxies/rules.ts';
 
 /** A move or a migration gives a program at least this long to start. */
-export const MOVE_HOLD_MS = 15_000;
+export const SLOW_START_HOLD_MS = 15_000;
 
 /** Unset optional fields are omitted from the contract, so the plan's digest is unaffected. */
 export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 'tcp' | undefined): RouteContract | null {
@@ -27,7 +27,7 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
     redirect: route.redirect ?? null,
     proxyProtocol: route.proxy_protocol,
     idleMs: route.idle_ms,
-    holdMs: isSlow && !saysHold ? MOVE_HOLD_MS : route.hold_ms,
+    holdMs: isSlow && !saysHold ? SLOW_START_HOLD_MS : route.hold_ms,
     holdRequests: route.hold_requests,
     holdBytes: route.hold_bytes,
     ...(route.trusted_proxies === undefined ? {} : { trustedProxies: route.trusted_proxies }),

@@ -1,7 +1,7 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import { DEFAULT_HOLD_MS, DEFAULT_HOLD_REQUESTS, DEFAULT_REHEARSAL_MS } from '../binding/schema.ts';
 import type { Plan, RouteContract } from '../model/plan.ts';
-import { MOVE_HOLD_MS } from './route.ts';
+import { SLOW_START_HOLD_MS } from './route.ts';
 
 /**
  * The lower and upper bounds on how long a request may be held for a deployment, unless the binding sets
@@ -21,7 +21,7 @@ const LONG_HOLD_REQUESTS = 8_192;
  * because its digest covers them.
  */
 const DEFAULTS: Record<'route.hold_ms' | 'route.hold_requests' | 'rehearsal.timeout_ms', readonly number[]> = {
-  'route.hold_ms': [DEFAULT_HOLD_MS, MOVE_HOLD_MS],
+  'route.hold_ms': [DEFAULT_HOLD_MS, SLOW_START_HOLD_MS],
   'route.hold_requests': [DEFAULT_HOLD_REQUESTS],
   'rehearsal.timeout_ms': [DEFAULT_REHEARSAL_MS],
 };
@@ -61,10 +61,17 @@ export function holdMsFor({ route, deadlines }: Plan, measuredMs: number | null,
 /** The most that a router accepts in a contract. */
 const LONGEST_CONTRACT_HOLD_MS = 60_000;
 
-/** A route as the routers of a region get it. Its `holdMs` is how long a request may wait for a move. */
-export const withMoveHold = (route: RouteContract, explicit: readonly string[]): RouteContract => ({
+/** A route of a region, with how long and how many requests may wait while its service changes machines. */
+export interface MovableRoute extends RouteContract {
+  readonly moveHold?: Pick<RouteContract, 'holdMs' | 'holdRequests'>;
+}
+
+export const withMoveHold = (route: RouteContract, explicit: readonly string[]): MovableRoute => ({
   ...route,
-  holdMs: Math.min(longestHoldMs(route, explicit), LONGEST_CONTRACT_HOLD_MS),
+  moveHold: {
+    holdMs: Math.min(longestHoldMs(route, explicit), LONGEST_CONTRACT_HOLD_MS),
+    holdRequests: holdRequestsFor(route, explicit),
+  },
 });
 
 /** How many requests may wait for a deployment. */

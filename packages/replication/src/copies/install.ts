@@ -85,7 +85,7 @@ async function releaseOf(
     if (store.kind !== 'sqlite' || bytes === 0) continue;
     const row = await databases.readMark({ root: dirname(path), path: basename(path) });
     if (request.released && row?.marker !== request.marker) {
-      const reason = `The copy of ${store.id} of ${store.service} does not end with the last write of its home.`;
+      const reason = `The copy of ${store.id} of ${store.service} does not end with the last write on the old machine.`;
       must(refused(refusal('copy-incomplete', reason)));
     }
     if (row !== null) releases.add(row.release);

@@ -164,7 +164,7 @@ export function createFileCopies(ports: FileCopiesPorts): StoreCopier {
 
     async follow(store, stamp, pace) {
       const work = workOn(store);
-      if (work.follower?.stamp === stamp) work.follower.setPace(pace);
+      if (work.follower?.follows(store, stamp)) work.follower.setPace(pace);
       else {
         await end(work);
         [work.uploader, work.follower] = [null, new FileFollower(portsOf(store), store, stamp, pace)];
@@ -178,7 +178,7 @@ export function createFileCopies(ports: FileCopiesPorts): StoreCopier {
       const work = workOn(store);
       const fetching = async () => {
         const { follower, digests } = work;
-        let held = follower?.stamp === stamp ? await follower.handOver(store, closing.signal) : null;
+        let held = follower?.follows(store, stamp) ? await follower.handOver(closing.signal) : null;
         await end(work);
         if (held?.position !== position) {
           const { entries } = await new Lists(bucket, store, stamp).read(position);

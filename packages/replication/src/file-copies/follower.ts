@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type Clock, Loop, messageOf, type Timers } from '@idunn/kernel';
 import type { BlobBucket, Following, FollowPace } from '@idunn/region';
 import type { StorePlace } from '../copies/store-copier.ts';
@@ -55,6 +56,10 @@ export class FileFollower {
     this.#loop.within(0);
   }
 
+  follows({ owner }: StorePlace, stamp: number): boolean {
+    return stamp === this.stamp && isDeepStrictEqual(owner, this.#store.owner);
+  }
+
   setPace(pace: FollowPace): void {
     if (pace === this.#pace) return;
     [this.#pace, this.#currentMs] = [pace, pace === 'close' ? null : this.#currentMs];
@@ -72,12 +77,12 @@ export class FileFollower {
   }
 
   /**
-   * Ends, and returns what the tree holds for `store`. A step that only applies changes may finish until `signal`
+   * Ends, and returns what the tree holds. A step that only applies changes may finish until `signal`
    * aborts, because an interrupted one would cost a scan.
    */
-  async handOver({ owner }: StorePlace, signal: AbortSignal): Promise<Mirrored | null> {
+  async handOver(signal: AbortSignal): Promise<Mirrored | null> {
     await this.#loop.end(this.#held?.entries && signal);
-    return owner?.uid === this.#store.owner?.uid ? this.#held : null;
+    return this.#held;
   }
 
   /** A move begins with one scan, in case somebody has changed the tree since its last update. */

@@ -104,7 +104,8 @@ async function survey(update: Update): Promise<readonly ListEntry[]> {
   digests.keep(present);
   const entries: ListEntry[] = [];
   for (const one of present) {
-    if (one.path !== '.' && owner !== undefined && one.uid !== owner.uid) giveToOwner(update, at(one.path));
+    if (one.path !== '.' && owner && (one.uid !== owner.uid || one.gid !== owner.gid))
+      giveToOwner(update, at(one.path));
     let digest = digests.get(one.fingerprint);
     if (digest === undefined && one.kind === 'directory') touch(update, one.path);
     if (digest === undefined && one.kind === 'file') {

@@ -20,6 +20,7 @@ export interface Found {
   /** Excludes a file's setuid and setgid bits, because on another machine the file has another owner. */
   readonly mode: number;
   readonly uid: number;
+  readonly gid: number;
   readonly size: number;
   readonly modifiedMs: number;
   readonly fingerprint: string;
@@ -87,6 +88,7 @@ export const foundAt = (kind: Found['kind'], path: string, status: Stats, target
   path,
   mode: status.mode & (kind === 'directory' ? 0o3777 : 0o777),
   uid: status.uid,
+  gid: status.gid,
   size: status.size,
   modifiedMs: Math.round(status.mtimeMs),
   fingerprint: fingerprintOf(status),

@@ -1,6 +1,6 @@
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { Packages } from '@idunn/region';
-import type { Plan, RegionContract, RouteContract, SealedRelease, StateContract } from '@idunn/release';
+import type { MovableRoute, Plan, RegionContract, SealedRelease, StateContract } from '@idunn/release';
 
 /** A package as this machine runs it: this machine's own plan, and the release sealed here under that plan. */
 export interface LocalPackage {
@@ -19,7 +19,7 @@ export interface RegionPackages extends Packages {
    * A package's route, without fetching its build. `null` for a service without a route. TLS certificates refer to
    * local files. Needs the bucket once per package.
    */
-  routeOf(service: string, release: Digest): Promise<Outcome<RouteContract | null>>;
+  routeOf(service: string, release: Digest): Promise<Outcome<MovableRoute | null>>;
   /** Installs the package unless it is here. It needs no Git, no build tool, and no network but the bucket. */
   local(service: string, release: Digest): Promise<Outcome<LocalPackage>>;
 }

@@ -1,5 +1,6 @@
 import type { RouteContract, RouteLimits } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
+import { AFFORDABLE_REQUESTS } from './descriptors.ts';
 import type { RefusalCode } from './own-answer.ts';
 import type { Upstream } from './upstream.ts';
 
@@ -12,6 +13,11 @@ export interface RouteEdge {
   /** The service is moving, so requests that find no server wait. */
   readonly moving: boolean;
 }
+
+/** During a move, the region's contract may let requests wait longer than this machine's own, and more of them. */
+export const moveHoldMs = (edge: RouteEdge | null): number => (edge?.moving ? (edge.contract?.holdMs ?? 0) : 0);
+export const moveRoom = (edge: RouteEdge | null): number =>
+  edge?.moving ? Math.min(edge.contract?.holdRequests ?? 0, AFFORDABLE_REQUESTS) : 0;
 
 /** Returns where to forward a request whose home is another machine, or the refusal code. */
 export function onwardTo(home: Exclude<RouteEdge['home'], 'here'>, passes: number): Upstream | RefusalCode {

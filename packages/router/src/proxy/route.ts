@@ -25,7 +25,7 @@ import { Member, type MemberRoute, sameMember } from './member.ts';
 import type { Observations } from './observations.ts';
 import { type RefusalCode, refuse } from './own-answer.ts';
 import { RouteCounts, type RouteMetrics } from './route-counts.ts';
-import { onwardTo, passedLimits, type RouteEdge } from './route-edge.ts';
+import { moveHoldMs, moveRoom, onwardTo, passedLimits, type RouteEdge } from './route-edge.ts';
 import { RoutedClient } from './routed-client.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { SettingsCache } from './settings-cache.ts';
@@ -236,12 +236,11 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   }
 
   get holdMs(): number {
-    const moveMs = this.#edge?.moving === true ? this.#edge.contract?.holdMs : 0;
-    return Math.max(this.contract?.holdMs ?? 0, this.#longHold.waitMs, moveMs ?? 0);
+    return Math.max(this.contract?.holdMs ?? 0, this.#longHold.waitMs, moveHoldMs(this.#edge));
   }
 
   get holdRequests(): number {
-    return Math.max(this.line.countLimit, this.holding || this.holdsLong ? this.#room : 0);
+    return Math.max(this.line.countLimit, this.holding || this.holdsLong ? this.#room : 0, moveRoom(this.#edge));
   }
 
   get idleMs(): number {

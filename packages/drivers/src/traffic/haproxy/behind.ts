@@ -40,9 +40,7 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
   /** Returns `null` if HAProxy already serves the route this way. */
   async function stageFront(target: string, contract: RouteContract): Promise<Outcome<Staged | null>> {
     const incarnation = `${target}@${digestJson('router')}` as const;
-    // The router holds the requests, and longer for a move. That difference must not reload HAProxy.
-    const served = { ...servedOf(contract.name)?.contract, holdMs: contract.holdMs };
-    const isRecorded = shortDigest(served) === shortDigest(contract);
+    const isRecorded = shortDigest(servedOf(contract.name)?.contract ?? null) === shortDigest(contract);
     const state = isRecorded ? await haproxy.read(contract.name) : null;
     if (state?.kind === 'seen' && state.value.amiss === undefined) return ok(null);
     return haproxy.stage(target, contract, [{ incarnation, activation: 'router', backend: addressOf(contract.name) }]);
