@@ -17,7 +17,7 @@ export function progressOf(move: FollowedMove, view: RegionAnswer, isDrain: bool
   if (now.wanted !== 'running') return stays(`it is ${now.wanted}`);
   if (now.stays !== null) return stays(now.stays);
   if (isTaken && !isDrain && now.state === 'serving') {
-    return stays(`it came back to ${move.from}; idunn history ${move.service} on ${move.to ?? 'the others'} says why`);
+    return stays(`it came back to ${move.from}; idunn history ${move.service} --machine ${move.to ?? 'NAME'} says why`);
   }
   return moving(beforeTake(now, view), now.next ?? move.to);
 }
@@ -31,7 +31,8 @@ function beforeTake(now: RegionServiceAnswer, view: RegionAnswer): string {
   if (now.firstCopy !== null) return `waits for its ${firstCopyText(now.firstCopy)}`;
   const copy = now.copies.find(({ machine }) => machine === now.next);
   if (copy?.problem) return `${copy.machine} cannot take it yet: ${copy.problem}`;
-  return now.next === null ? 'waits for its turn' : copy?.state === 'ready' ? 'ready' : 'preparing';
+  if (now.next === null) return `waits for its turn, behind other moves and what idunn status ${now.service} shows`;
+  return copy?.state === 'ready' ? 'ready' : 'preparing';
 }
 
 function afterTake({ state, firstCopy, copyProblem, routersBehind }: RegionServiceAnswer): string {

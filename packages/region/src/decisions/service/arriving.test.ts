@@ -15,7 +15,7 @@ import {
   RELEASED,
 } from '../testing/evidence.ts';
 import { aClaim } from '../testing/peers.ts';
-import { decideArriving, decideInstalling, successorOf, TAKES_LIMIT } from './arriving.ts';
+import { arrive, decideArriving, decideInstalling, successorOf, TAKES_LIMIT, withRelease } from './arriving.ts';
 
 const claim = aClaim('shop', 'a', { stamp: 2, settled: false, source: RELEASED, attempts: 1 });
 const installed = { mark: { stamp: 2, marker: null, release: RELEASE }, bytes: 1, fetched: false };
@@ -65,4 +65,17 @@ test('the release that wrote last starts first, then that of the claim; what is 
 test('after three takes a service stays where it is', () => {
   assert.equal(successorOf(evidence(claim), claim), 'b');
   assert.equal(successorOf(evidence(claim), { ...claim, attempts: TAKES_LIMIT }), null);
+});
+
+test('only the first start of a move has a short deadline, which comes from the same release', () => {
+  const measured = { ...claim, startMs: 100 };
+  const withinMs = (of: typeof claim, memory = aMemory({})): unknown => {
+    const action = arrive(evidence(of, { memory }), of, of.release);
+    return action.kind === 'arrive' && action.withinMs;
+  };
+  assert.equal(withinMs(withRelease(measured, measured.release)), 15_000);
+  assert.equal(withinMs(withRelease(measured, digestBytes('slower'))), 60_000);
+  assert.equal(withinMs({ ...measured, attempts: 2 }), 600_000);
+  assert.equal(withinMs({ ...measured, source: { ...RELEASED, from: 'a' } }), 600_000);
+  assert.equal(withinMs(measured, aMemory(failed('arrive', 1))), 600_000);
 });

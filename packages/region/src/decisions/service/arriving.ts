@@ -51,7 +51,7 @@ export function decideArriving(e: ServiceEvidence, tenure: Tenure, claim: Claim)
   if (e.memory.done.arrived === true) return record(tenure, { phase: 'serving', claim, ran: true });
   const untried = releasesFor(e, claim).find((release) => !e.memory.tried.includes(release));
   if (untried === undefined || claim.wanted !== 'running') return record(tenure, { phase: 'serving', claim });
-  return sendIfNeeded(e, claim) ?? arrive(claim, untried);
+  return sendIfNeeded(e, claim) ?? arrive(e, claim, untried);
 }
 
 /** The package whose program may have written last comes first, so that code and schema match. */
@@ -59,9 +59,11 @@ export function releasesFor(e: ServiceEvidence, claim: Claim): readonly Digest[]
   return [...new Set([known(e.mark)?.release ?? claim.release, claim.release])];
 }
 
-export function arrive(claim: Claim, release: Digest): ServiceAction {
+/** Only the first start of a planned move is cut short. Any other is the service's last resort, however slow it is. */
+export function arrive(e: ServiceEvidence, claim: Claim, release: Digest): ServiceAction {
   const plannedMs = claim.startMs === undefined ? UNKNOWN_START_MS : Math.max(LEAST_START_MS, 2 * claim.startMs);
-  const canGoBack = claim.source?.how === 'released' && !claim.settled && claim.attempts < TAKES_LIMIT;
+  const isMove = claim.source?.how === 'released' && claim.source.from !== e.me.member && !claim.settled;
+  const canGoBack = isMove && claim.attempts <= 1 && failuresOf(e, 'arrive') === 0;
   const withinMs = canGoBack ? plannedMs : FAILOVER_START_MS;
   return { kind: 'arrive', stamp: claim.stamp, release, withinMs, dataUntilMs: claim.source?.copy?.untilMs ?? null };
 }
@@ -93,3 +95,9 @@ export function giveUp(e: ServiceEvidence, tenure: Tenure, claim: Claim): Servic
 
 export const avoiding = (claim: Claim, member: string): readonly string[] =>
   [...new Set([...claim.avoid, member])].slice(-64);
+
+/** Where one release failed, and how fast it started, says nothing about another. */
+export function withRelease(claim: Claim, release: Digest): Claim {
+  const { startMs: _, ...unmeasured } = claim;
+  return release === claim.release ? claim : { ...unmeasured, release, avoid: [] };
+}

@@ -2,7 +2,7 @@ import { canonicalJson } from '@idunn/kernel';
 import { type Claim, isPinned } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
 import { IDLE, record, type ServiceAction, type ServiceDecision, writeClaim } from './action.ts';
-import { arrive, giveUp, releasesFor, sendIfNeeded, successorOf } from './arriving.ts';
+import { arrive, giveUp, releasesFor, sendIfNeeded, successorOf, withRelease } from './arriving.ts';
 import { failuresOf, known, type ServiceEvidence } from './evidence.ts';
 import { isFlushShort, isNextReady, mayRelease, nameNext } from './next.ts';
 import { decidePinned, withSchemas } from './pinned.ts';
@@ -50,7 +50,7 @@ function startAgain(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDe
   const mayGiveWay = !claim.settled && failures > 0 && successorOf(e, claim) !== null;
   if (mayGiveWay && mayRelease(e)) return record(tenure, { phase: 'leaving', claim });
   const releases = releasesFor(e, claim);
-  return arrive(claim, releases[failures % releases.length] ?? claim.release);
+  return arrive(e, claim, releases[failures % releases.length] ?? claim.release);
 }
 
 /** Returns `null` once the mark and the claim match what is admitted and wanted. */
@@ -70,10 +70,16 @@ function correct(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): Ser
   if (claim.settled && claim.wanted === wanted && claim.release === release && isDescribed) {
     return isKnown && mark === null && e.mark.kind !== 'unknown' ? null : IDLE;
   }
-  const avoid = claim.release === release ? claim.avoid : [];
-  const start = arrival === null ? {} : { startMs: arrival.startMs };
+  const start = claim.settled || arrival === null ? {} : { startMs: arrival.startMs };
   const took = claim.settled || claim.source === null ? {} : { arrivalMs };
-  return writeClaim(e, described, { settled: true, attempts: 0, wanted, release, needs, avoid, ...start, ...took });
+  return writeClaim(e, withRelease(described, release), {
+    settled: true,
+    attempts: 0,
+    wanted,
+    needs,
+    ...start,
+    ...took,
+  });
 }
 
 /** Corrects the release recorded with the local data, which a failed deployment or a restore may have left wrong. */

@@ -1,6 +1,6 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { writeClaim } from '../../decisions/service/action.ts';
-import { sendIfNeeded } from '../../decisions/service/arriving.ts';
+import { sendIfNeeded, withRelease } from '../../decisions/service/arriving.ts';
 import { known } from '../../decisions/service/evidence.ts';
 import { mayUnpin, withSchemas } from '../../decisions/service/pinned.ts';
 import { standingOf } from '../../decisions/service/standing.ts';
@@ -77,8 +77,7 @@ async function matchData(state: ServiceState, claim: Claim): Promise<Outcome<{ c
     const marked = await state.act({ kind: 'write-mark', mark: { stamp: claim.stamp, marker: null, release } }, null);
     if (!marked.ok) return marked;
   }
-  const avoid = claim.release === release ? claim.avoid : [];
-  const matching = { ...withSchemas(e, claim, release), release, needs, avoid };
+  const matching = { ...withRelease(withSchemas(e, claim, release), release), needs };
   const copy = await flush(state, matching);
   return copy.ok ? ok({ claim: matching, copy: copy.value }) : copy;
 }
