@@ -63,7 +63,11 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
     members: () => region.members(),
     claims,
   });
-  const local = createServices({ engine, sealPackage: (service, release) => packages.local(service, release) });
+  const local = createServices({
+    engine,
+    sealPackage: (service, release) => packages.local(service, release),
+    takeSecrets: (service) => packages.takeOver(service),
+  });
   const services: Services = {
     ...local,
     // Run both concurrently, so that nothing delays the fence.

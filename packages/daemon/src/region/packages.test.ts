@@ -235,6 +235,40 @@ test('the newest values of secrets go with the service, there and back', options
   assert.deepEqual(await web1.secrets(), newest);
 });
 
+test('a standby takes over with a secret that was set just before the move', options, async (t) => {
+  const { machines, web1, web2, release } = await region(t);
+  must(await web2.packages.install('shop', release));
+  await setToken(web1.context, 'second');
+  await web1.packages.handOver('shop');
+  machines.claim(web2, 2, release);
+  await web2.packages.takeOver('shop');
+  assert.deepEqual(await web2.secrets(), { ...SECRETS, token: 'second' });
+});
+
+test('while the bucket hangs, a standby takes over with the last secrets that it saw', options, async (t) => {
+  const { bucket, machines, web1, web2, release } = await region(t);
+  must(await web2.packages.install('shop', release));
+  await setToken(web1.context, 'second');
+  for (const { packages } of [web1, web2]) await packages.refresh();
+  machines.claim(web2, 2, release);
+  const hanging = new Proxy(bucket, { get: () => () => new Promise(() => undefined) });
+  await createPackages({ ...web2.options, bucket: hanging }).takeOver('shop');
+  assert.deepEqual(await web2.secrets(), { ...SECRETS, token: 'second' });
+});
+
+test('a stored secret that no binding names travels, and its copy goes when it is removed', options, async (t) => {
+  const { web1, web2, release } = await region(t);
+  const by = { actor: 'operator', tenant: 'local' };
+  must(await web2.packages.install('shop', release));
+  must(await web2.context.secrets.set('shop', [{ name: 'own', bytes: Buffer.from('of web2') }], by));
+  must(await web1.context.secrets.set('shop', [{ name: 'early', bytes: Buffer.from('of web1') }], by));
+  for (const { packages } of [web1, web2]) await packages.refresh();
+  assert.equal(String(must(await web2.context.secrets.read('shop', 'early'))), 'of web1');
+  must(await web1.context.secrets.remove('shop', 'early', by));
+  for (const { packages } of [web1, web2]) await packages.refresh();
+  assert.deepEqual((await web2.context.secrets.list('shop')).map(({ name }) => name).toSorted(), ['own', 'token']);
+});
+
 test('a removed service that comes up on another machine has the secrets that were set there', options, async (t) => {
   const { machines, web1, release } = await region(t);
   machines.claim(web1, 1, release, 'removed');

@@ -23,10 +23,15 @@ export async function gatherBundle(
   const admitted = await options.records.admitted(service);
   const plans = [next?.plan, held[0]?.plan, admitted?.plan].filter((plan): plan is Plan => plan !== undefined);
   const binding = bindings.get(service)?.binding;
-  const grants = withCommandSecrets([
+  const named = withCommandSecrets([
     ...plans.flatMap(({ launch }) => launch.secrets),
     ...(binding?.region === undefined ? [] : boundSecrets(binding)),
   ]);
+  // A user often stores a secret before the binding names it.
+  const unnamed = (await context.secrets.list(service))
+    .filter(({ name }) => !named.some((one) => 'storedFor' in one && one.name === name))
+    .map(({ name }): SecretGrant => ({ name, storedFor: service }));
+  const grants = [...named, ...unnamed];
   const activation = admitted?.activation;
   const given = activation === undefined ? null : await context.secrets.given.of(activation);
   const isIn = (plan: Plan | undefined, secret: SecretGrant): boolean =>

@@ -9,7 +9,7 @@ import { keptManifest } from './fetch.ts';
 import { readInventory } from './inventory.ts';
 import { KeyWatch } from './key-watch.ts';
 import { KEY_CHANGE } from './rekey.ts';
-import { isPublished, publishSecrets, receiveSecrets } from './secrets.ts';
+import { importSecrets, isPublished, publishSecrets, receiveSecrets } from './secrets.ts';
 
 /** A home checks the secrets of its services on every fifth tick. */
 const TICK_MS = 1_000;
@@ -145,8 +145,13 @@ export class PackageKeeper {
 
   async #exchange(service: string, version: string | null, known: string | null): Promise<Outcome<unknown>> {
     const options = this.#options;
-    if (!isHome(options, service)) return version === known ? ok(null) : receiveSecrets(options, service);
-    return (await isPublished(options, service, version)) ? ok(null) : publishSecrets(options, service, null);
+    if (isHome(options, service)) {
+      return (await isPublished(options, service, version)) ? ok(null) : publishSecrets(options, service, null);
+    }
+    const received = version === known ? ok(null) : await receiveSecrets(options, service);
+    // A standby imports at once, because its start does not wait for a slow bucket.
+    const isStandby = options.context.fleet.last.fleet.bindings.get(service)?.binding.region !== undefined;
+    return received.ok && isStandby ? importSecrets(options, service) : received;
   }
 
   /**

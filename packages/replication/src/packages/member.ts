@@ -26,6 +26,8 @@ export interface MemberContext {
   readonly keyring: { admit(service: string): Promise<Outcome<KeyFile>>; remove(service: string): Promise<void> };
   readonly secrets: {
     set(service: string, values: SecretValues, by: Requester): Promise<Outcome<unknown>>;
+    list(service: string): Promise<readonly { readonly name: string; readonly changedBy: string }[]>;
+    remove(service: string, name: string, by: Requester): Promise<unknown>;
     removeAll(service: string, by: Requester): Promise<unknown>;
     /** The values with which an activation started. */
     readonly given: { of(activation: string): Promise<Outcome<SecretValues>> };

@@ -23,6 +23,8 @@ export interface PackageService extends RegionPackages {
   refresh(): Promise<void>;
   /** Uploads the changed secrets of a service that is leaving. Returns quickly, whether or not that succeeds. */
   handOver(service: string): Promise<void>;
+  /** Imports the newest secrets of a service that is arriving. Returns quickly, whether or not that succeeds. */
+  takeOver(service: string): Promise<void>;
   troubles(): readonly Trouble[];
   /** Gives every member that has not left a new region key. */
   rekey(): Promise<Outcome<Rekeyed>>;
@@ -30,7 +32,7 @@ export interface PackageService extends RegionPackages {
   onRekey(listener: (key: RegionKey) => void): void;
 }
 
-/** A service that leaves waits this long for its last secrets to be stored. */
+/** How long a service that leaves or arrives waits for its last secrets to be stored or fetched. */
 const LAST_SECRETS_MS = 2_000;
 
 export function createPackages(options: PackagesOptions): PackageService {
@@ -87,6 +89,13 @@ export function createPackages(options: PackagesOptions): PackageService {
     refresh: () => keeper.lookAtAll(),
     async handOver(service) {
       await within(timers, LAST_SECRETS_MS, keeper.lookAt(service));
+    },
+    async takeOver(service) {
+      const taking = inTurn(service, () => takeSecrets(service));
+      const taken = await within(timers, LAST_SECRETS_MS, taking);
+      if (taken !== 'late' && taken.ok) return;
+      const because = taken === 'late' ? 'the bucket is slow' : taken.refusal.reason;
+      context.log.error({ part: 'packages', service, because }, 'starting with the secrets that this machine has');
     },
     troubles: keeper.troubles,
     onRekey: keeper.key.onRekey,

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { boundSecrets } from '@idunn/release';
 import { type Carried, keepCarried, openBundle, readCarried, SECRETS_PREFIX, sealBundle } from './carried.ts';
 import { placeCertificates } from './certificates.ts';
 import { claimOf, isHome, ownName, type PackagesOptions, required, unreachable } from './context.ts';
@@ -65,6 +66,12 @@ export async function importSecrets({ context }: PackagesOptions, service: strin
     isStored ? { name, bytes: Buffer.from(value, 'base64') } : [],
   );
   const requester = { actor: 'region', tenant: 'local', reason: `came from ${by}` };
+  // Drop the unused copies of what the home has removed, or a move would bring them back.
+  const binding = context.fleet.last.fleet.bindings.get(service)?.binding;
+  const needed = new Set([...values, ...(binding === undefined ? [] : boundSecrets(binding))].map(({ name }) => name));
+  for (const { name, changedBy } of await context.secrets.list(service)) {
+    if (changedBy === requester.actor && !needed.has(name)) await context.secrets.remove(service, name, requester);
+  }
   const set = values.length === 0 ? ok([]) : await context.secrets.set(service, values, requester);
   if (!set.ok) return set;
   await keepCarried(context.directories.state, service, { ...carried, isImported: true });
