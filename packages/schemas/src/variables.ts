@@ -55,6 +55,8 @@ export const variableChanges = z.object({
   target: z.string(),
   /** The binding's path on the daemon's machine. */
   file: z.string(),
+  /** For a service of a region whose binding was edited: the only machine that has the edit until it is deployed. */
+  editedOn: z.string().optional(),
   changes: z.array(
     z.object({
       name: z.string(),

@@ -50,6 +50,14 @@ test('env deploys nothing behind a command that is at work, or after a down, and
   }
 });
 
+test('env says that an undeployed change does not move with a service of a region', async (t) => {
+  const answer = { ...saved('old', 1), editedOn: 'web1' };
+  const { environment, out } = await stage(t, { 'POST /v1/targets/ghostlight/variables': inTurn([answer]) });
+  await run(environment(['env', 'set', 'ghostlight', 'A=1', '--no-restart']));
+  assert.match(out.join(''), /Saved, and not deployed.*only web1 has this change/s);
+  assert.match((await set(t, [answer], ['state-changed'])).said, /only web1 has this change/);
+});
+
 test('env gives up in a fleet whose state keeps changing', async (t) => {
   const { code, said } = await set(t, [saved('old', 1)], ['state-changed']);
   assert.equal(code, 3);

@@ -24,7 +24,12 @@ export function renderVariables({ target, variables }: VariableList, style: Styl
   );
 }
 
-export function renderVariableChanges({ target, changes, ref }: VariableChanges, deploys: boolean): string[] {
+const staysOn = (machine: string | undefined): string[] =>
+  machine === undefined
+    ? []
+    : [`Until it is deployed, only ${machine} has this change: a move or failover leaves it behind.`];
+
+export function renderVariableChanges({ target, changes, ref, editedOn }: VariableChanges, deploys: boolean): string[] {
   const lines = changes.flatMap(({ name, change, before, after }) => {
     const line = `${name} of ${target}: ${before === null && after === null ? 'was not set' : change}`;
     if (after?.kind === 'secret') return `${line}, stored as a secret`;
@@ -34,12 +39,20 @@ export function renderVariableChanges({ target, changes, ref }: VariableChanges,
   if (changes.some(({ before, after }) => before?.kind === 'slots' && SERVER_SLOT.test(before.value) && after)) {
     lines.push('Idunn does not manage that database: it runs no release command there, and takes no backup of it.');
   }
-  if (ref === null) return [...lines, `${target} is not running. idunn up ${target} starts it with these settings.`];
-  return deploys ? lines : [...lines, `Saved, and not deployed. idunn restart ${target} applies it.`];
+  if (ref === null) {
+    return [
+      ...lines,
+      `${target} is not running. idunn up ${target} starts it with these settings.`,
+      ...staysOn(editedOn),
+    ];
+  }
+  return deploys
+    ? lines
+    : [...lines, `Saved, and not deployed. idunn restart ${target} applies it.`, ...staysOn(editedOn)];
 }
 
 /** After a failed deployment: the current settings, and how to undo the change. */
-export function renderNotDeployed({ target, file, changes }: VariableChanges): string[] {
+export function renderNotDeployed({ target, file, changes, editedOn }: VariableChanges): string[] {
   const changed = changes.filter(({ change }) => change !== 'unchanged');
   const undo = changed.map(({ name, before }) => {
     if (before === null) return shellLine(['idunn', 'env', 'unset', target, name]);
@@ -52,6 +65,7 @@ export function renderNotDeployed({ target, file, changes }: VariableChanges): s
     `The change is saved, but not deployed. The next up or restart of ${target} tries it again:`,
     ...table(changes.map(({ name, after }) => [`  ${name}`, shown(after)])),
     ...(hasSecret ? ['A restart after a crash reads the new value of a secret too.'] : []),
+    ...staysOn(editedOn),
     ...(undo.length === 0 ? [] : ['To undo it:', ...undo.map((line) => `  ${line}`)]),
   ];
 }

@@ -106,7 +106,10 @@ export function variableParts(
     await record(target, changes, by);
     const ref = served === null ? null : pinnedRef(served);
     const conditions = request.deploys === true && { expect: { generation, stateVersion: await store.stateVersion() } };
-    return ok({ schema: 'idunn.variable-changes/v1', target, file: document.file, changes, ref, ...conditions });
+    const { region } = fleet.last.fleet;
+    const editedOn = binding.region === undefined || text === document.text ? undefined : region?.machine;
+    const where = { file: document.file, ...(editedOn !== undefined && { editedOn }) };
+    return ok({ schema: 'idunn.variable-changes/v1', target, ...where, changes, ref, ...conditions });
   };
 
   return {
