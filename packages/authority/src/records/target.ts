@@ -41,6 +41,10 @@ const admissionSchema = z.strictObject({
   admittedAt: momentSchema,
   /** The state schema that the release writes. Absent if it has no state. */
   stateSchema: z.exactOptional(nameSchema),
+  /** The stamp of the claim under which it was admitted. Absent outside a region, and in older records. */
+  stamp: epochSchema.exactOptional(),
+  /** Another machine may have run the service since, with releases that this one has not seen. */
+  beforeMove: z.exactOptional(z.literal(true)),
 });
 export type Admission = z.infer<typeof admissionSchema>;
 

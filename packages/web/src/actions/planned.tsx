@@ -129,7 +129,11 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
   const to = chosen ?? (mustChoose ? undefined : releases.find(({ role }) => role === 'previous')?.release);
   const planned = usePlan<AnyPlanAnswer>('/v1/plan/rollback', may && to !== undefined && { target, to });
   const refused = [listed, planned].find((answer) => answer?.ok === false);
-  const why = mustChoose ? 'A deployment is under way, so choose the release.' : `${target} has no earlier release.`;
+  const none =
+    releases.length > 1
+      ? `${target} has moved, so choose the release.`
+      : `${target} has no earlier release on its machine.`;
+  const why = mustChoose ? 'A deployment is under way, so choose the release.' : none;
   return (
     <Dialog
       action={action}

@@ -1,5 +1,6 @@
 import type { Digest } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
+import type { HomeStanding } from '../../ports/home-port.ts';
 import { deployableOf } from '../../records/replica.ts';
 import { type Admission, type Admitted, RETAINED_LIMIT, type TargetRecord } from '../../records/target.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -7,6 +8,23 @@ import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 /** The releases that a target can roll back to, the latest first. An older record knows only the admitted one. */
 export const admissionsOf = ({ admissions, admitted }: TargetRecord): readonly Admission[] =>
   admissions ?? (admitted === null ? [] : [admissionFor(admitted, null)]);
+
+/** The admissions since the service last came to this machine. Only these are known to have served last. */
+export function admissionsSinceMove(target: TargetRecord, home?: HomeStanding): readonly Admission[] {
+  const { admitted, arrival, state } = target;
+  const admissions = admissionsOf(target);
+  const [latest] = admissions;
+  if (latest === undefined) return [];
+  const stamp = Math.max(stampOf(home).stamp ?? 0, arrival?.stamp ?? 0, state?.stamp ?? 0);
+  // Every take raises the stamp, so a way to another machine and back raises it at least twice.
+  if (admitted === null && stamp > (latest.stamp ?? 0) + 1) return [];
+  // An older record has no marks, but it names its last arrival.
+  const arrived = admissions.findIndex((one) => one.stamp === undefined && one.transaction === arrival?.transaction);
+  return admissions.filter(({ beforeMove }, index) => beforeMove !== true && (arrived < 0 || index <= arrived));
+}
+
+const stampOf = (home: HomeStanding | undefined): { readonly stamp?: number } =>
+  home !== undefined && 'stamp' in home ? { stamp: home.stamp } : {};
 
 /**
  * Like `admissionsOf`, with the state's schema. An older record gets the list before its admitted replica is removed.
@@ -37,10 +55,13 @@ export function withAdmission(e: DeployEvidence, admitted: Admitted): Partial<Ta
   // A restart keeps its admission.
   if (target.admitted?.transaction === admitted.transaction) return {};
   const before = admissionsToStore(e);
-  const others = before.filter(({ release }) => release !== admitted.release);
+  const recent = new Set(admissionsSinceMove(target, e.home).map(({ release }) => release));
+  const others = before
+    .filter(({ release }) => release !== admitted.release)
+    .map((one): Admission => (recent.has(one.release) ? one : { ...one, beforeMove: true }));
   const plan = planOf(e, admitted.plan);
   const limit = Math.max(limitOf(plan), others.length < before.length ? before.length : 0);
-  const admissions = [admissionFor(admitted, plan.state), ...others].slice(0, limit);
+  const admissions = [{ ...admissionFor(admitted, plan.state), ...stampOf(e.home) }, ...others].slice(0, limit);
   const served = new Set([admitted, ...before].map(({ release }) => release));
   return {
     admissions,

@@ -1,21 +1,25 @@
 import { type Evidence, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
+import type { HomeStanding } from '../../ports/home-port.ts';
 import type { LeaseRows } from '../../ports/lease-port.ts';
 import { type Admission, lastServed, type TargetRecord } from '../../records/target.ts';
-import { admissionsOf } from './retention.ts';
+import { admissionsOf, admissionsSinceMove } from './retention.ts';
 
 /**
  * Chooses the release for a rollback. `to` is a prefix of its build, commit, release or incarnation id. Without `to`,
- * it chooses the release that served before the current one.
+ * it chooses the release that served before the current one, if this machine knows which that is.
  */
-export function chooseRelease(target: TargetRecord, to: string | null): Outcome<Admission> {
+export function chooseRelease(target: TargetRecord, to: string | null, home?: HomeStanding): Outcome<Admission> {
   const admissions = admissionsOf(target);
   const name = target.target;
   const remedy = `See idunn release list ${name}, or build a commit again: idunn up ${name} --ref COMMIT`;
   if (to === null) {
     // A stranded lease holder was never admitted, so the latest admission may be the one before it.
-    const previous = admissions.find(({ release }) => release !== lastServed(target)?.release);
+    const recent = admissionsSinceMove(target, home);
+    const previous = recent.find(({ release }) => release !== lastServed(target)?.release);
     if (previous !== undefined) return ok(previous);
+    const hasMoved = recent.length < admissions.length || (target.arrival ?? target.state?.stamp) !== undefined;
+    if (hasMoved) return refused(previousUnknown(target));
     return refused(refusal('nothing-to-roll-back', `${name} has no earlier release.`, { remedy }));
   }
   const named = admissions.filter((one) => idsOf(one).some((id) => digitsOf(id).startsWith(digitsOf(to))));
@@ -26,6 +30,18 @@ export function chooseRelease(target: TargetRecord, to: string | null): Outcome<
   // One commit with different settings gives several releases. Choose the latest.
   if (named.every(({ revision }) => revision === latest.revision)) return ok(latest);
   return refused(refusal('rollback-ambiguous', `${to} fits ${named.length} releases of ${name}.`));
+}
+
+function previousUnknown(target: TargetRecord): Refusal {
+  const name = target.target;
+  const deploy = `deploy the commit that you want: idunn up ${name} --ref COMMIT`;
+  if (admissionsOf(target).every(({ release }) => release === target.admitted?.release)) {
+    const reason = `This machine has no earlier release of ${name}. A move brings only the current release.`;
+    return refusal('nothing-to-roll-back', reason, { remedy: `To go back, ${deploy}` });
+  }
+  const reason = `${name} may have run other releases on another machine, so the previous one is not known here.`;
+  const remedy = `Choose from idunn release list ${name} and run idunn rollback ${name} --to BUILD, or ${deploy}`;
+  return refusal('rollback-ambiguous', reason, { remedy });
 }
 
 const idsOf = (one: Admission): readonly string[] => [one.build, one.revision, one.release, one.incarnation];

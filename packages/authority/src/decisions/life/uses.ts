@@ -3,7 +3,7 @@ import type { BarredBuilds } from '../../records/release.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { flipsOf, servedSite, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { admissionsOf } from '../checks/retention.ts';
+import { admissionsOf, admissionsSinceMove } from '../checks/retention.ts';
 import { subjectOf } from './gate.ts';
 
 /** The ways in which a target can use a build, strongest first. `serves` includes a handover to the build. */
@@ -37,6 +37,8 @@ export function usesOf(
   return [...as('serves', servedBy(target)), ...ofWork, ...as('retained', retainedBy(target))];
 }
 
-/** The latest retained build that is admitted and is not `build`. */
-export const replacementFor = (target: TargetRecord, build: Digest, barred: BarredBuilds | undefined): Built | null =>
-  retainedBy(target).find((one) => one.build !== build && barred?.[one.build] === undefined) ?? null;
+/** The latest retained build that is admitted and is not `build`. One from before a move may be far older. */
+export function replacementFor(target: TargetRecord, build: Digest, barred: BarredBuilds | undefined): Built | null {
+  const recent: readonly Built[] = flipsOf(target).length > 0 ? flipsOf(target) : admissionsSinceMove(target);
+  return recent.find((one) => one.build !== build && barred?.[one.build] === undefined) ?? null;
+}

@@ -17,7 +17,7 @@ import { type Fallible, fail, failOn } from '../steps/steps.ts';
  * ordinary deployment, so the running process is compared with the seal (F19).
  */
 export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: string | null): Fallible<Decision> {
-  const chosen = chooseRelease(e.target, to);
+  const chosen = chooseRelease(e.target, to, e.home);
   if (!chosen.ok) return yield fail(chosen.refusal);
   const subject = deployableOf(chosen.value);
   yield* passPermit({ tx, e, subject }, 'deploy');

@@ -66,7 +66,10 @@ async function replaceOn(
     return null;
   }
   const next = replacementFor(actor.record.value, build, registry.barred);
-  if (next === null) return refusal('nothing-to-roll-back', 'No other build is kept and allowed to run.');
+  if (next === null) {
+    const since = actor.record.value.admissions?.some(({ beforeMove }) => beforeMove) ? ' since the last move' : '';
+    return refusal('nothing-to-roll-back', `No other build${since} is kept and allowed to run.`);
+  }
   const taken = await submit({ ...by, kind: 'rollback', target, to: next.release });
   if (!taken.ok && taken.refusal.code === 'intake-uncertain') throw new Error(taken.refusal.reason);
   return taken.ok ? null : taken.refusal;
