@@ -48,12 +48,18 @@ export const useServer = (environment: Environment, server: SshTunnel): void => 
 
 export const leaveServer = (environment: Environment): void => servers.get(environment)?.close();
 
+const forwarded = new WeakSet<Environment>();
+
+/** True if another machine of the region has answered a call of this command. */
+export const wasForwarded = (environment: Environment): boolean => forwarded.has(environment);
+
 /** Says which other machine of the region answers, because the paths and remedies that follow are that machine's. */
-function tellingMember({ err }: Environment, json: boolean): { onForwarded: (member: string) => void } {
+function tellingMember(environment: Environment, json: boolean): { onForwarded: (member: string) => void } {
   let told = '';
   return {
     onForwarded(member) {
-      if (!json && member !== told) printLines(err, [`On ${member}:`]);
+      forwarded.add(environment);
+      if (!json && member !== told) printLines(environment.err, [`On ${member}:`]);
       told = member;
     },
   };

@@ -1,8 +1,10 @@
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { Answer, Client, History, HistoryEntryAnswer } from '@idunn/client';
 import { happeningsOf } from '@idunn/client/happenings';
-import { type CommonOptions, clientOf, openContext, refuse, show } from '../context.ts';
+import { type CommonOptions, clientOf, openContext, refuse, show, wasForwarded } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import { regionHomes } from '../region/homes.ts';
+import { printLines } from '../render/print.ts';
 import { renderHappenings, renderHistory } from './render.ts';
 
 export interface HistoryOptions extends CommonOptions {
@@ -33,6 +35,10 @@ export async function history(
   const answer = await (isFull
     ? client.history({ ...of, ...(limit === undefined ? {} : { limit }) })
     : readBack(client, of, lines));
+  if (answer.ok && subject !== undefined && options.machine === undefined && !wasForwarded(environment)) {
+    const home = (await regionHomes(client)).get(subject);
+    if (home) printLines(environment.err, [`${home} does not answer, so these are only this machine’s records.`]);
+  }
   // Fleet-wide entries are returned for every subject, so they do not prove that the subject exists.
   const isKnown = answer.ok && answer.value.entries.some((entry) => entry.subject !== WHOLE_FLEET);
   if (answer.ok && !isKnown && subject !== undefined && subject !== WHOLE_FLEET) {

@@ -3,9 +3,10 @@ import { clientOf, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { pastInstantMs } from '../program/when.ts';
+import { regionHomes } from '../region/homes.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { endedByInterrupt } from './interrupt.ts';
-import type { LogsOptions } from './logs.ts';
+import { brokenOffInRegion, type LogsOptions } from './logs.ts';
 
 const LINES_DEFAULT = 100;
 
@@ -15,7 +16,7 @@ type Entry = Exclude<AccessLine, { schema: 'idunn.access-end/v1' }>;
 export async function accessLog(environment: Environment, target: string, options: LogsOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const { json, server } = opened.value;
+  const { client, json, server } = opened.value;
   const { follow = false, grep, since } = options;
   const sinceMs = since === undefined ? null : Math.max(0, pastInstantMs(since, environment.nowMs()));
   const lines = options.lines ?? (since === undefined && grep === undefined ? LINES_DEFAULT : null);
@@ -47,6 +48,7 @@ export async function accessLog(environment: Environment, target: string, option
     if (!(error instanceof Error && 'code' in error && error.code === 'ECONNRESET')) throw error;
     const down = server?.whyDown();
     if (down && (await endedByInterrupt(environment, stop.signal))) return EXIT.done;
+    if (!down && (await regionHomes(client)).has(target)) return refuse(environment, json, brokenOffInRegion(target));
     const why = down ?? { code: 'daemon-unreachable', reason: 'the daemon broke off the log' };
     return refuse(environment, json, { ...why, remedy: 'Run the command again; the router goes on writing the log.' });
   } finally {

@@ -1,4 +1,4 @@
-import type { LogEnd, LogLine, LogLines, LogQuery } from '@idunn/client';
+import type { LogEnd, LogLine, LogLines, LogQuery, RefusalAnswer } from '@idunn/client';
 import { type CommonOptions, clientOf, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
@@ -24,6 +24,12 @@ const LINES_DEFAULT = 100;
 const SHOWN_WHOLE: ReadonlySet<string | undefined> = new Set(['build', 'rehearsal']);
 /** A line that may be older than `--since` by less than this is not worth a note. */
 const PRECISION_MS = 1_000;
+
+export const brokenOffInRegion = (target: string): RefusalAnswer => ({
+  code: 'member-answer-lost',
+  reason: `the log broke off, because ${target} is moving or its machine does not answer`,
+  remedy: 'Run the command again.',
+});
 
 /** `idunn logs TARGET`. The pattern is matched here: after redaction (F30), and where it cannot stall the daemon. */
 export async function logs(environment: Environment, target: string, options: LogsOptions): Promise<number> {
@@ -55,10 +61,7 @@ export async function logs(environment: Environment, target: string, options: Lo
     const down = opened.value.server?.whyDown();
     if (down && (await endedByInterrupt(environment, stop.signal))) return EXIT.done;
     if (down) return refuse(environment, json, { ...down, remedy: 'Run the command again.' });
-    if ((await regionHomes(client)).has(target)) {
-      const reason = `the log broke off, because ${target} is moving or its machine does not answer`;
-      return refuse(environment, json, { code: 'member-answer-lost', reason, remedy: 'Run the command again.' });
-    }
+    if ((await regionHomes(client)).has(target)) return refuse(environment, json, brokenOffInRegion(target));
     const listed = await client.machines();
     const machine = listed.ok ? listed.value.machines.find(({ targets }) => targets.includes(target)) : undefined;
     if (machine !== undefined) {

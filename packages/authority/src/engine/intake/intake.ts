@@ -63,6 +63,9 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
     // If the target has a current replica, its transaction makes this check instead.
     const home = held === null || onDuty(held.value) === null ? ports.home?.standing(command.target) : undefined;
     const away = home?.kind === 'elsewhere' ? whyNotHome(command.target, home, true) : null;
+    if (away !== null && command.kind === 'restore' && home?.kind === 'elsewhere' && home.machine !== null) {
+      return refused({ ...away, remedy: `Copy ${command.file} to ${home.machine}, and run the command there.` });
+    }
     if (away !== null) return refused(away);
     // A running target can be stopped even if its binding is gone.
     if (!options.targets().includes(command.target) && (held === null || !endsTarget(command))) {
