@@ -101,7 +101,8 @@ function routerChecks({ region, traffic }: RegionMembership): Promise<DoctorChec
       if (answer.kind === 'seen' && answer.value.member === name)
         return good('member', `${name} answers at ${address}`);
       const because = answer.kind === 'unknown' ? answer.because : 'another router answers there';
-      const remedy = `Check that ${name} runs, and that no firewall keeps the members from ${address} (TCP). ${MISSED_REKEY}`;
+      const check = `Check that ${name} runs, and that no firewall keeps the members from ${address} (TCP).`;
+      const remedy = `${check} ${MISSED_REKEY}`;
       return bad('member', { reason: `${name} does not answer at ${address}: ${because}`, remedy });
     }),
   );
