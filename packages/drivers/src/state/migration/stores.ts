@@ -88,9 +88,21 @@ async function whyUnusable(
   const files = stores.flatMap(({ path }) => [dirname(path), path, ...SIDE_FILES.map((side) => `${path}${side}`)]);
   // One call for the whole file system is far quicker than one for each file of a directory.
   const isTree = stores.some(({ kind }) => kind === 'files');
-  const words = [...(isTree ? ['-f'] : []), ...files.map((path) => join(root, path)).filter(isThere)];
-  await promisify(execFile)('sync', words, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
+  await syncRemaining(isTree ? ['-f'] : [], files.map((path) => join(root, path)).filter(isThere));
   return null;
+}
+
+/** In a region, Idunn's own connection to a database may remove a side file at any time. */
+export async function syncRemaining(flags: readonly string[], paths: readonly string[]): Promise<void> {
+  try {
+    await promisify(execFile)('sync', [...flags, ...paths], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
+  } catch (error) {
+    // `sync` goes on after a file that it cannot open.
+    const { stderr = '' } = error as { stderr?: string };
+    const isGone = (line: string): boolean =>
+      SIDE_FILES.some((side) => line.endsWith(`${side}': No such file or directory`));
+    if (!stderr.trimEnd().split('\n').every(isGone)) throw error;
+  }
 }
 
 /** Swaps the stores for empty ones, with the same renames as a restore. Returns the reason for a failure, or `null`. */
