@@ -36,7 +36,7 @@ test('a service of a region changes between its moves', { skip: NO_REGION }, asy
 
   await t.test('a rollback does not guess which release the other machine ran before', async () => {
     const { out, err } = await web1.run(['idunn', 'rollback', 'album']);
-    assert.match(out + err, /the previous one is not known here[^]*--to BUILD/);
+    assert.match(out + err, /the previous one is not known here[^]*--to RELEASE/);
   });
 
   await t.test('an edit that is not deployed says where it stays', async () => {

@@ -269,6 +269,28 @@ test('a stored secret that no binding names travels, and its copy goes when it i
   assert.deepEqual((await web2.context.secrets.list('shop')).map(({ name }) => name).toSorted(), ['own', 'token']);
 });
 
+for (const [floor, left] of [
+  [1, ['early', 'token']],
+  [2, ['token']],
+] as const) {
+  test(
+    `at floor ${floor}, the first home keeps ${left.join(' and ')} after the next removed a secret`,
+    options,
+    async (t) => {
+      const { machines, web1, web2, release } = await region(t);
+      const by = { actor: 'operator', tenant: 'local' };
+      must(await web1.context.secrets.set('shop', [{ name: 'early', bytes: Buffer.from('of web1') }], by));
+      await web1.packages.handOver('shop');
+      must(await web2.packages.install('shop', release));
+      machines.claim(web2, 2, release);
+      must(await web2.context.secrets.remove('shop', 'early', by));
+      await web2.packages.refresh();
+      await createPackages({ ...web1.options, floor: () => floor }).takeOver('shop');
+      assert.deepEqual((await web1.context.secrets.list('shop')).map(({ name }) => name).toSorted(), left);
+    },
+  );
+}
+
 test('a removed service that comes up on another machine has the secrets that were set there', options, async (t) => {
   const { machines, web1, release } = await region(t);
   machines.claim(web1, 1, release, 'removed');

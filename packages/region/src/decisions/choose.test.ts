@@ -15,7 +15,7 @@ test('each machine is judged by itself', () => {
     [aPeer('web2'), null],
     [aPeer('web2', { silentMs: 14_999, offer: { reservedBytes: 900, lacks: ['/usr/bin/ruby'] } }), null],
     [aPeer('web1'), 'already runs it'],
-    [aPeer('web3'), 'did not get it ready'],
+    [aPeer('web3'), 'failed to start it (idunn move shop web3 tries again)'],
     [aPeer('web2', { member: { wanted: 'draining' } }), 'is drained'],
     [aPeer('web2', { member: { wanted: 'left' } }), 'has left'],
     [aPeer('web2', { silentMs: 15_000 }), 'is silent'],
@@ -56,7 +56,7 @@ test('equal machines share the services, and every member finds the same order',
 
 test('why a service has nowhere to go; a person may name a machine that is avoided', () => {
   const shop = aClaim('shop', 'web1', { avoid: ['web2', 'web3'] });
-  assert.equal(whyNowhere(shop, null, PEERS, []), 'web2 did not get it ready; web3 did not get it ready');
+  assert.match(whyNowhere(shop, null, PEERS, []) ?? '', /^web2 failed to start it .*; web3 failed to start it/);
   assert.equal(whyNowhere(shop, 'web2', PEERS, []), null);
   assert.equal(whyNowhere(shop, null, [aPeer('web1')], []), 'the region has no other member');
 });

@@ -19,7 +19,8 @@ export function whyIneligible(claim: Claim, peer: SeenMember, claims: readonly C
   if (peer.doubt) return peer.doubt.because;
   if (beat.offer.updating) return 'is being updated';
   if (!sharesFormat(beat.formats)) return 'runs a version of Idunn with another format';
-  if (claim.avoid.includes(member.name)) return 'did not get it ready';
+  if (claim.avoid.includes(member.name))
+    return `failed to start it (idunn move ${claim.service} ${member.name} tries again)`;
   const lacked = [...needs.interpreters, ...needs.users].filter((need) => beat.offer.lacks.includes(need));
   if (lacked.length > 0) return `lacks ${lacked.join(', ')}`;
   return freeBytes(peer, othersThan(claim, claims)) < needs.memoryBytes ? 'has too little free memory' : null;

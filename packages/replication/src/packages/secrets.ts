@@ -1,7 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { FORMAT_2 } from '@idunn/region';
 import { boundSecrets } from '@idunn/release';
-import { type Carried, keepCarried, openBundle, readCarried, SECRETS_PREFIX, sealBundle } from './carried.ts';
+import {
+  type Bundle,
+  type Carried,
+  keepCarried,
+  openBundle,
+  readCarried,
+  SECRETS_PREFIX,
+  sealBundle,
+} from './carried.ts';
 import { placeCertificates } from './certificates.ts';
 import { claimOf, isHome, ownName, type PackagesOptions, required, unreachable } from './context.ts';
 import { gatherBundle } from './gather.ts';
@@ -38,8 +47,30 @@ async function accept(options: PackagesOptions, service: string, found: Found): 
   // accepted.
   if (known !== null && bundle.by === ownName(options)) return;
   const carried = { ...found, bundle, receivedMs: machine.clock.wallMs(), isImported: false };
+  // An older home sends only the secrets that its binding names, so a missing one need not be removed.
+  if (known !== null && (options.floor?.() ?? 1) >= FORMAT_2) {
+    const sentBefore = known.bundle.secrets.filter(({ isStored }) => isStored);
+    await dropRemoved(options.context, service, bundle, sentBefore);
+  }
   await placeCertificates(options, service, carried);
   await keepCarried(directories.state, service, carried);
+}
+
+const IMPORTER = 'region';
+const requesterOf = ({ by }: Bundle) => ({ actor: IMPORTER, tenant: 'local', reason: `came from ${by}` });
+
+/** Removes the unused secrets among these that the home's bundle lacks, or a move would bring them back. */
+async function dropRemoved(
+  { fleet, secrets }: PackagesOptions['context'],
+  service: string,
+  bundle: Bundle,
+  among: readonly { readonly name: string }[],
+): Promise<void> {
+  const binding = fleet.last.fleet.bindings.get(service)?.binding;
+  // A service of this machine may have the same name.
+  if (binding?.region === undefined) return;
+  const needed = new Set([...bundle.secrets, ...boundSecrets(binding)].map(({ name }) => name));
+  for (const { name } of among) if (!needed.has(name)) await secrets.remove(service, name, requesterOf(bundle));
 }
 
 const unopened = (service: string): Outcome<never> =>
@@ -61,18 +92,12 @@ export async function receiveSecrets(options: PackagesOptions, service: string):
 export async function importSecrets({ context }: PackagesOptions, service: string): Promise<Outcome<'imported'>> {
   const carried = await readCarried(context.directories.state, service);
   if (carried === null || carried.isImported) return ok('imported');
-  const { secrets, by } = carried.bundle;
-  const values = secrets.flatMap(({ name, value, isStored }) =>
+  const values = carried.bundle.secrets.flatMap(({ name, value, isStored }) =>
     isStored ? { name, bytes: Buffer.from(value, 'base64') } : [],
   );
-  const requester = { actor: 'region', tenant: 'local', reason: `came from ${by}` };
-  // Drop the unused copies of what the home has removed, or a move would bring them back.
-  const binding = context.fleet.last.fleet.bindings.get(service)?.binding;
-  const needed = new Set([...values, ...(binding === undefined ? [] : boundSecrets(binding))].map(({ name }) => name));
-  for (const { name, changedBy } of await context.secrets.list(service)) {
-    if (changedBy === requester.actor && !needed.has(name)) await context.secrets.remove(service, name, requester);
-  }
-  const set = values.length === 0 ? ok([]) : await context.secrets.set(service, values, requester);
+  const copies = (await context.secrets.list(service)).filter(({ changedBy }) => changedBy === IMPORTER);
+  await dropRemoved(context, service, carried.bundle, copies);
+  const set = values.length === 0 ? ok([]) : await context.secrets.set(service, values, requesterOf(carried.bundle));
   if (!set.ok) return set;
   await keepCarried(context.directories.state, service, { ...carried, isImported: true });
   return ok('imported');

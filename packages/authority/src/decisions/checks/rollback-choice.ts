@@ -40,7 +40,7 @@ function previousUnknown(target: TargetRecord): Refusal {
     return refusal('nothing-to-roll-back', reason, { remedy: `To go back, ${deploy}` });
   }
   const reason = `${name} may have run other releases on another machine, so the previous one is not known here.`;
-  const remedy = `Choose from idunn release list ${name} and run idunn rollback ${name} --to BUILD, or ${deploy}`;
+  const remedy = `Choose from idunn release list ${name} and run idunn rollback ${name} --to RELEASE, or ${deploy}`;
   return refusal('rollback-ambiguous', reason, { remedy });
 }
 
