@@ -2,9 +2,7 @@
 // command. Plain JavaScript, so that the machine's own Node (20 or newer) can run it.
 import { lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { build } from './lib/build.mjs';
-import { OWN_NODE } from './lib/own-node.mjs';
-import { runs } from './lib/preparation.mjs';
+import { buildPackage } from './lib/build.mjs';
 import { ROOT } from './lib/root.mjs';
 
 const { npm_command: command, npm_config_global: isGlobal, npm_config_global_prefix: prefix } = process.env;
@@ -17,8 +15,7 @@ if (!isAtWork && !isFirstOfTwo) {
   // Where npm installs us globally, its settings reach the npm that installs what the build takes into this clone.
   Object.assign(process.env, { npm_config_global: 'false', npm_config_location: 'project', npm_config_include: 'dev' });
   try {
-    build(ROOT);
-    if (!runs(OWN_NODE, ['scripts/bundle-command.mjs'])) throw new Error('Idunn could not be bundled.');
+    buildPackage();
   } catch (error) {
     console.error(error.message);
     process.exitCode = 1;

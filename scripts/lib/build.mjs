@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { OWN_NODE } from './own-node.mjs';
-import { installDependencies } from './preparation.mjs';
+import { installDependencies, runs } from './preparation.mjs';
 import { ROOT } from './root.mjs';
 
 const COMPILER = join(ROOT, 'node_modules/typescript/bin/tsc');
@@ -11,4 +11,10 @@ export function build(directory) {
   installDependencies();
   const { status } = spawnSync(OWN_NODE, [COMPILER, '-b', directory], { cwd: ROOT, stdio: 'inherit' });
   if (status !== 0) throw new Error('Idunn could not be built; the lines above say why.');
+}
+
+/** Builds everything and bundles it into `dist/`, the content of the package. */
+export function buildPackage() {
+  build(ROOT);
+  if (!runs(OWN_NODE, ['scripts/bundle-command.mjs'])) throw new Error('Idunn could not be bundled.');
 }

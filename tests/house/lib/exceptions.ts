@@ -126,6 +126,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/copy/copier.ts`, rule: 'write', because: 'answers before it ends itself' },
   { path: `${drivers}/state/adopt/originals.ts`, rule: 'write', because: 'copies the data of a unit that is adopted' },
   { path: `${drivers}/state/adopt/return-stores.ts`, rule: 'write', because: 'gives a unit its data back' },
+  { path: `${install}/archive/make.ts`, rule: 'write', because: 'writes an archive of Idunn for a server' },
   { path: `${install}/adopt/edge/systemd.ts`, rule: 'write', because: 'keeps an adopted unit from starting' },
   { path: `${install}/adopt/edge/record.ts`, rule: 'write', because: 'keeps the record of an adoption' },
   { path: `${drivers}/state/backups/archiver.ts`, rule: 'write', because: 'answers before it ends' },

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { adoptCommand } from '../adopt/program.ts';
 import { backupCommands } from '../backups/program.ts';
@@ -45,6 +46,9 @@ import { OR_HERE, targetHere } from './here.ts';
 import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './options.ts';
 import { noPreconditions } from './preconditions.ts';
 
+const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
+const { version } = JSON.parse(manifest) as { readonly version: string };
+
 /**
  * The command tree. A command's code is loaded when it runs, so that `--help` and completion stay quick. If `wanted`
  * is one of the most used commands, the tree ends after those, which saves a tenth of the start.
@@ -54,7 +58,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .description('Deploys exact builds of stateful services, and never allows two writers.')
     .option('--fleet <directory>', 'the directory that holds fleet.toml')
     .option('--json', 'print JSON: one document, or one object per line')
-    .version('0.1.0', '--version', 'print the version')
+    .version(version, '--version', 'print the version')
     .helpOption('-h, --help', 'print this help')
     .configureHelp({ showGlobalOptions: true })
     .showSuggestionAfterError()

@@ -1,0 +1,1 @@
+export { type Architecture, type ArchiveFiles, type ArchiveRequest, makeArchive } from './make.ts';
