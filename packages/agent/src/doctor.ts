@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import type { AgentCheck } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
+import { askAgent } from './control-socket.ts';
 import { type AgentEnrolment, type AgentHome, nameOf, readEnrolment } from './home.ts';
 import { dialerOf, urlOf } from './hub.ts';
-import { askAgent } from './seat.ts';
 
 const DIAL_MS = 5_000;
 

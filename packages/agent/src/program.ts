@@ -3,11 +3,11 @@ import { DISMISSED } from '@idunn/host';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { faultsOf, renderFaults } from '@idunn/release';
 import { Command, InvalidArgumentError } from 'commander';
+import { askAgent, attachesSoon } from './control-socket.ts';
 import { examine } from './doctor.ts';
 import { type AgentEdges, type AgentHome, nameOf, openHome, readEnrolment } from './home.ts';
 import { joinFleet } from './hub.ts';
 import { runAgent } from './run.ts';
-import { askAgent, attachesSoon } from './seat.ts';
 
 export interface AgentConsole {
   /** The agent's folder, as passed to `node`. This is the folder that users copy. */

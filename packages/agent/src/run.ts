@@ -4,9 +4,9 @@ import { type Outcome, ok, type Refusal, within } from '@idunn/kernel';
 import { boundedLog } from '@idunn/kernel/helper';
 import { type Callee, createResponder, readsOf } from '@idunn/machine';
 import { composeAgent } from './compose.ts';
+import { takeSeat } from './control-socket.ts';
 import { type AgentHome, readEnrolment, writeEnrolment } from './home.ts';
 import { dialerOf, greetingOf, urlOf } from './hub.ts';
-import { takeSeat } from './seat.ts';
 
 const LOG_BOUNDS = { maxBytes: 4 * 2 ** 20, linesPerSecond: 200 };
 /** Maximum wait for shutdown. The next agent resumes from the files, as after a crash. */

@@ -83,9 +83,9 @@ export {
   type TargetRecord,
 } from './records/target.ts';
 export { type TransactionRecord, warningsSchema } from './records/transaction.ts';
+export { type StandingPlaces, standingStops } from './stops/list.ts';
 export { createStops, type StopPlaces, stewardCopyFile, stopFile } from './stops/port.ts';
 export { readStop, type StopFile } from './stops/read.ts';
 export { type Stop, type StopKind, type StopRecord, WHOLE_FLEET } from './stops/record.ts';
-export { type StandingPlaces, standingStops } from './stops/standing.ts';
 export { watchDirectories } from './stops/watch.ts';
 export { makeStopDirectory, type StopChange, writeStop } from './stops/write.ts';

@@ -15,10 +15,10 @@ import type { Environment } from './edge/environment.ts';
 import { exitOfRefusal } from './exit.ts';
 import { noServer } from './remote/reach.ts';
 import type { SshTunnel } from './remote/tunnel.ts';
+import { nearest } from './render/format.ts';
 import { printJson, printLines } from './render/print.ts';
 import { renderRefusal } from './render/refusal.ts';
 import { type Style, styleOf } from './render/style.ts';
-import { nearest } from './render/words.ts';
 import { tenantSocket } from './tenant.ts';
 
 /** Options that every command takes. */

@@ -1,5 +1,5 @@
 import type { HistoryEntryAnswer } from '@idunn/schemas';
-import { runEnd, short } from './words.ts';
+import { runEnd, short } from './format.ts';
 
 /** One thing that happened, summarized from all the history entries about it. */
 export interface Happening {

@@ -1,6 +1,6 @@
 import type { IncarnationStatus, TargetHealth, TargetStatus } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
-import { isInStages, isOutOfSight } from './words.ts';
+import { isInStages, isOutOfSight } from './format.ts';
 
 /** A target's health in one word. Never-run, unknown, waiting and healthy are always kept distinct (I4, I10). */
 export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {

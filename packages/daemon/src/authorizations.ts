@@ -1,7 +1,7 @@
 import type { AuthorizationAnswer, Authorizations, Keys } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, verificationKey } from '@idunn/kernel';
 import type { AcceptedAuthorization, AuthorizationStore, BindingDocument } from '@idunn/release';
-import type { ApiParts } from './api/parts.ts';
+import type { ApiParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 

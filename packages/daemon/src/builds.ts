@@ -3,7 +3,7 @@ import type { RecordOf } from '@idunn/authority';
 import type { BuildAnswer, ExportedBuild } from '@idunn/client';
 import { type Digest, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type Binding, keepUpload } from '@idunn/release';
-import type { ApiParts } from './api/parts.ts';
+import type { ApiParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import type { Drivers } from './drivers.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';

@@ -15,7 +15,7 @@ import {
 import type { DeepReadonly, Releases } from '@idunn/client';
 import { absent, type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isStaticPlan, type Plan, planChanges } from '@idunn/release';
-import type { ApiParts } from './api/parts.ts';
+import type { ApiParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import type { Drivers } from './drivers.ts';
 import { asRefused } from './machines/refusals.ts';

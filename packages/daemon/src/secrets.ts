@@ -2,7 +2,7 @@ import type { SecretChanges, SecretList } from '@idunn/client';
 import type { SecretChange } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { boundSecrets, type SecretGrant, withCommandSecrets } from '@idunn/release';
-import type { SecretParts } from './api/parts.ts';
+import type { SecretParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import { credentialUsers } from './graph/admitted.ts';
 import { admittedSecrets } from './replicas.ts';

@@ -9,7 +9,7 @@ import { pino } from 'pino';
 import { EventLog } from './api/event-log.ts';
 import { apiServer } from './api/server.ts';
 import { listenForRole } from './sockets.ts';
-import { FakeEngine, fakeParts } from './testing/fake-parts.ts';
+import { FakeEngine, fakeParts } from './testing/fake-deps.ts';
 
 test('a role’s socket that was taken away, its directory too, is made again for its owner alone', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'idunn-role-'));

@@ -9,7 +9,7 @@ import { pino } from 'pino';
 import { EventLog } from './api/event-log.ts';
 import { apiServer } from './api/server.ts';
 import { stopChanger } from './stops.ts';
-import { FakeEngine, fakeParts } from './testing/fake-parts.ts';
+import { FakeEngine, fakeParts } from './testing/fake-deps.ts';
 
 async function fixture(t: TestContext) {
   const state = await mkdtemp(join(tmpdir(), 'idunn-stops-'));

@@ -15,6 +15,7 @@ export {
 export { removeTree } from './bundle/files.ts';
 export { BUNDLE_VERSION, type BundleManifest, manifestPath } from './bundle/manifest.ts';
 export type { Progress } from './bundle/pack.ts';
+export { type AppControl, NOTHING_RUNS } from './data/app-control.ts';
 export { type AppData, type Quiesced, quiesced, requireQuiesced } from './data/app-data.ts';
 export { DIRECTORY_DUMP, type DirectoryOptions, directoryData } from './data/directory.ts';
 export { type Loaded, type LoadRequest, loadInto } from './data/load-into.ts';
@@ -32,7 +33,6 @@ export {
 } from './data/report.ts';
 export { SQLITE_DUMP, type SqliteOptions, sqliteData } from './data/sqlite.ts';
 export type { SqliteWatermark } from './data/sqlite-database.ts';
-export { type AppControl, NOTHING_RUNS } from './data/standing.ts';
 export { type Discard, requiresConfirmation, type Watermark, wouldDiscard } from './data/watermark.ts';
 export { type Generation, generationsOf, newGeneration } from './generations/generation.ts';
 export {
@@ -96,7 +96,7 @@ export {
 
 // Aliases for the names that were released.
 
-export type { AppControl as Standing } from './data/standing.ts';
+export type { AppControl as Standing } from './data/app-control.ts';
 export type { GuardKeys as Keys } from './guard/keys.ts';
 export type { LadderFault as Fault } from './ladder/fault.ts';
 export type { LadderLocation as Place } from './ladder/model.ts';

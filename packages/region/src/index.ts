@@ -4,6 +4,7 @@ export { decideService } from './decisions/decide-service.ts';
 export type { Applicant } from './decisions/membership.ts';
 export type { ActionKind, ServiceAction, ServiceDecision } from './decisions/service/action.ts';
 export type { ServiceEvidence } from './decisions/service/evidence.ts';
+export { standingOf } from './decisions/service/may-run.ts';
 export {
   type ActionResult,
   afterFailure,
@@ -12,7 +13,6 @@ export {
   NO_MEMORY,
   type ServiceMemory,
 } from './decisions/service/memory.ts';
-export { standingOf } from './decisions/service/standing.ts';
 export { createClaims } from './engine/claims/create-claims.ts';
 export { createRegion } from './engine/create-region.ts';
 export { foundRegion, type JoinedRegion, joinRegion } from './engine/join.ts';
@@ -20,12 +20,12 @@ export { readRecord, settleWrite } from './engine/write.ts';
 export * from './model/beat.ts';
 export * from './model/claim.ts';
 export * from './model/ended.ts';
+export { type Copy, isSameRun, type Needs, type Positions, type Run } from './model/field-schemas.ts';
 export { KEYS } from './model/keys.ts';
 export * from './model/member.ts';
 export type { RestrictionState, SharedRestrictions } from './model/restrictions.ts';
 export { REGION_RECORD_KINDS, type Tenure } from './model/tenure.ts';
 export type * from './model/view.ts';
-export { type Copy, isSameRun, type Needs, type Positions, type Run } from './model/words.ts';
 export type * from './ports/bucket.ts';
 export type * from './ports/claims.ts';
 export type * from './ports/copies.ts';

@@ -33,15 +33,15 @@ export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
 export { type Binding, DEFAULT_COPY_LIMIT_BYTES } from './binding/schema.ts';
 export { isStaticBinding } from './binding/static.ts';
 export { packArchive } from './carry/archive.ts';
-export type { ReleaseMover } from './carry/mover.ts';
-export { rebased, rebasedPlan, rebasedText } from './carry/rebase.ts';
 export {
   type BuildShelf,
   type BuildShelfOptions,
   type CarriedBuilds,
   createBuildShelf,
   type TakenBuild,
-} from './carry/shelf.ts';
+} from './carry/build-store.ts';
+export type { ReleaseMover } from './carry/mover.ts';
+export { rebased, rebasedPlan, rebasedText } from './carry/rebase.ts';
 export { type BuildExport, openBuildExport } from './carry/statement.ts';
 export { packExport, takeArrivedExport, withArrivedRelease } from './carry/transfer.ts';
 export { createCompiledCache } from './compiled/cache.ts';

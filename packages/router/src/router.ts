@@ -18,7 +18,7 @@ import type { ShareRequest } from './proxy/share.ts';
 import { observeStream } from './proxy/stream-observation.ts';
 import { Membership } from './region/membership.ts';
 import type { StampHeard } from './region/schema.ts';
-import { faultOf, openState, type StatePersister } from './state/keeper.ts';
+import { faultOf, openState, type StatePersister } from './state/persister.ts';
 import { type Inheritance, NOTHING_INHERITED } from './succession/inheritance.ts';
 
 export interface RouterOptions {

@@ -1,7 +1,7 @@
 import type { EngineApi } from '@idunn/authority';
 import type { Fates } from './misfortune.ts';
 import type { FaultName, Strike } from './strikes.ts';
-import { flap, replay } from './world/odd-words.ts';
+import { flap, replay } from './world/faulty-presence.ts';
 import { pause } from './world/pause.ts';
 import type { Process } from './world/process.ts';
 import { candidateOf, holderOf } from './world/who.ts';

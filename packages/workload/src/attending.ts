@@ -11,7 +11,7 @@ export type { LaunchDocument } from './launch/document.ts';
 export { ObserverLink } from './presence/observer-link.ts';
 export { type PresenceState, type Speaker, signPresence, type Word } from './presence/presence.ts';
 export { isRepeatedTogether, TOGETHER_MS } from './presence/together.ts';
-export type { Envelope } from './words/envelope.ts';
+export type { Envelope } from './wire/envelope.ts';
 
 // Aliases for the names that were released.
 

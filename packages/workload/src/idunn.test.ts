@@ -21,7 +21,7 @@ import {
 } from './testing/authority.ts';
 import { code } from './testing/code.ts';
 import { AuthorityPeer, FakeProgram, ObserverPeer } from './testing/peers.ts';
-import { signedBy } from './words/envelope.ts';
+import { signedBy } from './wire/envelope.ts';
 
 const STATE = { stateSchema: 'world/1' };
 

@@ -14,7 +14,7 @@ import type { Capability, PresenceState } from './presence/presence.ts';
 import { Presenter } from './presence/presenter.ts';
 import type { SqliteDriver } from './sqlite/driver.ts';
 import type { GuardedStore } from './sqlite/guarded-store.ts';
-import { StoreShelf } from './sqlite/shelf.ts';
+import { StoreShelf } from './sqlite/open-stores.ts';
 import { prepareStandalone, type StandaloneOptions } from './standalone.ts';
 import { runStop, STOP_LIMIT_MS, type StopHandler } from './stop.ts';
 

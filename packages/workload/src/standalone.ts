@@ -5,7 +5,7 @@ import { IdunnError } from './errors.ts';
 import type { LoadedActivation } from './launch/directory.ts';
 import { Secrets } from './launch/secrets.ts';
 import type { GrantedLease } from './lease/holder.ts';
-import { keyFromSeed } from './words/envelope.ts';
+import { keyFromSeed } from './wire/envelope.ts';
 
 export interface StandaloneOptions {
   /** SQLite stores by id, each with its file; made when missing. */

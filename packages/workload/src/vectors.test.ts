@@ -5,7 +5,7 @@ import { readLaunchDocument } from './launch/document.ts';
 import { signPresence } from './presence/presence.ts';
 import { ACTIVATION_KEY, SIGNER_KEY, STRANGER_KEY } from './testing/authority.ts';
 import { converse, PID, VECTORS, type Vectors } from './testing/vectors.ts';
-import { signEnvelope, signedBy } from './words/envelope.ts';
+import { signEnvelope, signedBy } from './wire/envelope.ts';
 
 const vectors = JSON.parse(readFileSync(VECTORS, 'utf8')) as Vectors;
 

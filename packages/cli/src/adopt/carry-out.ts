@@ -11,10 +11,10 @@ import {
 } from '@idunn/install/adopt';
 import type { Context } from '../context.ts';
 import { EXIT } from '../exit.ts';
+import { duration } from '../render/format.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import { signsOf, styleOf } from '../render/style.ts';
-import { duration } from '../render/words.ts';
 import { describeStep } from './render.ts';
 
 type Ending = Pick<AdoptionAnswer, 'outcome' | 'downtimeMs' | 'notes' | 'refusal'>;

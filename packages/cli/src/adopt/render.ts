@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Adoption, Prepared, Step } from '@idunn/install/adopt';
+import { bytes, duration, short } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';
-import { bytes, duration, short } from '../render/words.ts';
 
 const numbered = (lines: readonly string[]): string[] => lines.map((line, index) => `  ${index + 1}. ${line}`);
 

@@ -1,8 +1,8 @@
 import type { BackupAnswer, Backups } from '@idunn/client';
+import { bytes, dateTimeOf, plural, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { bytes, dateTimeOf, plural, short } from '../render/words.ts';
 
 export function renderBackup(what: 'backed up' | 'verified', backup: BackupAnswer, style: Style): string[] {
   const { target, takenAt, file, stores, stateSchema, flaws, warnings = [] } = backup;

@@ -4,9 +4,9 @@ import { noteLines, seconds, shortCommit } from '../follow/stage-outcome.ts';
 import { stepText } from '../follow/stage-reporter.ts';
 import { STAGE_WIDTH } from '../follow/stages.ts';
 import { ordinaryText, waitLines } from '../follow/waits.ts';
+import { ago, dateTimeOf, duration, plural, short, span } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { pad, table } from '../render/table.ts';
-import { ago, dateTimeOf, duration, plural, short, span } from '../render/words.ts';
 
 export const isWell = ({ outcome }: BatchTarget): boolean =>
   outcome === 'admitted' || outcome === 'unchanged' || outcome === 'done';

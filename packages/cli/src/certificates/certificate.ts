@@ -3,10 +3,10 @@ import { pause } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { dateTimeOf } from '../render/format.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import { styleOf } from '../render/style.ts';
-import { dateTimeOf } from '../render/words.ts';
 import { issuedLine, renderCertificates } from './render.ts';
 
 const LOOK_MS = 250;

@@ -1,8 +1,8 @@
 import type { CertificateAnswer, CertificateList } from '@idunn/client';
+import { dateTimeOf, plural } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { dateTimeOf, plural } from '../render/words.ts';
 
 export function renderCertificates({ certificates }: CertificateList, style: Style): string[] {
   if (certificates.length === 0) {

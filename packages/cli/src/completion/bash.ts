@@ -1,4 +1,4 @@
-import type { CommandWords } from './words.ts';
+import type { CommandWords } from './candidates.ts';
 
 /** For `source <(idunn completion bash)`. */
 export function bashScript(commands: readonly CommandWords[]): string {

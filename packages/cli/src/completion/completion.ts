@@ -5,8 +5,8 @@ import type { CommonOptions } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { bashScript } from './bash.ts';
+import { type CommandWords, wordsOf } from './candidates.ts';
 import { fishScript } from './fish.ts';
-import { type CommandWords, wordsOf } from './words.ts';
 import { zshScript } from './zsh.ts';
 
 const SCRIPTS: Readonly<Record<'bash' | 'zsh' | 'fish', (words: readonly CommandWords[]) => string>> = {

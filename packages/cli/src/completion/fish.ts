@@ -1,4 +1,4 @@
-import type { CommandWords } from './words.ts';
+import type { CommandWords } from './candidates.ts';
 
 const quoted = (text: string): string => `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
 

@@ -3,8 +3,8 @@ import { resolve } from 'node:path';
 import { type Answer, type ArtifactRequest, answered, declined } from '@idunn/client';
 import type { Context } from '../context.ts';
 import { artifactFile, type LocalArtifact } from '../edge/artifact-file.ts';
+import { bytes } from '../render/format.ts';
 import { printable } from '../render/print.ts';
-import { bytes } from '../render/words.ts';
 import type { ArtifactWord } from './artifact-option.ts';
 
 /**

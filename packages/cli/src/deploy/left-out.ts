@@ -3,8 +3,8 @@ import { boundSource } from '@idunn/client';
 import type { Context } from '../context.ts';
 import { recipesHere } from '../edge/recipes.ts';
 import { uncommitted, type WorkTree } from '../edge/uncommitted.ts';
+import { someFiles } from '../render/format.ts';
 import { printable } from '../render/print.ts';
-import { someFiles } from '../render/words.ts';
 
 /** Warns about uncommitted changes. Only commits are built, so such changes are easy to miss. */
 export async function leftOut(context: Context, targets: readonly string[]): Promise<string> {

@@ -2,8 +2,8 @@ import { resolve } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
 import type { Context } from '../context.ts';
 import { openClone } from '../edge/clone.ts';
+import { bytes, short, someFiles } from '../render/format.ts';
 import { printable } from '../render/print.ts';
-import { bytes, short, someFiles } from '../render/words.ts';
 
 export interface PushOptions {
   readonly from: string;

@@ -1,8 +1,8 @@
 import type { AnyPlanAnswer, PlanAnswer } from '@idunn/client';
+import { short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { short } from '../render/words.ts';
 
 type Change = NonNullable<PlanAnswer['difference']>['changes'][number];
 

@@ -3,9 +3,9 @@ import { backupText, writersText } from '@idunn/client/database-words';
 import { namespaceOf } from '@idunn/client/words';
 import { openRequestsOf } from '../follow/requests.ts';
 import { graphRows } from '../graph/render.ts';
+import { bytes, duration, plural, short } from '../render/format.ts';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { bytes, duration, plural, short } from '../render/words.ts';
 import { policyRows } from '../rollouts/render.ts';
 import { credentialOf, secretOf } from '../secrets/render.ts';
 

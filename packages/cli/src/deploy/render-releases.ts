@@ -1,8 +1,8 @@
 import type { Releases } from '@idunn/client';
+import { dateTimeOf, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { dateTimeOf, short } from '../render/words.ts';
 
 /** One line for each release, then the reason for each that a rollback would refuse. */
 export function renderReleases({ target, releases }: Releases, style: Style, isTerminal: boolean): string[] {

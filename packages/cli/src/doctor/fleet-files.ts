@@ -1,5 +1,5 @@
 import type { Answer, DoctorCheck, FleetAnswer } from '@idunn/client';
-import { plural } from '../render/words.ts';
+import { plural } from '../render/format.ts';
 import { bad, good } from './check.ts';
 
 /** Checks that `fleet.toml`, the bindings and the policies are currently valid. */

@@ -1,6 +1,6 @@
 import type { CommandRequest, OutcomeEvent, TargetStatus } from '@idunn/client';
+import { duration, plural, short } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';
-import { duration, plural, short } from '../render/words.ts';
 
 /**
  * The headline of `idunn scale`, and of a command that stopped between two replicas. `null` if the usual sentence fits.

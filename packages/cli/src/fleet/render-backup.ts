@@ -1,9 +1,9 @@
 import { relative } from 'node:path';
 import type { FleetBackup, FleetRestore } from '@idunn/client';
+import { bytes, dateTimeOf } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { bytes, dateTimeOf } from '../render/words.ts';
 
 const head = (what: string, { fleet, takenAt }: FleetBackup, style: Style): string =>
   `${style.good(`${signsOf(style).yes} ${what}:`)} fleet ${style.bold(printable(fleet))} as of ${dateTimeOf(takenAt)}`;

@@ -2,8 +2,8 @@ import type { CommandRequest, Followed, OutcomeEvent, OutcomeLine, OutcomeNameAn
 import { shellQuoted } from '@idunn/install/shell';
 import { type Context } from '../context.ts';
 import type { PreconditionOptions } from '../program/preconditions.ts';
+import { duration } from '../render/format.ts';
 import { printJson } from '../render/print.ts';
-import { duration } from '../render/words.ts';
 import { followRollout } from '../rollouts/follow-rollout.ts';
 import { unmeasured } from './outcome-line.ts';
 import { type Reporter, type ReportKind, reporterFor } from './reporter.ts';

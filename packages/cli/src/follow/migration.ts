@@ -1,7 +1,7 @@
 import type { OutcomeEvent } from '@idunn/client';
 import { findingRows, UNMANAGED_DATA } from '@idunn/client/database-words';
+import { duration } from '../render/format.ts';
 import { printable } from '../render/print.ts';
-import { duration } from '../render/words.ts';
 
 type Migration = NonNullable<OutcomeEvent['migration']>;
 

@@ -1,9 +1,9 @@
 import type { CommandRequest, OutcomeEvent } from '@idunn/client';
 import { replicasHeadline } from '../down/render-replicas.ts';
+import { duration, plural, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import { type Style, signsOf } from '../render/style.ts';
-import { duration, plural, short } from '../render/words.ts';
 import { siteHeadline } from '../status/render-site.ts';
 import { migrationOutcome } from './migration.ts';
 import { failedRequestLines, failedRequests } from './requests.ts';

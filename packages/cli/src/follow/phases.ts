@@ -1,9 +1,9 @@
 import type { WaitNoteAnswer } from '@idunn/client';
 import { SENTENCES } from '@idunn/client/words';
+import { duration, plural, stageText, timeOf } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { pad } from '../render/table.ts';
-import { duration, plural, stageText, timeOf } from '../render/words.ts';
 import { isWindowWait, stageLines } from '../rollouts/render.ts';
 import type { PhaseEnd, PhaseLine, TransactionProgress } from './progress.ts';
 

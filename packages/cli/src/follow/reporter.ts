@@ -1,10 +1,10 @@
 import type { CommandRequest, EventAnswer, RolloutLine, StagedStatus } from '@idunn/client';
 import { mayHaveRun } from '@idunn/client/database-words';
 import type { Environment } from '../edge/environment.ts';
+import { stageText } from '../render/format.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
 import { type Style, styleOf } from '../render/style.ts';
 import { fit } from '../render/table.ts';
-import { stageText } from '../render/words.ts';
 import { isWindowWait, stageLines } from '../rollouts/render.ts';
 import { renderOutcome } from './outcome.ts';
 import { renderCurrent, renderPhase, renderWait } from './phases.ts';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FINISH_MS, graceMs, SAMPLE_BUILD } from '@idunn/authority/testing';
 import type { OutcomeEvent, PlanAnswer } from '@idunn/client';
+import { duration } from '../render/format.ts';
 import { styleOf } from '../render/style.ts';
-import { duration } from '../render/words.ts';
 import { renderOutcome } from './outcome.ts';
 import { openRequestsOf } from './requests.ts';
 

@@ -1,6 +1,6 @@
 import type { OutcomeEvent, PlanAnswer } from '@idunn/client';
 import { namespaceOf } from '@idunn/client/words';
-import { duration, plural } from '../render/words.ts';
+import { duration, plural } from '../render/format.ts';
 
 /** The requests that the router refused or cut during the switch, or whose clients gave up. */
 export const failedRequests = ({ requests }: Pick<OutcomeEvent, 'requests'>): number =>

@@ -1,9 +1,9 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Environment } from '../edge/environment.ts';
+import { abridged, plural, span, stageText } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf, styleOf } from '../render/style.ts';
 import { fit, pad } from '../render/table.ts';
-import { abridged, plural, span, stageText } from '../render/words.ts';
 import { isWindowWait, stageLines } from '../rollouts/render.ts';
 import { liveArea } from './live-area.ts';
 import { renderWait } from './phases.ts';

@@ -1,8 +1,8 @@
 import type { WaitNoteAnswer } from '@idunn/client';
 import { matchesAny, SENTENCES } from '@idunn/client/words';
+import { abridged, span } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
-import { abridged, span } from '../render/words.ts';
 
 const { wait: WAIT, endsAlone } = SENTENCES;
 

@@ -1,7 +1,7 @@
 import type { DependencyStatus, GraphAnswer, PlanAnswer, RefusalAnswer } from '@idunn/client';
+import { short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
-import { short } from '../render/words.ts';
 
 type Target = GraphAnswer['targets'][number];
 type Need = NonNullable<PlanAnswer['graph']>['dependencies'][number] | DependencyStatus;

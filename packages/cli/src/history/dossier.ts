@@ -1,8 +1,8 @@
 import type { DossierAnswer, PlanAnswer, SealedReleaseAnswer } from '@idunn/client';
 import { PUSHED, prebuiltRows, programOf, startOf, wordOf } from '../deploy/render-plan.ts';
+import { bytes, duration, plural } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { bytes, duration, plural } from '../render/words.ts';
 import { credentialOf, secretOf } from '../secrets/render.ts';
 
 type Row = readonly [name: string, text: string];

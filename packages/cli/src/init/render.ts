@@ -1,8 +1,8 @@
 import { type AnyProposal, type Doubt, type Guess } from '@idunn/init';
 import type { CheckAnswer } from '../edge/check-files.ts';
+import { plural } from '../render/format.ts';
 import { renderFault } from '../render/refusal.ts';
 import { type Style, signsOf } from '../render/style.ts';
-import { plural } from '../render/words.ts';
 import type { Difference } from './again.ts';
 
 /** What `idunn init` did, and the evidence for it. */

@@ -1,8 +1,8 @@
 import type { JobStatus, Jobs } from '@idunn/client';
+import { ago, dateTimeOf, runEnd } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { ago, dateTimeOf, runEnd } from '../render/words.ts';
 
 export function renderJobs({ target, jobs }: Jobs, nowMs: number, style: Style): string[] {
   if (jobs.length === 0) return [`${target} has no jobs; a recipe declares them with [[job]].`];

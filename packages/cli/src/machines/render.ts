@@ -1,9 +1,9 @@
 import type { MachineAnswer, MachineInvitation, MachineList, MachineRemoval, TargetStatus } from '@idunn/client';
 import { shellLine } from '@idunn/install/shell';
+import { ago, plural, silence, silenceNote, timeOf } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { ago, plural, silence, silenceNote, timeOf } from '../render/words.ts';
 
 export const renderInvitation = ({ name, url, code, expiresAt }: MachineInvitation): string[] => [
   `${name} can join once, until ${timeOf(expiresAt)}. Treat the code as a password.`,

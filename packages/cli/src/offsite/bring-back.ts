@@ -6,7 +6,7 @@ import type { Environment } from '../edge/environment.ts';
 import { repositoryFromBundles } from '../edge/from-bundle.ts';
 import { EXIT } from '../exit.ts';
 import { run } from '../follow/submit.ts';
-import { ago, dateTimeOf } from '../render/words.ts';
+import { ago, dateTimeOf } from '../render/format.ts';
 
 type Result = OffsiteRestore['targets'][number];
 type Fetch = (backup: StoredBackup) => Promise<Answer<string>>;

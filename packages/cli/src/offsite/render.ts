@@ -1,9 +1,9 @@
 import type { DeepReadonly, FleetRecovery, Offsite, OffsiteFetched, OffsiteRestore } from '@idunn/client';
 import { shellLine } from '@idunn/install/shell';
+import { bytes, dateTimeOf, plural } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { bytes, dateTimeOf, plural } from '../render/words.ts';
 
 const done = (what: string, style: Style): string => style.good(`${signsOf(style).yes} ${what}:`);
 

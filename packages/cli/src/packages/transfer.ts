@@ -5,8 +5,8 @@ import { type Digest, loadKeyFile, ok, type Refusal } from '@idunn/kernel';
 import { makeReferrers, readSbomFile } from '@idunn/release';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import { bytes } from '../render/format.ts';
 import { table } from '../render/table.ts';
-import { bytes } from '../render/words.ts';
 
 export interface PackagePushOptions extends CommonOptions {
   readonly signWith?: string;

@@ -1,8 +1,8 @@
 import type { RegionAnswer, RegionMachineAnswer, RegionMoves, RegionServiceAnswer } from '@idunn/client';
+import { bytes, dateTimeOf, duration, plural, roomText, timeOf } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { bytes, dateTimeOf, duration, plural, roomText, timeOf } from '../render/words.ts';
 
 /** How long a move or a loss is shown. `--json` and the history keep it longer. */
 const TOLD_MS = 7 * 86_400_000;

@@ -1,8 +1,8 @@
 import type { BuildLife, LifeAnswer, LifeList } from '@idunn/client';
+import { dateTimeOf, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { dateTimeOf, short } from '../render/words.ts';
 
 function stateOf({ state, replacing }: BuildLife, style: Style): string {
   if (state === 'admitted') return style.good(state);

@@ -1,10 +1,10 @@
 import type { PlannedPolicy, StagedStatus, WaitNoteAnswer } from '@idunn/client';
 import { isInStages, passRules, percent, span, stageText, unitOf } from '@idunn/client/words';
+import { duration, short, timeOf } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { duration, short, timeOf } from '../render/words.ts';
 
 type Rules = StagedStatus['rules'];
 type Sides = Pick<NonNullable<StagedStatus['window']>, 'candidate' | 'incumbent'>;

@@ -8,7 +8,7 @@ import type { Environment } from '../edge/environment.ts';
 import type { HiddenPrompt } from '../edge/secret-input.ts';
 import { run } from '../follow/submit.ts';
 import { plain } from '../keys/authorize.ts';
-import { plural } from '../render/words.ts';
+import { plural } from '../render/format.ts';
 import { newDeployKey } from './deploy-key.ts';
 import { nextSteps, renderChanges, renderDeployKey, renderSecrets } from './render.ts';
 

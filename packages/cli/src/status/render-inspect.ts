@@ -2,9 +2,9 @@ import type { Inspect, Inspected, TransactionAnswer } from '@idunn/client';
 import { migrationText } from '../follow/migration.ts';
 import { renderDossier, section } from '../history/dossier.ts';
 import { authorizationLines } from '../keys/render.ts';
+import { duration } from '../render/format.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import type { Style } from '../render/style.ts';
-import { duration } from '../render/words.ts';
 import { renderRollout } from '../rollouts/render.ts';
 import { renderTarget, truthTable } from './render.ts';
 

@@ -1,8 +1,8 @@
 import type { TargetStatus } from '@idunn/client';
 import { podsText } from '@idunn/client/words';
+import { plural } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
-import { plural } from '../render/words.ts';
 
 /** The pods of a target in a cluster. With `trouble`, only those that are not ready. */
 export function podLines({ pods }: TargetStatus, style: Style, shown: 'all' | 'trouble'): string[] {

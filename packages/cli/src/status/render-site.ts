@@ -1,7 +1,7 @@
 import type { OutcomeEvent, TargetStatus } from '@idunn/client';
+import { ago, duration, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
-import { ago, duration, short } from '../render/words.ts';
 
 type Site = NonNullable<TargetStatus['static']>;
 

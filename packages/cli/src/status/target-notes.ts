@@ -1,8 +1,8 @@
 import type { TargetStatus } from '@idunn/client';
 import { writersText } from '@idunn/client/database-words';
+import { ago, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
-import { ago, short } from '../render/words.ts';
 
 export function maintenanceLines({ target, maintenance }: TargetStatus, nowMs: number, style: Style): string[] {
   if (maintenance === undefined) return [];

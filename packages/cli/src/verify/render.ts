@@ -1,7 +1,7 @@
 import type { Verify, VerifyCheck } from '@idunn/client';
+import { abridged, plural, short } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
-import { abridged, plural, short } from '../render/words.ts';
 
 /** What the checks are about. Any other check, such as that of a prebuilt artifact, keeps a line of its own. */
 const TOPICS = [

@@ -4,7 +4,7 @@ import type { AdoptedStore, AdoptionPlan, AdoptionRehearsal } from '@idunn/clien
 import { outermost } from '@idunn/drivers';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { namesPath, type Plan, type StateContract, wayToState } from '@idunn/release';
-import { BackupKeeper } from '../backups/keeper.ts';
+import { BackupKeeper } from '../backups/manager.ts';
 import { backupSettings } from '../backups/settings.ts';
 import type { AdoptionDeps, RequestOf } from './deps.ts';
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { outermost } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { BackupKeeper } from '../backups/keeper.ts';
+import { BackupKeeper } from '../backups/manager.ts';
 import type { AdoptionDeps, RequestOf } from './deps.ts';
 
 /** Copies the data back to the original systemd unit, with the writes made under Idunn. */

@@ -3,7 +3,7 @@ import { ok, refusal, refused } from '@idunn/kernel';
 import { PREBUILT_LIMIT_BYTES } from '@idunn/release';
 import { routeOf } from '@idunn/schemas/calls';
 import type { FastifyInstance } from 'fastify';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { type KnowsTarget } from './serve.ts';
 import { uploadRoute } from './upload.ts';
 

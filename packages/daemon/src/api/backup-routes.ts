@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify';
 import { NOT_CONFIGURED } from '../offsite/settings.ts';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
 /** A backup moves neither lease nor route, so it is not a transaction. It is aborted if its client disconnects. */

@@ -3,7 +3,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { OBSERVER_TARGET } from '../context.ts';
 import { notAttached } from '../machines/refusals.ts';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
 const observerNeeded = (): Outcome<never> =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HistoryEntry } from '@idunn/kernel';
-import { FakeEngine, transactionView } from '../testing/fake-parts.ts';
+import { FakeEngine, transactionView } from '../testing/fake-deps.ts';
 import { readHistory } from './history.ts';
 
 type Asked = { subject?: string; after?: number; limit?: number };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { catalogue, type HistoryEntry } from '@idunn/kernel';
-import { FakeEngine } from '../testing/fake-parts.ts';
+import { FakeEngine } from '../testing/fake-deps.ts';
 import { CLOSED_LIMIT, readIncidents } from './incidents.ts';
 
 const AT = '2026-11-30T09:00:00.000Z';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FakeEngine, fakeParts, INCARNATION } from '../testing/fake-parts.ts';
+import { FakeEngine, fakeParts, INCARNATION } from '../testing/fake-deps.ts';
 import { inspect } from './inspect.ts';
 
 test('the short words of status are enough to inspect what they stand for', async () => {

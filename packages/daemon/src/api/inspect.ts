@@ -1,6 +1,6 @@
 import type { DeepReadonly, Inspect, Inspected } from '@idunn/client';
 import { isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { targetStatusOf, transactionAnswerOf } from './views.ts';
 
 /**

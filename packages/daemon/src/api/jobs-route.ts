@@ -1,7 +1,7 @@
 import { ok, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { notAttached } from '../machines/refusals.ts';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
 export function jobsRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {

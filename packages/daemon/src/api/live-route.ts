@@ -1,9 +1,9 @@
 import { pipeline } from 'node:stream/promises';
 import type { FastifyInstance } from 'fastify';
 import { beginEvents } from './answer.ts';
+import type { ApiParts } from './deps.ts';
 import { type EventLog, splitId } from './event-log.ts';
 import { type LiveStep, LiveWatch } from './live-watch.ts';
-import type { ApiParts } from './parts.ts';
 import { serving } from './serve.ts';
 
 /** `GET /v1/live`: the status as server-sent events, first in full and then as changes. */

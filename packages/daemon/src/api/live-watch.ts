@@ -1,8 +1,8 @@
 import { EventEmitter, once } from 'node:events';
 import type { DeepReadonly, FleetAnswer, LiveMessage } from '@idunn/client';
 import { type Outcome, pause } from '@idunn/kernel';
+import type { ApiParts } from './deps.ts';
 import { LiveCopy } from './live-copy.ts';
-import type { ApiParts } from './parts.ts';
 import { readFleetStatus, readTargets } from './status.ts';
 
 /** The polling interval for changes without an event, such as a freeze. A poll's cost is independent of fleet size. */

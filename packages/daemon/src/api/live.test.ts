@@ -9,7 +9,7 @@ import type { TargetView } from '@idunn/authority';
 import { EventStreamParser, type TargetMachine } from '@idunn/client';
 import { liveMessage } from '@idunn/schemas';
 import { pino } from 'pino';
-import { admittedView, FakeEngine, fakeParts } from '../testing/fake-parts.ts';
+import { admittedView, FakeEngine, fakeParts } from '../testing/fake-deps.ts';
 import { EventLog } from './event-log.ts';
 import { LiveCopy } from './live-copy.ts';
 import type { MachineParts } from './machine-routes.ts';

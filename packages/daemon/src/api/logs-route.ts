@@ -5,7 +5,7 @@ import { ok } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { chooseLogs, type LogChoice } from '../logs/choose-logs.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, type ParsedRequest, serving } from './serve.ts';
 
 const LINES_DEFAULT = 100;

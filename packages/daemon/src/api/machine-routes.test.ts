@@ -8,12 +8,12 @@ import { machineChecks } from '../machines/checks.ts';
 import { machineGauges } from '../machines/gauges.ts';
 import { whyNotListed } from '../page/permit.ts';
 import { TENANT_ROUTES } from '../tenants/permit.ts';
-import { admittedView, clock, FakeEngine, fakeParts } from '../testing/fake-parts.ts';
+import { admittedView, clock, FakeEngine, fakeParts } from '../testing/fake-deps.ts';
+import type { ApiParts } from './deps.ts';
 import { checkCommand, endingRoutes } from './ending-routes.ts';
 import { inspect } from './inspect.ts';
 import { jobsRoutes } from './jobs-route.ts';
 import { machineRoutes } from './machine-routes.ts';
-import type { ApiParts } from './parts.ts';
 import { bareServer } from './server.ts';
 import { readStatus } from './status.ts';
 

@@ -1,7 +1,7 @@
 import { askedEntry, WHOLE_FLEET } from '@idunn/authority';
 import { type Clock, type JsonObject, ok, type RecordStore, StoreFault } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { serving } from './serve.ts';
 
 /** How many recent history entries are searched to detect an upgrade that is reported twice. */

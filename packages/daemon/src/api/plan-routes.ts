@@ -1,7 +1,7 @@
 import { ok } from '@idunn/kernel';
 import type { AnyPlan } from '@idunn/release';
 import type { FastifyInstance } from 'fastify';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
 export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {

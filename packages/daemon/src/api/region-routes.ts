@@ -2,7 +2,7 @@ import { MEMBER_HEADER, THIS_MEMBER } from '@idunn/client';
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { send } from './answer.ts';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { serving } from './serve.ts';
 
 const outside = refused(refusal('region-missing', 'This machine is in no region.'));

@@ -4,7 +4,7 @@ import type { ReleaseView } from '@idunn/authority';
 import { digestBytes, ok, refusal, refused } from '@idunn/kernel';
 import { lifeList } from '@idunn/schemas';
 import { pino } from 'pino';
-import { FakeEngine, fakeParts } from '../testing/fake-parts.ts';
+import { FakeEngine, fakeParts } from '../testing/fake-deps.ts';
 import { releaseRoutes } from './release-routes.ts';
 import { visitors } from './requester.ts';
 import { bareServer } from './server.ts';

@@ -2,8 +2,8 @@ import type { ReleaseView, Requester } from '@idunn/authority';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OBSERVER_TARGET } from '../context.ts';
+import type { ApiParts } from './deps.ts';
 import type { LifeChange, ListedLife, Lives, ShownLife } from './lives.ts';
-import type { ApiParts } from './parts.ts';
 import { forwarded, visitors, whoAsks } from './requester.ts';
 import { type ParsedRequest, serving } from './serve.ts';
 

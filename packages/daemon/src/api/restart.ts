@@ -1,7 +1,7 @@
 import type { Command, EngineApi, OperationReceipt } from '@idunn/authority';
 import { type Code, digestJson, type Outcome, ok, type Refusal } from '@idunn/kernel';
 import { faultsOf, isStaticPlan, type Plan, pinnedRef } from '@idunn/release';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 
 type Restart = Extract<Command, { kind: 'restart' }>;
 

@@ -1,7 +1,7 @@
 import { ok, refusal, refused } from '@idunn/kernel';
 import { steerVerb } from '@idunn/schemas';
 import type { FastifyInstance } from 'fastify';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
 export function rolloutRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {

@@ -1,6 +1,6 @@
 import { ok } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
 /** An env file of a mebibyte, in base64. */

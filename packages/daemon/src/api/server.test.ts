@@ -9,7 +9,7 @@ import { type Answer, type Client, createClient } from '@idunn/client';
 import { refusal, StoreFault } from '@idunn/kernel';
 import * as schemas from '@idunn/schemas';
 import { pino } from 'pino';
-import { authorization, FakeEngine, fakeParts, INCARNATION } from '../testing/fake-parts.ts';
+import { authorization, FakeEngine, fakeParts, INCARNATION } from '../testing/fake-deps.ts';
 import { EventLog } from './event-log.ts';
 import { apiServer } from './server.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { admittedView, FakeEngine, fakeParts } from '../testing/fake-parts.ts';
-import type { ApiParts } from './parts.ts';
+import { admittedView, FakeEngine, fakeParts } from '../testing/fake-deps.ts';
+import type { ApiParts } from './deps.ts';
 import { readStatus, statusOfOne } from './status.ts';
 
 function fleetOf(runsAs: Awaited<ReturnType<ApiParts['runsAs']>>) {

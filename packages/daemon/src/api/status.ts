@@ -5,7 +5,7 @@ import { sharedRead } from '@idunn/kernel/ownership';
 import { openBatches } from '../batches/view.ts';
 import { OBSERVER_TARGET } from '../context.ts';
 import { isInUse } from '../machines/checks.ts';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from './deps.ts';
 import { targetStatusOf } from './views.ts';
 
 /** If more targets have changed, all are read in one pass. */

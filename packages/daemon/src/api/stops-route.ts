@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify';
+import type { ApiParts } from './deps.ts';
 import type { LiveWatch } from './live-watch.ts';
-import type { ApiParts } from './parts.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
 /** `POST /v1/stops`: engages or clears a freeze or hold for a caller who cannot write the file. */

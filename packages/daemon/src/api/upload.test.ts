@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { type Answer, upload } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { pino } from 'pino';
-import { FakeEngine, fakeParts } from '../testing/fake-parts.ts';
+import { FakeEngine, fakeParts } from '../testing/fake-deps.ts';
 import { EventLog } from './event-log.ts';
 import { apiServer } from './server.ts';
 import { type Upload, uploadRoute } from './upload.ts';

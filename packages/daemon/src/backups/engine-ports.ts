@@ -1,5 +1,5 @@
 import type { MachinePorts, MigrationPort, RestorePort } from '@idunn/authority';
-import type { BackupKeeper } from './keeper.ts';
+import type { BackupKeeper } from './manager.ts';
 
 /**
  * A host reads no binding and no record. These ports add both to the engine's requests: where backups go, and which

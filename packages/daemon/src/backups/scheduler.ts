@@ -2,7 +2,7 @@ import type { EngineApi, IncidentCode } from '@idunn/authority';
 import { isObstacle } from '@idunn/drivers';
 import type { Clock, Timers } from '@idunn/kernel';
 import { nextTime, type Schedule } from '@idunn/release';
-import { type BackupKeeper, IDUNN } from './keeper.ts';
+import { type BackupKeeper, IDUNN } from './manager.ts';
 import type { BackupSettings } from './settings.ts';
 
 /** Timers are monotonic, so the wall clock is read again after this time at the latest. */

@@ -2,7 +2,7 @@ import type { BatchEntry, BatchOrder, DeploymentOrder } from '@idunn/authority';
 import type { BatchPlanRequest, BatchRequest } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type AnyPlan, pinnedRef, resolveTime } from '@idunn/release';
-import type { ApiParts } from '../api/parts.ts';
+import type { ApiParts } from '../api/deps.ts';
 
 const DEFAULT_PARALLEL = 4;
 const DEFAULT_LATENESS_MS = 3_600_000;

@@ -1,8 +1,8 @@
 import type { BatchRecord, Command } from '@idunn/authority';
 import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
+import type { ApiParts } from '../api/deps.ts';
 import { checkCommand } from '../api/ending-routes.ts';
-import type { ApiParts } from '../api/parts.ts';
 import { submitRestart } from '../api/restart.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 import { orderOf, parallelOf, pinnedOrder } from './order.ts';

@@ -1,5 +1,5 @@
 import { Gauge, type Registry } from 'prom-client';
-import type { CertificateParts } from './parts.ts';
+import type { CertificateParts } from './compose.ts';
 
 /** Returns the function that refreshes the gauges before each scrape. */
 export function certificateGauges(registry: Registry, parts: Pick<CertificateParts, 'list'>): () => Promise<void> {

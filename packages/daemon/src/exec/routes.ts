@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream';
 import { API_HEADER, API_VERSION, type DeepReadonly, type ExecEvent, type ExecInput } from '@idunn/client';
 import { ok, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
-import type { ApiParts } from '../api/parts.ts';
+import type { ApiParts } from '../api/deps.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 import type { ExecSession } from './service.ts';
 

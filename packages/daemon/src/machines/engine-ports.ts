@@ -1,7 +1,7 @@
 import type { FleetPorts, MachinePorts } from '@idunn/authority';
 import type { Host } from '@idunn/host';
 import { withBackupSettings } from '../backups/engine-ports.ts';
-import { BackupKeeper } from '../backups/keeper.ts';
+import { BackupKeeper } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 

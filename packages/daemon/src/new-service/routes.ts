@@ -1,6 +1,6 @@
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
-import type { ApiParts } from '../api/parts.ts';
+import type { ApiParts } from '../api/deps.ts';
 import { whereElse } from '../api/region-routes.ts';
 import { serving } from '../api/serve.ts';
 import type { DraftDeps } from './draft.ts';

@@ -6,7 +6,7 @@ import { type BackupFile, fileNameOf, type GitSource } from '@idunn/drivers';
 import type { HostBackups } from '@idunn/host';
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
 import { backUpFleet } from '../backups/fleet-backup.ts';
-import { type BackupKeeper, IDUNN } from '../backups/keeper.ts';
+import { type BackupKeeper, IDUNN } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
 import { asRefused } from '../machines/refusals.ts';
 import { namesIn } from '../maintenance/context.ts';

@@ -15,7 +15,7 @@ import { pino } from 'pino';
 import { EventLog } from '../api/event-log.ts';
 import { shapeOf } from '../api/serve.ts';
 import { apiServer } from '../api/server.ts';
-import { FakeEngine, fakeParts } from '../testing/fake-parts.ts';
+import { FakeEngine, fakeParts } from '../testing/fake-deps.ts';
 import { cookieLine } from './browser.ts';
 import { FAILURES_LIMIT, FAILURES_WINDOW_MS, OPEN_REQUESTS_LIMIT } from './gate.ts';
 import { ROUTES } from './permit.ts';

@@ -3,7 +3,7 @@ import { ok, refusal, refused } from '@idunn/kernel';
 import type { PageSettings } from '@idunn/release';
 import type { FastifyInstance } from 'fastify';
 import { invalid, send } from '../api/answer.ts';
-import type { ApiParts } from '../api/parts.ts';
+import type { ApiParts } from '../api/deps.ts';
 import { visitors } from '../api/requester.ts';
 import { serving } from '../api/serve.ts';
 import type { openPage, PageOptions } from './page.ts';

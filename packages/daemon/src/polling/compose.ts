@@ -1,6 +1,6 @@
 import { ok } from '@idunn/kernel';
+import type { ApiParts } from '../api/deps.ts';
 import { checkCommand } from '../api/ending-routes.ts';
-import type { ApiParts } from '../api/parts.ts';
 import { whyNotAlone } from '../batches/routes.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';

@@ -2,7 +2,7 @@ import { API_HEADER, API_VERSION, type DeepReadonly, type PackageEvent } from '@
 import { refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { problemOf } from '../api/answer.ts';
-import type { ApiParts } from '../api/parts.ts';
+import type { ApiParts } from '../api/deps.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 
 const AT_ONCE = 4;

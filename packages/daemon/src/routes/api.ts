@@ -1,8 +1,8 @@
 import { type AccessLine } from '@idunn/client';
 import type { AccessRecord } from '@idunn/drivers';
 import type { FastifyInstance } from 'fastify';
+import type { ApiParts } from '../api/deps.ts';
 import { streamLog } from '../api/logs-route.ts';
-import type { ApiParts } from '../api/parts.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 
 export function routeSettingsRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {

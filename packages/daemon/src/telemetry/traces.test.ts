@@ -5,7 +5,7 @@ import { refusal } from '@idunn/kernel';
 import { SpanStatusCode } from '@opentelemetry/api';
 import { ExportResultCode } from '@opentelemetry/core';
 import type { ReadableSpan } from '@opentelemetry/sdk-trace';
-import { transactionView } from '../testing/fake-parts.ts';
+import { transactionView } from '../testing/fake-deps.ts';
 import { createTraces } from './traces.ts';
 
 const ID = '4f9c0a'.padEnd(32, '1');

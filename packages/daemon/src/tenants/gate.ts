@@ -4,7 +4,7 @@ import { type RecordStore, refusal, refused } from '@idunn/kernel';
 import type { TenantSocket } from '@idunn/release';
 import type { FastifyInstance } from 'fastify';
 import { send } from '../api/answer.ts';
-import type { ApiParts } from '../api/parts.ts';
+import type { ApiParts } from '../api/deps.ts';
 import { forwardRequests } from '../api/region-routes.ts';
 import { fieldsOf, patternOf, visitors, whoAsks } from '../api/requester.ts';
 import { bareServer } from '../api/server.ts';

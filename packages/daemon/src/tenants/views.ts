@@ -4,7 +4,7 @@ import { historyQuery, incidentsQuery, statusQuery } from '@idunn/schemas/shapes
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { readQuery, send } from '../api/answer.ts';
-import type { ApiParts } from '../api/parts.ts';
+import type { ApiParts } from '../api/deps.ts';
 import { readFleetStatus, readTargets } from '../api/status.ts';
 import { historyOf } from '../api/views.ts';
 import { notOwn, type Tenancy } from './permit.ts';

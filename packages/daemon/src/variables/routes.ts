@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify';
-import type { ApiParts } from '../api/parts.ts';
+import type { ApiParts } from '../api/deps.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 
 /** A binding has at most 256 KiB; secrets are not in it. */

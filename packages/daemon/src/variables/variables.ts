@@ -14,7 +14,7 @@ import {
   rewriteBinding,
   withVariable,
 } from '@idunn/release';
-import type { ApiParts, VariableParts } from '../api/parts.ts';
+import type { ApiParts, VariableParts } from '../api/deps.ts';
 import type { DaemonContext } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { withOwnDatabase } from './own-database.ts';

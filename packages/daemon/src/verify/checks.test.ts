@@ -15,7 +15,7 @@ import {
 } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
 import type { AuditCheck, Plan } from '@idunn/release';
-import { admittedView, INCARNATION } from '../testing/fake-parts.ts';
+import { admittedView, INCARNATION } from '../testing/fake-deps.ts';
 import { authorityChecks, readyCheck } from './authorities.ts';
 import type { Dossier } from './dossier.ts';
 import { runtimeChecks } from './runtime.ts';

@@ -6,8 +6,8 @@ import { stackOf } from '../stacks/index.ts';
 import { type BuildNeeds, NO_STEPS, type StackBuild } from '../stacks/stack.ts';
 import { assetsOf } from './assets.ts';
 import { stepsOfBuilds } from './build-commands.ts';
+import { wordFrom } from './placeholders.ts';
 import { isShellName, type Started } from './started.ts';
-import { wordFrom } from './words.ts';
 
 /** Turns the commands into a complete launch: install the packages, run the framework's steps, and seal everything. */
 export function launched(

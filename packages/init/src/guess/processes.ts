@@ -4,11 +4,11 @@ import type { FrameworkSettings } from '../frameworks/framework.ts';
 import type { Doubt, Guess, Proposal, ProposedProcess } from '../model.ts';
 import { startedBy, startedByLine } from './follow.ts';
 import { said } from './launched.ts';
+import { wordFrom } from './placeholders.ts';
 import { procfileEntry, procfileOf } from './procfile.ts';
 import { wholeShellLine } from './shell-line.ts';
 import type { FoundStart } from './start.ts';
 import type { Started } from './started.ts';
-import { wordFrom } from './words.ts';
 
 /** Process types that do not run all the time. */
 const ON_DEMAND = /^(?:console|postdeploy|migrate|shell|test|rake)$/;

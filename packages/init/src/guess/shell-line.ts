@@ -1,5 +1,5 @@
 import type { Follow } from '../stacks/stack.ts';
-import { plainWords } from './plain-words.ts';
+import { plainWords } from './split-command.ts';
 import { ALONE, type Started } from './started.ts';
 
 /** Everything up to the last `&&` or `;` outside quotes, and the command after it. */

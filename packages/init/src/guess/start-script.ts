@@ -1,6 +1,6 @@
 import { type Facts, textOf } from '../facts.ts';
 import type { Doubt } from '../model.ts';
-import { type CommandLine, plainWords } from './plain-words.ts';
+import { type CommandLine, plainWords } from './split-command.ts';
 import { isShellName, type Started } from './started.ts';
 
 /** Match the script's own directory, and the forwarding of its arguments. */

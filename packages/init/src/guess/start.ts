@@ -6,9 +6,9 @@ import type { StartCandidate } from '../stacks/stack.ts';
 import { withoutBuilds } from './build-commands.ts';
 import { startedBy, startedByLine } from './follow.ts';
 import { manifestFault } from './manifest.ts';
-import { withoutVariables } from './plain-words.ts';
 import { procfileEntry } from './procfile.ts';
 import { wholeShellLine } from './shell-line.ts';
+import { withoutVariables } from './split-command.ts';
 import { isShellName, type Started } from './started.ts';
 
 export interface FoundStart {

@@ -1,7 +1,7 @@
 import { type Facts, isTracked } from '../facts.ts';
 import type { Doubt, Language, ProposedLaunch } from '../model.ts';
 import type { BuildCommand } from './build-commands.ts';
-import type { CommandLine } from './plain-words.ts';
+import type { CommandLine } from './split-command.ts';
 
 /** What a command line starts, as a recipe declares it. */
 export interface Started {

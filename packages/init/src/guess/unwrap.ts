@@ -1,6 +1,6 @@
 import { type Facts, isTracked } from '../facts.ts';
 import { scriptOf } from './manifest.ts';
-import { type CommandLine, plainWords, withoutVariables } from './plain-words.ts';
+import { type CommandLine, plainWords, withoutVariables } from './split-command.ts';
 
 /** npm commands that are short for `npm run NAME`. */
 const SHORT = /^(?:start|stop|restart|test)$/;

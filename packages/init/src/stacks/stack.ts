@@ -1,5 +1,5 @@
 import type { Facts } from '../facts.ts';
-import type { CommandLine } from '../guess/plain-words.ts';
+import type { CommandLine } from '../guess/split-command.ts';
 import type { Started } from '../guess/started.ts';
 import type { BuildStep, Doubt, Guess, Language, ProposedLaunch, Variable } from '../model.ts';
 

@@ -8,8 +8,8 @@ import { findData } from './edge/find-data.ts';
 import { addressOf, whyUnfit } from './fitness.ts';
 import { proposeFor } from './proposal.ts';
 import type { Service } from './service.ts';
+import { commandIn, withSlots } from './slots.ts';
 import { leftBehind, matchStores, proposeStores } from './stores.ts';
-import { commandIn, withSlots } from './words.ts';
 
 const unit = { name: 'notes.service', user: false };
 const listen = { host: '0.0.0.0', port: 8_000 };

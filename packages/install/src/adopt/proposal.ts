@@ -12,9 +12,9 @@ import {
 } from '@idunn/init';
 import { doubtsOfUnit } from './fitness.ts';
 import { type Data, isWithin, type Service } from './service.ts';
+import { commandIn, looksSecret, type Moved, secretArgument, slotOf, withSlots } from './slots.ts';
 import { leftBehind } from './stores.ts';
 import { decline, unsupported } from './why.ts';
-import { commandIn, looksSecret, type Moved, secretArgument, slotOf, withSlots } from './words.ts';
 
 export interface Seen {
   readonly service: Service;

@@ -5,9 +5,9 @@ import { maintain } from '../system/maintenance.ts';
 import { controlUnit, type Unit } from '../system/unit.ts';
 import { askVersion } from './check.ts';
 import { nameOf } from './choose.ts';
+import { saveIntent } from './fleet-state.ts';
 import { daemonsOf, endObserver, examine, outliveTerminal, signal } from './processes.ts';
 import { startThrough } from './run-command.ts';
-import { saveIntent } from './standing.ts';
 import type { UpgradeEffects } from './steps.ts';
 import { commandOf, type KeptVersion, linked, point } from './versions.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { assignments, expandWords } from './expansion.ts';
 import { imageName, isOfRegistries } from './image-name.ts';
 import { parseInstructions } from './instructions.ts';
 import { originsOf, readDockerfile } from './stages.ts';
-import { assignments, expandWords } from './words.ts';
 
 const imagesOf = (source: string, args: Readonly<Record<string, string>> = {}, stage?: string): readonly string[] =>
   originsOf(readDockerfile(source, { stage, args: new Map(Object.entries(args)), architecture: 'x64' })).flatMap(

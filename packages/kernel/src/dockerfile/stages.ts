@@ -1,6 +1,6 @@
+import { assignments, expandWords, type Variables } from './expansion.ts';
 import { type ImageName, imageName } from './image-name.ts';
 import { DockerfileFault, type Instruction, type ParsedDockerfile, parseInstructions } from './instructions.ts';
-import { assignments, expandWords, type Variables } from './words.ts';
 
 /** What `FROM`, `COPY --from` or `RUN --mount=from` names. */
 export type FromSource =

@@ -4,10 +4,10 @@ import { exists, removeTree } from '../bundle/files.ts';
 import { RefusedError } from '../bundle/refused-error.ts';
 import { walk } from '../bundle/walk.ts';
 import type { Slot } from '../ladder/model.ts';
+import { type AppControl, standing } from './app-control.ts';
 import type { AppData } from './app-data.ts';
 import { entitled } from './entitled.ts';
 import { type Part, part } from './report.ts';
-import { type AppControl, standing } from './standing.ts';
 import { copyTree, exchange, settle } from './tree.ts';
 import type { Watermark } from './watermark.ts';
 

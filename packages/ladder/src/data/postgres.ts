@@ -5,6 +5,7 @@ import type { Slot } from '../ladder/model.ts';
 import { dump, load } from '../postgres/dump.ts';
 import { giveAll, liken, literal, originOf } from '../postgres/likeness.ts';
 import { PostgresError } from '../postgres/run.ts';
+import { type AppControl, standing } from './app-control.ts';
 import type { AppData } from './app-data.ts';
 import { entitled } from './entitled.ts';
 import {
@@ -16,7 +17,6 @@ import {
   reaching,
 } from './postgres-programs.ts';
 import { part } from './report.ts';
-import { type AppControl, standing } from './standing.ts';
 import type { Watermark } from './watermark.ts';
 
 export interface PostgresOptions {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import type { Slot } from '../ladder/model.ts';
+import { type AppControl, standing } from './app-control.ts';
 import type { AppData } from './app-data.ts';
 import { entitled } from './entitled.ts';
 import { part } from './report.ts';
@@ -18,7 +19,6 @@ import {
   watermarkOf,
 } from './sqlite-database.ts';
 import { keepLease } from './sqlite-lease.ts';
-import { type AppControl, standing } from './standing.ts';
 import type { Watermark } from './watermark.ts';
 
 export interface SqliteOptions {

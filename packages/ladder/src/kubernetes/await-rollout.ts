@@ -2,7 +2,7 @@ import type { Clock, Timers } from '@idunn/kernel';
 import type { RolloutEnd, RolloutProgress } from '../operations/port.ts';
 import type { KubeApi, KubeWatch } from './api.ts';
 import { listAll } from './list.ts';
-import { type RolloutStanding, standingOf } from './standing.ts';
+import { type RolloutStanding, standingOf } from './rollout-state.ts';
 import { type WorkloadRef, workloadSchema, workloadsPath } from './workload.ts';
 
 /** The delay between the end of a watch and the next listing. */

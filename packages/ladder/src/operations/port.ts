@@ -1,5 +1,5 @@
 import type { Digest, Evidence, JsonObject, Outcome } from '@idunn/kernel';
-import type { AppControl } from '../data/standing.ts';
+import type { AppControl } from '../data/app-control.ts';
 import type { Clearance } from '../guard/clearance.ts';
 
 /** One thing that runs in a namespace. */

@@ -1,9 +1,9 @@
 import { ok } from '@idunn/kernel';
+import { type AppControl, NOTHING_RUNS } from '../data/app-control.ts';
 import type { AppData } from '../data/app-data.ts';
 import { directoryData } from '../data/directory.ts';
 import { postgresData } from '../data/postgres.ts';
 import { sqliteData } from '../data/sqlite.ts';
-import { type AppControl, NOTHING_RUNS } from '../data/standing.ts';
 import type { ReleaseOperations } from '../operations/port.ts';
 import type { DataPlace } from './schema.ts';
 

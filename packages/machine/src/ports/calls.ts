@@ -2,6 +2,7 @@ import { refusalSchema } from '@idunn/authority';
 import { z } from 'zod';
 import type { AgentPorts } from './agent-ports.ts';
 import { certificates } from './certificate-calls.ts';
+import { count, list, nothing, text } from './common-shapes.ts';
 import { contracts } from './contract-calls.ts';
 import { type CarriedExec, execRows } from './exec-calls.ts';
 import { keys } from './key-calls.ts';
@@ -16,7 +17,6 @@ import { type StreamCalls, streamRows } from './streams.ts';
 import { type CarriedTraffic, trafficRows } from './traffic-calls.ts';
 import { type CarriedTransfers, transferRows } from './transfer-calls.ts';
 import { upkeep } from './upkeep-calls.ts';
-import { count, list, nothing, text } from './words.ts';
 import { type CarriedChannel, type CarriedWorkload, channel, jobs, workload } from './workload-calls.ts';
 
 /** The ports as sent over the connection. Every method is one call. */

@@ -1,7 +1,7 @@
 import type { CertificatePort } from '@idunn/host';
 import { z } from 'zod';
+import { count, done, list, name, nothing, object, text } from './common-shapes.ts';
 import type { CallRows } from './row.ts';
-import { count, done, list, name, nothing, object, text } from './words.ts';
 
 const ms = z.number();
 const challenge = z.enum(['http-01', 'tls-alpn-01']);

@@ -1,8 +1,8 @@
 import { digestSchema as digest } from '@idunn/authority';
 import type { ContractPort } from '@idunn/release';
 import { z } from 'zod';
+import { count, list, name, object, outcome, text } from './common-shapes.ts';
 import type { CallRows } from './row.ts';
-import { count, list, name, object, outcome, text } from './words.ts';
 
 /** The host joins these to its own directories. */
 const inside = text.refine((path) => !path.split('/').includes('..'), 'a path without ..');

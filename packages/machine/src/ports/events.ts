@@ -1,8 +1,8 @@
 import { envelopeSchema } from '@idunn/kernel';
 import { presenceSchema } from '@idunn/readiness';
 import { z } from 'zod';
+import { count, name, object, text } from './common-shapes.ts';
 import { incarnation } from './route-calls.ts';
-import { count, name, object, text } from './words.ts';
 
 /** Per machine, the maximum number of reported programs and of relayed connections. */
 export const PROGRAMS_LIMIT = 1_024;

@@ -2,9 +2,9 @@ import { Readable } from 'node:stream';
 import type { ExecCause, ExecEnd, ExecOrders, ExecPort, RunningExec } from '@idunn/host';
 import { type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';
+import { count, list, name, object, outcome, program, text } from './common-shapes.ts';
 import type { CallRows } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
-import { count, list, name, object, outcome, program, text } from './words.ts';
 
 const size = { columns: count, rows: count };
 const cause = z.enum(['fenced', 'service-stopped', 'service-died', 'caller-gone', 'daemon-stopped', 'connection-lost']);

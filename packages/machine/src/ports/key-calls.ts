@@ -1,7 +1,7 @@
 import type { HostKeys } from '@idunn/host';
 import { z } from 'zod';
+import { list, name, object, outcome, text } from './common-shapes.ts';
 import { ofTarget as about, type CallRows } from './row.ts';
-import { list, name, object, outcome, text } from './words.ts';
 
 const answer = outcome(
   object({ name, purpose: z.literal('service-signer'), keyId: text, publicKey: text, createdAt: text }),

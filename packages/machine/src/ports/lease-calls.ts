@@ -2,8 +2,8 @@ import { digestSchema, type LeasePort } from '@idunn/authority';
 import type { Digest } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { z } from 'zod';
+import { byName, count, done, evidence, list, notKnown, object, outcome, state, text, typed } from './common-shapes.ts';
 import type { CallRows, CallSubject } from './row.ts';
-import { byName, count, done, evidence, list, notKnown, object, outcome, state, text, typed } from './words.ts';
 
 const about = (asked: StateContract): CallSubject => ({ state: asked });
 const position = { epoch: count, activation: text.nullable() };

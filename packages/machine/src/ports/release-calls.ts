@@ -3,8 +3,20 @@ import type { Digest } from '@idunn/kernel';
 import { type HostPort, isIntactRecord, planDigest, type SealedRelease, sealedReleaseSchema } from '@idunn/release';
 import { z } from 'zod';
 import type { AgentReleasePort } from './agent-ports.ts';
+import {
+  byName,
+  count,
+  done,
+  evidence,
+  list,
+  name,
+  nothing,
+  object,
+  outcome,
+  anyPlan as plan,
+  text,
+} from './common-shapes.ts';
 import { aboutPlan, type CallRows } from './row.ts';
-import { byName, count, done, evidence, list, name, nothing, object, outcome, anyPlan as plan, text } from './words.ts';
 
 /** Maximum number of releases that one collection deletes. The next collection continues. */
 export const COLLECT_LIMIT = 256;

@@ -2,8 +2,8 @@ import { digestSchema as digest, type RoutePort } from '@idunn/authority';
 import type { RouteSettingsPort } from '@idunn/host';
 import type { IncarnationKey } from '@idunn/readiness';
 import { z } from 'zod';
+import { count, done, evidence, list, name, object, outcome, routeContract, text, typed } from './common-shapes.ts';
 import { type CallRows, ofTarget } from './row.ts';
-import { count, done, evidence, list, name, object, outcome, routeContract, text, typed } from './words.ts';
 
 /** The daemon derives a route's capabilities from its contract. */
 export type CarriedRoute = Omit<RoutePort, 'capabilities' | 'capabilitiesOf' | 'subscribe'>;

@@ -1,8 +1,8 @@
 import { type Outcome, type Refusal, refusal } from '@idunn/kernel';
 import { plannedSecrets, withCommandSecrets } from '@idunn/release';
 import { z } from 'zod';
+import { done, list, name, object, text } from './common-shapes.ts';
 import type { CallRows, CallSubject } from './row.ts';
-import { done, list, name, object, text } from './words.ts';
 
 /** Names a value in the daemon's secret store. */
 export interface StoredSecretName {

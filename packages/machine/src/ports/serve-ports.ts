@@ -3,6 +3,7 @@ import { type Clock, digestBytes, type Json, type Refusal, refusal, type Timers 
 import type { CallDeps, Callee, PortCall, Welcome } from '../connection.ts';
 import type { AgentPorts } from './agent-ports.ts';
 import { CALLS, type CarriedPorts, PART_BYTES, readsOf } from './calls.ts';
+import { readStrictly } from './common-shapes.ts';
 import type { AgentEvent } from './events.ts';
 import { serveExec } from './exec-calls.ts';
 import { createSharedWork, createTurns } from './order.ts';
@@ -15,7 +16,6 @@ import { serveBackups } from './state-calls.ts';
 import { serveStreams } from './streams.ts';
 import { serveAccessLog } from './traffic-calls.ts';
 import { serveTransfers } from './transfer-calls.ts';
-import { readStrictly } from './words.ts';
 
 export interface ServeOptions {
   readonly clock: Clock;

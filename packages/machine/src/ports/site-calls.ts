@@ -1,8 +1,8 @@
 import { digestSchema as digest, type SitePort, type SiteRelease } from '@idunn/authority';
 import { type StaticPlan, sitePaths } from '@idunn/release';
 import { z } from 'zod';
+import { done, evidence, list, name, object, outcome, staticPlan as plan, text } from './common-shapes.ts';
 import { type CallRows, type CallSubject, ofTarget } from './row.ts';
-import { done, evidence, list, name, object, outcome, staticPlan as plan, text } from './words.ts';
 
 const release = object({ id: name, plan, release: digest });
 const link = z.union([

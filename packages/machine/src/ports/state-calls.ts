@@ -10,10 +10,23 @@ import {
 import type { HostBackups, LocatedBackups } from '@idunn/host';
 import { backup as shownBackup } from '@idunn/schemas/backup';
 import { z } from 'zod';
+import {
+  count,
+  evidence,
+  launch,
+  list,
+  name,
+  nothing,
+  object,
+  outcome,
+  plan,
+  state,
+  text,
+  typed,
+} from './common-shapes.ts';
 import { claim } from './lease-calls.ts';
 import type { CallRows, CallSubject } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
-import { count, evidence, launch, list, name, nothing, object, outcome, plan, state, text, typed } from './words.ts';
 
 // These calls do not block the target's other calls. Each may take hours, and the engine keeps reading the lease
 // meanwhile. The host's drivers order the work on one state themselves, so a repeat waits for the call that it repeats.

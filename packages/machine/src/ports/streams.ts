@@ -2,8 +2,8 @@ import type { Readable } from 'node:stream';
 import { MachineSilent } from '@idunn/authority';
 import type { Clock } from '@idunn/kernel';
 import { z } from 'zod';
+import { nothing, text } from './common-shapes.ts';
 import type { CallRows } from './row.ts';
-import { nothing, text } from './words.ts';
 
 // A stream is a sequence of calls that each carry one chunk. Only one call is under way at a time, so a slow reader
 // holds up the writer and no buffer grows. A read waits for data, so nothing polls. A stream ends with its connection.

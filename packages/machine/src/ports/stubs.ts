@@ -4,9 +4,9 @@ import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 import type { Caller } from '../connection.ts';
 import { CALLS, type CarriedPorts, replySchema } from './calls.ts';
+import { list, object, text } from './common-shapes.ts';
 import type { CallRow } from './row.ts';
 import { type SealSecret, sendSecrets, storedSecretsOf } from './secret-calls.ts';
-import { list, object, text } from './words.ts';
 
 const notesSchema = list(object({ step: text, text }));
 

@@ -1,9 +1,9 @@
 import { Readable } from 'node:stream';
 import type { TrafficPort } from '@idunn/host';
 import { z } from 'zod';
+import { count, driverTrial, hostCheck, list, name, object, routeContract, text } from './common-shapes.ts';
 import type { CallRows } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
-import { count, driverTrial, hostCheck, list, name, object, routeContract, text } from './words.ts';
 
 type Choice = Parameters<TrafficPort['accessLog']>[1];
 

@@ -4,9 +4,9 @@ import { digestSchema as digest } from '@idunn/authority';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { AnyPlan } from '@idunn/release';
 import { z } from 'zod';
+import { done, list, name, object, outcome, anyPlan as plan, text } from './common-shapes.ts';
 import { aboutPlan, type CallRows, ofTarget } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
-import { done, list, name, object, outcome, anyPlan as plan, text } from './words.ts';
 
 type Bytes = AsyncIterable<Uint8Array>;
 

@@ -1,8 +1,6 @@
 import { digestSchema as digest } from '@idunn/authority';
 import { observedRuntimeSchema } from '@idunn/readiness';
 import { z } from 'zod';
-import { ofTarget as about, type CallRows } from './row.ts';
-import type { UpkeepPort } from './upkeep-port.ts';
 import {
   anyPlan,
   count,
@@ -17,7 +15,9 @@ import {
   outcome,
   state,
   text,
-} from './words.ts';
+} from './common-shapes.ts';
+import { ofTarget as about, type CallRows } from './row.ts';
+import type { UpkeepPort } from './upkeep-port.ts';
 
 const ms = z.number();
 const log = { activation: name, process: name };

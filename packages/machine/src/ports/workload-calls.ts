@@ -11,9 +11,9 @@ import {
 } from '@idunn/authority';
 import { activationSchema, expectedSchema, observedRuntimeSchema } from '@idunn/readiness';
 import { z } from 'zod';
+import * as is from './common-shapes.ts';
+import { count, done, evidence, handle, list, name, nothing, object, outcome, text } from './common-shapes.ts';
 import { type CallRows, type CallSubject, ofTarget } from './row.ts';
-import * as is from './words.ts';
-import { count, done, evidence, handle, list, name, nothing, object, outcome, text } from './words.ts';
 
 export interface CarriedWorkload
   extends Omit<WorkloadPort, 'capabilities' | 'subscribe' | 'watch' | 'confirm' | 'scale' | 'pods' | 'podOwners'> {

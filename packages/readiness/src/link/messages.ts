@@ -1,5 +1,6 @@
 import { headerSchema } from '@idunn/kernel';
 import { z } from 'zod';
+import { digest, epoch, incarnation, keyId, name, publicKey, word } from '../model/field-schemas.ts';
 import {
   activationSchema,
   disagreementsSchema,
@@ -7,7 +8,6 @@ import {
   observedRuntimeSchema,
   presenceState,
 } from '../model/schemas.ts';
-import { digest, epoch, incarnation, keyId, name, publicKey, word } from '../model/words.ts';
 
 /** The limit on keys in a target's trust anchor: the one in use and those being retired. */
 export const MAX_ANCHOR_KEYS = 4;

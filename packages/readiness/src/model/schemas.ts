@@ -1,8 +1,6 @@
 import { headerSchema } from '@idunn/kernel';
 import { z } from 'zod';
 import type { Activation, Expected, ObservedRuntime } from './expected.ts';
-import { opaqueIdentitySchema, runtimeIdentitySchema } from './identity.ts';
-import type { Presence, PresentStatement, ReadyReceipt } from './presence.ts';
 import {
   capabilities,
   digest,
@@ -15,7 +13,9 @@ import {
   port,
   publicKey,
   word,
-} from './words.ts';
+} from './field-schemas.ts';
+import { opaqueIdentitySchema, runtimeIdentitySchema } from './identity.ts';
+import type { Presence, PresentStatement, ReadyReceipt } from './presence.ts';
 
 const endpoint = z.strictObject({ host, port });
 

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { MAX_ANCHOR_KEYS } from '../link/messages.ts';
+import { keyId, publicKey, word } from '../model/field-schemas.ts';
 import { activationSchema, expectedSchema, observedRuntimeSchema } from '../model/schemas.ts';
-import { keyId, publicKey, word } from '../model/words.ts';
 
 /** The limit on incarnations in one observer. */
 export const MAX_INCARNATIONS = 8_192;

@@ -1,12 +1,12 @@
 import { isRemoved } from '../model/claim.ts';
-import { isSameRun } from '../model/words.ts';
+import { isSameRun } from '../model/field-schemas.ts';
 import { IDLE, record, type ServiceDecision } from './service/action.ts';
 import { decideArriving, decideInstalling } from './service/arriving.ts';
 import { known, type ServiceEvidence } from './service/evidence.ts';
 import { decideFollowing } from './service/following.ts';
 import { decideFormerHome, decideLeaving } from './service/leaving.ts';
+import { isDeposed, liveTenure } from './service/may-run.ts';
 import { decideServing } from './service/serving.ts';
-import { isDeposed, liveTenure } from './service/standing.ts';
 import { decideTaking } from './service/taking.ts';
 
 /** The next action of one machine for one service. Pure: the same evidence gives the same action. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { nameSchema, positionsSchema, stampSchema, wallSchema, writeShape } from './words.ts';
+import { nameSchema, positionsSchema, stampSchema, wallSchema, writeShape } from './field-schemas.ts';
 
 /** The progress of copying a home's data to the bucket. */
 export const sendingSchema = z.strictObject({

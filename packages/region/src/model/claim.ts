@@ -8,7 +8,7 @@ import {
   stampSchema,
   wallSchema,
   writeShape,
-} from './words.ts';
+} from './field-schemas.ts';
 
 /** Where a home's data comes from (R5). */
 export const sourceSchema = z.strictObject({

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { nameSchema, wallSchema, writeShape } from './words.ts';
+import { nameSchema, wallSchema, writeShape } from './field-schemas.ts';
 
 /** The question whether one boot has ended, and its answer. Only `ended` is a proof (R4). */
 export const endedSchema = z.strictObject({

@@ -1,4 +1,4 @@
-import type { Run } from './words.ts';
+import type { Run } from './field-schemas.ts';
 
 /** The keys of everything in the bucket. Each plain string is a record or a folder of records: see `recordsPolicy`. */
 export const KEYS = {

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { nameSchema, writeShape } from './words.ts';
+import { nameSchema, writeShape } from './field-schemas.ts';
 
 /** Adds calls between members, restrictions, measured room, and `pinned` and `schemas` in a claim. */
 export const FORMAT_2 = 2;

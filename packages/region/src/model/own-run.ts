@@ -1,6 +1,6 @@
 import type { RecordKind } from '@idunn/kernel';
 import { z } from 'zod';
-import { nameSchema } from './words.ts';
+import { nameSchema } from './field-schemas.ts';
 
 /** The record of this boot, for a restarted daemon. Written once the boot has sent a beat or is displaced. */
 export const ownRunSchema = z.strictObject({

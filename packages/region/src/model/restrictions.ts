@@ -1,6 +1,6 @@
 import type { RecordKind } from '@idunn/kernel';
 import { z } from 'zod';
-import { digestSchema, nameSchema, writeShape } from './words.ts';
+import { digestSchema, nameSchema, writeShape } from './field-schemas.ts';
 
 /** The state of one build, freeze or policy. One that is lifted stays, so that a member that was away learns of it. */
 const restrictionSchema = z.strictObject({

@@ -1,9 +1,9 @@
 import type { RecordKey, RecordKind } from '@idunn/kernel';
 import { z } from 'zod';
 import { claimSchema } from './claim.ts';
+import { nameSchema } from './field-schemas.ts';
 import { OWN_RUN_KIND } from './own-run.ts';
 import { AGREED_KIND } from './restrictions.ts';
-import { nameSchema } from './words.ts';
 
 /**
  * This machine's own record of the last claim that it held for a service. Within one run, it lets a restarted daemon

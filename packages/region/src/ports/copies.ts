@@ -1,6 +1,6 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { Kept, Sending } from '../model/beat.ts';
-import type { Copy } from '../model/words.ts';
+import type { Copy } from '../model/field-schemas.ts';
 
 /**
  * A row that Idunn keeps in every database of a service. It is copied with the data, in order with the program's

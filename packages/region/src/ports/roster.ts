@@ -1,7 +1,7 @@
 import type { Beat, BeatReport } from '../model/beat.ts';
 import type { Claim } from '../model/claim.ts';
+import type { Run } from '../model/field-schemas.ts';
 import type { RegionMember } from '../model/member.ts';
-import type { Run } from '../model/words.ts';
 
 /** A member as this machine last read it. */
 export interface SeenMember {

@@ -1,6 +1,6 @@
 import type { LocalData } from '@idunn/authority';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { Needs } from '../model/words.ts';
+import type { Needs } from '../model/field-schemas.ts';
 
 /** What this machine's own records say of a service. */
 export interface LocalService extends LocalData {

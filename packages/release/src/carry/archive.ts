@@ -6,7 +6,7 @@ import { buffer } from 'node:stream/consumers';
 import { createGunzip, createGzip } from 'node:zlib';
 import { canonicalJson, messageOf } from '@idunn/kernel';
 import type { SealedArtifact } from '../model/sealed-release.ts';
-import { artifactsOf } from './shelf.ts';
+import { artifactsOf } from './build-store.ts';
 
 /**
  * The artifacts of a build as one gzip stream: the file list's length in four bytes, the list, then the bytes of each

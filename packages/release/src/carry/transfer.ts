@@ -11,7 +11,7 @@ import { uploadsDirectory } from '../prebuilt/uploads.ts';
 import { NOTHING_OBSERVED, signedProvenance } from '../seal/provenance.ts';
 import { orDiskRefusal } from '../service/work.ts';
 import { type Archive, ArchiveReader, BrokenArchive, packArchive } from './archive.ts';
-import { ARTIFACTS, artifactsOf, type BuildShelf, BYTES, STATEMENT } from './shelf.ts';
+import { ARTIFACTS, artifactsOf, type BuildShelf, BYTES, STATEMENT } from './build-store.ts';
 
 // Builds travel between the daemon and an agent as archives.
 

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { digestJson, type Outcome, ok } from '@idunn/kernel';
 import { ENTRIES_LIMIT } from '../adapters/walk.ts';
-import { statedArtifacts } from '../carry/shelf.ts';
+import { statedArtifacts } from '../carry/build-store.ts';
 import { type BuildExport, statementOf } from '../carry/statement.ts';
 import type { SealedArtifact } from '../model/sealed-release.ts';
 import { isSealable } from '../source/links.ts';

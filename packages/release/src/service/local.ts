@@ -11,8 +11,8 @@ import { createReleaseStore, fingerprintsDirectory } from '../adapters/release-s
 import { createStages } from '../adapters/stages.ts';
 import { type AuthorizationStore, unauthorized } from '../authorization/store.ts';
 import { createStepCache } from '../cache/step-cache.ts';
+import type { CarriedBuilds } from '../carry/build-store.ts';
 import type { ReleaseMover } from '../carry/mover.ts';
-import type { CarriedBuilds } from '../carry/shelf.ts';
 import type { Directories } from '../fleet/directories.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { createPackageSource, type PackageSource, type PackageSourceOptions } from '../package/source.ts';

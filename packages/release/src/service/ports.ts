@@ -1,7 +1,7 @@
 import type { Clock, Digest, Ids, Outcome, SigningKey } from '@idunn/kernel';
 import type { AuthorizationStore } from '../authorization/store.ts';
 import type { BindingDocument } from '../binding/parse.ts';
-import type { CarriedBuilds } from '../carry/shelf.ts';
+import type { CarriedBuilds } from '../carry/build-store.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { OpenDependency } from '../model/graph.ts';
 import type { AnyPlan } from '../model/site.ts';

@@ -9,7 +9,7 @@ import { recordIn } from '../adapters/release-record.ts';
 import { createReleaseStore, fingerprintsDirectory, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
 import { stepCacheDirectory } from '../cache/step-cache.ts';
-import { exportedTarget } from '../carry/shelf.ts';
+import { exportedTarget } from '../carry/build-store.ts';
 import { removeCompiled } from '../compiled/entries.ts';
 import type { Directories } from '../fleet/directories.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';

@@ -1,8 +1,8 @@
 import { rename, rm } from 'node:fs/promises';
 import { type Digest, refusal, refused } from '@idunn/kernel';
 import { isThere, openDatabase } from '@idunn/kernel/state-files';
+import { PieceShelf } from '../database-copies/piece-store.ts';
 import { chainAt, inspect, restore } from '../database-copies/restore.ts';
-import { PieceShelf } from '../database-copies/shelf.ts';
 import { readMarkRow } from '../database-copies/wal-reader/mark-row.ts';
 import { must } from './attempt.ts';
 import type { CopiesOptions, MomentRequest, RestoredMoment } from './options.ts';

@@ -9,8 +9,8 @@ import type { StorePlace } from '../copies/store-copier.ts';
 import { chainTo, endOf, newestChain } from './chain.ts';
 import type { Deps } from './deps.ts';
 import type { Bytes, Span } from './piece.ts';
+import { applyPiece, PieceShelf, type StoredPiece } from './piece-store.ts';
 import { inspect } from './restore.ts';
-import { applyPiece, PieceShelf, type StoredPiece } from './shelf.ts';
 
 /** Up to this many pieces are requested by name. Beyond that, they are listed and fetched in parallel. */
 const BY_NAME = 8;

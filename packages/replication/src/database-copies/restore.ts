@@ -3,7 +3,7 @@ import type { DatabaseVerdict, Timers } from '@idunn/kernel';
 import { runProgram } from '@idunn/kernel/helper';
 import { endOf, newestChain } from './chain.ts';
 import type { Check, Comparison } from './inspection.ts';
-import { applyPiece, type PieceShelf, type StoredPiece } from './shelf.ts';
+import { applyPiece, type PieceShelf, type StoredPiece } from './piece-store.ts';
 
 const INSPECTOR = new URL(import.meta.url.endsWith('.ts') ? './inspector.ts' : './inspector.js', import.meta.url);
 const INSPECTION_LIMIT_MS = 6 * 3_600_000;

@@ -4,7 +4,7 @@ import type { StorePlace, StorePosition, StoreSending } from '../copies/store-co
 import { chainTo, endOf, isFull, nameOf, newestChain } from './chain.ts';
 import { type Deps, heldStoreOf } from './deps.ts';
 import type { Span } from './piece.ts';
-import { PieceShelf } from './shelf.ts';
+import { PieceShelf } from './piece-store.ts';
 import { keepUp } from './upkeep.ts';
 import { type HoldOrder, LOG_LIMIT_BYTES } from './wal-reader/protocol.ts';
 import { spooled } from './wal-reader/spool.ts';

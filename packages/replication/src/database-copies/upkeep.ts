@@ -6,8 +6,8 @@ import type { StorePlace, StoreSending } from '../copies/store-copier.ts';
 import { endOf, isFull, nameOf, newestChain } from './chain.ts';
 import { DAY_MS, type Deps, KEEP_MS } from './deps.ts';
 import { Damaged, firstOfEach, openPiece, type Pages, writePiece } from './piece.ts';
+import type { PieceShelf, StoredPiece } from './piece-store.ts';
 import { inspect, restore } from './restore.ts';
-import type { PieceShelf, StoredPiece } from './shelf.ts';
 import { thinning } from './thinning.ts';
 import type { HoldOrder } from './wal-reader/protocol.ts';
 

@@ -7,7 +7,6 @@ import { claimOf, isHome, orNotKept, type PackagesOptions } from './context.ts';
 import { fetchManifest, keptManifest } from './fetch.ts';
 import { installPackage } from './install.ts';
 import { readInventory } from './inventory.ts';
-import { type InTurn, LIST_MS, PackageKeeper } from './keeper.ts';
 import { architectureNeed } from './manifest.ts';
 import { packagedIn } from './packaged.ts';
 import type { LocalPackage, RegionPackages } from './port.ts';
@@ -15,6 +14,7 @@ import type { RegionKey } from './region-key.ts';
 import { changeKey, KEY_CHANGE, type Rekeyed } from './rekey.ts';
 import { importSecrets, receiveSecrets } from './secrets.ts';
 import { storePackage } from './store.ts';
+import { type InTurn, LIST_MS, PackageKeeper } from './sync.ts';
 
 export interface PackageService extends RegionPackages {
   start(): Promise<void>;

@@ -1,5 +1,5 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { faultOf } from '../state/keeper.ts';
+import { faultOf } from '../state/persister.ts';
 import { privateAddress } from './address.ts';
 import type { RegionContext, RouterRegion } from './region.ts';
 import { RegionFile } from './region-file.ts';

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { type Outcome, ok, readPlainFile, refusal, refused, replaceFile, type Written } from '@idunn/kernel';
 import { faultsOf } from '../model/schema.ts';
-import { STATE_LIMIT_BYTES } from '../state/keeper.ts';
+import { STATE_LIMIT_BYTES } from '../state/persister.ts';
 import { type RegionState, regionStateSchema } from './schema.ts';
 
 /** `STATE.region`: the router's key, peers and table. Only a router of a region has it. */

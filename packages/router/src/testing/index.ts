@@ -1,4 +1,4 @@
-export { journalPath } from '../state/keeper.ts';
+export { journalPath } from '../state/persister.ts';
 export * from './backend.ts';
 export * from './client.ts';
 export * from './contract.ts';

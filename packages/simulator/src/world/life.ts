@@ -1,5 +1,5 @@
+import { flap, replay } from './faulty-presence.ts';
 import { fork, WORK_EVERY_MS } from './forks.ts';
-import { flap, replay } from './odd-words.ts';
 import { whenAwake } from './pause.ts';
 import type { Process } from './process.ts';
 import { say } from './say.ts';

@@ -4,8 +4,8 @@ import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'rea
 import { useLocation } from 'wouter';
 import { post } from '../api.ts';
 import { now } from '../clock.ts';
+import { Copy, Prose, Refusal } from '../components/index.ts';
 import { useIsStale } from '../live/index.ts';
-import { Copy, Prose, Refusal } from '../parts/index.ts';
 import { mayOperate, useSession } from '../session.ts';
 import { type Action, labelOf, subjectOf } from './action.ts';
 import { commandLine, completed, type Order, operationIdAt } from './orders.ts';

@@ -1,7 +1,7 @@
 import { HOLD_IN_CLUSTER } from '@idunn/client/words';
 import { useState } from 'react';
+import { Ago } from '../components/index.ts';
 import { useTarget, useTargets } from '../live/index.ts';
-import { Ago } from '../parts/index.ts';
 import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { Life } from './life.tsx';

@@ -2,7 +2,7 @@ import type { LifeAnswer } from '@idunn/client';
 import { short } from '@idunn/client/words';
 import { useState } from 'react';
 import { useAnswer } from '../api.ts';
-import { Refusal } from '../parts/index.ts';
+import { Refusal } from '../components/index.ts';
 import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { type InUse, lifeOrder } from './orders.ts';

@@ -1,6 +1,6 @@
 import type { AnyPlanAnswer, BatchPlan, History, PlannedPolicy, TransactionResultAnswer } from '@idunn/client';
 import { useAnswer } from '../api.ts';
-import { Ago, Digest, Duration, durationText, Refusal } from '../parts/index.ts';
+import { Ago, Digest, Duration, durationText, Refusal } from '../components/index.ts';
 import { handoverOf, stateChanges } from './consequences.ts';
 
 const STATE_CHANGES =

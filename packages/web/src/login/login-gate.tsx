@@ -3,7 +3,7 @@ import type { Answer, Login, SessionAnswer } from '@idunn/client';
 import { type ReactNode, useEffect, useState } from 'react';
 import { get, post } from '../api.ts';
 import { after } from '../clock.ts';
-import { Copy, Refusal } from '../parts/index.ts';
+import { Copy, Refusal } from '../components/index.ts';
 import { SessionContext, useSession } from '../session.ts';
 import { isLoggedOut, keepKey, onDoubt, sessionKey } from './key.ts';
 

@@ -1,7 +1,7 @@
 import { useEffect } from 'react';
+import { counted, HEALTH_WORDS } from '../components/index.ts';
 import { useLive } from '../live/index.ts';
 import type { LiveStore } from '../live/store.ts';
-import { counted, HEALTH_WORDS } from '../parts/index.ts';
 import { isNotUp } from '../views/fleet/order.ts';
 
 const ICONS = {

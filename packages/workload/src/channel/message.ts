@@ -1,8 +1,8 @@
 import type { KeyObject } from 'node:crypto';
 import { type LaunchDocument, readAudience } from '../launch/document.ts';
-import { type Envelope, type KeyPair, readEnvelope, signEnvelope, signedBy } from '../words/envelope.ts';
-import type { JsonObject } from '../words/json.ts';
-import { FieldReader } from '../words/shape.ts';
+import { type Envelope, type KeyPair, readEnvelope, signEnvelope, signedBy } from '../wire/envelope.ts';
+import type { JsonObject } from '../wire/json.ts';
+import { FieldReader } from '../wire/shape.ts';
 
 /** The messages that the daemon sends. */
 export type Incoming =

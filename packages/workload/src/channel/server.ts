@@ -2,8 +2,8 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { readLines, writeLine } from '../edge/lines.ts';
 import type { Machine } from '../edge/machine.ts';
 import { IdunnError } from '../errors.ts';
-import type { Envelope } from '../words/envelope.ts';
-import type { JsonObject } from '../words/json.ts';
+import type { Envelope } from '../wire/envelope.ts';
+import type { JsonObject } from '../wire/json.ts';
 import type { OutgoingType } from './message.ts';
 import { ChannelSession, type Commands, type SessionIdentity } from './session.ts';
 

@@ -11,7 +11,7 @@ import {
   STRANGER_KEY,
 } from '../testing/authority.ts';
 import { CHALLENGE, COUNTER_CHALLENGE, FIXED } from '../testing/vectors.ts';
-import { signEnvelope } from '../words/envelope.ts';
+import { signEnvelope } from '../wire/envelope.ts';
 import { ChannelSession } from './session.ts';
 
 function session() {

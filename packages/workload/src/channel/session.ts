@@ -1,8 +1,8 @@
 import { messageOf } from '../errors.ts';
 import type { LaunchDocument } from '../launch/document.ts';
 import type { GrantedLease, Relinquishment } from '../lease/holder.ts';
-import { type KeyPair, publicKeyFromBase64 } from '../words/envelope.ts';
-import type { JsonObject } from '../words/json.ts';
+import { type KeyPair, publicKeyFromBase64 } from '../wire/envelope.ts';
+import type { JsonObject } from '../wire/json.ts';
 import { type Incoming, type OutgoingType, type Received, readMessage, signMessage } from './message.ts';
 
 /** The daemon's commands, which the program accepts once both sides are authenticated. */

@@ -1,4 +1,4 @@
-import { FieldReader, ShapeError, textItem } from '../words/shape.ts';
+import { FieldReader, ShapeError, textItem } from '../wire/shape.ts';
 
 /** How to probe a program that knows nothing of Idunn, with every slot filled in. */
 export interface AttendedContract {

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ON_WINDOWS } from '../edge/machine.ts';
 import { IdunnError, messageOf } from '../errors.ts';
-import { type KeyPair, keyFromSeed } from '../words/envelope.ts';
+import { type KeyPair, keyFromSeed } from '../wire/envelope.ts';
 import { type LaunchDocument, readLaunchDocument } from './document.ts';
 import { Secrets } from './secrets.ts';
 

@@ -1,6 +1,6 @@
-import type { Audience } from '../words/envelope.ts';
-import { publicKeyFromBase64, readEnvelope, signedBy } from '../words/envelope.ts';
-import { FieldReader, ShapeError, textItem } from '../words/shape.ts';
+import type { Audience } from '../wire/envelope.ts';
+import { publicKeyFromBase64, readEnvelope, signedBy } from '../wire/envelope.ts';
+import { FieldReader, ShapeError, textItem } from '../wire/shape.ts';
 import { type AttendedContract, readAttended } from './attended.ts';
 
 export const LAUNCH_SCHEMA = 'idunn.launch/v1';

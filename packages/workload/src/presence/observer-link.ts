@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { readLines, writeLine } from '../edge/lines.ts';
 import type { Machine } from '../edge/machine.ts';
-import type { Envelope } from '../words/envelope.ts';
+import type { Envelope } from '../wire/envelope.ts';
 
 const FIRST_WAIT_MS = 50;
 const LONGEST_WAIT_MS = 5_000;

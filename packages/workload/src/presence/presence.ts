@@ -1,5 +1,5 @@
 import type { Endpoint } from '../launch/document.ts';
-import { type Audience, type Envelope, type KeyPair, signEnvelope } from '../words/envelope.ts';
+import { type Audience, type Envelope, type KeyPair, signEnvelope } from '../wire/envelope.ts';
 
 export type PresenceState = 'warming' | 'active' | 'degraded' | 'failed';
 

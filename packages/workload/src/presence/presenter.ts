@@ -1,5 +1,5 @@
 import type { Machine } from '../edge/machine.ts';
-import type { Envelope } from '../words/envelope.ts';
+import type { Envelope } from '../wire/envelope.ts';
 import { type Speaker, signPresence, type Word } from './presence.ts';
 import { repeatDelayMs } from './together.ts';
 

@@ -6,8 +6,8 @@ import type { TestContext } from 'node:test';
 import type { StoreLocation } from '../launch/document.ts';
 import type { SqlConnection, SqliteDriver } from '../sqlite/driver.ts';
 import { nodeSqlite } from '../sqlite/node-sqlite.ts';
-import { type Envelope, type KeyPair, keyFromSeed, rawPublicKey, signEnvelope } from '../words/envelope.ts';
-import type { JsonObject } from '../words/json.ts';
+import { type Envelope, type KeyPair, keyFromSeed, rawPublicKey, signEnvelope } from '../wire/envelope.ts';
+import type { JsonObject } from '../wire/json.ts';
 
 export const STATE_ID = 'state-1';
 export const ACTIVATION = 'act-00000000000000000000000000000001';

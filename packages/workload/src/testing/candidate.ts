@@ -1,7 +1,7 @@
 import { realMachine } from '../edge/machine.ts';
 import { LeaseHolder } from '../lease/holder.ts';
 import { nodeSqlite } from '../sqlite/node-sqlite.ts';
-import { StoreShelf } from '../sqlite/shelf.ts';
+import { StoreShelf } from '../sqlite/open-stores.ts';
 import { ACTIVATION, STATE_ID } from './authority.ts';
 import { betterDriver } from './better.ts';
 

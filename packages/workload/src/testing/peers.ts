@@ -2,8 +2,8 @@ import { EventEmitter, once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { LineReader } from '../edge/lines.ts';
 import type { Program } from '../edge/program.ts';
-import type { Envelope } from '../words/envelope.ts';
-import type { JsonObject } from '../words/json.ts';
+import type { Envelope } from '../wire/envelope.ts';
+import type { JsonObject } from '../wire/json.ts';
 import { command, payloadOf } from './authority.ts';
 import { CHALLENGE } from './vectors.ts';
 

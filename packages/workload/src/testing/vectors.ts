@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { ChannelSession, type Commands } from '../channel/session.ts';
 import { readLaunchDocument } from '../launch/document.ts';
 import { signPresence, type Word } from '../presence/presence.ts';
-import { type Envelope, signEnvelope } from '../words/envelope.ts';
+import { type Envelope, signEnvelope } from '../wire/envelope.ts';
 import {
   ACTIVATION_KEY,
   AUTHORITY_KEY,

@@ -3,7 +3,7 @@ import { realMachine } from '../edge/machine.ts';
 import { NotWriter } from '../errors.ts';
 import { LeaseHolder } from '../lease/holder.ts';
 import { nodeSqlite } from '../sqlite/node-sqlite.ts';
-import { StoreShelf } from '../sqlite/shelf.ts';
+import { StoreShelf } from '../sqlite/open-stores.ts';
 import { STATE_ID } from './authority.ts';
 import { betterDriver } from './better.ts';
 

@@ -15,11 +15,11 @@ import { changesTheWorld, moveInReadings, wantsMore } from '../evidence/readings
 import { causesOf } from '../incidents/causes.ts';
 import type { Causes } from '../incidents/incident-tracker.ts';
 import type { Versioned } from '../journal.ts';
+import { standingOf } from './admitted-replica.ts';
 import { applyPersist, mutationsOf } from './apply.ts';
 import { EventPublisher } from './event-publisher.ts';
 import { FirstWrites } from './first-writes.ts';
 import { RestartController } from './restart-controller.ts';
-import { standingOf } from './standing.ts';
 import { TransactionRun } from './transaction-run.ts';
 
 /** Maximum steps per wake before the actor yields to other actors. Normal work needs fewer. */

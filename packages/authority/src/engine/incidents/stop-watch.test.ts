@@ -14,9 +14,9 @@ import {
   systemTimers,
 } from '@idunn/kernel';
 import { RECORD_KINDS } from '../../records/kinds.ts';
+import { standingStops } from '../../stops/list.ts';
 import { createStops, stopFile } from '../../stops/port.ts';
 import { encodeStop, type StopKind, WHOLE_FLEET } from '../../stops/record.ts';
-import { standingStops } from '../../stops/standing.ts';
 import { makeStopDirectory, writeStop } from '../../stops/write.ts';
 import type { EngineCore } from '../core.ts';
 import { Journal } from '../journal.ts';

@@ -8,6 +8,7 @@ import { type Aftermath, type Confinement, exitOf, type StartedStep, type StepCo
 import { stepMark, stepRun } from '../runner/environment.ts';
 import type { Ended } from '../runner/judge.ts';
 import { endLeftovers } from '../runner/leftovers.ts';
+import { countProcesses, type Privilege, type SandboxContext } from './argv.ts';
 import { egressShown, throughEgress } from './egress/inside.ts';
 import { type Egress, openEgress } from './egress/proxy.ts';
 import { type GroupDeps, StepGroup } from './group.ts';
@@ -15,7 +16,6 @@ import { InitProcess } from './init-process.ts';
 import { type Launcher, launchSandbox } from './launch.ts';
 import type { SandboxStatus } from './status.ts';
 import { covers, placeProgram, type Shown, systemView } from './view.ts';
-import { countProcesses, type Privilege, type SandboxContext } from './words.ts';
 
 export interface SandboxDeps extends Launcher {
   readonly groups: GroupDeps;

@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { onlyThese, withNothing } from '@idunn/kernel/helper';
+import { becomeNobody, DESCRIPTORS, type Privilege, type SandboxContext, sandboxWords } from './argv.ts';
 import type { StepGroup } from './group.ts';
 import { MADE_FILES } from './places.ts';
 import { readStatus, type SandboxStatus } from './status.ts';
-import { becomeNobody, DESCRIPTORS, type Privilege, type SandboxContext, sandboxWords } from './words.ts';
 
 export interface Launcher {
   /** Absolute path of `bwrap`. */

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { userWords } from '../../system/user/words.ts';
+import { userWords } from '../../system/user/setpriv.ts';
 import type { ReaderAccount } from './reader.ts';
 
 /** A directory exposed to the reader below a directory that it cannot enter. */

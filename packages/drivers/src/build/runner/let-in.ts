@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { HostNativeGrant } from '@idunn/release';
 import { isClosed } from '../../system/user/modes.ts';
-import { userWords } from '../../system/user/words.ts';
+import { userWords } from '../../system/user/setpriv.ts';
 import { giveToSteps, letThrough, showToSteps } from '../bubblewrap/ownership.ts';
 import { type Opening, openingWords } from '../git/opening.ts';
 import type { StepContext } from './confinement.ts';

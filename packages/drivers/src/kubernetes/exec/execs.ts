@@ -6,7 +6,7 @@ import type { KubePod } from '../objects.ts';
 import { containerOf, isDeleted, isOnLostNode, isReady } from '../pods/status.ts';
 import type { ClusterContext } from '../sets/context.ts';
 import { podsOf, setOf } from '../sets/read.ts';
-import { type KeptCommand, startKept } from './keeper.ts';
+import { type KeptCommand, startKept } from './watchdog.ts';
 
 /** From SIGTERM to SIGKILL. It is short, because a handover may be waiting. */
 const GRACE_MS = 2_000;

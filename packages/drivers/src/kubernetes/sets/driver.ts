@@ -3,7 +3,7 @@ import { absent, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel'
 import type { Activation } from '@idunn/readiness';
 import { podContractOf } from '@idunn/release';
 import { createWorkloadDriver, type WorkloadDriver } from '../../runtime/activations/driver.ts';
-import { fillWords } from '../../runtime/activations/launch-words.ts';
+import { fillWords } from '../../runtime/activations/launch-command.ts';
 import { PodLogs } from '../logs/pod-logs.ts';
 import { labelOf, ROUTER } from '../names.ts';
 import type { PodHealth } from '../pods/serving.ts';

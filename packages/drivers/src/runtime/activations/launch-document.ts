@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { MintRequest } from '@idunn/authority';
 import { type Header, type JsonObject, publicKeyOf, type SigningKey } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import type { ProbeWords } from './probe-words.ts';
+import type { ProbeWords } from './probe-command.ts';
 import { loginSecretNames } from './secrets.ts';
 
 /** The observer's socket and the key that verifies its messages. */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { rotateIfLarge } from './log-file.ts';
-import { scrubLogs } from './log-keeper.ts';
+import { scrubLogs } from './log-rotation.ts';
 import { type LogSpan, noteSpan, spansOf, thinned } from './log-times.ts';
 
 /** A log with one text written and noted in each second from 1 on. */

@@ -23,8 +23,8 @@ import { gatherSecrets } from '../../system/secrets/gather.ts';
 import type { SecretValue } from '../../system/secrets/records.ts';
 import { chooseUser } from '../../system/user/choose.ts';
 import { giveTo, takeBack } from '../../system/user/give.ts';
+import type { RunsAs } from '../../system/user/setpriv.ts';
 import { openWay } from '../../system/user/way.ts';
-import type { RunsAs } from '../../system/user/words.ts';
 import type { Supervisor } from '../supervisor/port.ts';
 import {
   type ActivationFiles,
@@ -36,7 +36,7 @@ import {
 import { activationStatement, launchDocument, type Minted } from './launch-document.ts';
 import type { WorkloadDriverOptions } from './options.ts';
 import { Ports } from './ports.ts';
-import { probeWords } from './probe-words.ts';
+import { probeWords } from './probe-command.ts';
 import { placeSecrets, rememberSecrets } from './secrets.ts';
 
 const statementSchema = z.strictObject({

@@ -30,7 +30,7 @@ import { ControlLink, type HelperAnswer, outcomeOf } from '@idunn/kernel/helper'
 import { type Activation, isSameRuntime, mainProcess, type Presence } from '@idunn/readiness';
 import type { z } from 'zod';
 import { hungAt } from '../../system/helper/hung.ts';
-import { HelperKeeper, withOutdated } from '../../system/helper/keeper.ts';
+import { HelperKeeper, withOutdated } from '../../system/helper/supervisor.ts';
 import { PresenceEar } from '../channel/presence-ear.ts';
 import {
   type AttendantHello,

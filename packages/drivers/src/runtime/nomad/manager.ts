@@ -17,7 +17,7 @@ import {
 import { killGroup, parseHierarchies, removeGroup, whenEmpty } from '../../system/linux/control-group.ts';
 import { findPrlimit, openFilesWords } from '../../system/linux/limits.ts';
 import { ownPidNamespace, readArgv } from '../../system/linux/proc.ts';
-import { userWords } from '../../system/user/words.ts';
+import { userWords } from '../../system/user/setpriv.ts';
 import { managedFiles } from '../process/join/joined-files.ts';
 import type { ManagedProcess, ManagedStart, ManagedState, ProcessManager } from '../supervisor/manager.ts';
 import { askNomad } from './api.ts';

@@ -7,7 +7,7 @@ import type { Exit } from '@idunn/authority';
 import { isErrno, messageOf, type Outcome, ok, type Timers } from '@idunn/kernel';
 import { spawnWithoutFork } from '@idunn/kernel/spawn';
 import { bornInside, type Hierarchy } from '../../system/linux/control-group.ts';
-import type { LaunchWords } from '../activations/launch-words.ts';
+import type { LaunchWords } from '../activations/launch-command.ts';
 import type { Pipes, StandardStream } from '../supervisor/joining.ts';
 import { closeEnds, openBothEnds } from './death-pipe.ts';
 import { notStartable } from './program-file.ts';

@@ -1,5 +1,5 @@
 import { type Digest, digestJson, type Outcome, ok } from '@idunn/kernel';
-import type { LaunchWords } from '../activations/launch-words.ts';
+import type { LaunchWords } from '../activations/launch-command.ts';
 import { runsSealed } from './becomes.ts';
 import type { FileDigests } from './file-digests.ts';
 import { type Argv, executedWords } from './program-file.ts';

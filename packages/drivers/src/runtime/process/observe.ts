@@ -4,7 +4,7 @@ import { absent, type Digest, digestJson, type Evidence, messageOf, seen, type T
 import type { ObservedRuntime, ProcessIdentity } from '@idunn/readiness';
 import { type Standpoint, vital } from '../../system/linux/identity.ts';
 import type { FileDigests } from './file-digests.ts';
-import { gateStateOf } from './gate/standing.ts';
+import { gateStateOf } from './gate/gate-state.ts';
 import { asLaunched } from './launched.ts';
 import type { ProcessFiles } from './process-files.ts';
 import { readTicket, type Ticket } from './ticket.ts';

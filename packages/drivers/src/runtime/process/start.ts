@@ -6,9 +6,9 @@ import { type Hierarchy, makeGroup, removeGroup } from '../../system/linux/contr
 import { identify, type Standpoint } from '../../system/linux/identity.ts';
 import { dropLimits, holdLimits, type LimitPlan } from '../../system/linux/limits.ts';
 import { ownerOf } from '../../system/user/give.ts';
-import { type RunsAs, userWords } from '../../system/user/words.ts';
+import { type RunsAs, userWords } from '../../system/user/setpriv.ts';
 import { isSegment } from '../activations/activation-directory.ts';
-import type { LaunchWords } from '../activations/launch-words.ts';
+import type { LaunchWords } from '../activations/launch-command.ts';
 import type { StartRequest } from '../supervisor/port.ts';
 import type { FileDigests } from './file-digests.ts';
 import { type FoundProcess, findProcess } from './find.ts';

@@ -1,5 +1,5 @@
 import { type Evidence, type Outcome, ok } from '@idunn/kernel';
-import { StateAccess, type StateUser } from '../../system/user/keeper.ts';
+import { StateAccess, type StateUser } from '../../system/user/access-grants.ts';
 import type { SeparateUsers, StartRequest } from '../supervisor/port.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { processFiles } from './process-files.ts';

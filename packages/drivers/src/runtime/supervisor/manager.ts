@@ -1,8 +1,8 @@
 import type { Exit } from '@idunn/authority';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ManagerContract, WorkloadIdentity } from '@idunn/release';
-import type { RunsAs } from '../../system/user/words.ts';
-import type { LaunchWords } from '../activations/launch-words.ts';
+import type { RunsAs } from '../../system/user/setpriv.ts';
+import type { LaunchWords } from '../activations/launch-command.ts';
 import type { Attached } from './joining.ts';
 import type { StartRequest } from './start-request.ts';
 

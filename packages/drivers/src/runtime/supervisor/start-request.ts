@@ -1,5 +1,5 @@
 import type { DatabaseAccess, LaunchRequest } from '@idunn/authority';
-import type { LaunchWords } from '../activations/launch-words.ts';
+import type { LaunchWords } from '../activations/launch-command.ts';
 import type { LogLimits } from '../activations/log-file.ts';
 
 export interface StartRequest extends LaunchRequest {

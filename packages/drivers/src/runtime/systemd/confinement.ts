@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { isErrno, type Refusal, refusal } from '@idunn/kernel';
 import type { ResourceLimits } from '@idunn/release';
 import { ownGroup, parseHierarchies } from '../../system/linux/control-group.ts';
-import type { RunsAs } from '../../system/user/words.ts';
+import type { RunsAs } from '../../system/user/setpriv.ts';
 
 const CONTROLLED = [
   { limit: 'memoryBytes', controller: 'memory', file: 'memory.max' },

@@ -5,10 +5,10 @@ import { createPrivate } from '../../system/files.ts';
 import type { FileDigests } from '../process/file-digests.ts';
 import { notStartable } from '../process/program-file.ts';
 import type { StartRequest } from '../supervisor/port.ts';
+import { commandLine, environmentBlock, unstartable } from './command-line.ts';
 import { createJob } from './job.ts';
 import { calls, createSuspended, giveJob, imageOf, readNumber, type Suspended } from './process.ts';
 import type { StartRecord } from './record.ts';
-import { commandLine, environmentBlock, unstartable } from './words.ts';
 
 export interface LaunchDeps {
   readonly file: string;

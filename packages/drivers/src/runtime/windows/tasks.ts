@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, win32 } from 'node:path';
 import { type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import { placePrivate, unlinkIfThere } from '../../system/files.ts';
-import { commandLine } from './words.ts';
+import { commandLine } from './command-line.ts';
 
 const ANSWER_MS = 30_000;
 const RESTART_MS = 2_000;

@@ -1,6 +1,6 @@
 import type { CopyFinding, LossKind, SourceFile } from '@idunn/kernel/state-files';
 import type { StateStore } from '@idunn/release';
-import type { RunsAs } from '../../system/user/words.ts';
+import type { RunsAs } from '../../system/user/setpriv.ts';
 import type { NameListing } from './walk.ts';
 
 /** The copier's instructions, sent as one JSON text on stdin. */

@@ -10,7 +10,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { isThere, SIDE_FILES } from '@idunn/kernel/state-files';
 import { DEFAULT_COPY_LIMIT_BYTES, hasOwnUser, type Plan, type StateContract } from '@idunn/release';
 import { takeBack } from '../../system/user/give.ts';
-import type { RunsAs } from '../../system/user/words.ts';
+import type { RunsAs } from '../../system/user/setpriv.ts';
 import { whyImmovable } from '../backups/obstacles.ts';
 import { carry, stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';

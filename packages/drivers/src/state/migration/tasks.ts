@@ -1,7 +1,7 @@
 import type { DatabaseAccess, MigrationEnd, StateChange } from '@idunn/authority';
 import type { Outcome, Refusal } from '@idunn/kernel';
 import { companionLaunch, type LaunchContract, type Plan } from '@idunn/release';
-import type { RunsAs } from '../../system/user/words.ts';
+import type { RunsAs } from '../../system/user/setpriv.ts';
 import type { ConfinedBy, OverlaidCopy } from '../trial/overlays.ts';
 
 /** How a migration runs programs. The runtime implements it. */

@@ -6,7 +6,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { DEFAULT_COPY_LIMIT_BYTES, type LaunchContract, type StateContract } from '@idunn/release';
 import { makeDirectory, removeEmpty } from '../../system/files.ts';
 import { giveTo, letPass } from '../../system/user/give.ts';
-import type { RunsAs } from '../../system/user/words.ts';
+import type { RunsAs } from '../../system/user/setpriv.ts';
 import type { TrialOrders } from '../copy/copy-orders.ts';
 import { makeCopy } from '../copy/make-copy.ts';
 import type { OverlayUse } from './fallback.ts';

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import type { LaunchContract, NamedUser, StateContract } from '@idunn/release';
-import type { RunsAs } from './words.ts';
+import type { RunsAs } from './setpriv.ts';
 
 /**
  * Chooses a new activation's user. Of two alternating users it picks the least recently used, so that a candidate never

@@ -1,8 +1,8 @@
 import { chmod, lstat } from 'node:fs/promises';
 import { isErrno } from '@idunn/kernel';
 import { pin, takeDirectory } from '@idunn/kernel/ownership';
+import type { RunsAs } from './setpriv.ts';
 import { giveEntries, setOwner } from './tree.ts';
-import type { RunsAs } from './words.ts';
 
 /** Hands a private directory, and everything in it, to the user it is for. */
 export async function giveTo(directory: string, owner: Pick<RunsAs, 'uid' | 'gid'>): Promise<void> {

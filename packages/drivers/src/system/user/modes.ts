@@ -1,6 +1,6 @@
 import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import type { RunsAs } from './words.ts';
+import type { RunsAs } from './setpriv.ts';
 
 /** Bits of a mode for one kind of user. */
 export const MAY = { read: 4, pass: 1 } as const;

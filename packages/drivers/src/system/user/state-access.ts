@@ -4,9 +4,9 @@ import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { entriesOf, type Pinned, pin } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
 import { limitAccess } from './access-list.ts';
+import type { RunsAs } from './setpriv.ts';
 import { type StatePart, walkState } from './state-walk.ts';
 import { giveEntries, setOwner } from './tree.ts';
-import type { RunsAs } from './words.ts';
 
 const ROOT = 0;
 /** The owner may write, and the workload's group may read. New entries inherit that group. */

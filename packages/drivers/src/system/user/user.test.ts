@@ -20,10 +20,10 @@ import type { LaunchContract, StateContract } from '@idunn/release';
 import { processFiles } from '../../runtime/process/process-files.ts';
 import { Bench, codeOf, must } from '../../runtime/process/testing/bench.ts';
 import { logged } from '../../runtime/process/testing/logs.ts';
+import { type NamedWriter, StateAccess } from './access-grants.ts';
 import { chooseUser } from './choose.ts';
-import { type NamedWriter, StateAccess } from './keeper.ts';
+import type { RunsAs } from './setpriv.ts';
 import { closeState, letRead, openState } from './state-access.ts';
-import type { RunsAs } from './words.ts';
 
 /** Numbers that nobody has; only root can run as them. */
 const [ONE, TWO, GROUP] = [64_901, 64_902, 64_800];

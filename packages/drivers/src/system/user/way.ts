@@ -4,7 +4,7 @@ import { type LaunchContract, packagedOf, type StateContract } from '@idunn/rele
 import { makeDirectory } from '../files.ts';
 import { letPass } from './give.ts';
 import { isClosed } from './modes.ts';
-import type { RunsAs } from './words.ts';
+import type { RunsAs } from './setpriv.ts';
 
 /** The paths of one launch. */
 interface LaunchPaths {

@@ -9,8 +9,8 @@ import { ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
 import { MEMBER, proxyInMemory } from '../proxies/testing/in-memory.ts';
 import { allowing, type MembershipPort } from './allowing.ts';
-import { FirewallKeeper } from './keeper.ts';
 import type { Nft } from './nft.ts';
+import { FirewallKeeper } from './reconciler.ts';
 
 const at = (port: number) => ({ host: '0.0.0.0', port });
 const ROUTE = { name: 'app', listen: at(443), redirect: at(80), firewall: true } as RouteContract;

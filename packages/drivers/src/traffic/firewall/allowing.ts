@@ -1,7 +1,7 @@
 import type { RoutePort } from '@idunn/authority';
 import { type Outcome, ok, refused, seen } from '@idunn/kernel';
 import type { ListenAddress } from '@idunn/release';
-import type { FirewallKeeper } from './keeper.ts';
+import type { FirewallKeeper } from './reconciler.ts';
 import { endpointsOf } from './table.ts';
 
 export type MembershipPort = Pick<RoutePort, 'read' | 'stage' | 'publish' | 'remove'>;

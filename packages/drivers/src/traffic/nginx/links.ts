@@ -4,7 +4,7 @@ import { isErrno } from '@idunn/kernel';
 import type { Snapshot } from '@idunn/router';
 import { DRAFT, namesIn, removeEmpty, unlinkIfThere } from '../../system/files.ts';
 import type { NginxPlaces } from './places.ts';
-import { backendOf } from './words.ts';
+import { backendOf } from './syntax.ts';
 
 /** Creates directories that nginx's workers, which run as another user, can enter whatever the daemon's umask is. */
 export function makeOpenDirectory(directory: string): void {

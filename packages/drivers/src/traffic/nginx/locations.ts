@@ -1,7 +1,7 @@
 import { longestHoldMs, type RouteContract } from '@idunn/release';
 import { OBSERVE_HEADER } from '@idunn/router';
 import type { NginxPlaces } from './places.ts';
-import { block, pattern, quoted, shortDigest, word } from './words.ts';
+import { block, pattern, quoted, shortDigest, word } from './syntax.ts';
 
 /** The response header of an observation: the address that nginx used, or `-` if nothing answered there. */
 export const MEMBER_HEADER = 'idunn-member';

@@ -6,7 +6,7 @@ import { namesIn } from '../../system/files.ts';
 import { runProxy } from '../proxies/program.ts';
 import type { NginxContext, NginxPlaces } from './places.ts';
 import type { Rendered } from './render.ts';
-import { quoted } from './words.ts';
+import { quoted } from './syntax.ts';
 
 const INCLUDE = /#.*|\binclude\s+(?:"([^"]+)"|'([^']+)'|([^\s;]+))\s*;/g;
 export const CONTEXTS: readonly NginxContext[] = ['stream', 'http'];

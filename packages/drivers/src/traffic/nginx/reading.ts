@@ -7,7 +7,7 @@ import { requestThroughRoute } from '../router/observe.ts';
 import { askNginx, streamReaches } from './ask.ts';
 import { MEMBER_HEADER } from './locations.ts';
 import type { NginxPlaces } from './places.ts';
-import { backendOf, shortDigest } from './words.ts';
+import { backendOf, shortDigest } from './syntax.ts';
 
 const OBSERVE_MS = 5_000;
 

@@ -3,7 +3,7 @@ import { placesOf, type RouteAddress, type Snapshot } from '@idunn/router';
 import { withHeading } from '../proxies/heading.ts';
 import { locationsOf, variablesOf } from './locations.ts';
 import type { NginxContext, NginxPlaces } from './places.ts';
-import { address, backendOf, block, pattern, quoted, shortDigest, word } from './words.ts';
+import { address, backendOf, block, pattern, quoted, shortDigest, word } from './syntax.ts';
 
 export interface Rendered extends Readonly<Record<NginxContext, string | null>> {
   /** The digest that nginx reports once it has loaded both fragments. */

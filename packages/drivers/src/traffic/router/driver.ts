@@ -27,7 +27,7 @@ import {
   type StampHeard,
 } from '@idunn/router';
 import { hungAt } from '../../system/helper/hung.ts';
-import { HelperKeeper, withOutdated } from '../../system/helper/keeper.ts';
+import { HelperKeeper, withOutdated } from '../../system/helper/supervisor.ts';
 import { requestThroughRoute } from './observe.ts';
 
 export interface RouterDriverOptions {

@@ -6,7 +6,7 @@ import { ControlLink, installedBuild, outcomeOf } from '@idunn/kernel/helper';
 import type { MemberProcess } from '@idunn/router';
 import { unlinkIfThere } from '../../system/files.ts';
 import { hungAt } from '../../system/helper/hung.ts';
-import { HelperKeeper } from '../../system/helper/keeper.ts';
+import { HelperKeeper } from '../../system/helper/supervisor.ts';
 import { identify, ownStandpoint } from '../../system/linux/identity.ts';
 import { isFileServer, type FileServerProtocol as Protocol } from './protocol.ts';
 

@@ -2,7 +2,7 @@ import { whyInstallReadsSource } from '@idunn/kernel';
 import { type Facts, firstTracked, isTracked, textOf } from '../../facts.ts';
 import { cached, type InstallCache, uncached } from '../../guess/install-cache.ts';
 import { manifestOf, scriptOf } from '../../guess/manifest.ts';
-import { plainWords } from '../../guess/plain-words.ts';
+import { plainWords } from '../../guess/split-command.ts';
 import type { BuildStep, Doubt, Guess } from '../../model.ts';
 import { NO_STEPS, type StackBuild } from '../stack.ts';
 import { commandOf, type PackageManager } from './manager.ts';

@@ -1,7 +1,7 @@
 import type { Code, Digest } from '@idunn/kernel';
 import type { Claim } from '../../model/claim.ts';
+import type { Copy } from '../../model/field-schemas.ts';
 import type { Tenure } from '../../model/tenure.ts';
-import type { Copy } from '../../model/words.ts';
 import type { FollowPace, InstallRequest, Mark } from '../../ports/copies.ts';
 import type { SealedRef } from '../../ports/services.ts';
 

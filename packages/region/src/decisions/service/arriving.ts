@@ -4,7 +4,7 @@ import type { Tenure } from '../../model/tenure.ts';
 import { choose, FRESH_BEAT_MS } from '../choose.ts';
 import { changed, IDLE, record, type ServiceAction, type ServiceDecision } from './action.ts';
 import { failuresOf, known, peerOf, type ServiceEvidence } from './evidence.ts';
-import { isLive } from './standing.ts';
+import { isLive } from './may-run.ts';
 
 /** After this many takes without an admission, the service stays where it is and needs an operator. */
 export const TAKES_LIMIT = 3;

@@ -1,8 +1,8 @@
 import type { Evidence } from '@idunn/kernel';
 import type { FollowedCopy } from '../../model/beat.ts';
 import type { Claim } from '../../model/claim.ts';
+import type { Run } from '../../model/field-schemas.ts';
 import type { Tenure } from '../../model/tenure.ts';
-import type { Run } from '../../model/words.ts';
 import type { Following, Mark, OwnSending } from '../../ports/copies.ts';
 import type { EndProof, SeenMember } from '../../ports/roster.ts';
 import type { LocalService } from '../../ports/services.ts';

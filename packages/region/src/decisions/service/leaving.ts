@@ -1,6 +1,6 @@
 import { type Claim, isRemoved, unpinned } from '../../model/claim.ts';
+import { isSameRun } from '../../model/field-schemas.ts';
 import type { Tenure } from '../../model/tenure.ts';
-import { isSameRun } from '../../model/words.ts';
 import { changed, IDLE, record, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { avoiding, sendIfNeeded, successorOf } from './arriving.ts';
 import { known, type ServiceEvidence } from './evidence.ts';

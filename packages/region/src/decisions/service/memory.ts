@@ -1,5 +1,5 @@
 import type { Digest, Refusal } from '@idunn/kernel';
-import type { Copy } from '../../model/words.ts';
+import type { Copy } from '../../model/field-schemas.ts';
 import type { Installed } from '../../ports/copies.ts';
 import type { Arrived, SealedRef, StoredPackage } from '../../ports/services.ts';
 import type { ActionKind, ServiceAction } from './action.ts';

@@ -1,5 +1,5 @@
 import type { Claim } from '../../model/claim.ts';
-import { isSameRun } from '../../model/words.ts';
+import { isSameRun } from '../../model/field-schemas.ts';
 import { choose, FRESH_BEAT_MS } from '../choose.ts';
 import { avoiding } from './arriving.ts';
 import { copyOn, peerOf, type ServiceEvidence } from './evidence.ts';

@@ -1,5 +1,5 @@
 import { type Claim, isRemoved } from '../../model/claim.ts';
-import { isSameRun } from '../../model/words.ts';
+import { isSameRun } from '../../model/field-schemas.ts';
 import { known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { followedOf } from './report.ts';
 

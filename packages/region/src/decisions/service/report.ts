@@ -1,12 +1,12 @@
 import type { FollowedCopy, Hosted } from '../../model/beat.ts';
 import { type Claim, isPinned, isRemoved } from '../../model/claim.ts';
-import { isSameRun } from '../../model/words.ts';
+import { isSameRun } from '../../model/field-schemas.ts';
 import type { SeenMember } from '../../ports/roster.ts';
 import type { Edge } from '../../ports/traffic.ts';
 import type { ActionKind, Idle } from './action.ts';
 import { known, peerOf, type ServiceEvidence } from './evidence.ts';
 import { paceOf } from './following.ts';
-import { liveTenure } from './standing.ts';
+import { liveTenure } from './may-run.ts';
 
 type Trouble = NonNullable<Idle['trouble']>;
 

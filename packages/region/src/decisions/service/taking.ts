@@ -1,5 +1,5 @@
 import { type Claim, isPinned, LOSSES_KEPT, type Source, unpinned } from '../../model/claim.ts';
-import { type Copy, isSameRun, type Run } from '../../model/words.ts';
+import { type Copy, isSameRun, type Run } from '../../model/field-schemas.ts';
 import type { RestrictedStep } from '../../ports/restrictions.ts';
 import type { EndProof } from '../../ports/roster.ts';
 import { choose } from '../choose.ts';

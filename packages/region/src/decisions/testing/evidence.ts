@@ -1,7 +1,7 @@
 import { absent, digestBytes, type Evidence, refusal, seen } from '@idunn/kernel';
 import type { Claim, Source } from '../../model/claim.ts';
+import type { Copy } from '../../model/field-schemas.ts';
 import type { Tenure } from '../../model/tenure.ts';
-import type { Copy } from '../../model/words.ts';
 import type { LocalService } from '../../ports/services.ts';
 import type { ActionKind, ServiceDecision } from '../service/action.ts';
 import type { ServiceEvidence } from '../service/evidence.ts';

@@ -1,8 +1,8 @@
 import { digestBytes } from '@idunn/kernel';
 import type { Beat, Offer } from '../../model/beat.ts';
 import type { Claim } from '../../model/claim.ts';
+import type { Needs } from '../../model/field-schemas.ts';
 import type { RegionMember } from '../../model/member.ts';
-import type { Needs } from '../../model/words.ts';
 import type { SeenMember } from '../../ports/roster.ts';
 
 interface PeerChanges extends Partial<Pick<SeenMember, 'silentMs' | 'ended'>> {

@@ -1,9 +1,9 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { hasLeft } from '../../decisions/membership.ts';
 import { known, peerOf } from '../../decisions/service/evidence.ts';
-import { standingOf } from '../../decisions/service/standing.ts';
+import { standingOf } from '../../decisions/service/may-run.ts';
 import { type Claim, isRemoved } from '../../model/claim.ts';
-import { isSameRun } from '../../model/words.ts';
+import { isSameRun } from '../../model/field-schemas.ts';
 import type { SealedRef, StoredPackage } from '../../ports/services.ts';
 import type { ClaimsContext } from './context.ts';
 import { flush, heldClaim, mayPin } from './pin.ts';

@@ -1,6 +1,6 @@
 import type { Refusal } from '@idunn/kernel';
 import type { Claim } from '../../model/claim.ts';
-import type { Run } from '../../model/words.ts';
+import type { Run } from '../../model/field-schemas.ts';
 import type { MoveEvent } from '../../ports/claims.ts';
 import type { RegionPorts } from '../../ports/region.ts';
 import type { RestrictedStep } from '../../ports/restrictions.ts';

@@ -1,8 +1,8 @@
 import { canonicalJson } from '@idunn/kernel';
 import { known } from '../../decisions/service/evidence.ts';
+import { standingOf } from '../../decisions/service/may-run.ts';
 import { isInCut } from '../../decisions/service/reading.ts';
 import { followedOf, hostedOf, troublesOf } from '../../decisions/service/report.ts';
-import { standingOf } from '../../decisions/service/standing.ts';
 import type { BeatReport } from '../../model/beat.ts';
 import type { Claim } from '../../model/claim.ts';
 import { KEYS } from '../../model/keys.ts';

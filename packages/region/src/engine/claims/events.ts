@@ -1,6 +1,6 @@
 import type { Claim } from '../../model/claim.ts';
+import { isSameRun, type Run } from '../../model/field-schemas.ts';
 import type { Tenure } from '../../model/tenure.ts';
-import { isSameRun, type Run } from '../../model/words.ts';
 import type { MoveEvent } from '../../ports/claims.ts';
 
 /** The events for this boot's changes to a claim that it held. */

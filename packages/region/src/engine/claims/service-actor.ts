@@ -3,15 +3,15 @@ import { canonicalJson } from '@idunn/kernel';
 import { decideService } from '../../decisions/decide-service.ts';
 import type { Idle } from '../../decisions/service/action.ts';
 import { known, type ServiceEvidence } from '../../decisions/service/evidence.ts';
+import { isDeposed, liveTenure, standingOf } from '../../decisions/service/may-run.ts';
 import { readEveryMs } from '../../decisions/service/reading.ts';
 import { edgeOf, followedOf } from '../../decisions/service/report.ts';
-import { isDeposed, liveTenure, standingOf } from '../../decisions/service/standing.ts';
 import type { Cut } from '../../model/beat.ts';
 import type { Claim } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
 import type { ClaimsContext } from './context.ts';
 import { CutTimer } from './cut-timer.ts';
-import { EdgeKeeper } from './edge-keeper.ts';
+import { EdgeKeeper } from './edge-reconciler.ts';
 import { unpin } from './pin.ts';
 import { ServiceState } from './service-state.ts';
 

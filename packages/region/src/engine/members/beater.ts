@@ -1,10 +1,10 @@
 import { pause, type RecordKey, type Refusal, refusal, StoreFault } from '@idunn/kernel';
 import { type Applicant, enrolled } from '../../decisions/membership.ts';
 import { type Beat, type BeatReport, beatSchema } from '../../model/beat.ts';
+import type { Needs } from '../../model/field-schemas.ts';
 import { KEYS } from '../../model/keys.ts';
 import { memberSchema, REGION_FORMATS } from '../../model/member.ts';
 import { OWN_RUN_KIND, ownRunSchema } from '../../model/own-run.ts';
-import type { Needs } from '../../model/words.ts';
 import type { RegionPorts } from '../../ports/region.ts';
 import { announceChange, changeRecord } from '../change.ts';
 import { attemptWrite, openRecord, type RecordWrite, readRecord } from '../write.ts';

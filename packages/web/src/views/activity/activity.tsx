@@ -3,10 +3,10 @@ import { type Happening, happeningsOf } from '@idunn/client/happenings';
 import { abridged, plural } from '@idunn/client/words';
 import { memo, useEffect, useState } from 'react';
 import { Link, useSearchParams } from 'wouter';
+import { Digest, Refusal, Shape } from '../../components/index.ts';
+import { Subject, WHOLE_FLEET } from '../../components/subject.tsx';
+import { Table } from '../../components/table.tsx';
 import { useTargetNames } from '../../live/index.ts';
-import { Digest, Refusal, Shape } from '../../parts/index.ts';
-import { Subject, WHOLE_FLEET } from '../../parts/subject.tsx';
-import { Table } from '../../parts/table.tsx';
 import { type Chain, checkChain } from './chain.ts';
 import { useEntries } from './entries.ts';
 

@@ -1,8 +1,8 @@
 import type { TargetStatus } from '@idunn/client';
 import { memo, startTransition, useEffect, useRef, useState } from 'react';
 import { Link } from 'wouter';
+import { Health } from '../../components/index.ts';
 import { useLive } from '../../live/index.ts';
-import { Health } from '../../parts/index.ts';
 import type { Layout, Point } from './layout.ts';
 import { type Ahead, relationsOf } from './order.ts';
 

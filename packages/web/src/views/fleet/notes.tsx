@@ -2,8 +2,8 @@ import type { TargetStatus } from '@idunn/client';
 import { besideSilence, podsText } from '@idunn/client/words';
 import type { ReactNode } from 'react';
 import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
-import { Ago, Prose } from '../../parts/index.ts';
-import { Silence } from '../../parts/silence.tsx';
+import { Ago, Prose } from '../../components/index.ts';
+import { Silence } from '../../components/silence.tsx';
 import { remedyOf } from '../incidents/open.ts';
 import { isFleetWide, isNotUp, type StopStatus } from './order.ts';
 

@@ -1,6 +1,6 @@
 import type { FleetStatus, TargetStatus } from '@idunn/client';
 import { ActionButton } from '../../actions/action-button.tsx';
-import { Ago, counted } from '../../parts/index.ts';
+import { Ago, counted } from '../../components/index.ts';
 import { Note, StopNote } from './notes.tsx';
 import { isFleetWide } from './order.ts';
 

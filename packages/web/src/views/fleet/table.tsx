@@ -2,7 +2,7 @@ import type { TargetStatus } from '@idunn/client';
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { memo, type ReactNode, useDeferredValue, useRef } from 'react';
 import { Link } from 'wouter';
-import { Ago, Digest, Health } from '../../parts/index.ts';
+import { Ago, Digest, Health } from '../../components/index.ts';
 import { linkTo, trafficText } from './cells.ts';
 import { useEndKey } from './end-key.ts';
 import { notesOf } from './notes.tsx';

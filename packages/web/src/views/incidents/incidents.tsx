@@ -5,11 +5,11 @@ import { Link } from 'wouter';
 import { RemedyButtons } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
 import { useHistoryHead } from '../../asking.ts';
+import { FleetCommand } from '../../components/command.tsx';
+import { Ago, Duration, Health, Prose, Refusal, Shape } from '../../components/index.ts';
+import { Subject } from '../../components/subject.tsx';
+import { Table } from '../../components/table.tsx';
 import { useFleet, useIsStale, useLive, useTargetNames, useTargets } from '../../live/index.ts';
-import { FleetCommand } from '../../parts/command.tsx';
-import { Ago, Duration, Health, Prose, Refusal, Shape } from '../../parts/index.ts';
-import { Subject } from '../../parts/subject.tsx';
-import { Table } from '../../parts/table.tsx';
 import { commandsIn, keyOf, type OpenIncident, openOnes, remedyOf } from './open.ts';
 
 const OPEN_SHOWN = 30;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inFleet } from '../../parts/shell-words.ts';
+import { inFleet } from '../../components/shell-quote.ts';
 import { commandsIn, openOnes } from './open.ts';
 
 const incident = (subject: string, code: string, since: string) => ({ subject, code, since, detail: '', remedy: '' });

@@ -2,11 +2,11 @@ import './ladder.css';
 import type { LadderAnswer, RungAnswer } from '@idunn/client';
 import { abridged } from '@idunn/client/words';
 import { useAsked } from '../../asking.ts';
+import { CommandLine } from '../../components/command.tsx';
+import { Ago, Health, Prose, Refusal } from '../../components/index.ts';
+import { quoted } from '../../components/shell-quote.ts';
+import { Table } from '../../components/table.tsx';
 import { useFleet } from '../../live/index.ts';
-import { CommandLine } from '../../parts/command.tsx';
-import { Ago, Health, Prose, Refusal } from '../../parts/index.ts';
-import { quoted } from '../../parts/shell-words.ts';
-import { Table } from '../../parts/table.tsx';
 import { layOut } from './layout.ts';
 
 const LOOKS = { green: 'healthy', failed: 'unhealthy', unknown: 'unknown', 'never-run': 'never-run' } as const;

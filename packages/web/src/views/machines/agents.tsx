@@ -1,9 +1,9 @@
 import type { MachineAnswer, TargetHealth } from '@idunn/client';
 import { dateTimeOf } from '@idunn/client/words';
+import { FleetCommand } from '../../components/command.tsx';
+import { Ago, Health } from '../../components/index.ts';
+import { Subject } from '../../components/subject.tsx';
 import { useLive } from '../../live/index.ts';
-import { FleetCommand } from '../../parts/command.tsx';
-import { Ago, Health } from '../../parts/index.ts';
-import { Subject } from '../../parts/subject.tsx';
 
 /** Worst first. */
 const LOOKS = { silent: 'unknown', invited: 'waiting', attached: 'healthy', removed: 'down' } as const satisfies Record<

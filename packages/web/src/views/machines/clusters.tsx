@@ -1,9 +1,9 @@
 import type { TargetStatus } from '@idunn/client';
+import { Health } from '../../components/index.ts';
+import { Silence } from '../../components/silence.tsx';
+import { Subject } from '../../components/subject.tsx';
+import { Table } from '../../components/table.tsx';
 import { useTargets } from '../../live/index.ts';
-import { Health } from '../../parts/index.ts';
-import { Silence } from '../../parts/silence.tsx';
-import { Subject } from '../../parts/subject.tsx';
-import { Table } from '../../parts/table.tsx';
 
 /** The clusters that have a target. Idunn's Role cannot list nodes, so a node appears only through its pods. */
 export function Clusters() {

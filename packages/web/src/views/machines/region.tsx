@@ -3,11 +3,11 @@ import { bytes, roomText } from '@idunn/client/words';
 import { useMemo } from 'react';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { now } from '../../clock.ts';
-import { CommandLine } from '../../parts/command.tsx';
-import { durationText, Health } from '../../parts/index.ts';
-import { Subject } from '../../parts/subject.tsx';
-import { Table } from '../../parts/table.tsx';
-import { lossText, serviceStanding, standingOf, timeText } from './standing.ts';
+import { CommandLine } from '../../components/command.tsx';
+import { durationText, Health } from '../../components/index.ts';
+import { Subject } from '../../components/subject.tsx';
+import { Table } from '../../components/table.tsx';
+import { lossText, serviceStanding, standingOf, timeText } from './status-text.ts';
 
 const COPIES = { fetching: 'fetching to', warm: 'warm on', ready: 'ready on', unable: 'none on' } as const;
 const CAME = { released: 'Moved from', ended: 'Taken over from', rebooted: 'Back after a reboot of' } as const;

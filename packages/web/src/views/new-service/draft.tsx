@@ -1,6 +1,6 @@
 import type { ServiceDraft } from '@idunn/client';
 import { Fragment, type ReactNode } from 'react';
-import { Copy, Digest, Prose, Refusal } from '../../parts/index.ts';
+import { Copy, Digest, Prose, Refusal } from '../../components/index.ts';
 
 /** Shows the draft of a new service, problems first. `children` is the button that adds the service. */
 export function Draft({ draft, children }: { readonly draft: ServiceDraft; readonly children: ReactNode }) {

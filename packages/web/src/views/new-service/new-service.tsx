@@ -4,7 +4,7 @@ import { type ComponentProps, type FormEvent, useEffect, useRef, useState } from
 import { useLocation, useSearchParams } from 'wouter';
 import { openAction } from '../../actions/action-button.tsx';
 import { post } from '../../api.ts';
-import { Refusal } from '../../parts/index.ts';
+import { Refusal } from '../../components/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { Draft } from './draft.tsx';
 import { wishesOf } from './wishes.ts';

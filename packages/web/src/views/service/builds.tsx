@@ -1,7 +1,7 @@
 import type { IncarnationStatus, TargetStatus } from '@idunn/client';
 import { isOutOfSight, unitOf } from '@idunn/client/words';
 import { Link } from 'wouter';
-import { Ago, Digest, durationText } from '../../parts/index.ts';
+import { Ago, Digest, durationText } from '../../components/index.ts';
 import { Facts, serviceLink, Tag, words } from './bits.tsx';
 
 const ROLES = { admitted: 'Current version', candidate: 'New version', draining: 'Draining' };

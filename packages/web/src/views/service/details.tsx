@@ -4,8 +4,8 @@ import { podsText } from '@idunn/client/words';
 import { Link } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
+import { Ago, Digest, Duration, Refusal } from '../../components/index.ts';
 import { useFleet } from '../../live/index.ts';
-import { Ago, Digest, Duration, Refusal } from '../../parts/index.ts';
 import { serviceLink, Table, Tag, words } from './bits.tsx';
 import { Outcome } from './transaction.tsx';
 

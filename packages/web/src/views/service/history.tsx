@@ -2,7 +2,7 @@ import type { History as Entries } from '@idunn/client';
 import { happeningsOf } from '@idunn/client/happenings';
 import { Link } from 'wouter';
 import { useAnswer } from '../../api.ts';
-import { Ago, Refusal } from '../../parts/index.ts';
+import { Ago, Refusal } from '../../components/index.ts';
 import { serviceLink, Table } from './bits.tsx';
 import { Outcome } from './transaction.tsx';
 

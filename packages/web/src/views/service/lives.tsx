@@ -2,7 +2,7 @@ import type { BuildLife, LifeList, RefusalAnswer } from '@idunn/client';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
 import { useNow } from '../../clock.ts';
-import { Ago, Digest, Refusal } from '../../parts/index.ts';
+import { Ago, Digest, Refusal } from '../../components/index.ts';
 import { Table, Tag, words } from './bits.tsx';
 
 /** The list is polled, because a change to a build that is not running changes no status. */

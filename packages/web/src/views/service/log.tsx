@@ -1,8 +1,8 @@
 import type { TargetStatus } from '@idunn/client';
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { memo, useLayoutEffect, useRef, useState } from 'react';
+import { Refusal } from '../../components/index.ts';
 import { useFleet, useIsStale } from '../../live/index.ts';
-import { Refusal } from '../../parts/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { LINES_LIMIT, type ShownLine, useLog } from './follow.ts';
 

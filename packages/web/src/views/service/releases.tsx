@@ -2,7 +2,7 @@ import type { DossierAnswer, Inspect, Releases as Listed, SealedReleaseAnswer } 
 import { Link } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
-import { Ago, Digest, Refusal } from '../../parts/index.ts';
+import { Ago, Digest, Refusal } from '../../components/index.ts';
 import { Facts, serviceLink, Table, Tag, words } from './bits.tsx';
 import { Lives, useLives } from './lives.tsx';
 

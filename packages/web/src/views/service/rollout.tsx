@@ -3,7 +3,7 @@ import { isInStages, passRules, percent, stageText } from '@idunn/client/words';
 import type { ReactNode } from 'react';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
-import { Ago, Digest, Duration, durationText } from '../../parts/index.ts';
+import { Ago, Digest, Duration, durationText } from '../../components/index.ts';
 import { Table, Tag, words } from './bits.tsx';
 
 interface RolloutProps {

@@ -2,8 +2,8 @@ import type { TargetStatus } from '@idunn/client';
 import { abridged, besideSilence } from '@idunn/client/words';
 import { actionsIn } from '../../actions/action.ts';
 import { RemedyButtons } from '../../actions/action-button.tsx';
-import { Ago, Copy, Prose, Refusal } from '../../parts/index.ts';
-import { Silence } from '../../parts/silence.tsx';
+import { Ago, Copy, Prose, Refusal } from '../../components/index.ts';
+import { Silence } from '../../components/silence.tsx';
 
 /** Shows everything that blocks the target or needs an operator, each with its remedy. */
 export function Troubles({ status }: { readonly status: TargetStatus }) {

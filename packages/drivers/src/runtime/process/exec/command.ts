@@ -1,6 +1,6 @@
 import { basename, dirname, resolve } from 'node:path';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { LaunchWords } from '../../activations/launch-words.ts';
+import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { ExecOrders } from '../../supervisor/executing.ts';
 import { executedWords } from '../program-file.ts';
 

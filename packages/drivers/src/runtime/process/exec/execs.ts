@@ -8,7 +8,7 @@ import type { ExecContext, StartedExec } from './start-exec.ts';
 const GRACE_MS = 2_000;
 
 /** Loaded on first use, because most daemons never run a command. */
-const load = () => Promise.all([import('./start-exec.ts'), import('./keeping.ts')]);
+const load = () => Promise.all([import('./start-exec.ts'), import('./start-watchdog.ts')]);
 
 interface Entry {
   readonly request: ExecOrders;

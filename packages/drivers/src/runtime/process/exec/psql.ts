@@ -7,8 +7,8 @@ import { readRootCertificates } from '../../../state/postgres/certificates.ts';
 import { libpqVariables } from '../../../state/postgres/dump.ts';
 import { installedPrograms } from '../../../state/postgres/programs.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
-import type { RunsAs } from '../../../system/user/words.ts';
-import type { LaunchWords } from '../../activations/launch-words.ts';
+import type { RunsAs } from '../../../system/user/setpriv.ts';
+import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { ExecOrders } from '../../supervisor/executing.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 

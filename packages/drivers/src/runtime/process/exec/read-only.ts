@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { processIds, readStat } from '../../../system/linux/proc.ts';
 import { whyUnable } from '../../../system/sandbox/unable.ts';
-import type { RunsAs } from '../../../system/user/words.ts';
+import type { RunsAs } from '../../../system/user/setpriv.ts';
 import { SETSID } from '../launch.ts';
 
 /** How long the trial of a sandbox may take, in milliseconds. */

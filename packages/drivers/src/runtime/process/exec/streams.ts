@@ -3,7 +3,7 @@ import { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { libc } from '@idunn/kernel/ownership';
 import { makeFifo } from '../../../system/files.ts';
-import type { RunsAs } from '../../../system/user/words.ts';
+import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { ExecStreams } from '../../supervisor/executing.ts';
 import type { Attached, Pipes, StandardStream } from '../../supervisor/joining.ts';
 

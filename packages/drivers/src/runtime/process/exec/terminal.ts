@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { ReadStream } from 'node:tty';
 import { isErrno, type Timers } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
-import type { RunsAs } from '../../../system/user/words.ts';
+import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { WindowSize } from '../../supervisor/executing.ts';
 import { giveDescriptor, type OpenedStreams } from './streams.ts';
 

@@ -6,8 +6,8 @@ import { type Standpoint, vital } from '../../../system/linux/identity.ts';
 import { reach } from '../../channel/reach.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import { readTicket } from '../ticket.ts';
+import { type GateState, gateStateOf, openedFor } from './gate-state.ts';
 import { GATE_LINE_LIMIT_BYTES, type GateGrant, type GateRefusal } from './orders.ts';
-import { type GateState, gateStateOf, openedFor } from './standing.ts';
 
 /** How long a launcher may take to listen, and to exec the program after its grant. */
 const GATE_MS = 10_000;

@@ -7,7 +7,7 @@ import { makeDirectory, makeFifo, placePrivate } from '../../../system/files.ts'
 import { makeGroup } from '../../../system/linux/control-group.ts';
 import { identify } from '../../../system/linux/identity.ts';
 import { legacyGroups, openFilesWords } from '../../../system/linux/limits.ts';
-import { userWords } from '../../../system/user/words.ts';
+import { userWords } from '../../../system/user/setpriv.ts';
 import type { JoinStart } from '../../supervisor/joining.ts';
 import type { FileDigests } from '../file-digests.ts';
 import { statusOf } from '../find.ts';

@@ -1,9 +1,9 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import type { ManagerContract } from '@idunn/release';
 import { readOwnIfThere } from '../../../system/files.ts';
-import type { RunsAs } from '../../../system/user/words.ts';
-import type { LaunchWords } from '../../activations/launch-words.ts';
-import { probeEnvironment } from '../../activations/probe-words.ts';
+import type { RunsAs } from '../../../system/user/setpriv.ts';
+import type { LaunchWords } from '../../activations/launch-command.ts';
+import { probeEnvironment } from '../../activations/probe-command.ts';
 import type { ManagedStart, ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import { filesToReach, withWayToServer } from '../database-relay/addresses.ts';

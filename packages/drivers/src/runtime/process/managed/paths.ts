@@ -3,7 +3,7 @@ import { basename, dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ManagerContract, StateContract } from '@idunn/release';
 import { speaksForItself } from '../../activations/activation-directory.ts';
-import type { LaunchWords } from '../../activations/launch-words.ts';
+import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';
 import type { ManagedStart, ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';

@@ -10,7 +10,7 @@ import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import { gatherSecrets } from '../../../system/secrets/gather.ts';
 import { chooseUser, withOwnerFirst } from '../../../system/user/choose.ts';
 import { redactorFor, redactText, tailOf } from '../../activations/log-file.ts';
-import { LogKeeper } from '../../activations/log-keeper.ts';
+import { LogKeeper } from '../../activations/log-rotation.ts';
 import type { Ports } from '../../activations/ports.ts';
 import { wholeLog, withKeptLog } from '../../logs/failure-log.ts';
 import type { ProcessDriverOptions } from '../options.ts';

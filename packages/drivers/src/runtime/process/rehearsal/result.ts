@@ -1,7 +1,7 @@
 import type { DatabaseSearch } from '@idunn/kernel/ownership';
 import { z } from 'zod';
 import { readIfThere } from '../../../system/files.ts';
-import type { ProbeWords } from '../../activations/probe-words.ts';
+import type { ProbeWords } from '../../activations/probe-command.ts';
 
 /** The rehearser's instructions. */
 export interface RehearsalOrders {

@@ -18,11 +18,11 @@ import { listeningPaths } from '../../../system/listener.ts';
 import { gatherSecrets, variablesOf } from '../../../system/secrets/gather.ts';
 import { chooseUser } from '../../../system/user/choose.ts';
 import { giveTo, letPass } from '../../../system/user/give.ts';
+import type { RunsAs } from '../../../system/user/setpriv.ts';
 import { openWay } from '../../../system/user/way.ts';
-import type { RunsAs } from '../../../system/user/words.ts';
-import { launchWords } from '../../activations/launch-words.ts';
-import { LogKeeper, scrubLogs } from '../../activations/log-keeper.ts';
+import { launchWords } from '../../activations/launch-command.ts';
 import { logPathIn } from '../../activations/log-names.ts';
+import { LogKeeper, scrubLogs } from '../../activations/log-rotation.ts';
 import { loginSecret, withLogin } from '../../activations/logins.ts';
 import { Redactors } from '../../activations/redactors.ts';
 import { placeSecrets, rememberSecrets } from '../../activations/secrets.ts';
@@ -43,7 +43,7 @@ import { inSandbox } from './in-sandbox.ts';
 import { confinementBy, endTask, runUnderManager, taskManager } from './runner.ts';
 import { SOCKETS } from './sandbox.ts';
 import type { RunTask, Task, TaskPlace } from './task.ts';
-import { activationOf, checkSealed } from './words.ts';
+import { activationOf, checkSealed } from './task-inputs.ts';
 
 /** How many last lines of output a failure report includes. */
 const LAST_LINES = 20;

@@ -4,7 +4,7 @@ import type { Exit } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { LaunchContract } from '@idunn/release';
 import type { ConfinedBy } from '../../../state/trial/overlays.ts';
-import { type RunsAs, userWords } from '../../../system/user/words.ts';
+import { type RunsAs, userWords } from '../../../system/user/setpriv.ts';
 import type { Isolation, ProcessManager } from '../../supervisor/manager.ts';
 import { carriersOf } from '../carriers.ts';
 import { type Birth, type Child, follow, giveBirth } from '../launch.ts';

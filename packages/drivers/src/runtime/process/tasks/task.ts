@@ -2,7 +2,7 @@ import type { Exit } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
 import type { ManagerContract, StateContract } from '@idunn/release';
 import type { OverlaidCopy } from '../../../state/trial/overlays.ts';
-import type { RunsAs } from '../../../system/user/words.ts';
+import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import type { ProcessFiles } from '../process-files.ts';
 

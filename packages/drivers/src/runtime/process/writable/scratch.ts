@@ -5,7 +5,7 @@ import { Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { DRAFT, isDirectory, makeDirectory } from '../../../system/files.ts';
 import { giveTo } from '../../../system/user/give.ts';
-import type { RunsAs } from '../../../system/user/words.ts';
+import type { RunsAs } from '../../../system/user/setpriv.ts';
 import { directoryName } from '../../activations/activation-directory.ts';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';
 import type { ViewMount } from './mounts.ts';

@@ -5,7 +5,7 @@ import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { inspectRoot, makeStoreDirectory } from '../../../state/sqlite-lease/store-file.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
-import type { RunsAs } from '../../../system/user/words.ts';
+import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { type Place, type View, viewWords } from './mounts.ts';

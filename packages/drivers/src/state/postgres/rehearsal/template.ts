@@ -6,7 +6,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { runProgram } from '@idunn/ladder/postgres';
 import { makeDirectory, namesIn, placePrivate } from '../../../system/files.ts';
 import { giveTo } from '../../../system/user/give.ts';
-import { type RunsAs, userWords } from '../../../system/user/words.ts';
+import { type RunsAs, userWords } from '../../../system/user/setpriv.ts';
 import type { Programs } from '../programs.ts';
 
 /** The superuser of a template, and its first password. A server replaces that before it opens its socket to others. */

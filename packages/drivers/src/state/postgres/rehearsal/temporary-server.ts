@@ -7,7 +7,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { runProgram } from '@idunn/ladder/postgres';
 import { makeDirectory } from '../../../system/files.ts';
 import { giveTo, letPass } from '../../../system/user/give.ts';
-import { SETPRIV, userWords } from '../../../system/user/words.ts';
+import { SETPRIV, userWords } from '../../../system/user/setpriv.ts';
 import { inSession, literal } from '../connection.ts';
 import type { Programs } from '../programs.ts';
 import { SUPERUSER, serverUser, templateOf } from './template.ts';

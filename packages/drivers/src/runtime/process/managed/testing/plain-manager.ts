@@ -15,7 +15,7 @@ import {
   removeGroup,
   whenEmpty,
 } from '../../../../system/linux/control-group.ts';
-import { userWords } from '../../../../system/user/words.ts';
+import { userWords } from '../../../../system/user/setpriv.ts';
 import type { ManagedStart, ManagedState, Managers, ProcessManager } from '../../../supervisor/manager.ts';
 import { unreachable } from '../names.ts';
 

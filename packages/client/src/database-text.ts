@@ -1,0 +1,47 @@
+import type { PlanAnswer, TargetStatus, TransactionAnswer } from '@idunn/schemas';
+import { bytes, duration } from './format.ts';
+
+/** What a PostgreSQL store promises about writers, for the plan, the status and the page. */
+export function writersText({
+  overlap,
+  hasFiles,
+}: Pick<NonNullable<TargetStatus['postgres']>, 'overlap' | 'hasFiles'>): string {
+  if (overlap) {
+    return 'old and new version both write during a deployment, unless its migration would break the old one';
+  }
+  return `one version writes at a time${hasFiles ? ', because it also keeps files' : ''}; a deployment pauses it`;
+}
+
+/** Whether a deployment takes a backup before its migration. One that changes the schema's name always does. */
+export const backupText = (state: PlanAnswer['state'] | undefined, keepsSchema: boolean): string =>
+  state?.postgres === undefined || state.postgres.backupOnDeploy || !keepsSchema
+    ? 'a backup'
+    : 'a backup if it changes a copy';
+
+const SHOWN = 4;
+
+const some = (items: readonly string[], separator: string): string =>
+  [...items.slice(0, SHOWN), ...(items.length > SHOWN ? ['and more'] : [])].join(separator);
+
+/** What the rehearsal found on its copy of a PostgreSQL database, as labelled lines. */
+export function findingRows({ database, overlap }: NonNullable<TransactionAnswer['migration']>): [string, string][] {
+  if (database === undefined) return [];
+  const { copiedBytes, copyMs, leftOut, migrationMs, changesState, changes, breaksOld } = database;
+  if (!changesState && breaksOld.length === 0) return [['migration', 'changed nothing on a copy of the database']];
+  const without = leftOut.length === 0 ? '' : `, without the rows of ${some(leftOut, ', ')}`;
+  const rows: [string, string][] = [
+    ['copy', `${bytes(copiedBytes)} in ${duration(copyMs)}${without}`],
+    ['migration', `${duration(migrationMs)} on the copy; ${some(changes, '; ') || 'no change of the schema'}`],
+  ];
+  if (breaksOld.length > 0) return [...rows, ['old version', `must stop first: ${some(breaksOld, '; ')}`]];
+  return overlap ? [...rows, ['old version', 'may serve meanwhile: no breaking change was found']] : rows;
+}
+
+/** From these phases on, the new build may have run with its network and its secrets. */
+const RUNS = /^(?:candidate-started|incumbent-fenced)$/;
+
+export const mayHaveRun = (phases: readonly { readonly phase: string }[]): boolean =>
+  phases.some(({ phase }) => RUNS.test(phase));
+
+/** Idunn cannot know what a program reaches, so every failure after a start says this. */
+export const UNMANAGED_DATA = 'If the new version changed a database that Idunn does not manage, those changes remain.';

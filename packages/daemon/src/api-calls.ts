@@ -1,0 +1,349 @@
+import { type EngineApi, whySourceRevoked } from '@idunn/authority';
+import {
+  API_VERSION,
+  type DoctorCheck,
+  type FleetAnswer,
+  type KeyAnswer,
+  type TargetStatus,
+  type Version,
+} from '@idunn/client';
+import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
+import { ownInstallation } from '@idunn/kernel/helper';
+import { peerOf, sharedRead } from '@idunn/kernel/ownership';
+import {
+  type Binding,
+  builderIdOf,
+  explicitWaits,
+  type Fleet,
+  fleetOn,
+  isClusterBinding,
+  isStaticPlan,
+  loginOf,
+  longestHoldMs,
+  runtimeHas,
+  withRehearsalTime,
+} from '@idunn/release';
+import type { ApiParts } from './api/deps.ts';
+import { readHistory } from './api/history.ts';
+import { readIncidents } from './api/incidents.ts';
+import { createRequesters } from './api/requester.ts';
+import { attendedByTarget } from './attendant/attended-view.ts';
+import { authorizationParts, authorizerKeys } from './authorizations.ts';
+import { backupSettings } from './backups/settings.ts';
+import { buildParts } from './builds.ts';
+import type { CertificateService } from './certificates/compose.ts';
+import { clusterChecks } from './clusters/views.ts';
+import { type DaemonContext, type DaemonHost, OBSERVER_TARGET } from './context.ts';
+import type { Drivers } from './drivers.ts';
+import { ExecRegistry } from './exec/registry.ts';
+import { createExecService } from './exec/service.ts';
+import { admitBindings } from './fleet/admit-bindings.ts';
+import { plannedPolicy } from './fleet/planned-policy.ts';
+import { forwardedCheck } from './forwarded-check.ts';
+import { createGraph } from './graph/graph.ts';
+import { graphViews } from './graph/view.ts';
+import { createSigner, rotateSigner } from './keys/signers.ts';
+import { readLadder, runCommand } from './ladder.ts';
+import { attendedElsewhere, plannedUser } from './machines/attended.ts';
+import { combinationChecks } from './machines/combinations-check.ts';
+import { placesOfMachine, whyMachineRefuses } from './machines/refusals.ts';
+import { firstLink } from './observer/first-link.ts';
+import { checkBoundServer, postgresChecks } from './postgres/server.ts';
+import { pushParts } from './pushes.ts';
+import { readerCheck } from './reader-check.ts';
+import { packageTransfers } from './registry/transfers.ts';
+import { releaseParts } from './releases.ts';
+import { proxyChecks, trafficChecks } from './routes/checks.ts';
+import { routeParts } from './routes/compose.ts';
+import { requestCounts } from './routes/request-counts.ts';
+import { secretParts } from './secrets.ts';
+import { stopChanger } from './stops.ts';
+import type { Telemetry } from './telemetry/compose.ts';
+import { driverChecks } from './trials.ts';
+import { upcoming } from './upcoming.ts';
+import { variableParts } from './variables/variables.ts';
+import { dossierAnswer } from './verify/answer.ts';
+import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
+import { createVerifier } from './verify/verify.ts';
+
+/** Implements the API's calls over the drivers and the engine. */
+export function apiParts(
+  context: DaemonContext,
+  drivers: Drivers,
+  engine: EngineApi,
+  certificates: CertificateService,
+  telemetry: Telemetry,
+  isObserverCurrent: () => boolean,
+): Omit<ApiParts, 'backups' | 'ending'> {
+  const { machine, fleet, store, keyring, directories } = context;
+  const startedAt = new Date(machine.clock.wallMs()).toISOString();
+  const { version, build } = ownInstallation();
+  const { local } = drivers.hosts;
+  const observerStarted = firstLink(drivers.link, machine);
+  const helpers = async (): Promise<Pick<Version, 'helpers' | 'outdated'>> => {
+    const router = await local.router.look();
+    const observer = await engine.target(OBSERVER_TARGET);
+    const attendant = await local.attendant.status();
+    const isCurrent = {
+      router: router.ok && !router.value.outdated,
+      observer: isObserverCurrent(),
+      attendant: attendant.kind === 'absent' || (attendant.kind === 'seen' && !attendant.value.outdated),
+    };
+    return {
+      helpers: {
+        routerPid: router.ok ? router.value.pid : null,
+        observerPid: observer?.admitted?.processes[0]?.pid ?? null,
+        attendantPid: attendant.kind === 'seen' ? attendant.value.pid : null,
+      },
+      outdated: Object.entries(isCurrent).flatMap(([name, is]) => (is ? [] : name)),
+    };
+  };
+  const verify = createVerifier({
+    store,
+    engine,
+    drivers,
+    timers: machine.timers,
+    machines: context.machines,
+    async observerPublicKey() {
+      const key = await keyring.signer(OBSERVER_TARGET);
+      return key.ok ? key.value.record.publicKey : null;
+    },
+  });
+  const hostOf = (target: string) => drivers.hosts.on(engine.machineOf(target));
+  const secrets = secretParts(context);
+  const releases = releaseParts(context, drivers, engine.releases);
+  return {
+    engine,
+    clock: machine.clock,
+    timers: machine.timers,
+    batchSettings: () => fleet.last.fleet.daemon,
+    requester: createRequesters({ peerOf, loginOf }),
+    async runsAs(views) {
+      const found: Record<string, NonNullable<TargetStatus['runsAs']>> = {};
+      for (const { target, admitted, replicas } of views) {
+        if (admitted === null || drivers.hosts.clusters.at(engine.machineOf(target)) !== null) continue;
+        const runs =
+          hostOf(target) === local
+            ? await local.runsAs(admitted.activation)
+            : plannedUser((await admittedDossier(store, target))?.plan);
+        // Replicas share the target's users.
+        if (runs !== null)
+          found[target] = (replicas?.wanted ?? 1) > 1 ? { ...runs, separation: 'user-per-target' } : runs;
+      }
+      return found;
+    },
+    subjectOf: (target, commit) => drivers.subjects.of(target, commit),
+    async version() {
+      return {
+        schema: 'idunn.version/v1',
+        api: API_VERSION,
+        version,
+        build,
+        storeFormat: STORE_FORMAT,
+        fleet: fleet.last.fleet.id,
+        machine: machine.name,
+        directory: fleet.directory,
+        pid: process.pid,
+        node: process.versions.node,
+        startedAt,
+        ...(await helpers()),
+      };
+    },
+    async fleet(about) {
+      const reading = await admitBindings(context, undefined, about);
+      if (!reading.ok) return reading;
+      const { fleet: now, faults, targets } = reading.value;
+      const answer: FleetAnswer = {
+        schema: 'idunn.fleet-view/v1',
+        fleet: now.id,
+        machine: machine.name,
+        directory: fleet.directory,
+        targets: [...targets],
+        profiles: Object.fromEntries(Object.entries(now.profiles).map(([name, of]) => [name, [...of]])),
+        faults: faults.map(({ file, line, column, message, text }) => ({ file, line, column, message, text })),
+      };
+      return ok(answer);
+    },
+    async plan(target, ref, signal, choices = {}) {
+      const planned = await drivers.release.planAny({ target, choices, ...(ref === null ? {} : { ref }) }, signal);
+      if (!planned.ok) return planned;
+      const revoked = whySourceRevoked(engine.releases, planned.value.plan);
+      return revoked === null ? ok(planned.value.plan) : refused(revoked);
+    },
+    waitsOf(plan) {
+      if (isStaticPlan(plan)) return null;
+      const bound = context.fleet.last.fleet.bindings.get(plan.target);
+      const explicit = bound === undefined ? [] : explicitWaits(bound);
+      const { route, rehearsal } = withRehearsalTime(plan, explicit);
+      return { holdMs: route && longestHoldMs(route, explicit), rehearsalMs: rehearsal?.timeoutMs ?? null };
+    },
+    upcomingOf(plan) {
+      if (isStaticPlan(plan)) return [];
+      const bound = context.fleet.last.fleet.bindings.get(plan.target);
+      const { schedule } = backupSettings(plan.target, bound?.binding);
+      return upcoming(plan.launch.jobs ?? [], schedule, context.machine.clock.wallMs());
+    },
+    policyOf: (plan) => plannedPolicy(context, plan),
+    async outdatedPlan(target) {
+      const [admitted, reading] = await Promise.all([admittedDossier(store, target), admitBindings(context, target)]);
+      const bound = reading.ok ? reading.value.fleet.bindings.get(target)?.digest : undefined;
+      return admitted === null || bound === admitted.plan.bindingDigest ? null : admitted.plan;
+    },
+    async release(digest) {
+      if (!isDigest(digest)) return refused(refusal('subject-unknown', `${digest} is not a digest`));
+      const incarnation = context.machines.entries().length === 0 ? null : await incarnationOf(store, digest);
+      const plan = incarnation === null ? undefined : (await dossierOf(store, incarnation))?.plan;
+      return drivers.hosts.on(plan?.machine ?? machine.name).release.installed(digest);
+    },
+    async dossier(of) {
+      const incarnation = 'incarnation' in of ? of.incarnation : await incarnationOf(store, of.release);
+      const found = incarnation === null ? null : await dossierOf(store, incarnation);
+      return found === null ? null : dossierAnswer(found, drivers.hosts, machine.timers);
+    },
+    verify,
+    history: (options) => readHistory(store, engine, options),
+    incidents: async (options) => [...(await readIncidents(store, engine, options))],
+    ladder: sharedRead(async () => {
+      const { ladder } = (await fleet.read()).fleet;
+      return readLadder(ladder, machine.clock, (words) => runCommand(words, machine.account.environment));
+    }),
+    logs: {
+      tail: (target, ...asked) => hostOf(target).logs.tail(target, ...asked),
+      list: (target) => hostOf(target).logs.list(target),
+      read: (target, ...asked) => hostOf(target).logs.read(target, ...asked),
+    },
+    changeStop: stopChanger({
+      state: directories.state,
+      uid: machine.user.uid,
+      clock: machine.clock,
+      ids: machine.ids,
+    }),
+    execs: createExecService({
+      registry: new ExecRegistry(store, machine.clock),
+      ids: machine.ids,
+      hosts: drivers.hosts,
+      engine,
+      admitted: (target) => admittedDossier(store, target),
+      whyNot: async (plan) => whyMachineRefuses(context, plan, 'exec') ?? engine.whyStateGone(plan.target, plan.state),
+      permit: (build) => engine.releases.permit(build),
+      onFault: (fault) => context.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
+    }),
+    secrets,
+    variables: variableParts(context, { ...releases, secrets }),
+    routes: routeParts(context, drivers),
+    graph: createGraph(context, drivers.release),
+    graphViews: graphViews(context, drivers.release, engine),
+    pushes: pushParts(context, drivers.source),
+    attended: async (only) => ({
+      ...(await attendedElsewhere(context, drivers.hosts, engine, only)),
+      ...(await attendedByTarget(local.attendant, machine.clock, only)),
+    }),
+    certificates,
+    postgres: (target) => checkBoundServer(context, drivers.hosts, target),
+    doctor: async () => [
+      ...(await observerStarted().then(() => doctorChecks(context, drivers))),
+      ...(await clusterChecks(context, drivers.hosts.clusters)),
+      ...(await driverChecks(context, drivers.hosts)),
+      ...(await proxyChecks(context, drivers.hosts)),
+      ...(await postgresChecks(context, drivers.hosts)),
+      ...(await certificates.doctor()),
+      ...telemetry.doctor(),
+    ],
+    async keys() {
+      const { keys, unreadable } = await keyring.list();
+      const builder = builderIdOf({ fleet: context.fleet.last.fleet.id, machine: context.machine.name });
+      const named = keys.map((key) => (key.name === 'authority' ? { ...key, builder } : key));
+      return { keys: [...named, ...keysElsewhere(context), ...authorizerKeys(context)], unreadable };
+    },
+    createKey: (target) => createSigner(context, drivers.hosts, target),
+    rotateKey: (target, requester) => rotateSigner(context, drivers.hosts, target, requester),
+    ...authorizationParts(context, drivers.authorizations),
+    ...buildParts(context, drivers),
+    transferPackage: packageTransfers(context, drivers, engine.releases),
+    ...releases,
+    requestCounts: () => requestCounts(local.router),
+    metrics: telemetry.text,
+    noteRefusal: telemetry.noteRefusal,
+  };
+}
+
+/** The public keys of the signers that agents have created. */
+const keysElsewhere = ({ machines }: DaemonContext): KeyAnswer[] =>
+  machines.entries().flatMap(({ signers }) =>
+    signers.map(({ target: name, keyId, publicKey, sinceMs }) => {
+      return { name, purpose: 'service-signer', keyId, publicKey, createdAt: new Date(sinceMs).toISOString() };
+    }),
+  );
+
+/** The doctor checks that only the daemon can run. */
+async function doctorChecks(
+  { store, machine, machines, directories, fleet }: DaemonContext,
+  drivers: Drivers,
+): Promise<DoctorCheck[]> {
+  const history = await store.verifyHistory().then(
+    (entries): DoctorCheck => good('record store', `checked at the start, and ${entries} entries of the history chain`),
+    (error: unknown): DoctorCheck => ({
+      check: 'record store',
+      verdict: 'bad',
+      detail: error instanceof Error ? error.message : String(error),
+      remedy: `Keep a copy of ${directories.state} before anything else, then run idunn restore --fleet.`,
+    }),
+  );
+  const { clock } = machine;
+  const clocks = good(
+    'clocks',
+    `durations by the monotonic clock of boot ${clock.bootId}; the wall clock is only for display`,
+  );
+  const own = fleetOn(fleet.last.fleet, machine.name);
+  const targetsWith = (has: (binding: Binding) => boolean): string[] =>
+    [...own.bindings].flatMap(([target, { binding }]) => (has(binding) ? [target] : []));
+  const { doctor } = drivers.hosts.local;
+  const peer = drivers.link.peer();
+  const observing: DoctorCheck =
+    peer === null
+      ? { check: 'observer', verdict: 'bad', detail: 'no observer is linked', remedy: 'Run idunn status observer.' }
+      : good('observer', 'it is connected');
+  return [
+    history,
+    clocks,
+    ...(await trafficChecks({ fleet, machine }, drivers.hosts)),
+    observing,
+    await doctor.attendant(),
+    ...(await doctor.sandboxes({
+      building: targetsWith(({ runner }) => Object.values(runner).some(({ kind }) => kind === 'bubblewrap')),
+      stateful: targetsWith(({ state }) => state !== undefined),
+    })),
+    await readerCheck(machine, fleet.last.fleet, drivers.source),
+    forwardedCheck(own),
+    separationCheck(machine, fleet.last.fleet),
+    ...combinationChecks(fleet.last.fleet, (name) => placesOfMachine({ machines, fleet }, name)),
+  ];
+}
+
+/** What a hostile program of one target can do to another, or to its own incumbent. */
+function separationCheck({ name, user }: DaemonHost, { bindings }: Fleet): DoctorCheck {
+  const check = 'user separation';
+  const note = (detail: string, remedy: string): DoctorCheck => ({ check, verdict: 'note', detail, remedy });
+  const all = 'Idunn protects against crashes and bugs, not against a hostile service';
+  const without = [...bindings.values()]
+    .map(({ binding }) => binding)
+    .filter((binding) => !isClusterBinding(binding))
+    .filter(({ workload }) => workload.user === undefined && !runtimeHas(workload, 'allocates-users'));
+  const runBy = (who: string, isHere: boolean): string => {
+    const targets = without.filter(({ node }) => (node === name) === isHere).map(({ target }) => target);
+    return targets.length === 0 ? '' : `run by ${who}: ${targets.join(', ')}; `;
+  };
+  const rest = runBy('their agent’s user', false) + all;
+  if (user.uid !== 0) {
+    return note(
+      `everything on this machine runs as ${user.name}; ${rest}`,
+      'Run the daemon as root; docs/guides/isolation.md says what that adds.',
+    );
+  }
+  if (without.length === 0) {
+    return good(check, `each of ${bindings.size} services runs as a user of its own; root runs none of them`);
+  }
+  return note(runBy('root', true) + rest, 'Name workload.user in the binding: docs/guides/isolation.md.');
+}
+
+const good = (check: string, detail: string): DoctorCheck => ({ check, verdict: 'good', detail, remedy: null });

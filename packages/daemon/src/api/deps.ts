@@ -1,0 +1,188 @@
+import type { Socket } from 'node:net';
+import type { EngineApi, GraphPort, Requester, TargetView } from '@idunn/authority';
+import type {
+  AdoptionRequest,
+  AnyPlanAnswer,
+  AuthorizationAnswer,
+  Authorizations,
+  BackupAnswer,
+  BackupRequest,
+  Backups,
+  BuildAnswer,
+  ChangeVariablesRequest,
+  DeepReadonly,
+  DoctorCheck,
+  DossierAnswer,
+  ExportedBuild,
+  FleetAnswer,
+  Incidents,
+  KeyAnswer,
+  Keys,
+  LadderAnswer,
+  Offsite,
+  OffsiteInitRequest,
+  PlanAnswer,
+  PlannedPolicy,
+  PostgresCheck,
+  Releases,
+  SecretChanges,
+  SecretKeyRotated,
+  SecretList,
+  SetSecretsRequest,
+  TargetStatus,
+  VariableChanges,
+  VariableList,
+  Verify,
+  Version,
+} from '@idunn/client';
+import type { AccessChoice, AccessRecord, LogReader } from '@idunn/drivers';
+import type { Clock, HistoryEntry, Outcome, Timers } from '@idunn/kernel';
+import type { AnyPlan, BuildChoices, Plan, SealedRelease, StaticPlan, UploadedArtifact } from '@idunn/release';
+import type { OpenAdoptions } from '../adopt/open.ts';
+import type { CertificateParts } from '../certificates/compose.ts';
+import type { ExecService } from '../exec/service.ts';
+import type { GraphViews } from '../graph/view.ts';
+import type { DraftDeps } from '../new-service/draft.ts';
+import type { Poller } from '../polling/poller.ts';
+import type { RegionParts } from '../region/slot.ts';
+import type { PackageTransfers } from '../registry/transfers.ts';
+import type { RouteSettingsKeeper } from '../routes/settings.ts';
+import type { ChangeStop } from '../stops.ts';
+import type { EndingParts } from './ending-deps.ts';
+import type { MachineParts } from './machine-routes.ts';
+import type { PushParts } from './push-routes.ts';
+import type { ApiReply } from './serve.ts';
+
+export interface BackupParts {
+  take(request: BackupRequest, by: Requester, signal: AbortSignal): Promise<Outcome<BackupAnswer>>;
+  /** Checks a file as a restore of the target would. */
+  check(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupAnswer>>;
+  list(target: string): Promise<Outcome<Backups>>;
+}
+
+export interface OffsiteParts {
+  list(): Promise<Outcome<Offsite>>;
+  init(request: OffsiteInitRequest): Promise<Outcome<Offsite>>;
+  backUp(by: Requester, signal: AbortSignal): Promise<Outcome<Offsite>>;
+}
+
+export interface SecretParts {
+  /** The admitted targets that start with a stored secret of this one. */
+  dependents?(target: string): Promise<readonly string[]>;
+  list(target: string | undefined): Promise<SecretList>;
+  set(target: string, request: SetSecretsRequest, by: Requester): Promise<Outcome<SecretChanges>>;
+  remove(target: string, name: string, by: Requester): Promise<Outcome<SecretChanges>>;
+  rotateKey(by: Requester): Promise<Outcome<SecretKeyRotated>>;
+}
+
+export interface VariableParts {
+  list(target: string): Promise<Outcome<VariableList>>;
+  change(target: string, request: ChangeVariablesRequest, by: Requester): Promise<Outcome<VariableChanges>>;
+}
+
+export interface RouteParts extends Pick<RouteSettingsKeeper, 'maintenanceOf' | 'setMaintenance'> {
+  accessLog(
+    target: string,
+    choice: AccessChoice,
+    signal: AbortSignal,
+  ): Promise<Outcome<AsyncIterable<readonly AccessRecord[] | 'end'>>>;
+}
+
+/** The dependencies of the API's routes. Tests supply fakes. */
+export interface ApiParts {
+  readonly drafting?: Omit<DraftDeps, 'isKnown' | 'unproven'>;
+  /** Identifies the caller on this connection, and how that was proven. */
+  requester(socket: Socket): Promise<string>;
+  readonly engine: EngineApi;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** From the last reading of `fleet.toml`. */
+  batchSettings(): { readonly parallel?: number; readonly latenessMs?: number };
+  /** By target: the user of its admitted process, unless that is the daemon's user. */
+  runsAs(views: readonly TargetView[]): Promise<Readonly<Record<string, NonNullable<TargetStatus['runsAs']>>>>;
+  /** The first line of a commit's message, if it is known. */
+  subjectOf?(target: string, commit: string): string | undefined;
+  version(): Promise<Version>;
+  /** Reloads the fleet's files. Naming one target in `about` is cheaper, and still returns the whole fleet. */
+  fleet(about?: string): Promise<Outcome<FleetAnswer>>;
+  plan(target: string, ref: string | null, signal: AbortSignal, choices?: BuildChoices): Promise<Outcome<AnyPlan>>;
+  /** Keeps a prebuilt artifact, if the target's binding admits uploads. */
+  keepUpload(
+    target: string,
+    content: AsyncIterable<Buffer>,
+    announcedBytes: number,
+  ): Promise<Outcome<UploadedArtifact>>;
+  rollbackPlan(target: string, to: string | null, signal: AbortSignal): Promise<Outcome<AnyPlan>>;
+  /** The plan with its difference from the admitted one, if there is one. */
+  compared(plan: AnyPlan): Promise<DeepReadonly<AnyPlanAnswer>>;
+  /** What a deployment of the plan would do to the state now; `null` for a plan without `transition`. */
+  stateChange(plan: AnyPlan): Promise<DeepReadonly<NonNullable<PlanAnswer['stateChange']>> | null>;
+  /** The waits that follow from the plan and the current binding; `null` for a static release. */
+  waitsOf?(plan: AnyPlan): NonNullable<PlanAnswer['waits']> | null;
+  /** The next times of the plan's jobs, and of the backups in the current binding. */
+  upcomingOf?(plan: AnyPlan): NonNullable<PlanAnswer['upcoming']>;
+  /** The policy that would apply to a deployment of the plan now. */
+  policyOf?(plan: AnyPlan): Promise<DeepReadonly<PlannedPolicy> | null>;
+  /** The plan of a static release that is retained. */
+  sitePlan(target: string, release: string): Promise<StaticPlan | null>;
+  releases(target: string, signal: AbortSignal): Promise<DeepReadonly<Releases>>;
+  /** The admitted plan if the target's binding has changed since, and otherwise `null`. */
+  outdatedPlan(target: string): Promise<Plan | null>;
+  release(digest: string): Promise<Outcome<SealedRelease>>;
+  /** The records of an incarnation, looked up by its key or its release. */
+  dossier(
+    of: { readonly incarnation: string } | { readonly release: string },
+  ): Promise<DeepReadonly<DossierAnswer> | null>;
+  verify(target: string, options: { readonly source: boolean }, signal: AbortSignal): Promise<Outcome<Verify>>;
+  history(options: { subject?: string; limit: number; before?: number }): Promise<readonly HistoryEntry[]>;
+  /** The open incidents of one subject or of the fleet. `all` includes the closed ones. */
+  incidents(options: { subject?: string; all: boolean }): Promise<Incidents['incidents']>;
+  readonly backups: BackupParts;
+  readonly offsite?: OffsiteParts;
+  readonly certificates: CertificateParts;
+  readonly adopt?: (
+    request: AdoptionRequest,
+    by: Requester,
+    signal: AbortSignal,
+  ) => Promise<Outcome<ApiReply<'adopt'>>>;
+  readonly adoptions?: Pick<OpenAdoptions, 'admit' | 'look' | 'doctor'>;
+  readonly polling?: Pick<Poller, 'statusOf'>;
+  readonly region?: RegionParts;
+  readonly machines?: MachineParts;
+  ladder(): Promise<Outcome<LadderAnswer>>;
+  readonly logs: LogReader;
+  readonly changeStop: ChangeStop;
+  readonly execs: ExecService;
+  readonly secrets: SecretParts;
+  readonly variables: VariableParts;
+  readonly routes: RouteParts;
+  readonly pushes: PushParts;
+  readonly graph: GraphPort;
+  readonly graphViews?: GraphViews;
+  readonly ending: EndingParts;
+  /** The attendant's latest probe results by target. `only` restricts the targets. */
+  attended(only?: readonly string[]): Promise<Readonly<Record<string, TargetStatus['attended']>>>;
+  postgres(target: string): Promise<Outcome<PostgresCheck>>;
+  doctor(): Promise<readonly DoctorCheck[]>;
+  keys(): Promise<Omit<Keys, 'schema'>>;
+  createKey(target: string): Promise<Outcome<KeyAnswer>>;
+  /** Creates the signing key that the target's next deployment will use. */
+  rotateKey(target: string, requester: Requester): Promise<Outcome<KeyAnswer>>;
+  authorizations(target: string): Promise<Outcome<Authorizations>>;
+  authorize(target: string, envelope: unknown, requester: Requester): Promise<Outcome<AuthorizationAnswer>>;
+  /** The accepted authorization with this digest. `null` unless it is among some target's newest. */
+  authorization(digest: string): Promise<AuthorizationAnswer | null>;
+  /** Describes a build that was sealed here or imported. */
+  build(build: string): Promise<Outcome<BuildAnswer>>;
+  /** Exports a build that was sealed here, for another fleet. */
+  exportBuild(build: string): Promise<Outcome<ExportedBuild>>;
+  /** Imports a build that was exported by a builder which the target's binding trusts. */
+  takeBuild(target: string, directory: string): Promise<Outcome<BuildAnswer>>;
+  readonly transferPackage: PackageTransfers;
+  /** The requests of each target, as this machine's router has counted them. Empty if it does not answer. */
+  requestCounts(): Promise<Record<string, number>>;
+  /** Prometheus text. */
+  metrics(): Promise<string>;
+  /** Counts a request that was refused. */
+  readonly noteRefusal?: (code: string) => void;
+}

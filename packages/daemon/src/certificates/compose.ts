@@ -1,0 +1,110 @@
+import { join } from 'node:path';
+import { askedEntry, type EngineApi, type EngineEvent, isFurther, type Requester } from '@idunn/authority';
+import type { CertificateAnswer, CertificateList, DoctorCheck } from '@idunn/client';
+import { catalogue, type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
+import { refusedFaults } from '@idunn/release';
+import type { DaemonContext } from '../context.ts';
+import type { Drivers } from '../drivers.ts';
+import { listRecords } from '../records.ts';
+import { incidentText, type KeptName } from './renewer.ts';
+import { certificateKeepers } from './renewers.ts';
+
+export interface CertificateParts {
+  list(target: string | undefined): Promise<CertificateList>;
+  /** Resolves once the order has begun. */
+  renew(name: string, by: Requester): Promise<Outcome<CertificateAnswer>>;
+}
+
+export interface CertificateService extends CertificateParts {
+  start(): Promise<void>;
+  hear(event: EngineEvent): void;
+  /** Nothing for a fleet that asks for no certificate. */
+  doctor(): Promise<readonly DoctorCheck[]>;
+  stop(): Promise<void>;
+}
+
+export function composeCertificates(context: DaemonContext, { hosts }: Drivers, engine: EngineApi): CertificateService {
+  const { fleet, machine, store } = context;
+  const keeper = certificateKeepers(context, hosts, engine);
+  return {
+    async start() {
+      // A fleet without ACME does not pay for reading every plan.
+      const stored = await hosts.local.certificates.names().catch(() => null);
+      if (fleet.last.fleet.acme === undefined && stored?.length === 0) return;
+      const targets = (await listRecords(store, 'target', null))
+        .map(({ target }) => target)
+        .filter((one) => !isFurther(one));
+      keeper.follow(targets, false);
+    },
+    hear(event) {
+      // Drop the target before its certificates are deleted, which would otherwise trigger new orders.
+      if (event.event === 'phase' && event.phase === 'removing') keeper.follow([event.target], false);
+      if (event.event === 'outcome') keeper.follow([event.target], ['admitted', 'unchanged'].includes(event.outcome));
+    },
+    async list(target) {
+      const kept = (await keeper.look()).filter(({ targets }) => target === undefined || targets.includes(target));
+      const directory = fleet.last.fleet.acme?.directory ?? null;
+      return { schema: 'idunn.certificates/v1', directory, certificates: kept.map(answerOf) };
+    },
+    async renew(name, by) {
+      // Reload, or the order would go to the CA that fleet.toml named before.
+      const faults = (await fleet.read()).faults.filter(({ file }) => file === join(fleet.directory, 'fleet.toml'));
+      if (faults.length > 0) return refusedFaults(faults);
+      const all = await keeper.look(name);
+      const kept = all.find((one) => one.name === name);
+      if (kept === undefined) {
+        const known = all.length === 0 ? 'none does' : `those that do: ${all.map((one) => one.name).join(', ')}`;
+        return refused(refusal('certificate-unknown', `No running target asks for ${name} by ACME; ${known}.`));
+      }
+      const asked = { kind: 'certificate.asked', atMs: machine.clock.wallMs(), body: { name } };
+      const history = kept.targets.map((subject) => askedEntry(by, { ...asked, subject }));
+      const { kind } = await store.commit({ mutations: [], history });
+      if (kind !== 'committed') throw new StoreFault('store-write-failed', `${asked.kind}: ${kind}`);
+      if (kept.isOrdering) return ok(answerOf(kept));
+      const reason = `No order is placed before ${isoOf(kept.atMs)}. ${kept.failure?.reason}`;
+      return refused(refusal(kept.failure?.code ?? 'certificate-rate-limited', reason));
+    },
+    doctor: async () => (await keeper.look()).map(checkOf),
+    stop: () => keeper.stop(),
+  };
+}
+
+const isoOf = (atMs: number): string => new Date(atMs).toISOString();
+
+function answerOf({ name, targets, certificate, failure, isValid, isOrdering, atMs }: KeptName): CertificateAnswer {
+  return {
+    schema: 'idunn.certificate/v1',
+    name,
+    targets: [...targets],
+    valid: isValid,
+    ordering: isOrdering,
+    nextOrderAt: isOrdering ? null : isoOf(atMs),
+    issued:
+      certificate === null
+        ? null
+        : {
+            file: certificate.file,
+            serial: certificate.serial,
+            expiresAt: isoOf(certificate.expiresAtMs),
+            directory: certificate.origin?.directory ?? null,
+            challenge: certificate.origin?.challenge ?? null,
+          },
+    failures: failure?.count ?? 0,
+    failure:
+      failure === null ? null : { code: failure.code, reason: failure.reason, remedy: catalogue[failure.code].remedy },
+  };
+}
+
+function checkOf(kept: KeptName): DoctorCheck {
+  const { name, certificate, failure } = kept;
+  const check = 'certificate';
+  if (failure !== null) {
+    const verdict = kept.isIncident ? 'bad' : 'note';
+    return { check, verdict, detail: incidentText(kept), remedy: catalogue[failure.code].remedy };
+  }
+  if (certificate === null || kept.isOrdering) {
+    return { check, verdict: 'note', detail: `${name} is being ordered`, remedy: null };
+  }
+  const detail = `${name} until ${isoOf(certificate.expiresAtMs)}; it is renewed at ${isoOf(kept.atMs)}`;
+  return { check, verdict: 'good', detail, remedy: null };
+}

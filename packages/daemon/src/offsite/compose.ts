@@ -1,0 +1,73 @@
+import { type EngineApi, WHOLE_FLEET } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { OffsiteParts } from '../api/deps.ts';
+import type { BackupKeeper } from '../backups/manager.ts';
+import type { DaemonContext } from '../context.ts';
+import type { Drivers } from '../drivers.ts';
+import { LocalBackups } from './local.ts';
+import { isCovered, NOT_CONFIGURED } from './settings.ts';
+import { OffsiteUploader } from './uploader.ts';
+
+const actions = () => import('./actions.ts');
+
+interface OffsiteDeps extends Pick<Drivers, 'hosts' | 'source'> {
+  readonly keeper: BackupKeeper;
+  /** Makes the scheduler, and then the uploader, apply changed settings. */
+  readonly look: () => void;
+  /** Deletes a target's old scheduled backups, as the scheduler does after it has taken `newest`. */
+  readonly prune: (target: string, newest: string) => Promise<void>;
+}
+
+export function composeOffsite(
+  context: DaemonContext,
+  { keeper, hosts, source, look, prune }: OffsiteDeps,
+  engine: Pick<EngineApi, 'reportBackups'>,
+): { readonly parts: OffsiteParts; readonly uploader: OffsiteUploader } {
+  const { fleet, machine, directories } = context;
+  const local = new LocalBackups(context, keeper, source, hosts.local.backups);
+  const uploader = new OffsiteUploader({
+    settings: () => fleet.last.fleet.offsite,
+    local,
+    prepare: async () => (await import('./folders.ts')).ownFolders(directories.state, fleet.last.fleet.id),
+    upload: async (settings, round) => (await actions()).upload(context, settings, round),
+    report: (causes, unsure) => engine.reportBackups(WHOLE_FLEET, causes, unsure),
+    clock: machine.clock,
+    timers: machine.timers,
+    log: (text) => context.log.warn({ part: 'offsite' }, text),
+  });
+  const list: OffsiteParts['list'] = async () => {
+    if ((await fleet.read()).fleet.offsite === undefined) return NOT_CONFIGURED;
+    look();
+    return (await actions()).list(context, local);
+  };
+  const parts: OffsiteParts = {
+    list,
+    async init(request) {
+      const written = await (await actions()).init(context, request);
+      if (!written.ok) return written;
+      // Retry now, because failed uploads may have been waiting for new bucket credentials.
+      uploader.taken();
+      return list();
+    },
+    async backUp(by, signal) {
+      const now = await fleet.read();
+      if (now.fleet.offsite === undefined) return NOT_CONFIGURED;
+      let taken: Outcome<unknown> = ok(null);
+      const { bindings, offsite } = now.fleet;
+      // An invalid binding is refused by name, not skipped.
+      const isFaulty = (target: string): boolean => !bindings.has(target) && !offsite.exclude.includes(target);
+      for (const target of now.targets.filter((one) => isCovered(now.fleet, one) || isFaulty(one))) {
+        if (((await keeper.servedPlan(target))?.state ?? null) === null) continue;
+        const bound = isFaulty(target) ? await fleet.readFor(target) : ok(null);
+        // Manual backups are never deleted.
+        const one = bound.ok ? await keeper.take({ target, kind: 'scheduled', by }, signal) : bound;
+        if (one.ok) await prune(target, one.value.file);
+        else if (one.refusal.code !== 'nothing-to-back-up') taken = one;
+      }
+      const uploaded = await uploader.run(true);
+      if (!taken.ok) return taken;
+      return uploaded.ok ? list() : uploaded;
+    },
+  };
+  return { parts, uploader };
+}

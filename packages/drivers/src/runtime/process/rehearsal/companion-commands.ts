@@ -1,0 +1,27 @@
+import { type Outcome, ok } from '@idunn/kernel';
+import { companionLaunch } from '@idunn/release';
+import { type LaunchInput, launchWords } from '../../activations/launch-command.ts';
+import { executedWords } from '../program-file.ts';
+import type { RehearsalOrders } from './result.ts';
+
+/** The companions that a rehearsal starts. `before` is the argv prefix that sets user and limits. */
+export function companionWords(
+  context: LaunchInput,
+  before: readonly string[],
+): Outcome<RehearsalOrders['companions']> {
+  const all: RehearsalOrders['companions'][number][] = [];
+  for (const companion of context.launch.companions ?? []) {
+    if (!companion.rehearsed) continue;
+    const words = launchWords({ ...context, launch: companionLaunch(context.launch, companion) });
+    if (!words.ok) return words;
+    const { name, settleMs, program } = companion;
+    // The image's PATH finds the program.
+    const isImage = program.kind === 'image';
+    const argv = isImage
+      ? ok(words.value.argv.slice(1))
+      : executedWords(words.value.argv, words.value.environment['PATH']);
+    if (!argv.ok) return argv;
+    all.push({ name, argv: [...before, ...argv.value], cwd: words.value.cwd, settleMs });
+  }
+  return ok(all);
+}

@@ -1,0 +1,70 @@
+import type { LeasePort } from '@idunn/authority';
+import { type Evidence, type Outcome, ok, Turns } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import type { RunsAs } from './setpriv.ts';
+import { closeState, letRead, openState } from './state-access.ts';
+
+/** An activation's state and the user that gets access to it. */
+export interface StateUser {
+  readonly activation: string;
+  readonly state: StateContract;
+  readonly runs: RunsAs;
+}
+
+/** The lease holder; `unknown` if the row cannot be read. */
+export type NamedWriter = Evidence<string | null>;
+
+/**
+ * Grants and revokes file access to states, serialized per state. It keeps no memory besides the lease row, so a crash
+ * between the row and the files leaves them owned by root, and a retry fixes that.
+ */
+export class StateAccess {
+  readonly #lease: Pick<LeasePort, 'read'>;
+  readonly #turns = new Turns();
+
+  constructor(lease: Pick<LeasePort, 'read'>) {
+    this.#lease = lease;
+  }
+
+  /** Gives access to the user. Call it once the lease row names its activation. */
+  open({ state, runs }: StateUser): Promise<Outcome<'open'>> {
+    return this.#inTurn(state, () => openState(state, runs));
+  }
+
+  /** Before a program starts, ensures that only the lease holder can write (I1). */
+  async settle(
+    { state, runs }: StateUser,
+    lives: (activation: string) => Promise<boolean>,
+    users?: readonly number[],
+  ): Promise<Outcome<'settled'>> {
+    return this.#inTurn(state, async () => {
+      const holder = await this.#holder(state);
+      const held = holder.kind === 'seen' && holder.value !== null && (await lives(holder.value));
+      const done = held ? await letRead(state, runs) : await closeState(state, runs, users);
+      return done.ok ? ok('settled') : done;
+    });
+  }
+
+  /** Closes the state after an activation is gone, unless another one holds the lease by now. */
+  end({ activation, state, runs }: StateUser): Promise<Outcome<'closed' | 'kept'>> {
+    return this.#inTurn(state, async () => {
+      const holder = await this.#holder(state);
+      const others = holder.kind === 'seen' && holder.value !== null && holder.value !== activation;
+      return others ? ok('kept') : closeState(state, runs);
+    });
+  }
+
+  /** Reads the root's copy of a PostgreSQL row, so that an absent server never closes the holder's files. */
+  async #holder({ postgres: _server, ...state }: StateContract): Promise<NamedWriter> {
+    const rows = await this.#lease.read(state);
+    if (rows.kind !== 'seen') return rows;
+    const names = new Set(Object.values(rows.value).map(({ activation }) => activation));
+    const [first = null] = names;
+    // Rows that disagree, as in an interrupted handover, count as having no holder.
+    return { kind: 'seen', value: names.size === 1 ? first : null };
+  }
+
+  #inTurn<T>({ stateId }: StateContract, act: () => Promise<T>): Promise<T> {
+    return this.#turns.take(stateId, act);
+  }
+}
