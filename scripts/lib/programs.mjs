@@ -6,7 +6,7 @@ export const PROGRAMS = [
   'attendant/rehearser',
   'daemon/check-files',
   'daemon/main',
-  'daemon/maintenance/main',
+  'daemon/records-tool/main',
   'daemon/new-service/examiner',
   'drivers/traffic/acme/orderer',
   'drivers/state/backups/archiver',

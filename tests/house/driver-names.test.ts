@@ -50,7 +50,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   },
   'asks whether an address or a file belongs to the daemon’s machine': {
     'client/fleet/toml.ts': 1,
-    'daemon/maintenance/recover.ts': 1,
+    'daemon/records-tool/recover.ts': 1,
     'release/binding/checks.ts': 1,
     'release/model/graph.ts': 1,
   },

@@ -20,7 +20,7 @@ import { OpenAdoptions } from './adopt/open.ts';
 import { Rehearsed } from './adopt/rehearsed.ts';
 import type { ApiParts } from './api/deps.ts';
 import { EventLog } from './api/event-log.ts';
-import { maintenanceRoute } from './api/maintenance-route.ts';
+import { maintenanceRoute } from './api/fleet-history-route.ts';
 import { apiServer } from './api/server.ts';
 import { type ReadTarget, readTargets } from './api/status.ts';
 import { apiParts } from './api-calls.ts';

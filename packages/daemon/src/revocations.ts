@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type ReleaseRecord, type RevocationPort, releaseSchema } from '@idunn/authority';
 import { REVOCATIONS } from '@idunn/client';
 import { type Digest, replaceFile, syncToDisk } from '@idunn/kernel';
-import { namesIn } from './maintenance/context.ts';
+import { namesIn } from './records-tool/context.ts';
 
 /**
  * Keeps one file per revoked build, in the releases directory. Neither a fleet restore nor `upgrade --back` touches

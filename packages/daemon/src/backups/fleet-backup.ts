@@ -11,9 +11,9 @@ import { removeTree } from '@idunn/kernel/ownership';
 import type { Fleet, StateStore } from '@idunn/release';
 import { RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
-import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from '../maintenance/content.ts';
-import { type MaintenanceContext, namesIn, scratchIn } from '../maintenance/context.ts';
-import { answerOf, unpackFleet } from '../maintenance/unpack.ts';
+import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from '../records-tool/content.ts';
+import { type MaintenanceContext, namesIn, scratchIn } from '../records-tool/context.ts';
+import { answerOf, unpackFleet } from '../records-tool/unpack.ts';
 
 /** How often the copy is attempted if a key or another file changes meanwhile. */
 const ATTEMPTS = 3;

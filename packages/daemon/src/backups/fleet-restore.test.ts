@@ -9,8 +9,8 @@ import { openRecordStore, ownUser, systemClock, systemTimers } from '@idunn/kern
 import { releaseDirectory } from '@idunn/release';
 import { ALL_KINDS, makeDirectories, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
-import { checkFleet } from '../maintenance/records.ts';
 import { readRecord } from '../records.ts';
+import { checkFleet } from '../records-tool/records.ts';
 import { bindingFor, put } from '../testing/package-machines.ts';
 import { backUpFleet } from './fleet-backup.ts';
 import { restoreFleet } from './fleet-restore.ts';

@@ -20,12 +20,12 @@ import { type Fleet, machineOfFiles, parseFleet, releaseDirectory, resolveDirect
 import { ALL_KINDS, makeDirectories, OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';
-import { pathsIn } from '../maintenance/content.ts';
-import { type MaintenanceContext, scratchIn, withCopy } from '../maintenance/context.ts';
-import { addMissing, exchange, hasRecordsOrKeys } from '../maintenance/place.ts';
-import { unpackFleet } from '../maintenance/unpack.ts';
 import { PAGE_KINDS } from '../page/record.ts';
 import { listRecords } from '../records.ts';
+import { pathsIn } from '../records-tool/content.ts';
+import { type MaintenanceContext, scratchIn, withCopy } from '../records-tool/context.ts';
+import { addMissing, exchange, hasRecordsOrKeys } from '../records-tool/place.ts';
+import { unpackFleet } from '../records-tool/unpack.ts';
 import { admittedDossier, servedLast } from '../verify/dossier.ts';
 
 interface RestoreOrder {

@@ -9,7 +9,7 @@ import { backUpFleet } from '../backups/fleet-backup.ts';
 import { type BackupKeeper, IDUNN } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
 import { asRefused } from '../machines/refusals.ts';
-import { namesIn } from '../maintenance/context.ts';
+import { namesIn } from '../records-tool/context.ts';
 import { builtLast } from '../verify/dossier.ts';
 import { fleetSubject } from './layout.ts';
 import { bundleOf, isCovered, localOrigin, sourcesIn } from './settings.ts';

@@ -5,7 +5,7 @@ import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { Binding, Fleet } from '@idunn/release';
 import { machineOfFiles } from '@idunn/release';
 import { MACHINE } from '../machine.ts';
-import { pathsIn } from '../maintenance/content.ts';
+import { pathsIn } from '../records-tool/content.ts';
 
 export const NOT_CONFIGURED: Outcome<never> = refused(
   refusal('offsite-not-configured', 'fleet.toml has no [offsite], so backups stay on this machine.'),

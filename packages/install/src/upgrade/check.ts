@@ -11,7 +11,7 @@ import {
 import { short } from '@idunn/client/words';
 import type { InstallContext } from '../system/context.ts';
 import { decline } from '../system/decline.ts';
-import { maintain } from '../system/maintenance.ts';
+import { maintain } from '../system/records-tool.ts';
 import { nameOf, type VersionMove } from './choose.ts';
 import { refusalIn, runCommand } from './run-command.ts';
 import { commandOf, type KeptVersion } from './versions.ts';

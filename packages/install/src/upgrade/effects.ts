@@ -1,7 +1,7 @@
 import { type Answer, answered, OBSERVER, type Version } from '@idunn/client';
 import type { InstallContext } from '../system/context.ts';
 import { decline } from '../system/decline.ts';
-import { maintain } from '../system/maintenance.ts';
+import { maintain } from '../system/records-tool.ts';
 import { controlUnit, type Unit } from '../system/unit.ts';
 import { askVersion } from './check.ts';
 import { nameOf } from './choose.ts';

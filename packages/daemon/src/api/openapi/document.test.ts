@@ -13,7 +13,7 @@ import { FakeEngine, fakeParts } from '../../testing/fake-deps.ts';
 import { readBody } from '../answer.ts';
 import type { ApiParts } from '../deps.ts';
 import { EventLog } from '../event-log.ts';
-import { maintenanceRoute } from '../maintenance-route.ts';
+import { maintenanceRoute } from '../fleet-history-route.ts';
 import { shapeOf } from '../serve.ts';
 import { apiServer } from '../server.ts';
 import { openApiDocument } from './document.ts';

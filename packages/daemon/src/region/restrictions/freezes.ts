@@ -3,7 +3,7 @@ import { readStop, type Stop, stewardCopyFile, stopFile, uidOf, WHOLE_FLEET } fr
 import { absent, canonicalJson, type Evidence, seen } from '@idunn/kernel';
 import type { OwnEntry, RestrictionState, SharedRestrictions } from '@idunn/region';
 import { type DaemonContext, OBSERVER_TARGET } from '../../context.ts';
-import { namesIn } from '../../maintenance/context.ts';
+import { namesIn } from '../../records-tool/context.ts';
 import { admittedOf } from '../../verify/dossier.ts';
 import { fileEntry } from './file-entry.ts';
 
