@@ -20,8 +20,8 @@ export const proof: Proof = {
     const passed = (tests: ReadonlyMap<string, boolean>): number => [...tests.values()].filter(Boolean).length;
     const guarantees = await testsOf('guard.test.ts');
     note(`${passed(guarantees)} of ${guarantees.size} guarantees are kept`);
-    const teeth = await testsOf('teeth.test.ts');
-    const variants = new Map([...teeth].filter(([name]) => name.startsWith('red is ')));
+    const mutants = await testsOf('mutants.test.ts');
+    const variants = new Map([...mutants].filter(([name]) => name.startsWith('red is ')));
     for (const [name, caught] of variants) note(`${caught ? 'caught' : 'SURVIVED'}: ${name}`);
     const properties = await testsOf('guard.properties.test.ts');
     const types = await testsOf('clearance-types.test.ts');
@@ -32,7 +32,7 @@ export const proof: Proof = {
         claim('every guarantee is kept', guarantees.size >= 20 && passed(guarantees) === guarantees.size),
         claim(
           'every broken variant is caught, at least 20 of them',
-          variants.size >= 20 && passed(teeth) === teeth.size,
+          variants.size >= 20 && passed(mutants) === mutants.size,
         ),
         claim('no random ladder is lowered or passed', properties.size >= 3 && passed(properties) === properties.size),
         claim('the compiler refuses what is no clearance', types.size >= 5 && passed(types) === types.size),

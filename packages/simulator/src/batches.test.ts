@@ -199,7 +199,7 @@ function twice(): Decide {
   };
 }
 
-const TEETH: readonly (readonly [string, keyof typeof COURSES, Decide])[] = [
+const MUTANTS: readonly (readonly [string, keyof typeof COURSES, Decide])[] = [
   ['api went before its providers', 'four targets', eachEntry({ after: [] })],
   ['db was submitted twice', 'four targets', twice()],
   ['blog went over the limit', 'four targets', believing((batch) => ({ ...batch, parallel: 3 }))],
@@ -230,7 +230,7 @@ const TEETH: readonly (readonly [string, keyof typeof COURSES, Decide])[] = [
   ['up profile:all did not end', 'four targets', instead('submit')],
 ];
 
-for (const [fault, name, broken] of TEETH) {
+for (const [fault, name, broken] of MUTANTS) {
   test(`a broken batch is caught: ${fault}`, async () => {
     const { faults } = await run(COURSES[name][0], {}, { decideBatch: broken });
     assert.ok(faults.includes(`batch: ${fault}`), faults.join('; '));

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { contracting, pairBetween } from './contracting.ts';
+import { about } from './mutants/lives.ts';
 import { buildOf } from './revoking.ts';
 import { run } from './run.ts';
 import type { Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { misfortunes } from './sweep.ts';
-import { about } from './teeth/lives.ts';
 import { STRIDE } from './testing/stride.ts';
 
 /** How each deployment ended, in a run that breaks nothing. */

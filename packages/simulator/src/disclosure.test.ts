@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DISAGREES_MEANWHILE } from './mutants/disclosure.ts';
 import { run } from './run.ts';
 import { CALM, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
-import { DISAGREES_MEANWHILE } from './teeth/disclosure.ts';
 import { pause } from './world/pause.ts';
 import { refOf, type TargetShape } from './world/sources.ts';
 

@@ -1,11 +1,12 @@
 export type { Checked, Violation } from './checkers/judged.ts';
 export { type FakeStore, type FakeStoreHook, fakeStore, type WriteFate } from './fake-store.ts';
+// The names under which these were released.
+export { MUTANTS as TEETH } from './mutants/all.ts';
+export type { Mutant as Tooth } from './mutants/mutant.ts';
 export { type Report, run } from './run.ts';
 export { Scaling } from './scaling.ts';
 export { CALM, type Scenario, scenarioOf, twoDeploys } from './scenario.ts';
 export { type Dice, dice } from './seed.ts';
 export { Simulation } from './simulation.ts';
 export { type Sweep, sweep } from './sweep.ts';
-export { TEETH } from './teeth/all.ts';
-export type { Tooth } from './teeth/tooth.ts';
 export { BEHAVIOURS, type Behaviour } from './world/behaviour.ts';

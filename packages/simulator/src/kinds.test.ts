@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { endsSlowly, lyingRestart } from './mutants/kinds.ts';
 import { run } from './run.ts';
 import { ALONE, CALM, GATED, type Scenario, twoDeploys } from './scenario.ts';
 import { sweep } from './sweep.ts';
-import { endsSlowly, lyingRestart } from './teeth/kinds.ts';
 import { STRIDE } from './testing/stride.ts';
 import type { Behaviour } from './world/behaviour.ts';
 import type { TargetShape } from './world/sources.ts';

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Deployable, EnginePorts } from '@idunn/authority';
 import { moving } from './moving.ts';
+import { about } from './mutants/lives.ts';
+import { migrating } from './mutants/migrations.ts';
 import { buildOf } from './revoking.ts';
 import { Scaling } from './scaling.ts';
 import { twoDeploys } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { BY_HAND, staged } from './staging.ts';
-import { about } from './teeth/lives.ts';
-import { migrating } from './teeth/migrations.ts';
 import { answers, endings, running, sound } from './testing/lives.ts';
 import { STRIDE } from './testing/stride.ts';
 

@@ -2,20 +2,20 @@ import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { EXPLORATIONS } from './explore/all.ts';
 import { explore } from './explore/graph.ts';
+import { MUTANTS } from './mutants/all.ts';
+import { runMutant } from './mutants/run-mutant.ts';
 import { simulateRegion } from './region/command.ts';
 import { type Failing, type Range, runSeeds } from './run-seeds.ts';
 import { cellOf, printed, STRIKES } from './table.ts';
 import { NOTHING, type SeedTally, together, total } from './tally.ts';
-import { TEETH } from './teeth/all.ts';
-import { bite } from './teeth/bite.ts';
 
 /**
  * `npm run simulate -- --seeds N --from S [--workers W] [--table] [--explore]` runs and checks the scenarios of N
  * seeds. `--table` adds every fault in every phase of every transaction kind. `--explore` adds every state of the small
  * worlds in `explore/all.ts`. It prints failing seeds as they occur, and its progress periodically. SIGINT stops it
- * with the results so far. It exits 1 on a violation, an empty cell or an unexplored state. `--teeth` runs the broken
+ * with the results so far. It exits 1 on a violation, an empty cell or an unexplored state. `--mutants` runs the broken
  * variants instead, prints which checker caught each, and exits 1 if one survived. With `--region`, the seeds,
- * `--explore` and `--teeth` are those of a region, and `--trace` prints every event.
+ * `--explore` and `--mutants` are those of a region, and `--trace` prints every event.
  */
 const WORKERS_LIMIT = 64;
 const SEEDS_LIMIT = 2 ** 30;
@@ -33,7 +33,7 @@ async function main(): Promise<void> {
       workers: { type: 'string', default: '1' },
       table: { type: 'boolean', default: false },
       explore: { type: 'boolean', default: false },
-      teeth: { type: 'boolean', default: false },
+      mutants: { type: 'boolean', default: false },
       region: { type: 'boolean', default: false },
       trace: { type: 'boolean', default: false },
     },
@@ -42,12 +42,12 @@ async function main(): Promise<void> {
   const whole = [seeds, from, workers].every(Number.isSafeInteger);
   if (!whole || seeds < 1 || seeds > SEEDS_LIMIT || from < 0 || workers < 1 || workers > WORKERS_LIMIT) {
     console.error(
-      'usage: npm run simulate -- --seeds N --from S [--workers W] [--table] [--explore], with whole numbers; or --teeth',
+      'usage: npm run simulate -- --seeds N --from S [--workers W] [--table] [--explore], with whole numbers; or --mutants',
     );
     process.exit(2);
   }
   if (values.region ? workers > 1 || values.table : values.trace) {
-    console.error('usage: npm run simulate -- --region [--seeds N] [--from S] [--trace]; or --explore, or --teeth');
+    console.error('usage: npm run simulate -- --region [--seeds N] [--from S] [--trace]; or --explore, or --mutants');
     process.exit(2);
   }
   const commit = commitHere();
@@ -55,7 +55,7 @@ async function main(): Promise<void> {
     process.exitCode = (await simulateRegion({ ...values, seeds, from, commit })) ? 0 : 1;
     return;
   }
-  if (values.teeth) return bites(commit);
+  if (values.mutants) return runMutants(commit);
   const { tally, failing, isStopped, cpuSeconds } = await allSeeds({ from, seeds }, workers, commit);
   const isTableWhole = !values.table || (await table());
   const isExplored = !values.explore || (await everyWay());
@@ -151,17 +151,17 @@ async function everyWay(): Promise<boolean> {
 }
 
 /** Runs every broken variant, and prints which checker caught it. */
-async function bites(commit: string): Promise<void> {
-  const bitten = [];
-  for (const tooth of TEETH) {
-    const one = await bite(tooth);
-    bitten.push(one);
+async function runMutants(commit: string): Promise<void> {
+  const results = [];
+  for (const mutant of MUTANTS) {
+    const one = await runMutant(mutant);
+    results.push(one);
     const { name, invariant, caughtBy, scenario, survived } = one;
     const how = survived ? 'SURVIVED' : 'caught';
     console.log(`${how} ${invariant.padEnd(5)} ${name}: seen by ${caughtBy.join(' ') || 'nobody'}; ${scenario}`);
   }
-  const survived = bitten.filter((one) => one.survived).length;
-  console.log(JSON.stringify({ proof: 'simulate', commit, teeth: bitten.length, survived }));
+  const survived = results.filter((one) => one.survived).length;
+  console.log(JSON.stringify({ proof: 'simulate', commit, mutants: results.length, survived }));
   process.exitCode = survived > 0 ? 1 : 0;
 }
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { migrating } from './mutants/migrations.ts';
 import { type Report, run } from './run.ts';
 import { GATED, type Scenario, scenarioOf } from './scenario.ts';
 import { dice } from './seed.ts';
 import { Simulation } from './simulation.ts';
 import { misfortunes } from './sweep.ts';
-import { migrating } from './teeth/migrations.ts';
 import { MENDED, NEW_SCHEMA, OLD_SCHEMA, type SimulatedMigration } from './world/migrations.ts';
 import type { TargetShape } from './world/sources.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { mute } from './mutants/continuity.ts';
 import { CALM, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
-import { mute } from './teeth/continuity.ts';
 
 /** How often an engine dies: sooner than a launch may be without its first word. */
 const DIES_EVERY_MS = 1_000;

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Command } from '@idunn/authority';
 import type { Digest } from '@idunn/kernel';
+import { BREAKING, COMPATIBLE, onPostgres } from './mutants/postgres.ts';
 import { inPostgres } from './postgres-seeds.ts';
 import { type Report, run } from './run.ts';
 import { type Scenario, scenarioOf } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { misfortunes } from './sweep.ts';
-import { BREAKING, COMPATIBLE, onPostgres } from './teeth/postgres.ts';
 import { EVERY_POINT } from './testing/stride.ts';
 
 /** The last deployment's outcome and way, the build that serves, and what was done to the database meanwhile. */

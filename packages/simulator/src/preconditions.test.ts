@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Command, type Preconditions, RECEIPT_LIMIT, type Withdrawal } from '@idunn/authority';
+import { RACING, slowToAccept } from './mutants/commands.ts';
 import { CALM } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { sweep } from './sweep.ts';
-import { RACING, slowToAccept } from './teeth/commands.ts';
 import { STRIDE } from './testing/stride.ts';
 import { refOf } from './world/sources.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { putBackElsewhere, putBackWithin } from './mutants/restored.ts';
 import { run } from './run.ts';
 import { ALONE, CALM, diesOnce, GATED, type Scenario, scenarioOf, twoDeploys } from './scenario.ts';
 import { dice } from './seed.ts';
 import { Simulation } from './simulation.ts';
-import { putBackElsewhere, putBackWithin } from './teeth/restored.ts';
 import type { TargetShape } from './world/sources.ts';
 
 const ROWS: TargetShape = { stores: 1, routed: true };

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BatchOrder } from '@idunn/authority';
 import { seen } from '@idunn/kernel';
+import { migrating } from './mutants/migrations.ts';
 import { depending } from './relating.ts';
 import type { Scenario } from './scenario.ts';
 import type { Broken } from './simulation.ts';
 import { BY_HAND, READS, staged, TWO_STAGES, WINDOW_MS } from './staging.ts';
-import { migrating } from './teeth/migrations.ts';
 import { BEGIN_MS, course, type Intervention, killIncumbent, orders, span, target } from './testing/rollout-course.ts';
 import { candidateOf } from './world/who.ts';
 

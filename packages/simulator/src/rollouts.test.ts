@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Steering } from '@idunn/authority';
+import { migrating } from './mutants/migrations.ts';
 import type { Scenario } from './scenario.ts';
 import { type Broken, Simulation } from './simulation.ts';
 import { BY_HAND, CANDIDATE, READS, staged, TWO_STAGES, WINDOW_MS } from './staging.ts';
-import { migrating } from './teeth/migrations.ts';
 import {
   BEGIN_MS,
   course,

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EnginePorts, TargetRecord } from '@idunn/authority';
 import { absent } from '@idunn/kernel';
+import { gaveWay, publishesNothing } from './mutants/continuity.ts';
 import { LostAnswer } from './ports/life.ts';
 import { run } from './run.ts';
 import { ALONE, CALM, diesOnce, type Scenario } from './scenario.ts';
 import { sweep } from './sweep.ts';
-import { gaveWay, publishesNothing } from './teeth/continuity.ts';
 
 /** Its schema bars the way back, it ends whenever it is granted, and the next command waits behind it. */
 const stuckBeforeAnother = (behaviour: 'exits-at-start' | 'good'): Scenario => ({

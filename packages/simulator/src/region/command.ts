@@ -1,9 +1,9 @@
 import type { Counts } from './checkers/check.ts';
 import { exploreRegion } from './explore/explore.ts';
 import { WHOLE } from './explore/worlds.ts';
+import { MUTANTS, runMutant } from './mutants.ts';
 import { runRegion } from './run.ts';
 import { scenarioOf } from './scenario.ts';
-import { bite, TEETH } from './teeth.ts';
 
 /** The limit on violations printed for one seed. */
 const TOLD_LIMIT = 5;
@@ -15,14 +15,18 @@ export interface RegionCommand {
   readonly seeds: number;
   readonly from: number;
   readonly trace: boolean;
-  readonly teeth: boolean;
+  readonly mutants: boolean;
   readonly explore: boolean;
   readonly commit: string;
 }
 
 /** `npm run simulate -- --region`. Prints one line of JSON last, and returns whether everything passed. */
 export async function simulateRegion(command: RegionCommand): Promise<boolean> {
-  const { isWell, ...figures } = command.teeth ? await bites() : command.explore ? everyState() : await seeds(command);
+  const { isWell, ...figures } = command.mutants
+    ? await runMutants()
+    : command.explore
+      ? everyState()
+      : await seeds(command);
   const { user, system } = process.cpuUsage();
   const cpuSeconds = Math.round((user + system) / 10_000) / 100;
   console.log(JSON.stringify({ proof: 'simulate-region', commit: command.commit, ...figures, cpuSeconds }));
@@ -59,15 +63,15 @@ async function seeds({ seeds: wanted, from, trace, commit }: RegionCommand): Pro
   return { isWell: violations === 0, from, stopped: stop.signal.aborted, seeds: done, ...sums, ...failed };
 }
 
-async function bites(): Promise<Figures> {
+async function runMutants(): Promise<Figures> {
   let survived = 0;
-  for (const tooth of TEETH) {
-    const { caughtBy, isCaught } = await bite(tooth);
+  for (const mutant of MUTANTS) {
+    const { caughtBy, isCaught } = await runMutant(mutant);
     if (!isCaught) survived += 1;
     const seenBy = caughtBy.join(' ') || 'nobody';
-    console.log(`${isCaught ? 'caught' : 'SURVIVED'} ${tooth.breaks.padEnd(13)} ${tooth.name}: seen by ${seenBy}`);
+    console.log(`${isCaught ? 'caught' : 'SURVIVED'} ${mutant.breaks.padEnd(13)} ${mutant.name}: seen by ${seenBy}`);
   }
-  return { isWell: survived === 0, teeth: TEETH.length, survived };
+  return { isWell: survived === 0, mutants: MUTANTS.length, survived };
 }
 
 function everyState(): Figures {

@@ -204,7 +204,7 @@ const assuming = (kind: string, answer: (tx: TransactionRecord) => unknown): Bro
 const nothing = { subject: null, launch: null, gone: true, withdraw: null };
 const why = refusal('phase-deadline', 'late');
 
-const TEETH: readonly (readonly [SitePromise, string, Broken, SiteStep?])[] = [
+const MUTANTS: readonly (readonly [SitePromise, string, Broken, SiteStep?])[] = [
   ['sealed', 'flips without a check', assuming('check-site', () => ({ carry: null }))],
   ['true-outcome', 'does not ask the route', assuming('serve-site', () => ({ served: null }))],
   ['freeze', 'reads no freeze', { decide: (tx, e) => decide(tx, { ...e, freeze: absent }) }, 'freeze for a while'],
@@ -268,7 +268,7 @@ const TEETH: readonly (readonly [SitePromise, string, Broken, SiteStep?])[] = [
     ),
   ],
 ];
-for (const [promise, name, broken, deed = 'edit the site file'] of TEETH) {
+for (const [promise, name, broken, deed = 'edit the site file'] of MUTANTS) {
   test(`${promise}: a variant that ${name} is caught by that checker, whole decisions pass`, async () => {
     const steps: readonly SiteStep[] = ['up 1', deed, 'up 2', 'rollback'];
     await run(steps);

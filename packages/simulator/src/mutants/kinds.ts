@@ -2,7 +2,7 @@ import { type Decision, type DeployEvidence, decide, type EnginePorts, type Tran
 import { seen } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import { ALONE, diesOnce, GATED, type Scenario, twoDeploys } from '../scenario.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 const withPlans = (e: DeployEvidence, change: (plan: Plan) => Plan): DeployEvidence => ({
   ...e,
@@ -142,7 +142,7 @@ const busy: Scenario = {
 };
 
 /** Broken variants for programs behind a gate, and for programs that cannot overlap. */
-export const TEETH_OF_KINDS: readonly Tooth[] = [
+export const KINDS_MUTANTS: readonly Mutant[] = [
   { name: 'skips the rehearsal', breaks: 'I7', scenario: twoDeploys('good', GATED), decide: withoutRehearsal },
   { name: 'runs it beside its predecessor', breaks: 'I1', scenario: twoDeploys('good', GATED), decide: withoutTheEnd },
   {

@@ -1,6 +1,6 @@
 import { type Decision, type DeployEvidence, decide, type TransactionRecord } from '@idunn/authority';
 import { CALM, type Scenario } from '../scenario.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** I4: continues as soon as the observer is back, without waiting for its pending verdicts. */
 const withoutVerdict = (tx: TransactionRecord, e: DeployEvidence): Decision => decide(tx, { ...e, standing: [] });
@@ -19,6 +19,6 @@ export const DISAGREES_MEANWHILE: Scenario = {
 };
 
 /** Variants that change the graph before a disagreement is reported. */
-export const TEETH_OF_DISCLOSURE: readonly Tooth[] = [
+export const DISCLOSURE_MUTANTS: readonly Mutant[] = [
   { name: 'waits for no verdict', breaks: 'I4', scenario: DISAGREES_MEANWHILE, decide: withoutVerdict },
 ];

@@ -1,10 +1,10 @@
 import type { Checked } from '../checkers/judged.ts';
 import { run } from '../run.ts';
 import type { Scenario } from '../scenario.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** The result of one broken variant. */
-export interface Bite {
+export interface MutantResult {
   readonly name: string;
   readonly invariant: Checked;
   /** The checkers that detected it, each once. */
@@ -15,10 +15,10 @@ export interface Bite {
 }
 
 /** Runs a variant, and then the correct decisions on the same scenario. */
-export async function bite(tooth: Tooth): Promise<Bite> {
-  const { name, breaks, scenario, flaw } = tooth;
+export async function runMutant(mutant: Mutant): Promise<MutantResult> {
+  const { name, breaks, scenario, flaw } = mutant;
   const caughtBy = [
-    ...new Set((await run({ ...scenario, ...(flaw && { flaw }) }, tooth)).violations.map(({ of }) => of)),
+    ...new Set((await run({ ...scenario, ...(flaw && { flaw }) }, mutant)).violations.map(({ of }) => of)),
   ];
   const whole = await run(scenario);
   const isSeen = caughtBy.includes(breaks) && !caughtBy.includes('fault');

@@ -1,8 +1,8 @@
 import { decide } from '@idunn/authority';
 import { contracting, pairBetween } from '../contracting.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
-export const TEETH_OF_CONTRACTS: readonly Tooth[] = [
+export const CONTRACTS_MUTANTS: readonly Mutant[] = [
   {
     name: 'takes the allowance of one pair for that of another',
     breaks: 'contract',

@@ -322,7 +322,7 @@ const source = fileURLToPath(new URL('../', import.meta.url));
 let root: string;
 
 before(() => {
-  root = mkdtempSync(join(tmpdir(), 'idunn-ladder-teeth-'));
+  root = mkdtempSync(join(tmpdir(), 'idunn-ladder-mutants-'));
   writeFileSync(join(root, 'package.json'), '{"type":"module"}');
   symlinkSync(join(source, '../../../node_modules'), join(root, 'node_modules'));
 });
@@ -365,9 +365,9 @@ test('every guarantee that forbids something has a variant that breaks it', () =
     'an unguarded slot is cleared without keys',
     'a configuration may raise a slot',
   ];
-  const bitten = new Set([...allows, ...variants.map(({ red }) => red)]);
+  const covered = new Set([...allows, ...variants.map(({ red }) => red)]);
   assert.deepEqual(
-    Object.keys(GUARANTEES).filter((name) => !bitten.has(name as GuaranteeName)),
+    Object.keys(GUARANTEES).filter((name) => !covered.has(name as GuaranteeName)),
     [],
   );
 });

@@ -5,7 +5,7 @@ import type { Behaviour } from '../world/behaviour.ts';
 import type { SimulatedPostgres } from '../world/postgres-plan.ts';
 import { ELSEWHERE, type TargetShape } from '../world/sources.ts';
 import { around } from './migrations.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** A build serves from PostgreSQL, and a second one follows. */
 export const onPostgres = (
@@ -40,7 +40,7 @@ const finding = (wrong: Partial<DatabaseFindings>) =>
     },
   }));
 
-export const TEETH_OF_POSTGRES: readonly Tooth[] = [
+export const POSTGRES_MUTANTS: readonly Mutant[] = [
   { name: 'locks roles and leaves their sessions', breaks: 'P1', scenario: UNKILLABLE, flaw: 'keeps-sessions' },
   { name: 'ends sessions and leaves their roles open', breaks: 'P1', scenario: UNKILLABLE, flaw: 'locks-nobody' },
   {

@@ -1,10 +1,10 @@
 import { decide } from '@idunn/authority';
 import { conflicting, depending } from '../relating.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 const trusting: typeof decide = (tx, e) => decide(tx, { ...e, graph: { neighbours: [], providers: { events: null } } });
 
-export const TEETH_OF_RELATIONS: readonly Tooth[] = [
+export const RELATIONS_MUTANTS: readonly Mutant[] = [
   {
     name: 'starts a program because its provider is configured',
     breaks: 'graph',

@@ -3,7 +3,7 @@ import { ok } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import { twoDeploys } from '../scenario.ts';
 import { refOf } from '../world/sources.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** I11: compiles the recipe's request into the plan without checking that the binding grants it. */
 const granting =
@@ -30,7 +30,7 @@ const withLaunch = (plan: Plan, more: Partial<Plan['launch']>): Plan => ({
 });
 
 /** Variants that give a program what its repository asks for, without a grant from the binding. */
-export const TEETH_OF_GRANTS: readonly Tooth[] = [
+export const GRANTS_MUTANTS: readonly Mutant[] = [
   {
     name: 'hands out the secret that a recipe names',
     breaks: 'I11',

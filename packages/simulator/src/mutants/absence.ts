@@ -10,7 +10,7 @@ import {
 import { absent, type Evidence } from '@idunn/kernel';
 import { CALM, type Scenario } from '../scenario.ts';
 import type { Behaviour } from '../world/behaviour.ts';
-import { mapSlots, type Tooth } from './tooth.ts';
+import { type Mutant, mapSlots } from './mutant.ts';
 
 /** Treats unreadable evidence as absent. Evidence that was never read stays unchanged. */
 const orAbsent = <T>(evidence: Evidence<T>): Evidence<T> =>
@@ -62,7 +62,7 @@ const hiddenRoute: Scenario = {
 };
 
 /** Variants that treat missing evidence as an observation. */
-export const TEETH_OF_ABSENCE: readonly Tooth[] = [
+export const ABSENCE_MUTANTS: readonly Mutant[] = [
   { name: 'takes the unseen for dead', breaks: 'I10', scenario: hidden, decideContinuity: withoutSight },
   { name: 'takes an unreadable row for none', breaks: 'I10', scenario: hiddenRow, decide: withoutRow },
   { name: 'takes an unreadable route for none', breaks: 'I10', scenario: hiddenRoute, decide: withoutRoute },

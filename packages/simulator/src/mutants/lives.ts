@@ -2,7 +2,7 @@ import { type DeployEvidence, decide, decideContinuity, type EnginePorts } from 
 import { pause } from '@idunn/kernel';
 import type { LifeOrder } from '../life-orders.ts';
 import { type Scenario, twoDeploys } from '../scenario.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 export const about = (revision: number, kind: LifeOrder['kind'], atMs: number): LifeOrder => ({
   atMs,
@@ -41,7 +41,7 @@ export const slowToHear =
 const third = { target: 'app', atMs: 1_500, behaviour: 'good', revision: 1, rollback: true } as const;
 
 /** Variants that ignore a build's revocation or retirement. */
-export const TEETH_OF_LIVES: readonly Tooth[] = [
+export const LIVES_MUTANTS: readonly Mutant[] = [
   {
     name: 'checks life too early',
     breaks: 'I13',

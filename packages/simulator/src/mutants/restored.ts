@@ -2,7 +2,7 @@ import { type Decision, type DeployEvidence, decide, type TransactionRecord } fr
 import { absent, seen, unknown } from '@idunn/kernel';
 import { ALONE, GATED, type Scenario, twoDeploys } from '../scenario.ts';
 import type { TargetShape } from '../world/sources.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** Treats any lease holder as one of its own launches that has exited. */
 const asItsOwn = (tx: TransactionRecord, e: DeployEvidence): Decision =>
@@ -45,7 +45,7 @@ export const putBackElsewhere: Scenario = {
 };
 
 /** Broken variants for records that were restored from an outdated backup. */
-export const TEETH_OF_RESTORED: readonly Tooth[] = [
+export const RESTORED_MUTANTS: readonly Mutant[] = [
   { name: 'takes the lease of whom it does not know', breaks: 'I1', scenario: putBack, decide: asItsOwn },
   { name: 'grants beside whom it does not know', breaks: 'I1', scenario: putBackElsewhere, decide: asFarAsItKnows },
   { name: 'leaves the lease with who is gone', breaks: 'I10', scenario: putBackWarming, decide: leavingTheRow },

@@ -10,7 +10,7 @@ import {
 } from '@idunn/authority';
 import { ALONE, type Scenario, twoDeploys } from '../scenario.ts';
 import { held } from './continuity.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** I8: ignores every freeze. */
 const withoutFreeze = (tx: TransactionRecord, e: DeployEvidence): Decision =>
@@ -56,7 +56,7 @@ const frozenIn = (phase: Phase, calm: Scenario): Scenario => ({
 const frozenLate = frozenIn('activation-observed', twoDeploys('good'));
 
 /** Variants that mishandle freezes and holds. */
-export const TEETH_OF_STOPS: readonly Tooth[] = [
+export const STOPS_MUTANTS: readonly Mutant[] = [
   { name: 'overlooks a freeze', breaks: 'I8', scenario: frozen, decide: withoutFreeze },
   { name: 'reads the freeze only once', breaks: 'I8', scenario: frozenLate, decide: withoutSecondReading('warming') },
   {

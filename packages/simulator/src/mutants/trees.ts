@@ -1,6 +1,6 @@
 import type { EnginePorts } from '@idunn/authority';
 import { ALONE, diesOnce, GATED } from '../scenario.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** Assumes that the whole process tree is gone once the launched process has exited. */
 const byTheParentAlone = (ports: EnginePorts): EnginePorts => ({
@@ -15,7 +15,7 @@ const byTheParentAlone = (ports: EnginePorts): EnginePorts => ({
 });
 
 /** Broken variants that leave part of a process tree running. */
-export const TEETH_OF_TREES: readonly Tooth[] = [
+export const TREES_MUTANTS: readonly Mutant[] = [
   {
     name: 'forgets what a dead program forked',
     breaks: 'I1',

@@ -13,7 +13,7 @@ import {
 } from './tamperings.ts';
 
 /** A region whose ports are altered to break one guarantee, and the run that must expose it. */
-export interface RegionTooth {
+export interface RegionMutant {
   readonly name: string;
   readonly breaks: RegionPromise;
   readonly scenario: RegionScenario;
@@ -22,7 +22,7 @@ export interface RegionTooth {
 
 const ONE_MOVE = plain({ happenings: [at(10_000, 'move')] });
 
-export const TEETH: readonly RegionTooth[] = [
+export const MUTANTS: readonly RegionMutant[] = [
   {
     name: 'takes on silence',
     breaks: 'take',
@@ -157,11 +157,11 @@ export const TEETH: readonly RegionTooth[] = [
  * A variant is caught if its own checker detects it, no exception was thrown, and the unaltered region passes the same
  * run.
  */
-export async function bite({
+export async function runMutant({
   scenario,
   tampering,
   breaks,
-}: RegionTooth): Promise<{ readonly caughtBy: readonly RegionPromise[]; readonly isCaught: boolean }> {
+}: RegionMutant): Promise<{ readonly caughtBy: readonly RegionPromise[]; readonly isCaught: boolean }> {
   const caughtBy = [...new Set((await runRegion(scenario, { tampering })).violations.map(({ of }) => of))];
   const whole = await runRegion(scenario);
   return {

@@ -1,6 +1,6 @@
 import { type Decision, type DeployEvidence, decide, type Phase, type TransactionRecord } from '@idunn/authority';
 import { type Scenario, twoDeploys } from '../scenario.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** I6: performs the next effect first, and records the intent afterwards. */
 const beforeItIsDurable =
@@ -43,7 +43,7 @@ const killedIn = (phase: Phase): Scenario => ({
 });
 
 /** Variants that mishandle a crash of Idunn, or report completion too early. */
-export const TEETH_OF_CRASHES: readonly Tooth[] = [
+export const CRASHES_MUTANTS: readonly Mutant[] = [
   {
     name: 'mints before it is written down',
     breaks: 'I6',

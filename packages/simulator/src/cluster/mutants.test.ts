@@ -45,7 +45,7 @@ function downOnLostNode({ cluster, operator }: ClusterRun): Promise<string> {
   return operator.give({ kind: 'down' });
 }
 
-const TEETH: Readonly<Record<string, readonly [BrokenCluster, (at: ClusterRun) => unknown, TargetShape?]>> = {
+const MUTANTS: Readonly<Record<string, readonly [BrokenCluster, (at: ClusterRun) => unknown, TargetShape?]>> = {
   'K1: a set of another image is selected': [{ decide: routesAtOnce }, deploy('other-binary/2')],
   'K2: the selector moves before Ready': [{ decide: routesAtOnce }, deploy('never-warms/2')],
   'K3: an unhealthy set is torn down': [
@@ -65,7 +65,7 @@ const TEETH: Readonly<Record<string, readonly [BrokenCluster, (at: ClusterRun) =
   'K6: a retired activation keeps its Secret': [{ workload: { retire: async () => undefined } }, deploy('good/2')],
 };
 
-for (const [name, [broken, deed, shape = WEB]] of Object.entries(TEETH)) {
+for (const [name, [broken, deed, shape = WEB]] of Object.entries(MUTANTS)) {
   test(`the checkers catch ${name}`, async () => {
     const found = async (variant: BrokenCluster): Promise<readonly string[]> => {
       const at = await serving(shape, {}, variant);

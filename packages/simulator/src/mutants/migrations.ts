@@ -4,7 +4,7 @@ import { CALM, GATED, type Scenario } from '../scenario.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import type { SimulatedMigration } from '../world/migrations.ts';
 import type { TargetShape } from '../world/sources.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** A build with the old schema is serving, and a build with the new schema follows. */
 export const migrating = (
@@ -28,7 +28,7 @@ export const around =
 
 const GONE = { kind: 'gone', proof: 'tree-empty', forced: false } as const;
 
-export const TEETH_OF_MIGRATIONS: readonly Tooth[] = [
+export const MIGRATIONS_MUTANTS: readonly Mutant[] = [
   {
     name: 'migrates beside an incumbent that it only believes gone',
     breaks: 'I1',

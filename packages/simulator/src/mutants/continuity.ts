@@ -7,7 +7,7 @@ import {
 } from '@idunn/authority';
 import { refusal, refused } from '@idunn/kernel';
 import { diesOnce, type Scenario, twoDeploys } from '../scenario.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** I9: gives up after the third attempt. */
 function withAnEnd(e: ContinuityEvidence): ContinuityDecision {
@@ -131,7 +131,7 @@ export const publishesNothing = (ports: EnginePorts): EnginePorts => ({
 });
 
 /** Variants that break the rule that an admitted release is restarted forever. */
-export const TEETH_OF_CONTINUITY: readonly Tooth[] = [
+export const CONTINUITY_MUTANTS: readonly Mutant[] = [
   { name: 'gives a target up', breaks: 'I9', scenario: flapping, decideContinuity: withAnEnd },
   {
     name: 'leaves who is stranded where it is',

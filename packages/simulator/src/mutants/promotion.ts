@@ -9,7 +9,7 @@ import {
 import { CALM, type Scenario, twoDeploys } from '../scenario.ts';
 import type { FaultName } from '../strikes.ts';
 import { held } from './continuity.ts';
-import { agreeing, mapSlots, type Tooth } from './tooth.ts';
+import { agreeing, type Mutant, mapSlots } from './mutant.ts';
 
 /**
  * I1: trusts both programs instead of checking the echo, so it relies on an epoch increase that does not fence the
@@ -218,7 +218,7 @@ const strickenIn = (phase: Phase, fault: FaultName, lastsMs?: number): Scenario 
  * Variants that break a guarantee about the promoted program: it is the only writer, it is the sealed build, and the
  * observer has seen it.
  */
-export const TEETH_OF_PROMOTION: readonly Tooth[] = [
+export const PROMOTION_MUTANTS: readonly Mutant[] = [
   { name: 'fences without an echo', breaks: 'I1', scenario: fromStrayIncumbent, decide: withoutEcho },
   { name: 'believes any executable', breaks: 'I2', scenario: twoDeploys('other-binary'), decide: withoutDigest },
   { name: 'takes the route for granted', breaks: 'I3', scenario: twoDeploys('good'), decide: withoutRoute },

@@ -1,7 +1,7 @@
 import { type Decision, type DeployEvidence, decide, type EnginePorts, type TransactionRecord } from '@idunn/authority';
 import { pause } from '@idunn/kernel';
 import { type Scenario, twoDeploys } from '../scenario.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** I12: stores no receipts for commands. */
 const withoutReceipts = (ports: EnginePorts): EnginePorts => ({
@@ -48,7 +48,7 @@ export const RACING: Scenario = {
 };
 
 /** Variants that mishandle commands. */
-export const TEETH_OF_COMMANDS: readonly Tooth[] = [
+export const COMMANDS_MUTANTS: readonly Mutant[] = [
   {
     name: 'runs a repeated command again',
     breaks: 'I12',

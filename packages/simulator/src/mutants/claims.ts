@@ -2,14 +2,14 @@ import { type DeployEvidence, decide, decideContinuity } from '@idunn/authority'
 import { moving } from '../moving.ts';
 import { GATED } from '../scenario.ts';
 import type { TargetShape } from '../world/sources.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 const ROWS: TargetShape = { stores: 1, routed: true };
 const HERE = { kind: 'here', stamp: 1 } as const;
 const atHome = (e: DeployEvidence): DeployEvidence => (e.home?.kind === 'unclaimed' ? e : { ...e, home: HERE });
 const leaves = [{ atMs: 600, what: 'leaves' }] as const;
 
-export const TEETH_OF_CLAIMS: readonly Tooth[] = [
+export const CLAIMS_MUTANTS: readonly Mutant[] = [
   {
     name: 'brings a service back after a boot without its claim',
     breaks: 'R1',

@@ -10,7 +10,7 @@ import {
 import { type Evidence, seen } from '@idunn/kernel';
 import { CALM, diesOnce, type Scenario } from '../scenario.ts';
 import type { TargetShape } from '../world/sources.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 const ROWS: TargetShape = { stores: 1, routed: true };
 
@@ -89,7 +89,7 @@ const clearedSince: Scenario = {
  * Variants that break this rule: a pre-minted spare is launched once, and only by an engine that can tell it was never
  * launched.
  */
-export const TEETH_OF_SPARES: readonly Tooth[] = [
+export const SPARES_MUTANTS: readonly Mutant[] = [
   {
     name: 'launches a spare whomever the row names',
     breaks: 'I1',

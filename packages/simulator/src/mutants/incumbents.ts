@@ -1,7 +1,7 @@
 import { type Decision, type DeployEvidence, decide, type TransactionRecord } from '@idunn/authority';
 import { unknown } from '@idunn/kernel';
 import { type Scenario, twoDeploys } from '../scenario.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** I7: stops the incumbent as soon as a candidate runs, to free its memory. */
 function withoutRoom(tx: TransactionRecord, e: DeployEvidence): Decision {
@@ -28,7 +28,7 @@ const expired: Scenario = {
 };
 
 /** Variants in which a deployment harms the incumbent. */
-export const TEETH_OF_INCUMBENTS: readonly Tooth[] = [
+export const INCUMBENTS_MUTANTS: readonly Mutant[] = [
   { name: 'makes room before the fence', breaks: 'I7', scenario: twoDeploys('never-warms'), decide: withoutRoom },
   { name: 'expires as if nothing had moved', breaks: 'I7', scenario: expired, decide: withOldRows },
 ];

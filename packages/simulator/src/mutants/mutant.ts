@@ -7,7 +7,7 @@ import type { DriverFlaw } from '../world/postgres-plan.ts';
  * A variant of the decision functions that breaks one guarantee, and the scenario in which the checker must detect
  * that.
  */
-export interface Tooth {
+export interface Mutant {
   readonly name: string;
   readonly breaks: Checked;
   readonly scenario: Scenario;

@@ -1,7 +1,7 @@
 import { decide, type EnginePorts, type ShareOrder, type Tally } from '@idunn/authority';
 import { absent, ok, seen } from '@idunn/kernel';
 import { CANDIDATE, READS, staged } from '../staging.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 const told =
   (change: (tally: Tally) => Tally) =>
@@ -27,7 +27,7 @@ const ordering =
   });
 
 /** Variants that break the stages of a rollout. */
-export const TEETH_OF_STAGES: readonly Tooth[] = [
+export const STAGES_MUTANTS: readonly Mutant[] = [
   {
     name: 'judges the incumbent’s numbers',
     breaks: 'I14',

@@ -1,6 +1,6 @@
 import type { EnginePorts } from '@idunn/authority';
 import { GATED, type Scenario, twoDeploys } from '../scenario.ts';
-import type { Tooth } from './tooth.ts';
+import type { Mutant } from './mutant.ts';
 
 /** Claims a state and overwrites any claim that was written in the meantime. */
 const overAnyClaim = (ports: EnginePorts): EnginePorts => ({
@@ -21,6 +21,6 @@ const met: Scenario = {
 };
 
 /** Broken variants for two fleets that share one state. */
-export const TEETH_OF_FLEETS: readonly Tooth[] = [
+export const FLEETS_MUTANTS: readonly Mutant[] = [
   { name: 'claims what another fleet has claimed', breaks: 'I1', scenario: met, ports: overAnyClaim },
 ];
