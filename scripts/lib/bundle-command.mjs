@@ -6,14 +6,16 @@ import { rolldown } from 'rolldown';
 import { buildPage, PAGE } from './build-page.mjs';
 import { manifestOf, packageRoot, packagesOf } from './installed-packages.mjs';
 import { licencesOf } from './licences.mjs';
+import { copyManual } from './manual.mjs';
 import { nodePackage } from './own-node.mjs';
-import { AGENT_PROGRAMS, PROGRAMS } from './programs.mjs';
+import { AGENT_PROGRAMS, FORMER_PATHS, PROGRAMS } from './programs.mjs';
 import { ROOT } from './root.mjs';
 
 /** Makes `dist/`, which is all that the package of this repository needs to run: the bundles, and Node. */
 export async function bundleCommand() {
   const directory = join(ROOT, 'dist');
   const bundled = await bundleAll(directory);
+  copyManual(directory);
   const node = packageRoot(nodePackage(), ROOT);
   for (const file of ['bin/node', 'package.json'].map((name) => join(node, name))) {
     copyFileSync(file, madePlace(directory, file), constants.COPYFILE_FICLONE);
@@ -41,6 +43,10 @@ export async function bundleAll(directory) {
     ...PROGRAMS.filter((program) => !AGENT_PROGRAMS.includes(program)).map((one) => bundleProgram(directory, one)),
     bundleAgent(directory),
   ]);
+  for (const [former, program] of Object.entries(FORMER_PATHS)) {
+    const path = relative(dirname(builtFile(former)), builtFile(program));
+    writeFileSync(madePlace(directory, builtFile(former)), `import './${path}';\n`);
+  }
   writeArchiveInputs(directory);
   nameBuild(directory);
   return packagesIn(modules.flat());

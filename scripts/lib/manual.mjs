@@ -1,6 +1,7 @@
 // What the site and the house tests both know of the pages.
-import { existsSync, globSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeMarkdownRedirects } from './redirects.mjs';
 import { ROOT } from './root.mjs';
 
 export { ROOT };
@@ -41,8 +42,13 @@ export function linkFault(page, href) {
   return anchors.includes(anchor) ? null : `${page} links ${href}, and ${to} has no such heading`;
 }
 
-/** A page that only keeps a path which a released version prints. */
-export const isForward = (page) => /^This page has moved to \S+\n$/.test(read(page));
+/** Copies the manual into the package, because messages name its pages. */
+export function copyManual(directory) {
+  for (const page of globSync([...PAGES, 'docs/**/*.{png,svg}'], { cwd: ROOT })) {
+    cpSync(join(ROOT, page), join(directory, page));
+  }
+  writeMarkdownRedirects(join(directory, 'docs'));
+}
 
 /** Code blocks and tables count. Generated text, the addresses of links and bare punctuation do not. */
 export function writtenWords(text) {

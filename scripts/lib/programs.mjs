@@ -29,6 +29,12 @@ export const PROGRAMS = [
   'router/main',
 ];
 
+/**
+ * Renamed programs, by the path at which a released daemon starts them. That daemon may still run when npm has replaced
+ * its package with this one.
+ */
+export const FORMER_PATHS = { 'drivers/runtime/process/exec/keeper': 'drivers/runtime/process/exec/watchdog' };
+
 /** Those that go into the agent's folder. */
 export const AGENT_PROGRAMS = [
   'agent/main',

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { anchorOf, contents, linkFault, PAGES, ROOT } from '../../scripts/lib/manual.mjs';
+import { writeHtmlRedirects } from '../../scripts/lib/redirects.mjs';
 
 /** A forge shows README.md for a directory, and a web server index.html. */
 const placeOf = (page) => page.replace(/(?<=^|\/)README\.md/, 'index.md');
@@ -61,6 +62,7 @@ export default {
   outDir: 'dist',
   rewrites: placeOf,
   buildEnd({ outDir }) {
+    writeHtmlRedirects(join(outDir, 'docs'));
     const words = ['--conditions=source', join(ROOT, 'scripts/openapi.ts')];
     writeFileSync(join(outDir, 'openapi.json'), execFileSync(process.execPath, words, { maxBuffer: 2 ** 26 }));
   },

@@ -64,3 +64,15 @@ test('the product declares no banned name', () => {
   const path = 'packages/a/src/one.ts';
   assert.deepEqual(privateNames(repositoryOf(new Map([[path, text]]))), [`${path} JobBook`, `${path} ground`]);
 });
+
+/** Each of these once named many files with different jobs. */
+const VAGUE_FILE = /(?:^|\/)(?:words|keepers?|standing|parts|shelf|seat|teeth|tooth)[./]/;
+/** A backup in parts is the product's own term. */
+const vagueFiles = (paths: Iterable<string>): string[] =>
+  [...paths].filter((path) => VAGUE_FILE.test(path.replace('/backups/parts/', '/')));
+
+test('every file and folder is named for what it holds', () => {
+  assert.deepEqual(vagueFiles(readRepository().files.keys()), []);
+  const vague = ['a/words.ts', 'a/keeper.test.ts', 'a/parts/table.tsx', 'a/backups/parts/parts.ts'];
+  assert.deepEqual(vagueFiles([...vague, 'a/passwords.ts', 'a/backups/parts/scan.ts']), vague);
+});

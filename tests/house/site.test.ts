@@ -1,17 +1,21 @@
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { contents, isForward, linkFault } from '../../scripts/lib/manual.mjs';
+import { contents, copyManual, linkFault } from '../../scripts/lib/manual.mjs';
+import { REDIRECTS, writeHtmlRedirects } from '../../scripts/lib/redirects.mjs';
 import { referencePages } from '../../scripts/lib/reference.ts';
 import { keysOf } from '../../scripts/lib/reference-keys.ts';
+import { NO_RELEASE, RELEASES } from '../e2e/lib/released.ts';
 import { ROOT, readRepository } from './lib/repository.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
 test('docs/README.md, and so the sidebar, lists every page', () => {
   const listed = new Set(contents().flatMap(({ entries }) => entries.map(({ page }) => page)));
-  const left = globSync('docs/**/*.md', { cwd: ROOT }).filter((page) => !listed.has(page) && !isForward(page));
+  const left = globSync('docs/**/*.md', { cwd: ROOT }).filter((page) => !listed.has(page));
   assert.deepEqual(left, ['docs/README.md']);
 });
 
@@ -57,14 +61,37 @@ test('the site’s generator is no dependency of Idunn, and its lock names no re
   assert.doesNotMatch(read('site/package-lock.json'), /"resolved"/);
 });
 
-test('every page that a message names is there, and so is each that a released version names', () => {
+test('every page that a message names is there', () => {
   const literals = [...readRepository().files.values()].flatMap((file) =>
     file.role === 'product' ? file.literals : [],
   );
   const named = literals.flatMap(({ text }) => text.match(/docs\/[a-z/-]+\.md(?:#[\w-]+)?/g) ?? []);
-  const released = `binding containers errors firewall fleet haproxy json ladder machines migrations nginx nomad
-    packages processes recipe region root-mode runners secrets sources static systemd workload-protocol your-service`;
   assert.ok(named.length > 30);
-  const paths = [...named, ...released.split(/\s+/).map((name) => `docs/${name}.md`)];
-  assert.deepEqual(paths.map((path) => linkFault('README.md', path)).filter(Boolean), []);
+  assert.deepEqual(named.map((path) => linkFault('README.md', path)).filter(Boolean), []);
+});
+
+test('the package has every page that a message of a released version names', { skip: NO_RELEASE }, () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'idunn-manual-'));
+  copyManual(directory.path);
+  const grep = ['grep', '-hF', 'docs/', ...RELEASES, '--', 'packages/*/src/*.ts', ':!*.test.ts', ':!*/testing/*'];
+  const code = execFileSync('git', grep, { cwd: ROOT, encoding: 'utf8' }).replace(/^ *(?:\/?\*|\/\/).*/gm, '');
+  const named = new Set(code.match(/docs\/[a-z/-]+\.md/g));
+  assert.ok(named.has('docs/root-mode.md'));
+  assert.deepEqual(
+    [...named].filter((page) => !existsSync(join(directory.path, page))),
+    [],
+  );
+});
+
+test('each redirect leads to a page that exists, in the package and on the site', () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'idunn-manual-'));
+  const docs = join(directory.path, 'docs');
+  copyManual(directory.path);
+  writeHtmlRedirects(docs);
+  for (const [name, page] of Object.entries(REDIRECTS)) {
+    assert.equal(linkFault('docs/README.md', page), null);
+    assert.ok(readFileSync(join(docs, `${name}.md`), 'utf8').includes(`](${page})`));
+    assert.ok(readFileSync(join(docs, `${name}.html`), 'utf8').includes(`url=${page.replace('.md', '.html')}"`));
+  }
+  assert.deepEqual(globSync('docs/*.md', { cwd: ROOT }), ['docs/README.md']);
 });
