@@ -1,17 +1,12 @@
 // Runs the bundled command of this commit on two booted servers, and keeps what it stores as golden files.
 // packages/daemon/golden/README.md says how to run it.
-import { execFileSync } from 'node:child_process';
-import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
-import { gzipSync } from 'node:zlib';
-import { must, mustSee } from '@idunn/authority/testing';
-import { createBucket } from '@idunn/replication/s3';
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { CREDENTIALS, type Host, makeRegionFixture } from '../tests/e2e/lib/region.ts';
 import { until } from '../tests/e2e/lib/until.ts';
+import { COMMIT, keep, keepBucket, write } from './lib/golden.ts';
 
 const NODE = `/usr/local/lib/node_modules/idunn/dist/node_modules/node-linux-${process.arch}/bin/node`;
-const COMMIT = 'git -c user.name=ada -c user.email=ada@example.org commit -q --allow-empty';
 
 /** Each POST adds a row and a file, where the program has a state. */
 const PROGRAM = `import http.server, os, sqlite3, sys
@@ -68,22 +63,6 @@ const service = (user: string): string =>
   `interpreter.python3.path = "/usr/bin/python3"
 workload = { user = "${user}", single_process = true }\nendpoint = {}\n`;
 const route = (port: number): string => `route.listen = { host = "127.0.0.1", port = ${port} }\n`;
-
-function write(host: Host, path: string, text: string): void {
-  mkdirSync(dirname(host.path(path)), { recursive: true });
-  writeFileSync(host.path(path), text);
-}
-
-/** Copies every file of the host's /root/kept into a package's golden folder. */
-function keep(host: Host, room: string): string {
-  const release = execFileSync('git', ['rev-parse', '--short=8', 'HEAD'], { encoding: 'utf8' }).trim();
-  const to = join(import.meta.dirname, '../packages', room, 'golden', release);
-  mkdirSync(to, { recursive: true });
-  for (const name of readdirSync(host.path('/root/kept'))) {
-    writeFileSync(join(to, name), readFileSync(host.path(`/root/kept/${name}`)));
-  }
-  return to;
-}
 
 await using ends = new AsyncDisposableStack();
 const site = await makeRegionFixture({ after: (end) => ends.defer(end) }, ['web1', 'web2']);
@@ -212,10 +191,4 @@ await web1.sh(`cd /root/kept; state=/var/lib/idunn/main/state
 const folder = keep(web1, 'daemon');
 
 await web1.powerOff();
-const bucket = must(await createBucket(site.minio.settings));
-const objects = [];
-for (const listed of mustSee(await bucket.list(''))) {
-  objects.push({ ...listed, base64: (await buffer(mustSee(await bucket.download(listed.key)))).toString('base64') });
-}
-bucket.close();
-writeFileSync(join(folder, 'bucket.json.gz'), gzipSync(JSON.stringify(objects)));
+await keepBucket(site.minio, join(folder, 'bucket.json.gz'));

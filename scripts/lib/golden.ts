@@ -1,0 +1,45 @@
+// What the scripts that write golden files share.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
+import { must, mustSee } from '@idunn/authority/testing';
+import { createBucket } from '@idunn/replication/s3';
+import type { Minio } from '../../tests/e2e/lib/minio.ts';
+import type { Host } from '../../tests/e2e/lib/region.ts';
+
+export const COMMIT = 'git -c user.name=ada -c user.email=ada@example.org commit -q --allow-empty';
+
+export function write(host: Host, path: string, text: string): void {
+  mkdirSync(dirname(host.path(path)), { recursive: true });
+  writeFileSync(host.path(path), text);
+}
+
+/** Creates a package's golden folder for this commit. */
+export function goldenFolder(room: string): string {
+  const release = execFileSync('git', ['rev-parse', '--short=8', 'HEAD'], { encoding: 'utf8' }).trim();
+  const folder = join(import.meta.dirname, '../../packages', room, 'golden', release);
+  mkdirSync(folder, { recursive: true });
+  return folder;
+}
+
+/** Copies every file of the host's /root/kept into a package's golden folder. */
+export function keep(host: Host, room: string): string {
+  const folder = goldenFolder(room);
+  for (const name of readdirSync(host.path('/root/kept'))) {
+    writeFileSync(join(folder, name), readFileSync(host.path(`/root/kept/${name}`)));
+  }
+  return folder;
+}
+
+/** Writes every object of the bucket into one file. */
+export async function keepBucket({ settings }: Minio, file: string): Promise<void> {
+  const bucket = must(await createBucket(settings));
+  const objects = [];
+  for (const listed of mustSee(await bucket.list(''))) {
+    objects.push({ ...listed, base64: (await buffer(mustSee(await bucket.download(listed.key)))).toString('base64') });
+  }
+  bucket.close();
+  writeFileSync(file, gzipSync(JSON.stringify(objects)));
+}
