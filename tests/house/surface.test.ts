@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { NO_RELEASE } from '../e2e/lib/released.ts';
 import { fieldPaths } from './lib/documented.ts';
-import { ROOT } from './lib/repository.ts';
+import { type Manifest, ROOT } from './lib/repository.ts';
 import { breaksOf } from './lib/surface/compare.ts';
+import { exportsOf, LIBRARIES_PAGE, publicNames, surfaceFilter, unnamedExports } from './lib/surface/public.ts';
 import { faultsOf, readReleases } from './lib/surface/releases.ts';
 import { documentedSchemas } from './lib/surface/sources.ts';
 import { surfaceNow } from './lib/surface/surface.ts';
@@ -117,16 +118,62 @@ test('the surface has every metric and label of the docs, and the docs have each
   assert.deepEqual(seen.toSorted(), listed.toSorted());
 });
 
-test('the surface has every name that one package imports from another', () => {
-  const listed = sources.flatMap((text) =>
+test('of the names that one package imports from another, the surface has the public and the released ones', () => {
+  const imported = sources.flatMap((text) =>
     [...text.matchAll(/^import (?:type )?\{([^}]+)\} from '@idunn\/([^']+)'/gm)].flatMap(([, names = '', door]) =>
       matches(names, /(?:^|,)\s*(?:type )?(\w+)/g).map((name) => `${door}.${name}`),
     ),
   );
-  const others = Object.entries(now.exports).flatMap(([door, names]) =>
-    matches(JSON.stringify(names), /(\w+)/g).map((name) => `${door.slice('@idunn/'.length)}.${name}`),
+  const isSurface = surfaceFilter(publicNames(), Object.values(releases));
+  const seen = new Set(exportsOf(now));
+  assert.ok(imported.length > 1_000);
+  assert.deepEqual(
+    imported.filter((name) => seen.has(name) !== isSurface(name)),
+    [],
   );
-  assertSeen(new Set(listed), [...Object.keys(now.types), ...Object.keys(now.values), ...others]);
+});
+
+test('the page of the libraries names each new export of a public entry point, and only what exists', () => {
+  const listed = publicNames();
+  assertSeen(['workload', 'client', 'ladder'], [...listed.keys()]);
+  assertSeen(
+    [...listed].flatMap(([entry, names]) => names.map((name) => `${entry}.${name}`)),
+    exportsOf(now),
+  );
+  assert.deepEqual(
+    unnamedExports(listed, Object.values(releases), now),
+    [],
+    `If users need it, name it in ${LIBRARIES_PAGE}. Otherwise export it from an internal entry point.`,
+  );
+});
+
+test('a new export is surface only at a public entry point, where it must be named', () => {
+  const listed = publicNames('| `@idunn/client` | the API | `named` |');
+  const released = [{ values: { 'client.old': '', 'kernel.old': '' }, exports: { '@idunn/install/setup': 'a | b' } }];
+  const kept = ['client.new', 'kernel.old', 'install/setup', 'install/setup.b'];
+  const internal = ['client/words.new', 'kernel.new', 'install/setup.c', 'install/archive', 'install/archive.a'];
+  assert.deepEqual([...kept, ...internal].filter(surfaceFilter(listed, released)), kept);
+  const values = { 'client.old': '', 'client.named': '', 'client.new': '', 'kernel.new': '' };
+  const types = { 'api.Status': '', 'client.Status': '', 'client.Helper': '' };
+  assert.deepEqual(unnamedExports(listed, released, { values, types }), ['client.Helper', 'client.new']);
+});
+
+test('every entry point in a manifest of a release is still there', { skip: NO_RELEASE }, () => {
+  const git = (...words: string[]): string => execFileSync('git', words, { cwd: ROOT, encoding: 'utf8' });
+  const entriesIn = (path: string, text: string): readonly string[] =>
+    Object.keys((JSON.parse(text) as Manifest).exports ?? {}).map((entry) => `${path} ${entry}`);
+  const entries = globSync('packages/*/package.json', { cwd: ROOT }).flatMap((path) =>
+    entriesIn(path, readFileSync(join(ROOT, path), 'utf8')),
+  );
+  for (const commit of Object.keys(releases)) {
+    const manifests = matches(git('ls-tree', '-r', '--name-only', commit), /^(packages\/[^/]+\/package\.json)$/gm);
+    assertSeen(
+      manifests
+        .flatMap((path) => entriesIn(path, git('show', `${commit}:${path}`)))
+        .filter((one) => !one.endsWith('/testing')),
+      entries,
+    );
+  }
 });
 
 const RELEASED: Partial<Surface> = {
@@ -198,7 +245,7 @@ test('what is gone, means something else or has to be given is named', () => {
 });
 
 test('whatever is taken away from a release is named', () => {
-  for (const commit of new Set(['a3f8b42', '56900372', ...Object.keys(releases)])) {
+  for (const commit of new Set(['a3f8b42', '56900372', '5ad3813b', ...Object.keys(releases)])) {
     const released = releases[commit] ?? {};
     const named = new Set(breaksOf(released, {}));
     const names = Object.values(released).flatMap((entries) => Object.keys(entries));

@@ -13,11 +13,12 @@ import {
 } from 'typescript/unstable/ast/is';
 import { API, type Checker, type Program, type Symbol, SymbolFlags, type Type } from 'typescript/unstable/sync';
 import { type Manifest, ROOT } from '../repository.ts';
+import type { IsSurface } from './public.ts';
 import { type Entries, isInside, oneOf, type Surface, type Tree } from './tree.ts';
 import { TypeReader } from './types.ts';
 
-/** The packages that the docs tell users to import. */
-const PUBLIC = ['workload', 'ladder', 'client', 'kernel'];
+/** The packages whose exports are recorded with their types. */
+const TYPED = ['workload', 'ladder', 'client', 'kernel'];
 /** Texts by code; the codes themselves are a type. */
 const TEXTS: ReadonlySet<string> = new Set(['kernel.catalogue', 'kernel.catalogueByRoom']);
 
@@ -43,7 +44,9 @@ export function documentedSchemas(): ReadonlySet<string> {
 }
 
 /** What the sources promise, as the compiler understands them. */
-export function sourceSurface(): Pick<Surface, 'types' | 'values' | 'exports' | 'documents' | 'formats' | 'routes'> {
+export function sourceSurface(
+  isSurface: IsSurface,
+): Pick<Surface, 'types' | 'values' | 'exports' | 'documents' | 'formats' | 'routes'> {
   const api = new API({ cwd: ROOT });
   try {
     const config = join(import.meta.dirname, 'tsconfig.json');
@@ -52,8 +55,8 @@ export function sourceSurface(): Pick<Surface, 'types' | 'values' | 'exports' | 
     const { checker, program } = project;
     const reader = new TypeReader(checker);
     return {
-      ...readExports(reader, checker, program),
-      exports: readOtherExports(checker, program),
+      ...readExports(reader, checker, program, isSurface),
+      exports: readOtherExports(checker, program, isSurface),
       documents: entriesIn(program, DOCUMENTS, (node) => readDocument(reader, checker, node)),
       formats: readFormats(reader, checker, program),
       routes: entriesIn(program, ROUTES, (node) => readServed(node) ?? readRoute(reader, checker, node)),
@@ -63,9 +66,16 @@ export function sourceSurface(): Pick<Surface, 'types' | 'values' | 'exports' | 
   }
 }
 
-function readExports(reader: TypeReader, checker: Checker, program: Program): Pick<Surface, 'types' | 'values'> {
-  const found = PUBLIC.flatMap(doorsOf).flatMap(({ door, file }) =>
-    exported(checker, program, file).map(({ name, symbol }) => ({ name: `${door}.${name}`, symbol })),
+function readExports(
+  reader: TypeReader,
+  checker: Checker,
+  program: Program,
+  isSurface: IsSurface,
+): Pick<Surface, 'types' | 'values'> {
+  const found = TYPED.flatMap(doorsOf).flatMap(({ door, file }) =>
+    exported(checker, program, file)
+      .map(({ name, symbol }) => ({ name: `${door}.${name}`, symbol }))
+      .filter(({ name }) => isSurface(name)),
   );
   const types = found.flatMap(({ name, symbol }) =>
     (symbol.flags & SymbolFlags.Type) === 0 ? [] : [{ name, type: checker.getDeclaredTypeOfSymbol(symbol) }],
@@ -82,10 +92,12 @@ function readExports(reader: TypeReader, checker: Checker, program: Program): Pi
 }
 
 /** Of the other packages only the names are held, so that a renamed export keeps an alias. */
-function readOtherExports(checker: Checker, program: Program): Entries {
-  const others = readdirSync(join(ROOT, 'packages')).filter((room) => !PUBLIC.includes(room));
-  const namesIn = (file: string): Tree => oneOf(exported(checker, program, file).map(({ name }) => name));
-  return Object.fromEntries(others.flatMap(doorsOf).map(({ door, file }) => [`@idunn/${door}`, namesIn(file)]));
+function readOtherExports(checker: Checker, program: Program, isSurface: IsSurface): Entries {
+  const others = readdirSync(join(ROOT, 'packages')).filter((room) => !TYPED.includes(room));
+  const doors = others.flatMap(doorsOf).filter(({ door }) => isSurface(door));
+  const namesIn = (door: string, file: string): Tree =>
+    oneOf(exported(checker, program, file).flatMap(({ name }) => (isSurface(`${door}.${name}`) ? name : [])));
+  return Object.fromEntries(doors.map(({ door, file }) => [`@idunn/${door}`, namesIn(door, file)]));
 }
 
 /** What users import of a package, with the source behind it. */
