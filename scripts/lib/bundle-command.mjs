@@ -37,12 +37,12 @@ export async function bundleAll(directory) {
   rmSync(directory, { recursive: true, force: true });
   writeManifests(directory, '@idunn/cli');
   const command = { entryFileNames: 'idunn.js', chunkFileNames: '[name]-[hash].js', dir: directory, ...EVERYDAY };
-  const modules = await Promise.all([
-    buildPage(join(directory, placeOf(PAGE))),
-    bundle(join(ROOT, 'packages/cli/bin/idunn.mjs'), '.', command),
-    ...PROGRAMS.filter((program) => !AGENT_PROGRAMS.includes(program)).map((one) => bundleProgram(directory, one)),
-    bundleAgent(directory),
-  ]);
+  const modules = [
+    await buildPage(join(directory, placeOf(PAGE))),
+    await bundle(join(ROOT, 'packages/cli/bin/idunn.mjs'), '.', command),
+    await bundlePrograms(directory, PROGRAMS.filter((program) => !AGENT_PROGRAMS.includes(program))),
+    await bundleAgent(directory),
+  ];
   for (const [former, program] of Object.entries(FORMER_PATHS)) {
     const path = relative(dirname(builtFile(former)), builtFile(program));
     writeFileSync(madePlace(directory, builtFile(former)), `import './${path}';\n`);
@@ -60,7 +60,7 @@ const packagesIn = (modules) => modules.flatMap((id) => /^\/.*\/node_modules\/(?
  */
 export async function bundleAgent(directory) {
   const manifests = writeManifests(directory, '@idunn/agent');
-  const modules = (await Promise.all(AGENT_PROGRAMS.map((program) => bundleProgram(directory, program)))).flat();
+  const modules = await bundlePrograms(directory, AGENT_PROGRAMS);
   const files = [...manifests, ...AGENT_PROGRAMS.map((program) => placeOf(builtFile(program)))];
   cpSync(join(ROOT, 'packages/agent/folder'), join(directory, 'agent'), { recursive: true });
   writeFileSync(join(directory, 'agent/files.json'), JSON.stringify(files));
@@ -82,9 +82,14 @@ function writeManifests(directory, top) {
 
 const builtFile = (program) => join(ROOT, 'packages', `${program.replace('/', '/dist/')}.js`);
 
-function bundleProgram(directory, program) {
-  const file = builtFile(program);
-  return bundle(file, dirname(placeOf(file)), { file: madePlace(directory, file), codeSplitting: false });
+/** One after the other: all at once, they take over 2 GiB. Answers the modules that went into them. */
+async function bundlePrograms(directory, programs) {
+  const modules = [];
+  for (const file of programs.map(builtFile)) {
+    const output = { file: madePlace(directory, file), codeSplitting: false };
+    modules.push(...(await bundle(file, dirname(placeOf(file)), output)));
+  }
+  return modules;
 }
 
 /** What an installed command needs to make an archive for a server: the installer, and the lock's pins of Node. */
