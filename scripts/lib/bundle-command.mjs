@@ -40,7 +40,10 @@ export async function bundleAll(directory) {
   const modules = [
     await buildPage(join(directory, placeOf(PAGE))),
     await bundle(join(ROOT, 'packages/cli/bin/idunn.mjs'), '.', command),
-    await bundlePrograms(directory, PROGRAMS.filter((program) => !AGENT_PROGRAMS.includes(program))),
+    await bundlePrograms(
+      directory,
+      PROGRAMS.filter((program) => !AGENT_PROGRAMS.includes(program)),
+    ),
     await bundleAgent(directory),
   ];
   for (const [former, program] of Object.entries(FORMER_PATHS)) {

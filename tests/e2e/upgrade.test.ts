@@ -73,7 +73,7 @@ async function upgradeAndGoBack(t: TestContext, fleet: Fleet): Promise<void> {
     },
   );
 
-  await t.test('a package file is installed by npm, and replaces daemon and helpers but no service', async () => {
+  await t.test('a package file is unpacked, and replaces daemon and helpers but no service', async () => {
     const command = makePackage(two, formatTwo);
     const answer = JSON.parse(
       await ends(0, fleet.idunn('upgrade', packed(two), '--json', '--reason', 'newer')),

@@ -124,7 +124,7 @@ function versionCommands(idunn: Command, region: Command, environment: Environme
   region
     .command('upgrade')
     .description('upgrade Idunn on one machine after another, over SSH; no service is touched')
-    .argument('[package]', 'a .tgz file or a git address (default: the command that each machine has installed)')
+    .argument('[package]', 'an archive, .tgz file or git address (default: each machine’s installed command)')
     .option(
       '--ssh <machine=url>',
       'how to log in to a machine, such as web2=ssh://root@example.org; repeatable',

@@ -4,7 +4,7 @@ import { ownInstallation } from '@idunn/kernel/helper';
 import type { Context } from '../context.ts';
 import { good, note } from '../doctor/check.ts';
 
-const ALIGN = 'idunn upgrade moves the fleet to this command’s version; npm install --global changes the command.';
+const ALIGN = 'idunn upgrade moves the fleet to this command’s version; install.sh or npm changes the command.';
 
 type DaemonBuild = Pick<Status['daemon'], 'version' | 'build'>;
 

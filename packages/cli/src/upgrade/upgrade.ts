@@ -69,7 +69,7 @@ function toPackage(
   spec: string,
   { check, reason }: UpgradeOptions,
 ): Promise<Answer<number>> {
-  say(context, `Installing ${spec} with npm…`);
+  say(context, `Preparing ${spec}…`);
   return runPackage(context, { spec, versions }, [
     '--fleet',
     context.located.directory,

@@ -3,7 +3,8 @@ import { entries, userFinal, userRetryable } from './entry.ts';
 export const upgradeErrors = entries({
   'package-unusable': userFinal({
     reason: 'The package cannot be installed, or is no package of Idunn for this machine.',
-    remedy: 'Name a file that npm pack made on this architecture, or a git address such as git+https://REPOSITORY#TAG.',
+    remedy:
+      'Name the archive that npm run archive made for this architecture. With npm, a git address also works: git+https://REPOSITORY#TAG.',
   }),
   'version-unfit': userFinal({
     reason: 'The version does not run here, or cannot read the fleet’s files or records. Nothing was stopped.',

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { type Answer, answered, type Client, type Problem, type Upgrade } from '@idunn/client';
 import { shellLine } from '@idunn/install/shell';
 import { decline } from '@idunn/install/system';
-import type { NewPackage } from '@idunn/install/upgrade';
+import { type NewPackage, NPM_INSTALL } from '@idunn/install/upgrade';
 import { jsonOf } from '../../remote/greeting.ts';
 import { type SshDestination, sshWords } from '../../remote/ssh.ts';
 
@@ -30,13 +30,19 @@ const PREPARE = [
   'PATH="$PATH:$HOME/.local/bin" package=$2',
   'command=$(readlink -f "$(command -v idunn)" || true)',
   'prefix=$(echo "$command" | sed -n s,/lib/node_modules/idunn/bin/idunn,,p)',
-  '[ -n "$prefix" ] || { echo "npm did not install this idunn. Replace it yourself, and name no package." >&2; exit 1; }',
+  '[ -n "$prefix" ] || { echo "Neither install.sh nor npm installed this idunn. Replace it yourself, and name no package." >&2; exit 1; }',
   'work=$(mktemp -d)',
   `trap 'rm -r "$work"' EXIT`,
   "trap '' PIPE",
   'if [ "$package" = - ]; then package=$work/idunn.tgz; cat > "$package"; fi',
   'answer=$(idunn upgrade --json --check --fleet "$1" -- "$package") || [ $? = 4 ] || { printf %s "$answer"; exit 1; }',
-  '[ "$3" = check ] || npm install --global --prefix "$prefix" --no-audit --no-fund --loglevel error -- "$package" >&2',
+  'if [ "$3" = check ]; then :',
+  // A file brings its installer, unless it is older than 0.2.0.
+  'elif [ "$2" = - ] && tar -xzOf "$package" package/dist/install.sh > "$work/install.sh" 2>/dev/null',
+  'then sha256sum "$package" > "$package.sha256"',
+  'sh "$work/install.sh" --prefix "$prefix" "$package" >&2',
+  `else npm ${NPM_INSTALL.join(' ')} --loglevel error --prefix "$prefix" -- "$package" >&2`,
+  'fi',
   'printf %s "$answer"',
 ].join('; ');
 

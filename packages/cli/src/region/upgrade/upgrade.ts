@@ -116,7 +116,7 @@ class RegionUpgrader {
 
   /** No daemon stops until the new version has read the files and records of every member. */
   async #checkAll(members: readonly ReachedMember[]): Promise<Answer<unknown>> {
-    const from = this.#spec === undefined ? null : packageAt(this.#spec, this.#context.environment.directory);
+    const from = this.#spec === undefined ? null : await packageAt(this.#spec, this.#context.environment.directory);
     if (from?.ok === false) return from;
     const then = this.#options.check === true ? 'check' : 'install';
     for (const member of members) {
