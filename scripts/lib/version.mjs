@@ -24,3 +24,20 @@ export function versionedFiles(root, version) {
 export function setVersion(root, version) {
   for (const [file, text] of versionedFiles(root, version)) writeFileSync(join(root, file), text);
 }
+
+/** @type {(version: string, other: string) => boolean} */
+export const isOlder = (version, other) => version.localeCompare(other, 'en', { numeric: true }) < 0;
+
+/**
+ * Gives the newest section its version and date. Throws if that section is not waiting for this release.
+ * @param {string} changelog @param {string} version @param {Date} today
+ */
+export function datedChangelog(changelog, version, today) {
+  const heading = /^## .*/m.exec(changelog)?.[0] ?? '';
+  if (heading !== '## Unreleased' && heading !== `## ${version}`) {
+    throw new Error(
+      `CHANGELOG.md must begin with a section "## Unreleased" or "## ${version}" that lists the changes.`,
+    );
+  }
+  return changelog.replace(heading, `## ${version}, ${today.toLocaleDateString('en-GB', { dateStyle: 'long' })}`);
+}
