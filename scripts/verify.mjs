@@ -4,8 +4,10 @@
 
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { changedFiles, checkoutDigest, currentCommit } from './lib/checkout.mjs';
+import { changedJobs } from './lib/changed-jobs.mjs';
+import { changedFiles, checkoutDigest, currentCommit, latestChange, repositoryFiles } from './lib/checkout.mjs';
 import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.mjs';
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
@@ -25,6 +27,8 @@ import { requireEveryTest } from './lib/test-files.mjs';
 
 const USAGE = `usage: npm run verify [-- OPTION | SUITE…]
   (nothing)             types, lint, unit tests, the simulator, and an end-to-end path through each promise
+  --changed [--since REV]
+                        types, lint, rules and the nearest tests, for uncommitted changes or else the last commit
   --all [--restart]     every test and quick proof; goes on where an interrupted or failed run ended
   --ci [--since REV]    what .ci/run runs: the default, then slow tests for the changes, and a rotating share
   SUITE…                whole suites: ${SUITES.map(({ name }) => name).join(', ')}`;
@@ -32,11 +36,13 @@ const USAGE = `usage: npm run verify [-- OPTION | SUITE…]
 /** Most jobs wait for processes and disks half of their time. */
 const JOBS_AT_ONCE = Math.min(2 * availableParallelism(), 8);
 const SLOWEST_SHOWN = 10;
-const BUDGETS_S = { verify: 12 * 60, ci: 30 * 60, all: 60 * 60 };
+const BUDGETS_S = { changed: 2 * 60, verify: 12 * 60, ci: 30 * 60, all: 60 * 60 };
 /** CI starts no job of its slice after this time, except for the first few. The slowest takes nine minutes. */
 const SLICE = { untilS: 21 * 60, leastJobs: 6 };
 /** After its slice CI runs one job with Kubernetes nodes, unless it is later than this. It takes up to 4 minutes. */
 const CLUSTER_UNTIL_S = 24 * 60;
+/** `--changed` starts no optional test after the first time, and ends those that still run at the second. */
+const CHANGED = { untilS: 80, endS: 105 };
 const PROGRESS_FILE = join(ROOT, 'node_modules/.cache/verify-progress.json');
 
 const begun = performance.now();
@@ -65,7 +71,14 @@ function readOptions() {
   try {
     const { values, positionals: suites } = parseArgs({
       allowPositionals: true,
-      options: { all: flag, restart: flag, ci: flag, since: { type: 'string' }, help: { ...flag, short: 'h' } },
+      options: {
+        changed: flag,
+        all: flag,
+        restart: flag,
+        ci: flag,
+        since: { type: 'string' },
+        help: { ...flag, short: 'h' },
+      },
     });
     if (values.help) {
       console.log(USAGE);
@@ -73,12 +86,14 @@ function readOptions() {
     }
     const unknown = suites.find((name) => !SUITES.some((suite) => suite.name === name));
     if (unknown !== undefined) throw new Error(`There is no suite ${unknown}.`);
-    if ([values.all, values.ci, suites.length > 0].filter(Boolean).length > 1) {
-      throw new Error('Choose one of --all, --ci and suites.');
+    if ([values.changed, values.all, values.ci, suites.length > 0].filter(Boolean).length > 1) {
+      throw new Error('Choose one of --changed, --all, --ci and suites.');
     }
     if (values.restart && !values.all) throw new Error('--restart goes with --all.');
-    if (values.since !== undefined && !values.ci) throw new Error('--since goes with --ci.');
-    return { ...values, suites, changed: values.ci ? changedFiles(values.since) : [] };
+    if (values.since !== undefined && !values.ci && !values.changed)
+      throw new Error('--since goes with --changed or --ci.');
+    if (values.changed && values.since === undefined) return { ...values, suites, files: latestChange() };
+    return { ...values, suites, files: values.ci || values.changed ? changedFiles(values.since) : [] };
   } catch (error) {
     console.error(`${error instanceof Error ? error.message : String(error)}\n${USAGE}`);
     return process.exit(2);
@@ -86,7 +101,7 @@ function readOptions() {
 }
 
 async function verify() {
-  const { all, ci, suites } = options;
+  const { all, changed, ci, suites } = options;
   requireEveryTest(SUITES);
   await prepareClone();
   if (suites.length === 0 || SUITES.some(({ name, static: isStatic }) => suites.includes(name) && !isStatic)) {
@@ -104,6 +119,7 @@ async function verify() {
 
   // Tests run built files, which must be of these sources.
   if (suites.length > 0) await run(allJobs.filter(({ suite }) => suite === 'build' || suites.includes(suite)));
+  else if (changed) await runChanged();
   else if (all) await runEverything();
   else await run(allJobs.filter(({ tier }) => tier === 'verify'));
   if (ci) {
@@ -115,7 +131,8 @@ async function verify() {
   for (const [name, { tookS }] of [...results].toSorted(([, a], [, b]) => b.tookS - a.tookS).slice(0, SLOWEST_SHOWN)) {
     console.log(`${tookS.toFixed(1).padStart(9)} s  ${name}`);
   }
-  console.log(timeLine('all', elapsedS(), BUDGETS_S[all || suites.length > 0 ? 'all' : ci ? 'ci' : 'verify']));
+  const budget = all || suites.length > 0 ? 'all' : ci ? 'ci' : changed ? 'changed' : 'verify';
+  console.log(timeLine('all', elapsedS(), BUDGETS_S[budget]));
   requireEvidence();
 }
 
@@ -174,12 +191,26 @@ async function runEverything() {
   if (sumOf(results.values()).failed === 0) progress.forget();
 }
 
+async function runChanged() {
+  const { required, optional, left } = changedJobs(options.files, repositoryFiles(), allJobs, missing);
+  allJobs = [...required, ...optional, ...left];
+  const others = options.files.length > 3 ? ` and ${options.files.length - 3} more` : '';
+  console.log(`changed: ${options.files.slice(0, 3).join(', ') || 'nothing'}${others}`);
+  const overtime = async () => {
+    const isRequiredDone = () => required.every(({ name }) => results.has(name));
+    while (elapsedS() < CHANGED.endS || !isRequiredDone()) await pause(500, null, { ref: false });
+  };
+  const mayStart = (/** @type {Job} */ job) => required.includes(job) || elapsedS() < CHANGED.untilS;
+  await Promise.race([run([...required, ...optional], { mayStart }), overtime()]);
+  await endAll();
+}
+
 async function runSlice() {
   const always = allJobs.filter(({ tier }) => tier === 'ci');
   const slow = allJobs.filter(({ tier }) => tier === 'all');
-  const order = sliceOrder(slow, options.changed, currentCommit());
+  const order = sliceOrder(slow, options.files, currentCommit());
   const jobs = [...always, ...order.filter((job) => !startsNodes(job))];
-  console.log(`slow tests for ${options.changed.length} changed files, until minute ${SLICE.untilS / 60}`);
+  console.log(`slow tests for ${options.files.length} changed files, until minute ${SLICE.untilS / 60}`);
   await run(jobs, {
     mayStart: (job) => jobs.indexOf(job) < always.length + SLICE.leastJobs || elapsedS() < SLICE.untilS,
   });

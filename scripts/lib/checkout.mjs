@@ -1,6 +1,8 @@
 // @ts-check
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { ROOT } from './root.mjs';
 
 /** A CI job has only a clone, which does not record the commit that was tested before. */
@@ -36,6 +38,16 @@ export function changedFiles(since) {
   if (base === '' && since !== undefined) throw new Error(`--since: this clone has no commit ${since}.`);
   return [...pathsIn(git('diff', '-z', '--name-only', base, '--')), ...untrackedFiles()];
 }
+
+/** The uncommitted files, or if there are none, those of the newest commit. */
+export function latestChange() {
+  const uncommitted = changedFiles('HEAD');
+  return uncommitted.length > 0 ? uncommitted : changedFiles('HEAD~');
+}
+
+/** Every file that is there and that Git does not ignore. */
+export const repositoryFiles = () =>
+  [...pathsIn(git('ls-files', '-z')), ...untrackedFiles()].filter((file) => existsSync(join(ROOT, file)));
 
 /** A digest that changes with any file that Git does not ignore; `null` outside a repository. */
 export function checkoutDigest() {
