@@ -73,7 +73,9 @@ describe('a bare Debian with Git, Node and npm', { skip: whyNot() }, () => {
   });
 
   test('an install from git names the missing package', async () => {
-    await advises('npm install --global --prefix /opt "git+file:///clone#$(git -C /clone rev-parse HEAD)"');
+    await advises(
+      'npm install --global --allow-git=root --prefix /opt "git+file:///clone#$(git -C /clone rev-parse HEAD)"',
+    );
   });
 
   test('in a clone an ordinary user is told the package, and for root it is installed', async () => {

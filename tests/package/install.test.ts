@@ -45,3 +45,18 @@ function installed(name: string, source: () => Promise<string>): void {
 
 installed('a package from npm pack', async () => packed);
 installed('a git address', async () => `git+file://${ROOT}#${await user.run(ROOT, 'git', 'rev-parse', 'HEAD')}`);
+
+test('npm run archive makes both archives, and the installer and npm replace each other', async () => {
+  const into = join(user.work, 'archives');
+  await user.run(ROOT, 'npm', 'run', 'archive', '--', '--into', into);
+  const sums = readdirSync(into).filter((name) => name.endsWith('.sha256'));
+  assert.match(await user.run(into, 'sha256sum', '-c', ...sums), /-arm64\.tar\.gz: OK\n.*-x64\.tar\.gz: OK$/);
+  const prefix = await user.install(packed);
+  const version = (): Promise<string> => user.run(user.work, join(prefix, 'bin/idunn'), '--version');
+  const expected = await version();
+  await user.run(user.work, 'sh', join(into, 'install.sh'), '--prefix', prefix);
+  assert.equal(await version(), expected);
+  // A version before 0.2.0 gives an archive to npm.
+  await user.install(join(into, `idunn-${expected}-linux-${process.arch}.tar.gz`), prefix);
+  assert.equal(await version(), expected);
+});

@@ -24,6 +24,7 @@ export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
   { page: 'README.md', begins: 'npm run quickstart', by: 'tests/package/everywhere.test.ts' },
   { page: 'docs/guides/installing.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
   { page: 'docs/tutorial/first-service.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
+  { page: 'docs/guides/installing.md', begins: 'npm run archive', by: 'tests/package/install.test.ts' },
   { page: 'docs/guides/installing.md', begins: 'npm run quickstart', by: 'tests/package/everywhere.test.ts' },
   { page: 'docs/contributing/testing.md', begins: 'npm run verify', by: 'scripts/verify.mjs' },
   { page: 'docs/contributing/proofs.md', begins: 'npm run proof', by: 'scripts/verify.mjs' },

@@ -29,7 +29,7 @@ export class User {
 
   /** Installs the command into a place of its own; answers the place. */
   async install(from: string, prefix: string = mkdtempSync(join(this.work, 'prefix-'))): Promise<string> {
-    await this.run(this.work, 'npm', 'install', '--global', '--prefix', prefix, from);
+    await this.run(this.work, 'npm', 'install', '--global', '--allow-git=root', '--prefix', prefix, from);
     return prefix;
   }
 
