@@ -44,7 +44,7 @@ target = "photos"
 interpreter.python3.path = "/usr/bin/python3"
 workload = { user = "games", single_process = true }
 endpoint = {}
-state.root = "/srv/photos"
+state = { root = "/srv/photos", backup_on_deploy = true, backup_in_parts = true }
 [source]
 origin = "/srv/src/photos"
 ref = "refs/heads/main"
@@ -75,25 +75,24 @@ write(host, '/srv/src/photos/recipe.toml', PHOTOS_RECIPE);
 const first = await host.sh(`cd /srv/src/photos; mkdir app/lib; for n in $(seq 2000); do echo same > app/lib/$n; done
   git init -q -b main; git add -A; ${COMMIT} -m First; git rev-parse HEAD`);
 write(host, '/etc/idunn/bindings/photos.toml', photosBinding(first.trim()));
-await host.sh(`mkdir /srv/photos; idunn up photos
-  cd /srv/src/photos; echo '# Second' >> app/main.py; ${COMMIT} -am Second; idunn up photos`);
-await host.sh(`cd /var/lib/idunn/main/releases
-  tar -czf /root/kept/shared-releases.tar.gz --sort=name $(grep -l '"target":"photos"' */release.json | xargs dirname)`);
+const deploy = (name: string): string =>
+  `cd /srv/src/photos; echo '# ${name}' >> app/main.py; ${COMMIT} -am ${name}; idunn up photos`;
+await host.sh(`mkdir /srv/photos; idunn up photos; install -d -o games /srv/photos/uploads
+  for n in $(seq 600); do echo $n > /srv/photos/uploads/$n; done; ${deploy('Second')}`);
+await host.sh(`cd /var/lib/idunn/main/releases; both=$(grep -l '"target":"photos"' */release.json | xargs dirname)
+  tar -czf /root/kept/shared-releases.tar.gz --sort=name $both`);
 
-// Enough uploads for a backup in parts. The second backup shares a part, of which two files are outdated.
-await host.sh(`cd /srv/photos/uploads; for n in $(seq 600); do echo $n > $n; done; idunn backup photos
-  rm 1; echo changed > 2; echo new > 601; idunn backup photos --reason 'for ever'`);
-const listed = JSON.parse(await host.sh('idunn backup list photos --json')) as {
-  backups: { file: string; reason: string | null }[];
-};
-const inParts = listed.backups.find(({ reason }) => reason === 'for ever')?.file;
-await host.sh(`tar -czf /root/kept/backup-in-parts.tar.gz -C ${inParts} .`);
+// With so many uploads, a deployment's backup is in parts. The next one shares a part, of which two files are outdated.
+await host.sh(`cd /srv/photos/uploads; rm 1; echo changed > 2; echo new > 601; ${deploy('Third')}`);
+const listed = JSON.parse(await host.sh('idunn backup photos --list --json')) as { backups: { file: string }[] };
+await host.sh(`tar -czf /root/kept/backup-in-parts.tar.gz -C ${listed.backups[0]?.file} .`);
 
 // The bucket gets the fleet's backup and both services' data.
 await host.sh(`idunn offsite init ${site.minio.url} --credentials-file ${CREDENTIALS} --key /root/kept/offsite.key
   idunn offsite backup`);
 await host.sh(`cd /; runuser -u postgres -- pg_dumpall --inserts | gzip -9n > /root/kept/postgres-server.sql.gz
-  tar -czf /root/kept/postgres-state.tar.gz -C $(sed -n 's/^root = "\\([^"]*\\)".*/\\1/p' /etc/idunn/bindings/shop.toml) .`);
+  root=$(sed -n 's/^root = "\\([^"]*\\)".*/\\1/p' /etc/idunn/bindings/shop.toml)
+  tar -czf /root/kept/postgres-state.tar.gz -C $root .`);
 const folder = keep(host, 'daemon');
 await host.powerOff();
 await keepBucket(site.minio, join(folder, 'offsite-bucket.json.gz'));

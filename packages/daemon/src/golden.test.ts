@@ -99,7 +99,8 @@ function registryIn(directory: string): RegistryPort {
 for (const release of GOLDEN_RELEASES) {
   test(`the daemon’s records of ${release} open whole`, async (t) => {
     const { store, kinds } = await openStore(t, release, 'records.sqlite', ALL_KINDS);
-    assert.deepEqual(kinds, WRITTEN_KINDS.split(/\s+/));
+    const later = release === '56900372' ? [] : ['restriction-agreed'];
+    assert.deepEqual(kinds, [...WRITTEN_KINDS.split(/\s+/), ...later].toSorted());
     const served = [];
     for (const target of ['diary', 'notes', 'web', 'web~2']) {
       const plan = (await admittedDossier(store, target))?.plan;

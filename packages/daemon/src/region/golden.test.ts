@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import type { ReleaseRecord } from '@idunn/authority';
 import { mustSee } from '@idunn/authority/testing';
 import { openKeyring } from '@idunn/drivers';
 import { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
@@ -17,14 +18,18 @@ import {
   KEYS,
   type Listed,
   memberSchema,
+  REGION_FORMATS,
   readRecord,
   regionSchema,
+  restrictionsSchema,
 } from '@idunn/region';
 import { releaseDirectory } from '@idunn/release';
 import { PACKAGE_KEYS } from '@idunn/replication/packages';
 import { CopyingMachine, fetchManifest, importSecrets } from '@idunn/replication/testing';
 import { digestsIn, goldenFile, NOTES_STORES, notesAfter, notesIn } from '../testing/golden.ts';
 import { PackageMachines } from '../testing/package-machines.ts';
+import type { RegionDeps } from './membership.ts';
+import { ownRestrictions } from './restrictions/own.ts';
 
 /** Serves the objects that a release left in its bucket. */
 function bucketOf(release: string): BlobBucket {
@@ -56,6 +61,7 @@ function bucketOf(release: string): BlobBucket {
 
 for (const release of GOLDEN_RELEASES) {
   const bucket = bucketOf(release);
+  const format = release === '56900372' ? 1 : 2;
   /** Each record must come out as it was written. */
   async function recordsOf<T>(prefix: string, schema: Shape<T>): Promise<readonly T[]> {
     const records = [];
@@ -70,7 +76,8 @@ for (const release of GOLDEN_RELEASES) {
 
   test(`a bucket of ${release} gives its members, and its claim after a move and a failover`, async () => {
     const [region] = await recordsOf(KEYS.region, regionSchema);
-    assert.deepEqual([region?.name, region?.format], ['fra', 1]);
+    assert.deepEqual([region?.name, region?.format], ['fra', format]);
+    assert.ok(REGION_FORMATS.includes(format));
     const [web1, web2] = await recordsOf(KEYS.members, memberSchema);
     assert.deepEqual([web1?.name, web1?.wanted, web2?.name], ['web1', 'active', 'web2']);
     assert.deepEqual(
@@ -87,6 +94,26 @@ for (const release of GOLDEN_RELEASES) {
     );
     assert.deepEqual([losses.length, losses[0]?.machine, losses[0]?.stamp], [1, 'web2', 2]);
   });
+
+  if (format >= 2) {
+    test(`a bucket of ${release} gives a new member the revocation, and the schemas of the data`, async (t) => {
+      const [{ entries } = assert.fail()] = await recordsOf(KEYS.restrictions, restrictionsSchema);
+      const adopted: ReleaseRecord[] = [];
+      const releases = {
+        records: async () => adopted,
+        adopt: async (record: ReleaseRecord) => adopted.push(record) > 0,
+      };
+      const state = goldenDirectory(t);
+      const context = { directories: { state }, fleet: { last: { fleet: { bindings: new Map() } } } };
+      const own = ownRestrictions({ context, engine: { releases } } as unknown as RegionDeps, 'spare', () => []);
+      for (const entry of await own.read(entries)) await entry.replace(entries[entry.name]?.text ?? '');
+      assert.partialDeepStrictEqual(adopted, [{ state: 'revoked', reason: 'a leak', sealedFor: 'web' }]);
+      // Any difference would look like a change on this member.
+      const found = (await own.read(entries)).map((entry) => [entry.name, given(entry.found)]);
+      assert.deepEqual(Object.fromEntries(found), entries);
+      assert.match(JSON.stringify((await claimOfNotes()).schemas), /notes\/1/);
+    });
+  }
 
   test(`a bucket of ${release} gives the database and the files of each stamp`, async (t) => {
     const { release: digest } = await claimOfNotes();

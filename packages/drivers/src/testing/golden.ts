@@ -6,7 +6,10 @@ import type { TestContext } from 'node:test';
 import { removeTree } from '@idunn/kernel/ownership';
 
 /** The releases for which `scripts/golden-files.ts` has written a folder of golden files. */
-export const GOLDEN_RELEASES = ['56900372'] as const;
+export const GOLDEN_RELEASES = ['56900372', '5ad3813b'] as const;
+
+/** Those whose folder also has the files of `scripts/golden-data.ts` and `scripts/golden-cluster.ts`. */
+export const GOLDEN_DATA_RELEASES = GOLDEN_RELEASES.slice(1);
 
 /** The script's first commit and the two files of its program, which are the same in every release. */
 export const GOLDEN_APP = {

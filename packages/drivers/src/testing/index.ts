@@ -17,4 +17,4 @@ export { NO_PGBOUNCER, startPgBouncer } from '../state/postgres/testing/pooler.t
 export { noPostgres, startPostgres, type TestPostgres } from '../state/postgres/testing/server.ts';
 export { leaseMove, type PostgresSite, postgresSite } from '../state/postgres/testing/site.ts';
 export { lostBecause, stands } from '../system/helper/testing/stands.ts';
-export { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from './golden.ts';
+export { GOLDEN_APP, GOLDEN_DATA_RELEASES, GOLDEN_RELEASES, goldenDirectory } from './golden.ts';
