@@ -45,7 +45,8 @@ export function unnamedExports(
   const released = new Set(releases.flatMap(exportsOf));
   return [...new Set(exportsOf(now))].filter((exported) => {
     const [entry = '', name = ''] = exported.split('.');
-    const isOfApi = /^client/.test(entry) && `api.${name.charAt(0).toUpperCase()}${name.slice(1)}` in (now.types ?? {});
+    const isOfApi =
+      entry.startsWith('client') && `api.${name.charAt(0).toUpperCase()}${name.slice(1)}` in (now.types ?? {});
     return listed.get(entry)?.includes(name) === false && !released.has(exported) && !isOfApi;
   });
 }
