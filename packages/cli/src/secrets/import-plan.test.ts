@@ -60,7 +60,7 @@ test('a reference or a command is never read as text by a format that would repl
   const commands = ['$(cat config/master.key)', '"$(op read x)"'];
   const ticks = ['`hostname`', '"a`id`"'];
   const refused: [EnvFormat | undefined, string[]][] = [
-    [undefined, ['$KEY', `$\{KEY}`, ...commands, '`hostname`']],
+    [undefined, ['$KEY', `$\{KEY}`, ...commands]],
     ['shell', [...values, ...commands, ...ticks, '$$', "$'a'", '~/data', 'a;b', 'a b']],
     ['kamal', [...values, ...commands]],
     ['compose', values],
@@ -68,7 +68,24 @@ test('a reference or a command is never read as text by a format that would repl
   for (const [format, all] of refused) {
     for (const value of all) assert.match(String(read(`A=${value}`, format)), /^line 1: /, `${format} ${value}`);
   }
-  assert.match(String(read(String.raw`A="k3\!v9"`)), /Dokku drops the backslash/);
+});
+
+test('a name may be indented with a no-break space, as when it is pasted from a web page', () => {
+  assert.deepEqual(read('\u00a0A\u00a0=1'), { A: '1' });
+});
+
+test('a doubtful value is stored as 56900372 stored it, with a note', () => {
+  for (const [written, value] of [
+    [String.raw`"k3\!v9"`, String.raw`k3\!v9`],
+    ['`two words`', 'two words'],
+    ['x$(9k', 'x$(9k'],
+    [`"Hello $\{name}"`, `Hello $\{name}`],
+  ]) {
+    const { secrets, notes } = planImport(Buffer.from(`A=${written}`), new Set(), {});
+    assert.equal(secrets[0]?.value, value);
+    assert.match(notes[0] ?? '', /^Line 1: A was stored as text, but .*--format/);
+  }
+  assert.match(String(read(`PW=x\nURL=pg://u:$\{PW}@h`)), /^line 2: /);
 });
 
 test('each format reads a line as its tool does', () => {
@@ -146,7 +163,7 @@ for (const [tool, { format, line, head = '', loses }] of Object.entries(WRITERS)
       const text = head + written.map(([name, value]) => line(name, value)).join('');
       assert.deepEqual(read(text, format), Object.fromEntries(written));
       const { secrets, faults, notes } = planImport(Buffer.from(text), new Set(), { allowEmpty: true });
-      const naming = new RegExp(`--format .*${format}|looks like a reference`);
+      const naming = new RegExp(`--format .*${format}|looks like a reference|stored as text`);
       if (faults.length > 0 || notes.some((note) => naming.test(note))) return;
       assert.deepEqual(
         Object.fromEntries(secrets.map(({ name, value }) => [name, value])),

@@ -47,8 +47,10 @@ export function planImport(bytes: Uint8Array, stored: ReadonlySet<string>, optio
   const mayBeExpanded = file.format === null || file.format === 'dotenv';
   const remarks = (one: ImportedSecret): (string | false)[] => [
     one.value.trim() === '' && 'is empty',
-    (REFERENCE.test(one.value) || (mayBeExpanded && EMBEDDED.test(one.value))) &&
-      'looks like a reference or a command, and was stored as that text',
+    one.doubt === undefined
+      ? (REFERENCE.test(one.value) || (mayBeExpanded && EMBEDDED.test(one.value))) &&
+        'looks like a reference or a command, and was stored as that text'
+      : `was stored as text, but ${one.doubt}; --format names the file’s tool`,
     file.format === 'vercel' && /[\n\r]/.test(one.value) && 'got a line break for each \\n; Vercel writes both alike',
     file.format === 'docker' && /^(["']).*\1$/.test(one.value) && 'keeps its quotes, as it does with Docker',
     !VARIABLE_NAME.test(one.name) && 'needs another name as a variable: letters, digits and underscores',

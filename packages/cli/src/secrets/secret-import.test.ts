@@ -55,12 +55,15 @@ test('a variable keeps its name, also one that begins with an underscore', async
 });
 
 test('F30: a line that the tools read differently is refused or named, and never shown', async (t) => {
-  const refused = await imported(t, 'A=1\nB="hunter2\\!"\n');
+  const refused = await imported(t, 'A=1\nB=$(cat hunter2)\n');
   assert.deepEqual([refused.code, refused.sent], [3, {}]);
-  assert.match(refused.err, /line 2: Dokku drops the backslash.*--format/s);
+  assert.match(refused.err, /line 2: .*a reference or a command.*--format/s);
+  const doubted = await imported(t, 'B="hunter2\\!"\n');
+  assert.deepEqual([doubted.code, doubted.sent], [0, { B: 'hunter2\\!' }]);
+  assert.match(doubted.err, /Line 1: B .*Dokku drops the backslash.*--format/);
   assert.deepEqual((await imported(t, 'B="hunter2\\!"\n', ['--format', 'dokku'])).sent, { B: 'hunter2!' });
   const named = await imported(t, 'A=hunter2\nA=1\nB=hunter2#x\nC=op://hunter2/x\n');
   assert.match(named.err, /Line 1: A is set again in line 2.*\nLine 4: C looks like a reference/);
   assert.match(named.err, /--format dotenv or kamal: that gives another value for line 3/);
-  assert.doesNotMatch(refused.err + named.err + named.out, /hunter2/);
+  assert.doesNotMatch(refused.err + doubted.err + named.err + named.out, /hunter2/);
 });

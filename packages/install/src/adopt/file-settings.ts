@@ -14,8 +14,9 @@ export function settingsIn(bytes: Buffer, format?: 'systemd'): (readonly [string
   }
   // It is unknown which library loads a `.env`, so the most common one must read the same value.
   const others = format === undefined ? parseEnvFile(bytes, 'dotenv').entries : entries;
-  for (const { name, value, line } of entries) {
-    if (others.some((one) => one.line === line && one.value === value)) settings.set(name, { value });
+  for (const { name, value, line, doubt } of entries) {
+    if (doubt !== undefined) unread(name, `line ${line}: ${doubt}`);
+    else if (others.some((one) => one.line === line && one.value === value)) settings.set(name, { value });
     else unread(name, `line ${line}: dotenv libraries read it differently`);
   }
   for (const { name = '', line, why } of faults) unread(name, `line ${line}: ${why}`);

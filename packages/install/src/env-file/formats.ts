@@ -4,6 +4,8 @@ import type { EnvFormat } from './names.ts';
 export interface Assignment {
   /** Marks the assignment as unreadable. */
   fault(why: string): '';
+  /** Notes that another tool would read the value differently. */
+  doubt(why: string): void;
   /** The value that an earlier line assigned to a variable. Records a fault if there is none. */
   variable(name: string): string;
   isSet(name: string): boolean;
@@ -118,17 +120,21 @@ const systemd = joined(
 const godotenv = replacing(/\\.|\$(?:[A-Z0-9_]+|\{\w*\}?)/gs, (one) => (/[nr]/.test(one) ? controlOrItself(one) : one));
 const dokku: ValueReader = (rest, at) => firstOf([DOUBLE, godotenv])(rest, at) ?? shell(rest, at);
 
+/** As text, such a value would be useless, and would replace the secret that it refers to. */
+const ONLY_A_REFERENCE = /^\$(?:[A-Z_][A-Z0-9_]*|\{[A-Za-z_]\w*\}|\(.+\))$/s;
+const FOR_SOME_TOOLS = 'its $ or ` is a reference or a command for some tools, and text for others';
 /** A `$` inside a word is more often part of a password or a hash. The import reports such a line. */
-const EXPANDED = /^`[^`]+`$|\$[{(]|^\$[A-Z_][A-Z0-9_]*$/;
-const withoutReference: Decode = (text, at) =>
-  EXPANDED.test(text.trim()) || [...text.matchAll(/\$(\w+)/g)].some(([, name = '']) => at.isSet(name))
-    ? at.fault('its $ or ` is a reference or a command for some tools, and text for others')
-    : text;
+const withoutReference: Decode = (text, at) => {
+  const namesEarlierLine = [...text.matchAll(/\$\{?(\w+)/g)].some(([, name = '']) => at.isSet(name));
+  if (namesEarlierLine || ONLY_A_REFERENCE.test(text.trim())) return at.fault(FOR_SOME_TOOLS);
+  if (/^`[^`]+`$|\$[{(]/.test(text.trim())) at.doubt(FOR_SOME_TOOLS);
+  return text;
+};
 
 const commonDouble: Decode = (text, at) => {
   withoutReference(text.replaceAll(/\\./gs, '.'), at);
   return text.replaceAll(/\\(.)/g, (pair, one: string) => {
-    if (/[!`]/.test(one)) return at.fault('Dokku drops the backslash before ! and `, and other tools keep it');
+    if (/[!`]/.test(one)) at.doubt('Dokku drops the backslash before ! and `, and other tools keep it');
     return /["$\\nrt]/.test(one) ? controlOrItself(one) : pair;
   });
 };
@@ -137,7 +143,7 @@ const commonDouble: Decode = (text, at) => {
 export const commonReader: ValueReader = firstOf(
   [DOUBLE, commonDouble],
   [/^[ \t]*'([^']*(?:'\\''[^']*)*)'/, (text) => text.replaceAll("'\\''", "'")],
-  [/^[ \t]*(`[^`]*`)/, withoutReference],
+  [/^[ \t]*(`[^`]*`)/, (text, at) => withoutReference(text, at).slice(1, -1)],
   [BARE, (text, at) => withoutReference(before(/\s#/, text), at)],
 );
 

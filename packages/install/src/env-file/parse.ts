@@ -6,6 +6,8 @@ export interface EnvEntry {
   readonly line: number;
   readonly name: string;
   readonly value: string;
+  /** Why the file's own tool may have read another value. */
+  readonly doubt?: string;
 }
 
 /** A fault gives its line number and never quotes the line, which may hold a value (F30). */
@@ -27,7 +29,7 @@ export interface EnvFile {
 }
 
 const NAME = /^\w[\w.-]*$/;
-const LEFT_SIDE = /^[ \t]*(?:export[ \t]+)?([^\s=#]+)[ \t]*=/;
+const LEFT_SIDE = /^[^\S\n]*(?:export[^\S\n]+)?([^\s=#]+)[^\S\n]*=/;
 const WITHOUT_EXPORT = /^[ \t]*([^\s=#]+)[ \t]*=/;
 const CUT_KEY = 'it has only the first line of a key; put the key in quotes, or store it with idunn secret set';
 const BLANK = /^[^\S\n]*(?:#[^\n]*)?(?:\n|$)/;
@@ -60,8 +62,8 @@ export function parseEnvFile(bytes: Uint8Array, given?: EnvFormat): EnvFile {
     else if (name === undefined) passLine('expected NAME=VALUE; a value of several lines needs quotes');
     else if (!NAME.test(name)) passLine('a name has letters, digits, dots, dashes and underscores');
     else {
-      const [first, whys] = [line, [] as string[]];
-      const found = read(rest.slice(left.length), assignment(above, whys));
+      const [first, whys, doubts] = [line, [] as string[], [] as string[]];
+      const found = read(rest.slice(left.length), assignment(above, whys, doubts));
       if (found === null) {
         return { format, entries, faults: [...faults, { line, name, why: 'the quote is never closed' }] };
       }
@@ -70,9 +72,9 @@ export function parseEnvFile(bytes: Uint8Array, given?: EnvFormat): EnvFile {
       if (!isFollowed && !BLANK.test(rest)) whys.push('there is text after the value or its closing quote');
       if (/-----BEGIN /.test(found.value) && !/-----END /.test(found.value)) whys.push(CUT_KEY);
       if (!isFollowed) passLine();
-      const [why] = whys;
+      const [[why], [doubt]] = [whys, doubts];
       if (why === undefined) {
-        entries.push({ line: first, name, value: found.value });
+        entries.push({ line: first, name, value: found.value, ...(doubt !== undefined && { doubt }) });
         above.set(name, found.value);
       } else faults.push({ line: first, name, why });
     }
@@ -80,7 +82,7 @@ export function parseEnvFile(bytes: Uint8Array, given?: EnvFormat): EnvFile {
   return { format, entries, faults };
 }
 
-function assignment(above: ReadonlyMap<string, string>, whys: string[]): Assignment {
+function assignment(above: ReadonlyMap<string, string>, whys: string[], doubts: string[]): Assignment {
   let expanded = 0;
   const fault = (why: string): '' => {
     whys.push(why);
@@ -88,6 +90,7 @@ function assignment(above: ReadonlyMap<string, string>, whys: string[]): Assignm
   };
   return {
     fault,
+    doubt: (why) => void doubts.push(why),
     isSet: (name) => above.has(name),
     variable(name) {
       const value = above.get(name) ?? fault('it refers to a variable that no line above it sets');
