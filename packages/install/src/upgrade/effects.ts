@@ -6,7 +6,7 @@ import { controlUnit, type Unit } from '../system/unit.ts';
 import { askVersion } from './check.ts';
 import { nameOf } from './choose.ts';
 import { saveIntent } from './fleet-state.ts';
-import { daemonsOf, endObserver, examine, outliveTerminal, signal } from './processes.ts';
+import { daemonsOf, endObserver, endWalReader, examine, outliveTerminal, signal } from './processes.ts';
 import { startThrough } from './run-command.ts';
 import type { UpgradeEffects } from './steps.ts';
 import { commandOf, type KeptVersion, linked, point } from './versions.ts';
@@ -70,6 +70,7 @@ export function upgradeEffects({ context, versions, unit, say, onRecordsAside }:
       }
       return regained;
     },
+    endNewerHelpers: ({ root }) => endWalReader(context.directories, root),
     start() {
       say(unit === null ? 'starting the daemon' : `starting ${unit.name}`);
       return unit === null

@@ -11,6 +11,7 @@ export interface SeenProcess {
 }
 
 const DAEMON = /\/daemon\/(?:dist\/main\.js|src\/main\.ts)$/;
+const WAL_READER = /\/wal-reader\/main\.[jt]s$/;
 
 /** Returns `null` if the process has exited or this user may not inspect it. */
 async function processOf(pid: number): Promise<SeenProcess | null> {
@@ -67,6 +68,17 @@ export async function endObserver({ state, runtime }: FleetDirectories): Promise
     // files.
     if (name !== undefined) for (const part of ['own', 'a']) await removeTree(join(runtime, part, name));
     signal(pid, 'SIGKILL');
+  }
+}
+
+/**
+ * Kills a WAL reader of another version, which is how a reader always ends. A daemon would keep it for as long as it
+ * speaks the same protocol. The next daemon starts its own.
+ */
+export async function endWalReader({ runtime }: FleetDirectories, keptRoot: string): Promise<void> {
+  for (const pid of await runningOn(WAL_READER, '--control', join(runtime, 'copiers/guard.sock'))) {
+    const isKept = (await processOf(pid))?.words.some((word) => word.startsWith(`${keptRoot}/`));
+    if (isKept === false) signal(pid, 'SIGKILL');
   }
 }
 

@@ -77,6 +77,7 @@ class Machine {
         [this.format, this.records] = [Number(aside), 'newest'];
         return answered(null);
       }),
+      endNewerHelpers: effect(() => assert.equal(this.daemon, null, 'a daemon would start them again')),
       start: effect(() => (this.start() ? answered(true) : declined('daemon-start-failed', '', ''))),
       settle: effect(() => answered([])),
       record: effect(({ id, failure }) => void this.history.add(`${id} ${failure?.code ?? 'done'}`)),

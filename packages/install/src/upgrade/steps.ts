@@ -35,6 +35,8 @@ export interface UpgradeEffects {
   fitRecords(version: KeptVersion): Promise<Answer<string | null>>;
   /** Undoes `fitRecords`: restores the records from `aside`, and puts the version's copy back. */
   regainRecords(version: KeptVersion, aside: string): Promise<Answer<unknown>>;
+  /** Ends the helpers that the daemon of this version would not replace by itself. */
+  endNewerHelpers(version: KeptVersion): Promise<void>;
   /** Starts the daemon of `current`. */
   start(): Promise<Answer<unknown>>;
   /**
@@ -113,6 +115,7 @@ async function moveTo(
   if (!stopped.ok) return stopped;
   const fitted = mayForget ? await effects.fitRecords(version) : answered(null);
   if (!fitted.ok) return fitted;
+  if (back) await effects.endNewerHelpers(version);
   const started = await effects.start();
   if (started.ok) return effects.settle(version);
   // No daemon has served on the older records, so the newer ones are still valid. Stop first, because systemd may be
