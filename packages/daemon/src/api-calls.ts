@@ -16,6 +16,7 @@ import {
   explicitWaits,
   type Fleet,
   fleetOn,
+  inputWarnings,
   isClusterBinding,
   isStaticPlan,
   loginOf,
@@ -182,6 +183,10 @@ export function apiParts(
       const bound = context.fleet.last.fleet.bindings.get(plan.target);
       const { schedule } = backupSettings(plan.target, bound?.binding);
       return upcoming(plan.launch.jobs ?? [], schedule, context.machine.clock.wallMs());
+    },
+    warningsOf(plan) {
+      const bound = context.fleet.last.fleet.bindings.get(plan.target);
+      return bound === undefined ? [] : [...inputWarnings(bound.binding, plan)];
     },
     policyOf: (plan) => plannedPolicy(context, plan),
     async outdatedPlan(target) {

@@ -201,6 +201,9 @@ export {
   type TargetPlace,
 } from './combinations/places.ts';
 export { runtimeHas } from './combinations/runtimes.ts';
+export { behaviourChanges } from './compatibility/changes.ts';
+export { whyNotReplanned } from './compatibility/replan.ts';
+export { inputWarnings } from './compatibility/warnings.ts';
 export type { ConfigFault as Fault, ConfigLocation as Place } from './configuration/fault.ts';
 export type { DirectoryOwner as Account } from './fleet/directories.ts';
 export { type HaproxySettings, haproxyOf } from './fleet/haproxy.ts';

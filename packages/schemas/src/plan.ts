@@ -137,6 +137,8 @@ export const plan = z.object({
   region: z.exactOptional(region),
   /** How long a request may wait for this deployment, and its rehearsal may take. Only a preview has it. */
   waits: z.exactOptional(z.object({ holdMs: z.number().nullable(), rehearsalMs: z.number().nullable() })),
+  /** Input that may not mean what its author thinks. Set only in a preview, and only if there is any. */
+  warnings: z.exactOptional(z.array(z.string())),
   /** The next run times of each job and of the backups. Set only in a preview, and only if there is a schedule. */
   upcoming: z.exactOptional(
     z.array(
@@ -186,7 +188,7 @@ export type PlanAnswer = z.infer<typeof plan>;
 export const staticPlan = plan
   .omit({ launch: true, health: true, continuity: true, state: true, graph: true, replicas: true, contracts: true })
   .omit({ rehearsal: true, capabilities: true, rollout: true, region: true, transition: true, stateChange: true })
-  .omit({ waits: true, upcoming: true })
+  .omit({ waits: true, upcoming: true, warnings: true })
   .extend({
     schema: z.literal('idunn.static-plan/v1'),
     site,

@@ -27,6 +27,16 @@ export const maintenanceRequest = z.discriminatedUnion('kind', [
   }),
 ]);
 
+/**
+ * What the new version does differently for one service. `refused`: it would not deploy the live commit again.
+ * `warning`: it accepts doubtful input. `unchecked`: it could not tell, with `service` `null` for the whole fleet.
+ */
+const serviceChange = z.object({
+  service: z.string().nullable(),
+  kind: z.enum(['refused', 'warning', 'behaviour', 'unchecked']),
+  text: z.string(),
+});
+
 export const upgrade = z.object({
   schema: z.literal('idunn.upgrade/v1'),
   fleet: z.string(),
@@ -35,6 +45,8 @@ export const upgrade = z.object({
   /** `null`: the fleet has never had a version. */
   from: idunnVersion.nullable(),
   to: idunnVersion,
+  /** Absent if the versions were not compared, as with `--back`. */
+  changes: z.exactOptional(z.array(serviceChange)),
   /** Helpers that still run the former version. */
   outdated: z.array(z.string()),
   /** Where the newer records were moved, if older ones were restored. */
@@ -120,6 +132,8 @@ export interface FleetRecovery {
 export interface MaintenanceOrders {
   /** Reads the files, and a copy of the records. */
   check: { ask: null; answer: FleetCheck };
+  /** Compares this version with the release `since`, for each service. */
+  changes: { ask: { readonly since: string }; answer: readonly z.infer<typeof serviceChange>[] };
   /** Saves a verified copy of the records as a build left them. */
   saveRecords: { ask: { readonly build: string }; answer: null };
   /** What `returnRecords` would lose, as `SUBJECT KIND`; `null` if the build has no copy. */

@@ -7,6 +7,7 @@ import {
   declined,
   type RefusalAnswer,
 } from '@idunn/client';
+import { zoneWarning } from '@idunn/kernel/text';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import { leftOut } from '../deploy/left-out.ts';
 import { type PushOptions, push } from '../deploy/push.ts';
@@ -83,6 +84,8 @@ export async function runBatch(
   // A script that detaches gets each target's transaction id, so no target may wait for a free slot.
   const isAtOnce = json && options.detach === true && time === undefined;
   const parallel = options.parallel ?? (isAtOnce ? PARALLEL_LIMIT : undefined);
+  const doubt = time === undefined ? null : zoneWarning(options.timeZone ?? '');
+  if (doubt !== null) printLines(environment.err, [`warning: ${doubt}`]);
   const request: BatchRequest = {
     operationId,
     kind,

@@ -1,6 +1,7 @@
 import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
 import { backupText, writersText } from '@idunn/client/database-words';
 import { namespaceOf } from '@idunn/client/words';
+import { warningLines } from '../follow/outcome.ts';
 import { openRequestsOf } from '../follow/requests.ts';
 import { graphRows } from '../graph/render.ts';
 import { bytes, duration, plural, short } from '../render/format.ts';
@@ -41,6 +42,7 @@ export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
   return [
     `plan for ${style.bold(plan.target)}; nothing was touched`,
     ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
+    ...(plan.schema === 'idunn.plan/v1' ? warningLines(plan, style) : []),
   ];
 }
 

@@ -1,5 +1,5 @@
 import type { Upgrade } from '@idunn/client';
-import type { KeptVersion, MoveCheck } from '@idunn/install/upgrade';
+import type { KeptVersion, MoveCheck, ServiceChange } from '@idunn/install/upgrade';
 import { nameOf, type VersionMove } from '@idunn/install/upgrade';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
@@ -29,6 +29,26 @@ export function renderChecked({ check, lost }: MoveCheck, { storeFormat }: KeptV
   const migration = `  the records go from format ${format} to ${storeFormat}, after a verified copy`;
   return [`${runs} and records`, ...(format < storeFormat ? [migration] : [])];
 }
+
+const HEADINGS: Readonly<Record<ServiceChange['kind'], string>> = {
+  refused: 'These services keep running, but the new version deploys them only once you correct this:',
+  warning: 'The new version accepts this with a warning:',
+  behaviour: 'This will behave differently:',
+  unchecked: 'This could not be checked:',
+};
+
+/** Services with the same change share a line, so that a large fleet stays readable. */
+export const renderChanges = (changes: readonly ServiceChange[]): string[] =>
+  Object.entries(HEADINGS).flatMap(([kind, heading]) => {
+    const byText = Map.groupBy(
+      changes.filter((one) => one.kind === kind),
+      ({ text }) => text,
+    );
+    const lines = [...byText].map(
+      ([text, all]) => `    ${all.map(({ service }) => service ?? 'the fleet').join(', ')}: ${printable(text)}`,
+    );
+    return lines.length === 0 ? [] : [`  ${heading}`, ...lines];
+  });
 
 /** `lost` holds the subjects and kinds of history entries. */
 function renderLoss(lost: readonly string[]): string[] {

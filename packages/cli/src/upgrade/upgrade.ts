@@ -3,6 +3,7 @@ import { type Answer, answered, fleetIdIn, type Upgrade, type Version } from '@i
 import { decline, installedUnit, maintain, type Unit } from '@idunn/install/system';
 import {
   carryOut,
+  changesOf,
   checkMove,
   chooseMove,
   examine,
@@ -24,7 +25,7 @@ import { EXIT } from '../exit.ts';
 import { beginUpdate } from '../region/update.ts';
 import { confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { renderChecked, renderMove, renderUpgrade } from './render.ts';
+import { renderChanges, renderChecked, renderMove, renderUpgrade } from './render.ts';
 
 export interface UpgradeOptions extends CommonOptions {
   readonly back?: boolean;
@@ -128,7 +129,9 @@ async function changeVersion(context: Context, versions: string, options: Upgrad
   const lines = checked.value === null ? [] : renderChecked(checked.value, to);
   if (context.json && lost !== null) printLines(environment.err, lines);
   say(context, ...lines);
-  if (options.check === true) return report({ outcome: 'checked' });
+  const compared = back || checked.value === null ? {} : { changes: await changesOf(context, versions, move.value) };
+  if (compared.changes) printLines(context.json ? environment.err : environment.out, renderChanges(compared.changes));
+  if (options.check === true) return report({ outcome: 'checked', ...compared });
   if (lost !== null && lost.length > 0) {
     const asked = { name: fleet, command: 'idunn upgrade --back', warning: [] };
     const unconfirmed = await confirmName(context, asked, options.confirm);
@@ -149,9 +152,10 @@ async function changeVersion(context: Context, versions: string, options: Upgrad
   });
   const intent = { id: environment.freshId('upgrade'), reason: options.reason ?? null, ...move.value };
   const ending = await carryOut(effects, lost === null ? intent : { ...intent, mayForget: true });
-  if (ending.outcome === 'done') return report({ outcome: 'done', outdated: [...ending.outdated], recordsAside });
+  const end = { ...compared, recordsAside };
+  if (ending.outcome === 'done') return report({ ...end, outcome: 'done', outdated: [...ending.outdated] });
   if (ending.outcome === 'failed' && ending.second !== null && !context.json) refuse(environment, false, ending.second);
-  return report({ outcome: ending.outcome, refusal: ending.refusal, recordsAside });
+  return report({ ...end, outcome: ending.outcome, refusal: ending.refusal });
 }
 
 /**

@@ -121,6 +121,7 @@ export interface ApiParts {
   waitsOf?(plan: AnyPlan): NonNullable<PlanAnswer['waits']> | null;
   /** The next times of the plan's jobs, and of the backups in the current binding. */
   upcomingOf?(plan: AnyPlan): NonNullable<PlanAnswer['upcoming']>;
+  warningsOf?(plan: AnyPlan): string[];
   /** The policy that would apply to a deployment of the plan now. */
   policyOf?(plan: AnyPlan): Promise<DeepReadonly<PlannedPolicy> | null>;
   /** The plan of a static release that is retained. */

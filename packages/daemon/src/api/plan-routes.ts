@@ -8,7 +8,9 @@ export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
   async function preview(plan: AnyPlan): ReturnType<ApiParts['compared']> {
     const waits = parts.waitsOf?.(plan);
     const upcoming = parts.upcomingOf?.(plan) ?? [];
-    return { ...(await parts.compared(plan)), ...(waits && { waits }), ...(upcoming.length > 0 && { upcoming }) };
+    const warnings = parts.warningsOf?.(plan) ?? [];
+    const lists = { ...(upcoming.length > 0 && { upcoming }), ...(warnings.length > 0 && { warnings }) };
+    return { ...(await parts.compared(plan)), ...(waits && { waits }), ...lists };
   }
 
   const serve = serving(server, parts);

@@ -6,6 +6,7 @@ import type { MaintenanceOrders } from '@idunn/client';
 import { type Outcome, ownUser, refusal, refused, StoreFault, systemClock, systemTimers } from '@idunn/kernel';
 import { backUpFleet } from '../backups/fleet-backup.ts';
 import { restoreFleet } from '../backups/fleet-restore.ts';
+import { serviceChanges } from './changes.ts';
 import type { MaintenanceContext } from './context.ts';
 import { checkFleet, recordedSince, regainRecords, returnRecords, saveRecords } from './records.ts';
 import { verifyFleetBackup } from './unpack.ts';
@@ -18,6 +19,7 @@ type Work<K extends Kind> = (
 
 const WORK: { readonly [K in Kind]: Work<K> } = {
   check: checkFleet,
+  changes: serviceChanges,
   saveRecords,
   recordedSince,
   returnRecords,

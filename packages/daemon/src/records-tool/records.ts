@@ -18,6 +18,7 @@ import type { Fleet } from '@idunn/release';
 import { OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MachineRecords } from '../machines/records.ts';
+import { checkSecrets } from '../notify/notifiers.ts';
 import { listRecords } from '../records.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 
@@ -26,6 +27,9 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
   const opened = await openFleet(context.directory, context.account);
   if (!opened.ok) return opened;
   const { fleet, faults } = opened.value.last;
+  // A daemon does not start with such a notifier.
+  const notifiers = await checkSecrets(fleet.notify, context.user.uid);
+  if (!notifiers.ok) return notifiers;
   const { state } = fleet.directories;
   const faulty = faults.map(({ file, line, message }) => ({ file, line, message }));
   const storeFormat = formatOf(join(state, RECORDS));
@@ -38,6 +42,16 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
     regionFormat: REGION_FORMAT,
   } as const;
   if (storeFormat === null) return ok(check);
+  const read = await readRecords(context, state, (store) => targetsElsewhere(store, fleet));
+  return read.ok ? ok({ ...check, ...read.value }) : read;
+}
+
+/** Gives `use` a copy of the records, because a daemon may hold the store. */
+export async function readRecords<T>(
+  context: MaintenanceContext,
+  state: string,
+  use: (store: RecordStore) => Promise<T>,
+): Promise<Outcome<T | { readonly unreadable: string }>> {
   await using scratch = await scratchIn(state);
   const to = join(scratch.path, 'copy');
   const copied = await copyStores(context, {
@@ -46,14 +60,12 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
     stores: [{ id: 'records', kind: 'sqlite', path: RECORDS }],
   });
   if (!copied.ok) return copied;
-  const read = await withCopy(context, join(to, RECORDS), (store) => targetsElsewhere(store, fleet)).catch(
-    (error: unknown) => {
-      // A full disk says nothing about the records.
-      if (!(error instanceof StoreFault) || !/unreadable|version-unknown/.test(error.code)) throw error;
-      return { unreadable: error.message.replaceAll(to, state) };
-    },
-  );
-  return ok({ ...check, ...read });
+  const read = await withCopy(context, join(to, RECORDS), use).catch((error: unknown) => {
+    // A full disk says nothing about the records.
+    if (!(error instanceof StoreFault) || !/unreadable|version-unknown/.test(error.code)) throw error;
+    return { unreadable: error.message.replaceAll(to, state) };
+  });
+  return ok(read);
 }
 
 async function targetsElsewhere(store: RecordStore, { clusters }: Fleet): Promise<Pick<FleetCheck, 'elsewhere'>> {

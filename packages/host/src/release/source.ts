@@ -18,11 +18,24 @@ export async function openSource(system: HostSystem, options: SourceOptions): Pr
   await removeTree(keys);
   return createGitSource({
     ...rest,
-    git: find('git') ?? 'git',
-    bubblewrap: () => find('bwrap'),
-    cache: join(directories.cache, 'git'),
-    stages: stagesDirectory(directories.cache),
+    ...placesOf(system, directories),
     pushes: join(directories.state, 'pushes'),
     privateOrigins: { access, readSecret: (secret) => readSecret(secret, secrets), ssh: { find, keys } },
   });
 }
+
+/** Reads the object caches beside a running daemon. It has no credentials, so it reaches no private origin. */
+export const cachedSource = (
+  system: HostSystem,
+  { directories, ...rest }: Pick<SourceOptions, 'directories' | 'clock' | 'reading'>,
+): Pick<GitSource, 'cachedRecipe'> => createGitSource({ ...rest, ...placesOf(system, directories) });
+
+const placesOf = (
+  system: HostSystem,
+  { cache }: SourceOptions['directories'],
+): Pick<GitSourceOptions, 'git' | 'bubblewrap' | 'cache' | 'stages'> => ({
+  git: system.findProgram('git') ?? 'git',
+  bubblewrap: () => system.findProgram('bwrap'),
+  cache: join(cache, 'git'),
+  stages: stagesDirectory(cache),
+});

@@ -1,3 +1,4 @@
+export { changesOf, type ServiceChange } from './changes.ts';
 export { checkMove, type MoveCheck } from './check.ts';
 export { chooseMove, nameOf, type VersionMove } from './choose.ts';
 export { settle, upgradeEffects } from './effects.ts';

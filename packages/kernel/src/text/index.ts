@@ -4,3 +4,4 @@ export { lookalikeAt, lookalikeIn } from './lookalike.ts';
 export { whyInstallReadsSource } from './npm-manifest.ts';
 export { bareLine, SECRET_LIMIT_BYTES, SECRET_NAME, SECRET_NAME_RULE } from './secret.ts';
 export { readTextFile } from './text-file.ts';
+export { zoneWarning } from './time-zone.ts';

@@ -34,8 +34,9 @@ function checkDockerfile(document: Document, name: string, grant: Binding['runne
   const fault = (field: string, text: string): ConfigFault[] => [
     faultAt(document, ['runner', name, field], 'invalid-value', `runner.${name}.${field}: ${text}`),
   ];
-  if ((grant.kind === 'dockerfile') !== (name === 'dockerfile')) {
-    return fault('kind', '[runner.dockerfile] has kind "dockerfile", and no other runner has');
+  // A runner of another kind may have this name, as in earlier releases.
+  if (grant.kind === 'dockerfile' && name !== 'dockerfile') {
+    return fault('kind', 'only [runner.dockerfile] has kind "dockerfile"');
   }
   if (grant.kind !== 'dockerfile') {
     return grant.registries === undefined ? [] : fault('registries', 'only kind "dockerfile" has them');

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { cronExpression, positive, target, timeZone } from '../configuration/fields.ts';
-import type { Schedule } from '../schedule/schedule.ts';
+import { type Schedule, scheduleWarnings } from '../schedule/schedule.ts';
 import { type BucketAccess, bucketAccess, bucketFields, hasOneCredential, ONE_CREDENTIAL } from './bucket.ts';
 
 /** The `[offsite]` of fleet.toml. */
@@ -25,7 +25,11 @@ export const offsiteTable = z
     keep_days: positive(3_650).default(30),
     exclude: z.array(target).max(10_000).default([]),
   })
-  .refine(hasOneCredential, ONE_CREDENTIAL);
+  .refine(hasOneCredential, ONE_CREDENTIAL)
+  // No release accepted an ambiguous schedule here, and no plan would show its warning.
+  .superRefine(({ schedule: cron, time_zone: zone }, context) => {
+    for (const warning of scheduleWarnings({ cron, timeZone: zone })) context.addIssue(warning.replace(/\.$/, ''));
+  });
 
 export const offsiteSettings = (table: z.infer<typeof offsiteTable>): OffsiteSettings => ({
   ...bucketAccess(table),

@@ -13,7 +13,7 @@ const ARCHIVE = '.idunn-image.tar';
 
 /** I11: a recipe cannot grant itself access to the machine's container engine. */
 export function checkDockerfile(asked: RecipeDocument, { binding, document }: BindingDocument): readonly ConfigFault[] {
-  if (dockerfileOf(asked.recipe) === undefined || binding.runner[DOCKERFILE] !== undefined) return [];
+  if (dockerfileOf(asked.recipe) === undefined || binding.runner[DOCKERFILE]?.kind === 'dockerfile') return [];
   const message =
     'the binding grants no build of a Dockerfile: add [runner.dockerfile] with kind = "dockerfile", ' +
     'registries = ["docker.io"] and network = "host"';

@@ -18,6 +18,8 @@ export interface Planned<P extends AnyPlan = Plan> {
   readonly fetchMs: number;
   /** See `explicitWaits`. Omitted if there are none. */
   readonly explicitWaits?: readonly string[];
+  /** See `inputWarnings`. Omitted if there are none. */
+  readonly warnings?: readonly string[];
 }
 
 /** What a requester chose about the build of one deployment. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { cronFault } from './schedule.ts';
+import { cronFault, nextTime, scheduleWarnings } from './schedule.ts';
 
 test('a schedule of another tool is refused by name, with the expression that means the same', () => {
   const schedules: [string, string, string | null][] = [
@@ -11,8 +11,8 @@ test('a schedule of another tool is refused by name, with the expression that me
     ['rate(5 minutes)', 'AWS', '*/5 * * * *'],
     ['rate(7 minutes)', 'AWS', null],
     ['@every 6h', 'Go', '0 */6 * * *'],
-    ['0 0 12 ? * 2', 'from Spring, it means "0 12 * * 2"', '0 12 * * MON'],
-    ['0 15 10 ? * 6#3', 'Quartz', '15 10 * * FRI#3'],
+    ['0 0 12 ? * L', 'Quartz', '0 12 * * SAT'],
+    ['0 0/5 12 ? * 2', 'Quartz or Spring', null],
     ['0 5/15 * * * ?', 'Quartz', '5-59/15 * * * *'],
     ['0 15 10 * * ? *', 'Quartz', '15 10 * * *'],
     ['0 15 10 * * ? 2027', 'Quartz', null],
@@ -44,6 +44,20 @@ test('six fields stay a second and five fields unless they show another tool', (
     '0 0 9 1 * MON',
     '0 0 ? * 1',
   ]) {
+    assert.deepEqual([cronFault(cron), scheduleWarnings({ cron, timeZone: 'Europe/Oslo' })], [null, []], cron);
+  }
+});
+
+test('a weekday beside a question mark runs as it did in 56900372, and its warning offers both readings', () => {
+  const friday = Date.parse('2027-01-15T08:00Z');
+  for (const [cron, next, own, quartz] of [
+    ['0 0 12 ? * 2', '2027-01-19T12:00Z', '0 12 * * 2', '0 12 * * MON'],
+    ['0 15 10 ? * 6#3', '2027-01-16T10:15Z', '15 10 * * 6#3', '15 10 * * FRI#3'],
+    ['30 0 9 ? * 7', '2027-01-17T09:00:30Z', '30 0 9 * * 7', '30 0 9 * * SAT'],
+  ] as const) {
     assert.equal(cronFault(cron), null, cron);
+    for (const same of [cron, own]) assert.equal(nextTime({ cron: same, timeZone: 'UTC' }, friday), Date.parse(next));
+    const [warning = ''] = scheduleWarnings({ cron, timeZone: 'UTC' });
+    assert.deepEqual(warning.match(/(?<=write ")[^"]+/g), [own, quartz]);
   }
 });

@@ -64,15 +64,26 @@ function byFields(fields: readonly string[]): Dialect | null {
 }
 
 function sixFields(fields: readonly string[]): Dialect | null {
-  const [, , hour, day, month, weekday = ''] = fields;
+  const [, , hour, , month, weekday = ''] = fields;
+  // Idunn would read the minute as a second, and run a daily job every hour.
   if (hour === '?' || month === '?' || /^\d{4}/.test(weekday)) return aws(fields);
-  if (day === '?' && fromOne(weekday) !== weekday) {
-    const spring = standard(fields.slice(1));
-    const what = `Spring and Quartz number the weekdays differently. If this is from Spring, it means "${spring}"`;
-    return withSeconds(`${what}. Otherwise it is from Quartz`, fields, fromOne);
-  }
+  // Only Quartz has L alone for a weekday.
+  if (weekday === 'L') return withSeconds('this is a Quartz schedule', fields, fromOne);
   const isStepped = fields.some((field) => /(?:^|,)\d+\//.test(field));
-  return isStepped ? withSeconds('this is a Quartz or Spring schedule', fields, String) : null;
+  if (!isStepped) return null;
+  const dialect = withSeconds('this is a Quartz or Spring schedule', fields, String);
+  // The two count weekdays differently, so no single expression is right.
+  return weekdayWarning(fields.join(' ')) === null ? dialect : { ...dialect, cron: null };
+}
+
+/** Spring and Quartz both write `?` for the day, but Quartz counts weekdays from 1. Idunn counts as Spring does. */
+export function weekdayWarning(cron: string): string | null {
+  const fields = cron.trim().split(/\s+/);
+  const [, , , day, , weekday = ''] = fields;
+  if (fields.length !== 6 || day !== '?' || fromOne(weekday) === weekday) return null;
+  const [own, quartz] = [String, fromOne].map((weekdays) => withSeconds('', fields, weekdays).cron);
+  const remedy = `To keep that, write "${own}". If it is from Quartz, write "${quartz}".`;
+  return `Idunn reads "${cron}" with Monday as 1. ${remedy}`;
 }
 
 function withSeconds(what: string, fields: readonly string[], weekdays: (field: string) => string): Dialect {

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { isFault, parseDocument } from '../configuration/document.ts';
 import { cronExpression, timeZone } from '../configuration/fields.ts';
 import { parseSections } from '../configuration/sections.ts';
-import { cronFault, dueTime, isTimeZone, nextTime } from './schedule.ts';
+import { cronFault, dueTime, isTimeZone, nextTime, scheduleWarnings } from './schedule.ts';
 
 function times(cron: string, zone: string, from: string, count: number): string[] {
   let atMs = Date.parse(from);
@@ -56,7 +56,13 @@ test('names, ranges, and a day beside a weekday mean what they mean in cron', ()
     '@weekly': '01-03 01-10 01-17',
   };
   for (const [cron, meaning] of Object.entries(meanings)) assert.equal(days(cron), meaning, cron);
-  assert.deepEqual(['BST', 'ast', '', 'Europe/London', 'CET'].filter(isTimeZone), ['Europe/London', 'CET']);
+});
+
+test('a misleading zone is accepted, and its warning names the zone that counts', () => {
+  const zones = ['BST', 'ast', 'Europe/London', 'CET'];
+  assert.deepEqual([...zones, '', 'Mars/Olympus'].filter(isTimeZone), zones);
+  const named = zones.map((timeZone) => /as (\S+)\./.exec(scheduleWarnings({ cron: '@daily', timeZone }).join())?.[1]);
+  assert.deepEqual(named, ['Asia/Dhaka', 'America/Anchorage', undefined, undefined]);
 });
 
 test('of many times that have passed, the earliest is due', () => {

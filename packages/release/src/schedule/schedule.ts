@@ -1,5 +1,6 @@
+import { zoneWarning } from '@idunn/kernel/text';
 import { Cron } from 'croner';
-import { dialectMessage, dialectOf } from './dialects.ts';
+import { dialectMessage, dialectOf, weekdayWarning } from './dialects.ts';
 
 /** A recurring schedule. Times are wall-clock milliseconds since 1970. */
 export interface Schedule {
@@ -58,8 +59,16 @@ function syntaxFault(cron: string): string | null {
   }
 }
 
-/** These are not IANA names, and the runtime maps them to unexpected zones: BST is Bangladesh, and AST is Alaska. */
-const MISLEADING_ZONE = /^(?:ACT|ART|AST|BST|ECT|NST|SST)?$/i;
-
 export const isTimeZone = (timeZone: string): boolean =>
-  timeZone === 'UTC' || (!MISLEADING_ZONE.test(timeZone) && Cron.validate('0 0 * * *', { timezone: timeZone }).valid);
+  timeZone === 'UTC' || (timeZone !== '' && Cron.validate('0 0 * * *', { timezone: timeZone }).valid);
+
+/** How Idunn reads the parts of a checked schedule that mean something else in other tools. */
+export function scheduleWarnings({ cron, timeZone }: Schedule): readonly string[] {
+  return [weekdayWarning(cron), zoneWarning(timeZone)].filter((warning) => warning !== null);
+}
+
+/** Whether the rule of `needsBothDays` decides when this schedule runs. */
+export function restrictsBothDays(cron: string): boolean {
+  const [day = '*', , weekday = '*'] = cron.trim().split(/\s+/).slice(-3);
+  return needsBothDays(cron) && !weekday.startsWith('+') && ![day, weekday].some((field) => /^[*?]$/.test(field));
+}

@@ -1,4 +1,5 @@
 import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { inputWarnings } from '../compatibility/warnings.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
@@ -111,7 +112,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const trusted = isOwn ? judgeOwnBuild(policy.value.policy, chosen.value) : ok({});
     const explicit = explicitWaits(bound);
     const planned = { plan: chosen.value, fetchMs, ...(explicit.length > 0 && { explicitWaits: explicit }) };
-    return trusted.ok ? accepted(other, planned) : trusted;
+    const warnings = inputWarnings(bound.binding, chosen.value);
+    return trusted.ok ? accepted(other, { ...planned, ...(warnings.length > 0 && { warnings }) }) : trusted;
   }
 
   async function materialize(

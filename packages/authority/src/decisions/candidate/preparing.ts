@@ -89,7 +89,8 @@ export function* checkedPlan(
   const running = admitted === null ? {} : { running: admitted.document.activation };
   const planning = { what: 'the source and its plan', untilMs, failFast: true };
   const { otherSecrets, ...planned } = yield* attempt(e, { kind: 'plan', ...asked, ...running }, planning);
-  const { plan } = planned;
+  const { plan, warnings } = planned;
+  if (warnings !== undefined) yield* recordWarning(tx, { warning: warnings.join('\n').slice(0, 16_000) });
   yield* failOn(whyNotThere(e, plan));
   if (servedSite(e.target) !== null) yield fail(kindChanged(tx.target, 'a static release', 'a service'));
   if (isGated(plan) && !can(e).canGate) {

@@ -5,6 +5,7 @@ import type {
   BuildChoices,
   ContractComparison,
   Plan,
+  Planned,
   ReleaseCheck,
   SealedRelease,
   StateContract,
@@ -84,7 +85,7 @@ export interface EffectShapes extends SiteEffectShapes {
       running?: string;
       retained?: { plan: Digest; release: Digest };
     };
-    answers: { plan: Plan; fetchMs: number; otherSecrets?: true; explicitWaits?: readonly string[] };
+    answers: Planned & { otherSecrets?: true };
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };
   seal: { asks: { plan: Digest }; answers: { release: SealedRelease; stepsMs: number } };

@@ -6,6 +6,7 @@ import { type Context, openContext, refuse } from '../../context.ts';
 import type { Environment } from '../../edge/environment.ts';
 import { EXIT, exitOfRefusal } from '../../exit.ts';
 import { printable, printJson, printLines } from '../../render/print.ts';
+import { renderChanges } from '../../upgrade/render.ts';
 import { type MemberOptions, reasonIn } from '../members.ts';
 import { differentVersions, upgradeOrder, whyNotBack } from './judge.ts';
 import { prepareOn, type ReachedMember, upgradeOn } from './member.ts';
@@ -125,6 +126,7 @@ class RegionUpgrader {
         from === null ? upgradeOn(member, ['--check']) : prepareOn(member, from.value, then),
       );
       if (!checked.ok) return on(member.name, checked);
+      for (const line of renderChanges(checked.value.changes ?? [])) this.#say(`${member.name}${line}`);
     }
     // Members that run from clones never have the same build. Once each is upgraded, their floor must still rise.
     const changes = [...this.upgrades.values()].some(({ outcome }) => outcome === 'checked');

@@ -29,7 +29,7 @@ import { Descent } from './descent.ts';
 import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
 import { ENTRIES_LIMIT, type KnownDirectories, type Listing, listTree } from './listing.ts';
 import { type CommitView, lookAt } from './look.ts';
-import { formatOf, inspectCommit, isAncestor, type Repository } from './objects.ts';
+import { formatOf, inspectCommit, isAncestor, RECIPE_LIMIT_BYTES, type Repository } from './objects.ts';
 import { HEAD, type Origin, readable, unreachable, withdrawn } from './origin.ts';
 import { type Git, GitOutputTooLarge } from './process.ts';
 import { createPushes, notPushed, type PushPort } from './push-port.ts';
@@ -80,6 +80,8 @@ export interface GitSource extends SourcePort, PushPort {
   ): Promise<Outcome<T>>;
   /** Writes the commits that were last fetched for a target into a Git bundle. `absent`: there is no cache of them. */
   bundle(target: string, file: string, signal: AbortSignal): Promise<Outcome<'written' | 'absent'>>;
+  /** The recipe of a plan from the object caches, or `null` if they lack it. Fetches nothing, and repairs no cache. */
+  cachedRecipe(target: string, facts: SourceFacts, signal: AbortSignal): Promise<Outcome<Buffer | null>>;
   /** Whether a local origin is readable now. Fetches nothing, and does not use the network. */
   readable(origin: string, signal: AbortSignal): Promise<Outcome<'readable'>>;
 }
@@ -337,6 +339,13 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       opened<'written' | 'absent'>(target, signal, async ({ git, directoryOf }) => {
         const directory = directoryOf(target);
         return existsSync(directory) ? writeBundle({ git, directory, signal }, file) : ok('absent');
+      }),
+    cachedRecipe: (target, { origin, recipeBlob }, signal) =>
+      opened(origin, signal, async ({ git, directoryOf, caches }) => {
+        const directory = origin === PUSHED_ORIGIN ? join(caches, `${target}.pushed/objects.git`) : directoryOf(target);
+        const words = ['cat-file', 'blob', recipeBlob];
+        const { exit, stdout } = await git.run({ directory, words, signal }, RECIPE_LIMIT_BYTES);
+        return ok(exit === 0 ? stdout : null);
       }),
     look: (asked, use, signal) =>
       opened(asked.origin, signal, async ({ git, directoryOf }) => {

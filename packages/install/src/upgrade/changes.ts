@@ -1,0 +1,29 @@
+import type { Upgrade } from '@idunn/client';
+import type { InstallContext } from '../system/context.ts';
+import { maintain } from '../system/records-tool.ts';
+import { askVersion } from './check.ts';
+import type { VersionMove } from './choose.ts';
+
+export type ServiceChange = NonNullable<Upgrade['changes']>[number];
+
+/** What this command's version does differently for each service. A failure to find out blocks no upgrade. */
+export async function changesOf(
+  context: InstallContext,
+  versions: string,
+  move: VersionMove,
+): Promise<ServiceChange[]> {
+  const since = await formerRelease(context, versions, move);
+  const changes = await maintain(context.located.directory, 'changes', { since });
+  if (changes.ok) return [...changes.value];
+  const text = `The services were not compared: ${changes.refusal.reason} Check each afterwards with idunn plan.`;
+  return [{ service: null, kind: 'unchecked', text }];
+}
+
+/** Three releases call themselves 0.1.0, so what they can do tells them apart. In doubt, the older one counts. */
+async function formerRelease(context: InstallContext, versions: string, move: VersionMove): Promise<string> {
+  const { version, build } = move.from ?? move.to;
+  if (version !== '0.1.0' || move.from === null) return version;
+  if (build === null || move.fallback?.unnamed === true) return 'a3f8b42';
+  const check = move.fallback === null ? null : await askVersion(context, versions, move.fallback);
+  return check?.ok === true && check.value?.regionFormat !== undefined ? '5ad3813b' : '56900372';
+}

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { seen } from '@idunn/kernel';
+import { faultsOf } from '../configuration/fault.ts';
+import { parseFleet } from '../fleet/parse.ts';
+import type { HostFacts } from '../plan/host-facts.ts';
+import { binding, change, docsExample, examplePlan, faultLines, fleetOf, hostFacts } from '../testing/documents.ts';
+import { behaviourChanges } from './changes.ts';
+import { whyNotReplanned } from './replan.ts';
+import { inputWarnings } from './warnings.ts';
+
+const PLAIN = docsExample('binding');
+const backedUp = (lines: string) => binding(change(PLAIN, '[state]\n', `[state]\n${lines}\n`));
+
+test('a binding with a schedule of an earlier release is accepted with warnings', () => {
+  const { binding: old } = backedUp('backup_schedule = "0 0 3 ? * 1"\nbackup_time_zone = "BST"');
+  assert.match(inputWarnings(old, null).join('\n'), /^backups: .*Monday as 1.*\nbackups: .*Asia\/Dhaka/);
+  assert.deepEqual(inputWarnings(binding().binding, examplePlan()), []);
+});
+
+test('the off-site schedule, which no earlier release had, stays strict', () => {
+  const fleet = `schema = "idunn.fleet/v1"\nid = "a"\n[offsite]\nbucket = "https://s3.example.org/b"
+credentials_file = "/c"\nrecipients = ["age1${'a'.repeat(58)}"]\ntime_zone = "BST"\n`;
+  assert.match(faultLines(parseFleet(fleet, 'fleet.toml')).join(), /Asia\/Dhaka/);
+  assert.ok(parseFleet(fleet.replace('BST', 'Europe/London'), 'fleet.toml').ok);
+});
+
+test('a runner of an older kind may still be called dockerfile', () => {
+  const { runner } = binding(`${PLAIN}\n[runner.dockerfile]\nkind = "host-native"\n`).binding;
+  assert.equal(runner['dockerfile']?.kind, 'host-native');
+});
+
+test('a change is named only to those who come from before it, and only where it applies', () => {
+  const named = (since: string, cron: string): string =>
+    behaviourChanges(since, backedUp(`backup_schedule = "${cron}"`), examplePlan()).join('\n');
+  assert.match(named('a3f8b42', '0 0 */2 * 1'), /503[^]*both day and weekday/);
+  assert.match(named('56900372', '0 0 */2 * 1'), /^backups: "0 0 \*\/2 \* 1" needs both day and weekday/);
+  assert.doesNotMatch(named('56900372', '0 0 */2 * 1'), /503|journalctl|HTTP\/2/);
+  for (const cron of ['0 0 * * 1', '0 0 */2 * *', '0 0 1 * 1', '0 0 0 */2 * ?', '0 0 */2 * +1', '@daily']) {
+    assert.doesNotMatch(named('56900372', cron), /weekday/, cron);
+  }
+  for (const since of ['5ad3813b', '0.2.0']) assert.equal(named(since, '0 0 */2 * 1'), '');
+});
+
+test('the live commit is planned again against the binding and this machine', async () => {
+  const faults = async (recipe: string, host: Partial<HostFacts> | null, text = PLAIN): Promise<string[]> => {
+    const bound = binding(text);
+    const live = { plan: examplePlan(), recipe: Buffer.from(recipe) };
+    const refusal = await whyNotReplanned(fleetOf(bound), bound, live, host && { look: async () => hostFacts(host) });
+    return refusal === null ? [] : faultsOf(refusal).map(({ code }) => code);
+  };
+  const recipe = docsExample('recipe');
+  assert.deepEqual(await faults(recipe, {}), []);
+  const withSecret = `${PLAIN}\n[secret.token]\nfile = "/etc/token"\n`;
+  assert.deepEqual(
+    await faults(recipe, { secrets: { ...hostFacts().secrets, '/etc/token': seen('link') } }, withSecret),
+    ['secret-unusable'],
+  );
+  assert.deepEqual(await faults(recipe, null, withSecret), []);
+  assert.deepEqual(await faults(`${recipe}\n[unknown]\n`, null), ['unknown-field']);
+});
