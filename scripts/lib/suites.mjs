@@ -84,6 +84,8 @@ const PROMISES = {
   'a refusal says what to do next': ['failures'],
 };
 const CORE = Object.values(PROMISES).flat();
+/** Any change to what Idunn records can break these. */
+const IN_CI = ['way-back'];
 /** These start and stop most. Root runs them with separate users and as an ordinary user, not a third time. */
 const AS_OTHERS = ['deploy', 'crash', 'gated', 'stop-then-start'];
 const RUN_ELSEWHERE = process.getuid?.() === 0 ? AS_OTHERS : [];
@@ -149,7 +151,12 @@ export const SUITES = [
     name: 'end-to-end',
     tests: [
       { ...END_TO_END, only: CORE.filter((name) => !RUN_ELSEWHERE.includes(name)) },
-      { ...END_TO_END, except: [...CORE, ...RUN_ELSEWHERE].map((name) => `tests/e2e/${name}.test.ts`), tier: 'all' },
+      { ...END_TO_END, only: IN_CI, tier: 'ci' },
+      {
+        ...END_TO_END,
+        except: [...CORE, ...RUN_ELSEWHERE, ...IN_CI].map((name) => `tests/e2e/${name}.test.ts`),
+        tier: 'all',
+      },
     ],
   },
   // A process compiles and optimises the engine once; a single one would end after all else.

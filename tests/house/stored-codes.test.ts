@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { INCIDENT_CODES } from '@idunn/authority';
+import { catalogue } from '@idunn/kernel';
+import { readRepository } from './lib/repository.ts';
+import { readReleases } from './lib/surface/releases.ts';
+
+/** The engine stores the refusals of these packages in its records. */
+const STORED_FROM = /^packages\/(?:authority|drivers|host|machine|release)\//;
+
+/** Later codes that leave the way back open, each with the reason: the new setting that it needs, for example. */
+const NOT_STORED_BY_DEFAULT: Readonly<Record<string, string>> = {};
+
+test('no record gains by default a code that 5ad3813b cannot read', () => {
+  const known = Object.keys(readReleases()['5ad3813b']?.codes ?? assert.fail());
+  const sources = [...readRepository().files.values()].filter(
+    ({ path, role }) => role === 'product' && STORED_FROM.test(path),
+  );
+  const later = [
+    ...Object.keys(catalogue).filter(
+      (code) => !known.includes(`error ${code}`) && sources.some(({ text }) => text.includes(`'${code}'`)),
+    ),
+    ...INCIDENT_CODES.filter((code) => !known.includes(`incident ${code}`)),
+  ];
+  const advice = 'docs/contributing/testing.md says under "The way back" where a new cause goes.';
+  assert.deepEqual(new Set(later), new Set(Object.keys(NOT_STORED_BY_DEFAULT)), advice);
+});
