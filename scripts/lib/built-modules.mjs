@@ -4,9 +4,12 @@ import { pathToFileURL } from 'node:url';
 import { PROGRAMS } from './programs.mjs';
 import { ROOT, TESTED_COMMAND } from './root.mjs';
 
+/** `verify --changed` makes no bundle, and says so in this module's URL. */
+const BUNDLED = import.meta.url.endsWith('?unbundled') ? [] : PROGRAMS;
+
 /** The bundle of each program, by its built file. It loads in a third of the time that its modules take. */
 const BUNDLES = new Map(
-  PROGRAMS.map((program) => `${program.replace('/', '/dist/')}.js`).map((file) => [
+  BUNDLED.map((program) => `${program.replace('/', '/dist/')}.js`).map((file) => [
     pathToFileURL(`${ROOT}/packages/${file}`).href,
     new URL(`node_modules/@idunn/${file}`, pathToFileURL(TESTED_COMMAND)).href,
   ]),

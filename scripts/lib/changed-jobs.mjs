@@ -5,10 +5,10 @@ import { SUITES } from './suites.mjs';
 
 /** @typedef {import('./run-jobs.mjs').Job} Job */
 
-/** How many of the nearest test files always run, and how many run at most. A changed file's own test is extra. */
-const NEAREST = { always: 4, most: 24 };
-/** Their tests run from the sources. Those of other suites start the bundled command. */
-const FROM_SOURCES = ['unit', 'simulator'];
+/** How many of the nearest test files stand in for a missing own test, and how many run at most. */
+const NEAREST = { insteadOfOwn: 3, most: 24 };
+/** The tests of other suites start the bundled command, which takes half a minute to make. */
+const WITHOUT_BUNDLE = ['unit', 'simulator'];
 
 /**
  * The jobs of `verify --changed`. `optional` ones run as far as the time allows. `left` is the rest of `allJobs`,
@@ -28,26 +28,30 @@ export function changedJobs(changed, files, allJobs, missing) {
   const own = files.filter((test) => jobOf(test)?.kind === 'tests' && changed.some((file) => isOwnTest(test, file)));
   const near = nearestTests(changed, importersOf(files))
     .filter((test) => !own.includes(test) && jobOf(test)?.tier === 'verify')
-    .filter((test) => FROM_SOURCES.includes(jobOf(test)?.suite ?? ''))
+    .filter((test) => WITHOUT_BUNDLE.includes(jobOf(test)?.suite ?? ''))
     .slice(0, NEAREST.most);
+  const needsBundle = own.some((test) => !WITHOUT_BUNDLE.includes(jobOf(test)?.suite ?? ''));
+  const always = changed.every((file) => own.some((test) => isOwnTest(test, file))) ? 0 : NEAREST.insteadOfOwn;
   /** @param {string} test */
   const testJobs = (test) => {
     const [, folder = '', name = ''] = /^(.*)\/(.*)\.test\.ts$/.exec(test) ?? [];
-    const { alone = false, as } = SUITES.find((suite) => suite.name === jobOf(test)?.suite) ?? {};
-    const tests = [{ folder, only: [name], job: /** @type {const} */ ('file') }];
+    const { alone = false, as, tests: groups = [] } = SUITES.find((suite) => suite.name === jobOf(test)?.suite) ?? {};
+    const isBuilt = groups.some((group) => group.built && test.startsWith(`${group.folder}/`));
+    const tests = [
+      { folder, only: [name], built: isBuilt, unbundled: !needsBundle, job: /** @type {const} */ ('file') },
+    ];
     return jobsOf({ name: 'changed', alone, ...(as && { as }), tests }, missing);
   };
-  const needsBundle = own.some((test) => !FROM_SOURCES.includes(jobOf(test)?.suite ?? ''));
   const required = [
     ...allJobs.filter(({ suite }) => suite === 'build').slice(0, needsBundle ? undefined : 1),
     ...allJobs.filter(({ suite }) => suite === 'types' || suite === 'house'),
-    ...[...own, ...near.slice(0, NEAREST.always)].flatMap(testJobs),
+    ...[...own, ...near.slice(0, always)].flatMap(testJobs),
     ...jobsOf({ name: 'lint', programs: linters(changed.filter((file) => files.includes(file))) }, missing),
   ];
   const left = allJobs
     .filter((job) => !required.includes(job))
     .map((job) => ({ ...job, files: job.files.filter((file) => !own.includes(file) && !near.includes(file)) }));
-  return { required, optional: near.slice(NEAREST.always).flatMap(testJobs), left };
+  return { required, optional: near.slice(always).flatMap(testJobs), left };
 }
 
 /** @param {readonly string[]} files A linter whose settings changed reads every file. */

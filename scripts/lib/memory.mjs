@@ -14,7 +14,7 @@ const readIfThere = (path) => (existsSync(path) ? readFileSync(path, 'utf8') : '
 export function requireBuildMemory(read = readIfThere) {
   const freeMiB = Math.floor(freeBytes(read) / MIB);
   if (freeMiB >= BUILD_NEEDS_MIB || process.env['IDUNN_BUILD_ANYWAY'] === '1') return;
-  throw new Error(`Building Idunn takes ${BUILD_NEEDS_MIB} MiB of memory, and only ${freeMiB} MiB are free here, swap included.
+  throw new Error(`Building Idunn takes ${BUILD_NEEDS_MIB} MiB, and only ${freeMiB} MiB of memory and swap are free.
 A server need not build it. On a larger machine, run npm run archive in a clone of Idunn.
 Copy the archive, its checksum and install.sh here, and run: sh install.sh
 To try the build anyway, set IDUNN_BUILD_ANYWAY=1.`);

@@ -30,8 +30,9 @@ export function importersOf(files, read = readIfThere) {
   const importers = new Map(files.map((file) => [file, []]));
   for (const file of files.filter((one) => /\.(?:tsx?|mjs)$/.test(one))) {
     for (const path of read(file).replace(TYPES_ONLY, '').match(QUOTED_PATH) ?? []) {
-      const meant = [entryPoints.get(path) ?? posix.join(file, '..', path), path].find((one) => importers.has(one));
-      importers.get(meant ?? '')?.push(file);
+      // A test may also name a file from the repository's root.
+      const fromRoot = file.endsWith('.test.ts') && path.includes('/') ? importers.get(path) : undefined;
+      (importers.get(entryPoints.get(path) ?? posix.join(file, '..', path)) ?? fromRoot)?.push(file);
     }
   }
   return importers;

@@ -111,7 +111,7 @@ async function runCheck(name, argv) {
 }
 
 /** @type {(suite: Suite, tests: Tests, files: readonly string[], missing: Missing) => Promise<Tally>} */
-async function runTests(suite, { job, built }, allFiles, missing) {
+async function runTests(suite, { job, built, unbundled = false }, allFiles, missing) {
   const user = userOf(suite);
   if ('why' in user) console.log(`skipped ${suite.name} of ${nameOf(allFiles)}: ${user.why}`);
   const files = 'why' in user ? [] : allFiles.filter((file) => hasPackages(file, missing));
@@ -119,11 +119,11 @@ async function runTests(suite, { job, built }, allFiles, missing) {
   if ('why' in user || files.length === 0) return { ...NOTHING, skipped: notRun };
 
   const options = ['--conditions=source', '--require=./scripts/lib/untracked-promises.mjs'];
-  if (built === true) options.push('--import=./scripts/lib/built-modules.mjs');
+  if (built === true) options.push(`--import=./scripts/lib/built-modules.mjs${unbundled ? '?unbundled' : ''}`);
   options.push(...(job === 'one-process' ? IN_ONE_PROCESS : PROCESS_FOR_EACH));
   mkdirSync(COMPILED, { recursive: true });
   chmodSync(COMPILED, 0o1777);
-  const environment = ['env', `NODE_COMPILE_CACHE=${COMPILED}`];
+  const environment = ['env', ...(unbundled ? ['--unset=IDUNN_E2E_COMMAND'] : []), `NODE_COMPILE_CACHE=${COMPILED}`];
   const result = await runProgram([...user.argv, ...environment, 'node', ...options, ...files]);
   const { passed, failed, skipped } = tallyOf(result);
   for (const line of new Set(result.stdout.match(/(?<=^#)skipped .*$/gm))) console.log(line);

@@ -35,6 +35,7 @@ import { currentCommit, seedOf } from './checkout.mjs';
  * @property {readonly string[]} [only]
  * @property {readonly string[]} [except]
  * @property {boolean} [built] Modules are imported as they are built, and so are the programs that they start.
+ * @property {boolean} [unbundled] The bundle is out of date, so no test may start it.
  */
 
 /** Packages whose tests run in one process. */

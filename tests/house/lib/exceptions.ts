@@ -127,6 +127,11 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/adopt/originals.ts`, rule: 'write', because: 'copies the data of a unit that is adopted' },
   { path: `${drivers}/state/adopt/return-stores.ts`, rule: 'write', because: 'gives a unit its data back' },
   { path: `${install}/archive/make.ts`, rule: 'write', because: 'writes an archive of Idunn for a server' },
+  {
+    path: `${install}/upgrade/package.ts`,
+    rule: 'write',
+    because: 'makes the directory that a package is unpacked in',
+  },
   { path: `${install}/adopt/edge/systemd.ts`, rule: 'write', because: 'keeps an adopted unit from starting' },
   { path: `${install}/adopt/edge/record.ts`, rule: 'write', because: 'keeps the record of an adoption' },
   { path: `${drivers}/state/backups/archiver.ts`, rule: 'write', because: 'answers before it ends' },

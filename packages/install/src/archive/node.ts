@@ -22,7 +22,7 @@ export async function linuxNode(root: string, name: string, scratch: string): Pr
   const pin = (JSON.parse(await readFile(join(root, 'dist/node-pins.json'), 'utf8')) as Pins)[name];
   if (pin === undefined) return decline('package-unusable', `Idunn runs on x64 and arm64, and has no ${name}.`);
   const [spec, file] = [`${name}@${pin.version}`, join(scratch, `${name}-${pin.version}.tgz`)];
-  const remedy = `Check npm’s registry and the network with: npm pack ${spec}. Or run npm run archive in a clone of Idunn on a machine like the server, and install that archive.`;
+  const remedy = `Check your network and npm’s registry with npm pack ${spec}, and try again.`;
   const refuse = (reason: string, lastOutput: string[] = []): Answer<never> =>
     decline('package-unusable', reason, { remedy, detail: { lastOutput } });
   const pack = ['pack', '--prefer-offline', '--loglevel=error', '--pack-destination', scratch, spec];
