@@ -111,7 +111,7 @@ test(`after everyday use, upgrade --back to ${RELEASE} loses nothing`, { skip: S
     assert.deepEqual(after.incidents, ['ghostlight job-failed']);
     assert.deepEqual(after.secrets, ['ghostlight earlier 1', 'notes TOKEN 1']);
     assert.ok(after.backups.length >= 2, 'the migration and the command each left a backup');
-    await Promise.all(SERVICES.map((service) => idunn('verify', service)));
+    for (const service of SERVICES) await idunn('verify', service);
     assert.match(await idunn('history'), /notes/);
     assert.match(await idunn('logs', 'notes'), /notes starts/);
     await idunn('backup', '--fleet', '--verify', join(fleet.work, 'fleet.tar.gz'));
