@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { checkGolden } from '@idunn/kernel/testing';
-import { NO_RELEASE, RELEASE } from '../e2e/lib/released.ts';
+import { NO_RELEASE, RELEASES } from '../e2e/lib/released.ts';
 import { editedSinceRelease, registeredKinds } from './lib/golden.ts';
 import { ROOT, readRepository } from './lib/repository.ts';
 
@@ -33,8 +33,9 @@ test('a reader is held to its golden file: one that is missing, or comes out oth
 });
 
 test('no golden file was edited since it was released', () => {
-  // The last one added the files that 56900372 wrote, and its surface.
-  assert.deepEqual(editedSinceRelease(ROOT, NO_RELEASE ? [] : [RELEASE, '56900372', '4b51d792']), []);
+  // These commits added the files that 56900372 and 5ad3813b wrote, after their surface.
+  const later = ['4b51d792', '3db4395c'];
+  assert.deepEqual(editedSinceRelease(ROOT, NO_RELEASE ? [] : [...RELEASES, ...later]), []);
 });
 
 test('an edited, a removed and a renamed golden file are seen, a new one is let through', () => {
