@@ -14,9 +14,9 @@ const { bundleDependencies = [], dependencies } = manifestOf(library);
 if (process.argv[2] !== '--undo') {
   build(library);
   cpSync(join(ROOT, 'LICENSE'), licence);
-  for (const name of bundleDependencies) {
-    for (const root of packagesOf(name, library)) bundle(root);
-  }
+  // Find them all first, because a copy would hide its original.
+  const roots = new Set(bundleDependencies.flatMap((name) => [...packagesOf(name, library)]));
+  for (const root of roots) bundle(root);
 } else {
   rmSync(licence, { force: true });
   if (bundleDependencies.length > 0) rmSync(beside, { recursive: true, force: true });
