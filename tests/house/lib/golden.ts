@@ -34,6 +34,7 @@ const WRITTEN_ONCE = [
   'packages/*/src/golden/*',
   'packages/*/vectors/*',
   'tests/house/released-surface*.json',
+  ':!*/README.md',
 ];
 
 /** Every golden file of a released version that is gone or says something else now. It may move with its code. */

@@ -54,7 +54,7 @@ users: [{ name: c, user: { token: t } }]`,
 }
 
 for (const release of GOLDEN_DATA_RELEASES) {
-  test(`a cluster’s objects of ${release} are adopted as they are, after a reboot of the daemon’s machine`, async (t) => {
+  test(`a cluster’s objects of ${release} are adopted as they are, after the daemon’s reboot`, async (t) => {
     const { id: fleet, ...opened } = await openGoldenFleet(t, goldenFile(release, 'cluster-fleet-backup.tar.gz'));
     const { plan, replica } = await opened.admitted('web');
     const { activation } = replica.document;
