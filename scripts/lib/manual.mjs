@@ -6,7 +6,7 @@ import { ROOT } from './root.mjs';
 
 export { ROOT };
 
-export const PAGES = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', 'docs/**/*.md'];
+export const PAGES = ['*.md', 'docs/**/*.md'];
 
 const read = (page) => readFileSync(join(ROOT, page), 'utf8');
 
