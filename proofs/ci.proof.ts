@@ -30,6 +30,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   logs: ['notes'],
   plan: ['notes'],
   restart: ['notes'],
+  restore: ['notes', '--from', '/nowhere.tar.gz'],
   rollback: ['notes'],
   takeover: ['notes', '--confirm', 'other/notes'],
   'release show': ['9f02c4'],

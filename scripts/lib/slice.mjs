@@ -14,7 +14,7 @@ export const COVERED_BY = {
   agent: 'agent machine hub',
   attendant: 'attended gated wrapped start idle',
   authority: 'simulator deploy crash chaos bad restart rollback migrations rollout revoke replicas batches receipts',
-  cli: 'manual init your guides setup adopt upgrade remote ci install everywhere',
+  cli: 'manual init your guides setup adopt upgrade remote ci install everywhere bare tutorial',
   client: 'remote ci libraries',
   daemon: 'acme telemetry tenants notices backup restored gone page profile own footprint',
   drivers: 'systemd podman containers nomad haproxy nginx hostile secrets copy static shared reboot web',

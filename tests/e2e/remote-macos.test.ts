@@ -31,7 +31,7 @@ test('the command on a machine that is not Linux', { skip }, async (t) => {
 
   await t.test('without a server it refuses, or works on a person’s own keys', async () => {
     await says({}, ['status'], /linux-required[^]*--host ssh:/, 3);
-    await says({}, ['init'], /linux-required[^]*ssh -t USER@SERVER "idunn init"/, 3);
+    await says({}, ['daemon'], /linux-required[^]*ssh -t USER@SERVER "idunn daemon"/, 3);
     await says({}, ['key', 'authorizer'], /In the binding: authorizers/);
     await says(
       {},

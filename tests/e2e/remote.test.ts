@@ -123,11 +123,12 @@ test('a fleet over ssh', { skip: NO_SSHD }, async (t) => {
     const bytes = randomBytes(4 * 1024 * 1024);
     const summed = await sshd.start(ada, ['idunn', 'exec', 'notes', '--', '/usr/bin/sha256sum'], bytes).ended;
     ends(summed, 0, new RegExp(createHash('sha256').update(bytes).digest('hex')));
-    const refused = await idunn(ada, 'freeze', 'engage', 'notes', '--reason', "Ada's $day");
+    const refused = await idunn(ada, 'backup', '--reason', "Ada's $day", '--fleet');
     ends(refused, 3, /command-not-remote/);
     // The line that it offers works as it stands, where idunn is on the PATH.
     const line = /on the server: (.*)/.exec(refused.err)?.[1]?.replace('idunn --fleet', '~/.local/bin/$&') ?? '';
-    ends(await sshd.start({}, ['sh', '-c', line]).ended, 0, /Ada's \$day/);
+    ends(await sshd.start({}, ['sh', '-c', line]).ended, 0, /backed up/);
+    ends(await fleet.idunn('history'), 0, /Ada's \$day/);
     ends(await idunn(ada, 'down', 'notes'), 0, /is down/);
     assert.deepEqual(readdirSync(sshd.laptop), files);
   });

@@ -91,7 +91,7 @@ async function objection(words: readonly string[]): Promise<string | null> {
   const parser = await commandLine();
   disarm(parser);
   // --host is taken off before the parser sees the words.
-  const own = words[0] === '--host' ? words.slice(2) : words;
+  const own = words.includes('--host') ? words.toSpliced(words.indexOf('--host'), 2) : words;
   return parser.parseAsync(wholeFleet(own), { from: 'user' }).then(() => null, String);
 }
 

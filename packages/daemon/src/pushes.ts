@@ -1,6 +1,6 @@
 import type { GitSource } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Binding } from '@idunn/release';
+import { type Binding, PUSHED_ORIGIN } from '@idunn/release';
 import type { PushParts } from './api/push-routes.ts';
 import type { DaemonContext } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
@@ -20,7 +20,9 @@ export function pushParts(context: DaemonContext, git: GitSource): PushParts {
   return {
     async known(target, signal) {
       const source = await sourceOf(target);
-      return source.ok ? git.pushed(target, signal) : source;
+      if (!source.ok) return source;
+      const commits = await git.pushed(target, signal);
+      return commits.ok ? ok({ commits: commits.value, hasOrigin: source.value.origin !== PUSHED_ORIGIN }) : commits;
     },
     async take(push, pack, signal) {
       const source = await sourceOf(push.target);

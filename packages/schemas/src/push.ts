@@ -13,6 +13,8 @@ export const pushes = z.object({
   schema: z.literal('idunn.pushes-view/v1'),
   target: z.string(),
   commits: z.array(commit),
+  /** False if commits arrive only by a push. */
+  hasOrigin: z.boolean().optional(),
 });
 
 export const push = z.object({ schema: z.literal('idunn.push/v1'), target: z.string(), commit, bytes: z.int() });

@@ -1,6 +1,8 @@
 /** Pages that an end-to-end test reads and follows: the test, and which of the page's blocks it takes. */
 export const FOLLOWED: readonly { page: string; by: string; takes: 'console' | { begins: string } }[] = [
-  { page: 'docs/tutorial/first-service.md', by: 'tests/e2e/your-service.test.ts', takes: 'console' },
+  { page: 'docs/tutorial/first-service.md', by: 'tests/e2e/tutorial.test.ts', takes: 'console' },
+  { page: 'docs/tutorial/first-service.md', by: 'tests/e2e/tutorial.test.ts', takes: { begins: 'curl -d' } },
+  { page: 'README.md', by: 'proofs/bare-server.proof.ts', takes: 'console' },
   { page: 'docs/guides/cluster.md', by: 'tests/cluster/guide.test.ts', takes: 'console' },
   { page: 'docs/guides/from-systemd.md', by: 'tests/e2e/adopt.test.ts', takes: 'console' },
   ...['node-sqlite', 'python-sqlite', 'web-worker', 'monorepo', 'nginx', 'web-server'].map((name) => ({
@@ -23,7 +25,6 @@ interface Listed {
 export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
   { page: 'README.md', begins: 'npm run quickstart', by: 'tests/package/everywhere.test.ts' },
   { page: 'docs/guides/installing.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
-  { page: 'docs/tutorial/first-service.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
   { page: 'docs/guides/installing.md', begins: 'npm run archive', by: 'tests/package/install.test.ts' },
   { page: 'docs/guides/installing.md', begins: 'npm run quickstart', by: 'tests/package/everywhere.test.ts' },
   { page: 'docs/contributing/testing.md', begins: 'npm run verify', by: 'scripts/verify.mjs' },

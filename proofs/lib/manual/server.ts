@@ -18,19 +18,14 @@ export const server: Chapter = [
     shows: /my-service is live at/,
   },
   {
-    page: 'docs/tutorial/first-service.md',
-    begins: 'curl -d',
+    page: 'docs/guides/logs.md',
+    begins: 'idunn exec notes',
     before: `idunn remove my-service --confirm my-service --no-backup; rm $bindings/my-service.toml
       described notes 8100; mkdir scripts
       echo 'import os, sqlite3
 database = sqlite3.connect(os.environ["DATABASE_PATH"], isolation_level=None)
 database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/mend.py
-      commit; idunn up notes`,
-    shows: /\["buy apples"\]/,
-  },
-  {
-    page: 'docs/guides/logs.md',
-    begins: 'idunn exec notes',
+      commit; idunn up notes; curl -d 'buy apples' http://127.0.0.1:8100`,
     answers: { '$ ': 'echo exit' },
     shows: /-rw.* \/srv\/notes\/notes\.db/,
     after: 'grep "buy apples" notes.sql; has_note 8100 mended',
@@ -90,15 +85,10 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
   {
     page: 'docs/guides/remote.md',
     begins: 'idunn --host',
-    before: 'start_sshd',
+    before: `start_sshd${SECOND_USER}`,
     fill: { 'deploy@': 'root@' },
     shows: /notes .*healthy[^]*already; nothing was done[^]*GET \//,
-  },
-  {
-    page: 'docs/guides/remote.md',
-    begins: 'export IDUNN_HOST=ssh+sudo',
-    before: SECOND_USER,
-    after: 'source /root/manual/shell; idunn restart notes; idunn history notes | grep login:ada',
+    after: 'export IDUNN_HOST=ada@server.example.org; idunn restart notes; idunn history notes | grep login:ada',
   },
   {
     page: 'docs/guides/remote.md',

@@ -37,6 +37,22 @@ export function blocksOf(page: string): Block[] {
   });
 }
 
+/** The tutorial's way with a server, and the same with the commands of its section for readers without one. */
+export async function tutorialBlocks(): Promise<Record<'withServer' | 'without', readonly Block[]>> {
+  const [withServer = [], instead = []] = (await readFile(PAGE, 'utf8')).split('## Without a server').map(blocksOf);
+  const without = withServer.flatMap((block) => {
+    const name = block.kind === 'command' && block.words[0] === 'idunn' ? block.words[1] : null;
+    return name === 'setup' ? [] : name === 'init' ? instead : [block];
+  });
+  return { withServer, without };
+}
+
+/** The mistake goes where the page says: into the first line of the program. */
+export async function saveFile(source: string, { name, text }: Extract<Block, { kind: 'file' }>): Promise<void> {
+  const file = join(source, name === 'broken.py' ? 'notes.py' : name);
+  await writeFile(file, text + (name === 'broken.py' ? await readFile(file, 'utf8') : ''));
+}
+
 /** How the reader of the page has Idunn: the words that are `idunn`, and the path of their shell. */
 export interface Reader {
   readonly idunn: readonly string[];
@@ -53,7 +69,7 @@ export function served(note?: string): Promise<string> {
 }
 
 /**
- * Does what the tutorial says, step by step, in a directory of its own. Answers the
+ * Does what the tutorial says to a reader without a server, in a directory of its own. Answers the
  * fleet, which it leaves running until the test ends.
  */
 export async function followPage(t: TestContext, { idunn, path }: Reader): Promise<string> {
@@ -77,15 +93,12 @@ export async function followPage(t: TestContext, { idunn, path }: Reader): Promi
       );
     });
   };
-  const blocks = blocksOf(await readFile(PAGE, 'utf8'));
+  const blocks = (await tutorialBlocks()).without;
   assert.ok(blocks.filter(({ kind }) => kind === 'command').length > 12);
   let told = 0;
   for (const block of blocks) {
     if (block.kind === 'file') {
-      // The mistake goes where the page says: into the first line of the program.
-      const name = block.name === 'broken.py' ? 'notes.py' : block.name;
-      const before = block.name === 'broken.py' ? await readFile(join(source, name), 'utf8') : '';
-      await writeFile(join(source, name), block.text + before);
+      await saveFile(source, block);
       continue;
     }
     if (block.words[0] === 'export') {

@@ -1,7 +1,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import { chmod, copyFile, cp, mkdir, mkdtemp, rm, rmdir, stat, symlink, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, cp, mkdir, mkdtemp, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -37,6 +37,10 @@ export interface ServerOptions {
   readonly containers?: true;
   /** `false`: without the `idunn` command. */
   readonly idunn?: boolean;
+  /** A root of its own instead of this machine's files. It stays unchanged, and the server does not see this clone. */
+  readonly root?: string;
+  /** Further control groups for all that it starts, such as one with a memory limit. */
+  readonly groups?: readonly string[];
 }
 
 export interface Session {
@@ -72,7 +76,7 @@ export interface Server {
 export async function bootServer(scope: Pick<Scope, 'after'>, options: ServerOptions = {}): Promise<Server> {
   const ends = new AsyncDisposableStack();
   scope.after(() => ends.disposeAsync());
-  const disk = await makeDisk(ends);
+  const disk = await makeDisk(ends, options.root);
   if (options.idunn !== false) await install(disk);
   if (options.hostname !== undefined) await writeFile(join(disk, 'etc/hostname'), `${options.hostname}\n`);
   let booted = await boot(disk, options);
@@ -116,24 +120,28 @@ const JOIN_GROUPS =
 const groupOf = (hierarchy: string, disk: string, below = ''): string =>
   join(hierarchy, basename(dirname(disk)), below);
 
-async function makeDisk(ends: AsyncDisposableStack): Promise<string> {
-  const memory = ends.adopt(await mkdtemp('/tmp/iserver-'), (path) => rmdir(path));
-  await run('mount', ['-t', 'tmpfs', '-o', 'mode=700', 'tmpfs', memory]);
+async function makeDisk(ends: AsyncDisposableStack, root: string | undefined): Promise<string> {
+  const memory = ends.adopt(await mkdtemp('/tmp/iserver-'), (path) => rm(path, { recursive: true }));
+  // A layer cannot lie within the one below it. Over another root it stays on disk, and so counts as no memory.
+  await run(
+    'mount',
+    root === undefined ? ['-t', 'tmpfs', '-o', 'mode=700', 'tmpfs', memory] : ['--bind', memory, memory],
+  );
   ends.defer(async () => void (await run('umount', ['--recursive', '--lazy', memory])));
   for (const name of ['upper', 'work', 'disk']) await mkdir(join(memory, name), { mode: 0o755 });
   const disk = join(memory, 'disk');
-  const layers = `lowerdir=/,upperdir=${memory}/upper,workdir=${memory}/work,redirect_dir=on`;
+  const layers = `lowerdir=${root ?? '/'},upperdir=${memory}/upper,workdir=${memory}/work,redirect_dir=on`;
   await run('mount', ['-t', 'overlay', '-o', layers, 'overlay', disk]);
 
   // Bare: none of the services that this machine has enabled.
   const units = join(disk, 'etc/systemd/system');
-  await rm(units, { recursive: true, force: true });
+  if (root === undefined) await rm(units, { recursive: true, force: true });
   await mkdir(join(units, 'sysinit.target.wants'), { recursive: true });
   await symlink('/dev/null', join(units, 'console-getty.service'));
   await writeFile(join(units, 'run-proc.mount'), WHOLE_PROC);
   await symlink('../run-proc.mount', join(units, 'sysinit.target.wants/run-proc.mount'));
   await writeFile(join(disk, 'etc/machine-id'), `${crypto.randomUUID().replaceAll('-', '')}\n`);
-  await openWayToClone(disk);
+  if (root === undefined) await openWayToClone(disk);
   return disk;
 }
 
@@ -150,7 +158,12 @@ const WHOLE_PROC = '[Unit]\nDefaultDependencies=no\n[Mount]\nWhat=proc\nWhere=/r
 
 /** Lays the bundled command out as `npm install --global` does. */
 async function install(disk: string): Promise<void> {
-  const home = join(disk, 'usr/local/lib/node_modules/idunn');
+  await layOutPackage(join(disk, 'usr/local/lib/node_modules/idunn'));
+  await symlink('../lib/node_modules/idunn/bin/idunn', join(disk, 'usr/local/bin/idunn'));
+}
+
+/** The bundled command as a whole package, with its Node. */
+export async function layOutPackage(home: string): Promise<void> {
   await cp(BUNDLE, join(home, 'dist'), { recursive: true });
   const node = `node_modules/node-linux-${process.arch}`;
   for (const [from, to] of [
@@ -163,7 +176,6 @@ async function install(disk: string): Promise<void> {
     await copyFile(join(ROOT, from), join(home, to));
   }
   await chmod(join(home, 'bin/idunn'), 0o755);
-  await symlink('../lib/node_modules/idunn/bin/idunn', join(disk, 'usr/local/bin/idunn'));
 }
 
 interface Booted {
@@ -189,13 +201,13 @@ async function boot(disk: string, options: ServerOptions): Promise<Booted> {
     ...(typeof network === 'function' ? [`--network-namespace-path=${await network()}`] : []),
     ...(hostname === undefined ? [] : [`--hostname=${hostname}`]),
     // The disk lacks a clone that is on another file system, and the server's own /tmp covers one below /tmp.
-    `--bind-ro=${ROOT}`,
+    ...(options.root === undefined ? [`--bind-ro=${ROOT}`] : []),
     ...Object.entries(volumes).map(([there, here]) => `--bind=${here}:${there}`),
     ...shared.map((path) => `--bind=${path}`),
     '/lib/systemd/systemd',
     '--unit=multi-user.target',
   ];
-  const container = spawn('sh', ['-c', JOIN_GROUPS, 'sh', ...groups, '--', ...nspawn], {
+  const container = spawn('sh', ['-c', JOIN_GROUPS, 'sh', ...groups, ...(options.groups ?? []), '--', ...nspawn], {
     env: { PATH, ...(controlGroups === 2 ? { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' } : {}) },
     stdio: ['ignore', 'pipe', 'pipe'],
   });

@@ -6,7 +6,7 @@ import type { Look, Properties, Service, UnitName } from '@idunn/install/adopt';
 import { decline, findData, readService } from '@idunn/install/adopt';
 import type { CommonOptions } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { readFacts } from '../edge/repository.ts';
+import { readPrograms, readRepository } from '../edge/repository.ts';
 
 export interface AdoptOptions extends CommonOptions {
   readonly user?: boolean;
@@ -44,7 +44,9 @@ export async function look(
     const { uid, gid } = await stat(directory);
     // Git runs as the repository's owner, because a repository's settings can start programs.
     const as = environment.root && uid !== 0 ? { uid, gid } : undefined;
-    const facts = await readFacts(directory, (name) => environment.variable(name), undefined, as);
+    const variable = (name: string): string | undefined => environment.variable(name);
+    const read = await readRepository(directory, variable, as);
+    const facts = read.ok ? answered({ ...read.value, ...(await readPrograms(variable)) }) : read;
     if (found === undefined || facts.ok) found = { directory, owner: { uid, gid }, facts };
     if (facts.ok) break;
   }

@@ -9,6 +9,7 @@ import { controlGroups } from '../doctor/programs.ts';
 import type { Environment } from '../edge/environment.ts';
 import { writeProposal } from '../init/init.ts';
 import type { InitReport } from '../init/render.ts';
+import { recipeIn } from '../init/work-tree.ts';
 import { setUpFleet } from '../setup/target-users.ts';
 import type { AdoptOptions } from './look.ts';
 
@@ -62,7 +63,7 @@ export async function writeFiles(
     fleet: place,
     createsUsers: isDynamic && setUp?.unit.manager === 'system',
     isAdopted: true,
-    ...(isForeign ? { owner } : {}),
+    ...(await recipeIn(directory, isForeign ? owner : undefined)),
   };
   const report = await writeProposal(environment, { ...proposed.value, doubts }, site, options.print === true);
   if (!report.ok) return report;

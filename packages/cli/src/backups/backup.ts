@@ -1,6 +1,10 @@
-import { resolve } from 'node:path';
+import { access, constants, stat } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { type Answer, answered, type BackupAnswer, declined } from '@idunn/client';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import { discard, download, forDaemon, temporaryDirectory } from '../remote/files.ts';
+import type { SshTunnel } from '../remote/tunnel.ts';
 import { renderBackup, renderBackups } from './render.ts';
 
 export interface TakeOptions {
@@ -24,16 +28,51 @@ export async function backup(environment: Environment, target: string, options: 
   if (options.verify === undefined) return takeBackup(context, target, options);
   const file = resolve(environment.directory, options.verify);
   announce(context, `Verifying ${file}…`);
-  return show(context, client.verifyBackup(target, file), (value) => renderBackup('verified', value, style));
+  const readable = await forDaemon(context, file);
+  if (!readable.ok) return refuse(environment, context.json, readable.refusal);
+  const verified = await client.verifyBackup(target, readable.value.path);
+  await readable.value.discard?.();
+  return show(context, Promise.resolve(verified.ok ? answered({ ...verified.value, file }) : verified), (value) =>
+    renderBackup('verified', value, style),
+  );
 }
 
 /** Takes a backup and prints it or the refusal. Returns the exit code. */
 export function takeBackup(context: Context, target: string, { to, reason }: TakeOptions): Promise<number> {
-  const { environment, client, style } = context;
+  const { environment, client, style, server } = context;
   const place = to === undefined ? {} : { to: `${resolve(environment.directory, to)}${to.endsWith('/') ? '/' : ''}` };
   announce(context, `Copying, packing and verifying the state of ${target}…`);
-  const taken = client.backup({ target, ...place, ...(reason === undefined ? {} : { reason }) });
+  const request = { target, ...place, ...(reason === undefined ? {} : { reason }) };
+  const taken =
+    server === undefined || request.to === undefined
+      ? client.backup(request)
+      : downloadBackup(server, request.to, (there) => client.backup({ ...request, to: there }));
   return show(context, taken, (value) => renderBackup('backed up', value, style));
+}
+
+/** Has the server write a backup into a temporary directory, and moves it to `to` on this machine. */
+async function downloadBackup(
+  server: SshTunnel,
+  to: string,
+  take: (there: string) => Promise<Answer<BackupAnswer>>,
+): Promise<Answer<BackupAnswer>> {
+  const found = await stat(to).catch(() => null);
+  const isDirectory = found?.isDirectory() ?? to.endsWith('/');
+  if (found !== null && !isDirectory) {
+    return declined('files-unusable', `${to} exists, and a backup replaces nothing`, 'Name a new file with --to.');
+  }
+  await access(isDirectory ? to : dirname(to), constants.W_OK);
+  const directory = await temporaryDirectory(server);
+  if (!directory.ok) return directory;
+  try {
+    const taken = await take(`${directory.value}/`);
+    if (!taken.ok) return taken;
+    const file = isDirectory ? join(to, basename(taken.value.file)) : to;
+    const arrived = await download(server, taken.value.file, taken.value.bytes, file);
+    return arrived.ok ? answered({ ...taken.value, file }) : arrived;
+  } finally {
+    await discard(server, directory.value);
+  }
 }
 
 /** Prints only on a terminal, because cron would mail the output. */

@@ -7,6 +7,7 @@ import { EXIT } from '../exit.ts';
 import { run } from '../follow/submit.ts';
 import { pastInstantMs } from '../program/when.ts';
 import { reasonIn } from '../region/members.ts';
+import { type DaemonFile, forDaemon } from '../remote/files.ts';
 import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
 
@@ -24,9 +25,11 @@ export async function restore(environment: Environment, target: string, options:
   const file =
     'at' in options
       ? await fetchMoment(opened.value, target, options)
-      : answered(resolve(environment.directory, options.from));
+      : await forDaemon(opened.value, resolve(environment.directory, options.from));
   if (!file.ok) return refuse(environment, opened.value.json, file.refusal);
-  const code = await run(opened.value, { kind: 'restore', operationId, target, file: file.value }, options);
+  const code = await run(opened.value, { kind: 'restore', operationId, target, file: file.value.path }, options);
+  // A restore that goes on may not have read the file yet.
+  if (code !== EXIT.going && options.detach !== true) await file.value.discard?.();
   return code === EXIT.done ? awaitReturn(opened.value, target, options.timeout ?? RETURN_SECONDS) : code;
 }
 
@@ -35,7 +38,7 @@ async function fetchMoment(
   { environment, client, json }: Context,
   service: string,
   options: OperationOptions & { readonly at: string },
-): Promise<Answer<string>> {
+): Promise<Answer<DaemonFile>> {
   const at = new Date(pastInstantMs(options.at, environment.nowMs())).toISOString();
   if (!json) environment.err.write(`Fetching ${service} as of ${at} from the bucket…\n`);
   const made = await client.askRegion({ action: 'back-up', service, at, ...reasonIn(options) });
@@ -43,7 +46,7 @@ async function fetchMoment(
   const { file, stores } = made.value;
   const lines = [...stores.map(({ id, storedAt }) => `  ${id}: copied at ${storedAt}`), `It is kept in ${file}`];
   if (!json) printLines(environment.err, lines);
-  return answered(file);
+  return answered({ path: file });
 }
 
 /** The restart is a separate continuity transaction, so this polls the status. */

@@ -3,6 +3,7 @@ import { homedir } from 'node:os';
 import { createInterface } from 'node:readline/promises';
 import type { InstallEnvironment } from '@idunn/install/system';
 import { ownUser } from '@idunn/kernel';
+import type { WorkTree } from '../init/work-tree.ts';
 import type { HiddenPrompt } from './secret-input.ts';
 
 /** An output stream, and what it can display. */
@@ -13,12 +14,22 @@ export interface TextOutput {
   readonly rows?: number | undefined;
 }
 
+/** The laptop that started a command on this server through `--host`. */
+export interface RemoteCaller {
+  /** How a command line begins there that reaches this fleet. */
+  readonly idunn: string;
+  /** The fleet's directory here. `null` if there is no fleet yet, and none is named. */
+  readonly fleet: string | null;
+  readonly workTree?: WorkTree;
+}
+
 /** Everything that the command touches besides files and the daemon. Tests supply their own. */
 export interface Environment extends InstallEnvironment {
   /** The arguments after the program's name. */
   readonly argv: readonly string[];
   /** Fleets run only on Linux. Anywhere else the command reaches a server by `--host`. */
   readonly isLinux: boolean;
+  readonly caller?: RemoteCaller;
   readonly out: TextOutput;
   readonly err: TextOutput;
   /** Calls `fire` repeatedly until the returned function is called. */

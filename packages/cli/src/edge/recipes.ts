@@ -23,7 +23,10 @@ export interface RecipesHere {
  * repository. Returns `null` outside a Git work tree. It does not run Git, so it is safe as root in another user's
  * repository.
  */
-export async function recipesHere(directory: string): Promise<RecipesHere | null> {
+export async function recipesHere(
+  directory: string,
+  which: 'nearest' | 'all' = 'nearest',
+): Promise<RecipesHere | null> {
   const upwards = [directory];
   let repository = directory;
   while (!(await exists(join(repository, '.git')))) {
@@ -32,7 +35,7 @@ export async function recipesHere(directory: string): Promise<RecipesHere | null
     upwards.push(repository);
   }
   const searches = [...upwards.map((one) => () => filesIn(one)), () => below(directory), () => below(repository)];
-  for (const search of searches) {
+  for (const search of which === 'all' ? searches.slice(-1) : searches) {
     const found = await targetsIn(await search());
     if (found.targets.length + found.unreadable.length > 0) return { repository, ...found };
   }

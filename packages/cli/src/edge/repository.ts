@@ -12,13 +12,24 @@ const OUTPUT_BYTES = 64 * 1024 * 1024;
 
 const DATABASES = ['*.db', '*.sqlite', '*.sqlite3'];
 
-/** Inspects a repository and this machine's programs. Read-only. Git runs as `owner`, if given. */
-export async function readFacts(
+type MachineFacts = Pick<Facts, keyof Awaited<ReturnType<typeof readMachine>> | 'controlGroups'>;
+export type RepositoryFacts = Omit<Facts, keyof MachineFacts>;
+
+/** Inspects this machine's programs. Read-only. */
+export const readPrograms = async (
+  variable: (name: string) => string | undefined,
+  interpreter?: string,
+): Promise<MachineFacts> => ({
+  ...(await readMachine(variable, interpreter)),
+  controlGroups: (await controlGroups()).verdict === 'good',
+});
+
+/** Inspects a repository. Read-only. Git runs as `owner`, if given. */
+export async function readRepository(
   directory: string,
   variable: (name: string) => string | undefined,
-  interpreter: string | undefined,
   owner?: { readonly uid: number; readonly gid: number },
-): Promise<Answer<Facts>> {
+): Promise<Answer<RepositoryFacts>> {
   // An fsmonitor in the repository's settings would run another user's program.
   const own = ['-c', 'core.fsmonitor=', '-C', directory];
   const as = owner === undefined ? {} : { ...owner, cwd: '/', env: { PATH: variable('PATH') } };
@@ -62,8 +73,6 @@ export async function readFacts(
     changed: await listed('--modified'),
     untracked: await listed('--others', '--exclude=node_modules', '--', ...DATABASES),
     ...(await readSources({ prefix, tracked, executable, everything: () => listed('--full-name', '--', ':/'), read })),
-    ...(await readMachine(variable, interpreter)),
-    controlGroups: (await controlGroups()).verdict === 'good',
   });
 }
 

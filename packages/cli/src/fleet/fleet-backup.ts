@@ -18,15 +18,7 @@ export async function backUpFleet(environment: Environment, options: BackupOptio
     return verifyFile(environment, environment.home, verify, json);
   }
   if (!opened.ok) return refuse(environment, json, opened.refusal);
-  const { located, client, style, server } = opened.value;
-  if (server !== undefined) {
-    const remedy = 'Run idunn backup --fleet on the server.';
-    return refuse(environment, json, {
-      code: 'command-not-remote',
-      reason: 'a fleet is backed up from its files',
-      remedy,
-    });
-  }
+  const { located, client, style } = opened.value;
   if (verify !== undefined) return verifyFile(environment, located.directory, verify, json);
   const place = to === undefined ? null : `${resolve(environment.directory, to)}${to.endsWith('/') ? '/' : ''}`;
   const taken = await maintain(located.directory, 'backup', { to: place, reason: reason ?? null });

@@ -39,15 +39,12 @@ export function changedLines(before: string, after: string): readonly string[] {
   return lines.at(-1) === '…' ? lines.slice(0, -1) : lines;
 }
 
-export async function differencesOf(
-  files: readonly { readonly path: string; readonly text: string }[],
-): Promise<readonly Difference[]> {
-  const found = files.map(async ({ path, text }) => {
-    const before = await textAt(path);
-    return { path, lines: before === null ? [] : changedLines(before, text) };
-  });
-  return (await Promise.all(found)).filter(({ lines }) => lines.length > 0);
-}
+export const differencesOf = (
+  files: readonly { readonly path: string; readonly text: string; readonly before: string | null }[],
+): readonly Difference[] =>
+  files
+    .map(({ path, text, before }) => ({ path, lines: before === null ? [] : changedLines(before, text) }))
+    .filter(({ lines }) => lines.length > 0);
 
 const tableOf = (text: string, name: string): string =>
   text.split(/^(?=\[)/m).find((table) => table.startsWith(`[${name}]`)) ?? '';

@@ -1,5 +1,12 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Doubt } from '@idunn/init';
+import type { Doubt } from '@idunn/init';
+import type { FleetPlacement } from '@idunn/install/setup';
+import { replaceFile } from '@idunn/install/system';
+import type { Environment } from '../edge/environment.ts';
+import { agrees } from '../render/confirm.ts';
+
+const TERMS = 'https://letsencrypt.org/repository/';
 
 const TABLE = [
   '[acme]',
@@ -8,16 +15,42 @@ const TABLE = [
   '# contact = "you@example.org"',
 ];
 
+/**
+ * Adds Let's Encrypt to a fleet that has no authority, if the user agrees to its terms. Answers the text of fleet.toml
+ * for a fleet that is yet to be written.
+ */
+export async function withAuthority(
+  environment: Environment,
+  { directory, text }: FleetPlacement,
+  { agreeToTerms, print, json }: { readonly agreeToTerms?: boolean; readonly print?: boolean; readonly json?: boolean },
+): Promise<string | null> {
+  const file = join(directory, 'fleet.toml');
+  const before = text ?? (await readFile(file, 'utf8'));
+  if (/^\s*(?:\[\s*)?acme\s*[\].=]/m.test(before)) return text;
+  const mayAsk = environment.caller !== undefined && !print && !json;
+  const question = `Get certificates from Let’s Encrypt? You then agree to its terms: ${TERMS}`;
+  if (!agreeToTerms && !(mayAsk && (await agrees(environment, question)))) return text;
+  const table = `\n${TABLE.join('\n')}\n`;
+  if (text !== null) return text + table;
+  if (!print) await replaceFile(file, before + table, false);
+  return null;
+}
+
+export const loopbackDoubt = (port: number): Doubt => ({
+  what: `only the server itself can reach it, at 127.0.0.1:${port}`,
+  remedy: 'For visitors, repeat init with --domain NAME --overwrite.',
+});
+
 /** What a certificate needs besides the binding. Only a person can agree to an authority's terms. */
 export function domainDoubts(domains: readonly string[], lacksAuthority: boolean, fleet: string): readonly Doubt[] {
   if (domains.length === 0) return [];
   const authority = {
     what: `${join(fleet, 'fleet.toml')} names no certificate authority yet`,
-    remedy: ['Add this for Let’s Encrypt, if you agree to https://letsencrypt.org/repository/:', ...TABLE].join('\n'),
+    remedy: [`If you agree to ${TERMS}, repeat init with --agree-to-terms, or add this:`, ...TABLE].join('\n'),
   };
   const records = {
-    what: `the authority must reach this machine as ${domains.join(' and ')}`,
-    remedy: 'Point an A record of each name here, and open ports 80 and 443.',
+    what: `the authority must reach the server as ${domains.join(' and ')}`,
+    remedy: 'Point an A record of each name to it, and open ports 80 and 443.',
   };
   return lacksAuthority ? [authority, records] : [records];
 }

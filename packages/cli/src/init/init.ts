@@ -1,5 +1,5 @@
-import { access, constants, stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { access, constants } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type Answer, answered, createClient, declined, fleetDirectories, operatorSocket } from '@idunn/client';
 import {
   type AnyProposal,
@@ -18,20 +18,23 @@ import {
 } from '@idunn/init';
 import { type FleetPlacement, placeInFleet } from '@idunn/install/setup';
 import { exists, makeOwnDirectory, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
+import { ownInstallation } from '@idunn/kernel/helper';
 import { boundCluster } from '../bound.ts';
 import { type CommonOptions, refuse } from '../context.ts';
 import { controlGroups } from '../doctor/programs.ts';
 import { checkFiles } from '../edge/check-files.ts';
 import type { Environment } from '../edge/environment.ts';
-import { readFacts } from '../edge/repository.ts';
+import { readPrograms } from '../edge/repository.ts';
 import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { chooseUsers, createUsers, setUpFleet } from '../setup/target-users.ts';
 import { admittedIn, clusterChoicesIn, decidedIn, differencesOf, targetIn, textAt } from './again.ts';
-import { domainDoubts } from './domains.ts';
+import { domainDoubts, loopbackDoubt, withAuthority } from './domains.ts';
+import { provideLanguage } from './language.ts';
 import { ownUserFindings } from './own-user.ts';
 import { type InitReport, renderDifferences, renderInit } from './render.ts';
+import { openWorkTree, type WorkTree } from './work-tree.ts';
 
 export interface InitOptions extends CommonOptions {
   readonly repository?: string;
@@ -49,6 +52,8 @@ export interface InitOptions extends CommonOptions {
   readonly push?: boolean;
   readonly print?: boolean;
   readonly overwrite?: boolean;
+  readonly agreeToTerms?: boolean;
+  readonly install?: boolean;
 }
 
 /**
@@ -56,33 +61,46 @@ export interface InitOptions extends CommonOptions {
  * files.
  */
 export async function init(environment: Environment, words: readonly string[], options: InitOptions): Promise<number> {
-  const answer = await initialise(environment, words, options);
+  const sent = environment.caller?.workTree;
+  const tree = sent === undefined ? await openWorkTree(environment, options.repository) : ofThisVersion(sent);
+  // `host` is `--host` among the options, and the route's address in a binding.
+  const { host: _server, ...given } = options as InitOptions & { readonly host?: unknown };
+  const answer = tree.ok
+    ? await initialise({ ...environment, directory: tree.value.typedIn }, tree.value, words, given)
+    : tree;
   if (!answer.ok) return refuse(environment, options.json ?? false, answer.refusal);
   if (options.json === true) printJson(environment, { schema: 'idunn.init/v1', ...answer.value });
   else printLines(environment.out, renderInit(answer.value, styleOf(environment, environment.out)));
   return answer.value.faults.length === 0 ? EXIT.done : EXIT.failed;
 }
 
+/** Two versions may read different things of a repository. */
+function ofThisVersion(tree: WorkTree): Answer<WorkTree> {
+  const { version } = ownInstallation();
+  if (tree.version === version) return answered(tree);
+  const reason = `the server has Idunn ${version}, this machine has ${tree.version}, and init needs the same on both`;
+  return declined('host-version-mismatch', reason, 'Install the newer one here, and run idunn upgrade.');
+}
+
 async function initialise(
   environment: Environment,
+  tree: WorkTree,
   words: readonly string[],
   given: InitOptions,
 ): Promise<Answer<InitReport>> {
-  const directory = resolve(environment.directory, given.repository ?? '.');
-  const facts = await readFacts(directory, (name) => environment.variable(name), words[0]);
-  if (!facts.ok) return facts;
-  const { commit = facts.value.commit, stateRoot, ...earlier } = await decidedBefore(environment, given, facts.value);
-  const options = { ...earlier, ...given };
+  const variable = (name: string): string | undefined => environment.variable(name);
+  const facts = { ...tree.facts, ...(await readPrograms(variable, words[0])) };
+  const { commit = facts.commit, stateRoot, ...earlier } = await decidedBefore(environment, given, tree);
+  // A server cannot read the laptop's repository.
+  const options = { ...earlier, ...given, ...(environment.caller && { push: true }) };
   const site = await setUpFleet(environment, options);
   // Under systemd the daemon has control groups, though this shell may have none.
   const groups = site === null ? {} : { controlGroups: (await controlGroups(site.unit)).verdict === 'good' };
   const known = await placeInFleet(environment, { ...options, port: 0 }, 'any');
-  const engine = await readEngine(facts.value, known.ok ? known.value.directory : null, (name) =>
-    environment.variable(name),
-  );
-  const proposed = await proposeOrAsk(environment, { ...facts.value, ...groups, ...engine }, wishesOf(words, options));
+  const engine = await readEngine(facts, known.ok ? known.value.directory : null, variable);
+  const proposed = await proposeOrAsk(environment, { ...facts, ...groups, ...engine }, wishesOf(words, options));
   if (!proposed.ok) return proposed;
-  const proposal = proposed.value;
+  const { proposal, start } = proposed.value;
   const { domain: domains = [] } = options;
   const fleet = await placeInFleet(
     environment,
@@ -90,23 +108,27 @@ async function initialise(
     proposal.target,
   );
   if (!fleet.ok) return fleet;
-  // A user who ran sudo in their own work tree must be able to edit and check out the new files.
-  const caller = sudoCaller(environment);
-  const owned = caller !== null && (await stat(directory)).uid === caller.uid ? { owner: caller } : {};
+  const language = await provideLanguage(environment, proposal, facts, options);
+  if (!language.ok) return language;
+  // The proposal depends on the programs' paths and versions.
+  if (language.value === 'installed') return initialise(environment, tree, start, { ...given, install: false });
+  const text = domains.length === 0 ? fleet.value.text : await withAuthority(environment, fleet.value, options);
   const createsUsers = site === null ? environment.root : site.unit.manager === 'system';
-  const placed = { ...options, ...fleet.value, ...(stateRoot !== undefined && { stateRoot }) };
+  const placed = { ...options, ...fleet.value, text, ...(stateRoot !== undefined && { stateRoot }) };
   const again = options.overwrite === true ? 'overwrite' : options.json === true ? 'refuse' : 'show';
-  const place = { directory, facts: { ...facts.value, commit }, fleet: placed, createsUsers, again, ...owned } as const;
-  return writeProposal(environment, proposal, place, options.print === true);
+  const place = { ...tree, facts: { ...facts, commit }, fleet: placed, createsUsers, again } as const;
+  const isUnreachable = environment.caller !== undefined && domains.length === 0 && options.host === undefined;
+  const doubts = [...proposal.doubts, ...language.value, ...(isUnreachable ? [loopbackDoubt(placed.port)] : [])];
+  return writeProposal(environment, { ...proposal, doubts }, place, options.print === true);
 }
 
 /** The target's name and the decisions in its binding, if `init` ran before. */
 async function decidedBefore(
   environment: Environment,
   options: InitOptions,
-  { repository, prefix }: Facts,
+  { facts: { repository }, recipe }: WorkTree,
 ): Promise<ReturnType<typeof decidedIn> & { readonly target?: string }> {
-  const target = options.target ?? targetIn(await textAt(join(repository, prefix, RECIPE)));
+  const target = options.target ?? targetIn(recipe);
   if (target === null) return {};
   const fleet = await placeInFleet(environment, { ...options, port: 0 }, target);
   const binding = fleet.ok ? await textAt(join(fleet.value.directory, 'bindings', `${target}.toml`)) : null;
@@ -118,7 +140,7 @@ async function decidedBefore(
   return { target, ...decided, ...(keepsPort && { port }), ...(cluster && { cluster }) };
 }
 
-export interface ProposalPlace {
+export interface ProposalPlace extends Pick<WorkTree, 'recipe' | 'writeRecipe'> {
   /** The program's directory in its work tree. */
   readonly directory: string;
   readonly facts: Facts;
@@ -129,8 +151,6 @@ export interface ProposalPlace {
   readonly again?: 'overwrite' | 'show' | 'refuse';
   /** The service is being adopted from a systemd unit, and its data is copied in later. */
   readonly isAdopted?: boolean;
-  /** The owner for the files in the work tree, if that is not the user who writes them. */
-  readonly owner?: { readonly uid: number; readonly gid: number };
 }
 
 /** Checks the files of a proposal, and writes them unless they are only to be printed. */
@@ -157,7 +177,10 @@ export async function writeProposal(
     { path: recipeFile, text: recipe },
     { path: bindingFile, text: binding },
   ];
-  const differences = await differencesOf(files);
+  const compared = await Promise.all(
+    files.map(async (file) => ({ ...file, before: file.path === recipeFile ? place.recipe : await textAt(file.path) })),
+  );
+  const differences = differencesOf(compared);
   if (differences[0] !== undefined && !print && place.again !== 'overwrite') {
     const style = styleOf(environment, environment.out);
     if (place.again === 'show') printLines(environment.out, [...renderDifferences(differences, style).slice(1), '']);
@@ -171,8 +194,8 @@ export async function writeProposal(
       'Run idunn init in that repository and on that branch, or edit the files by hand; --print shows the proposal.',
     );
   }
-  const existing = await Promise.all(files.map(async ({ path }) => ((await exists(path)) ? [path] : [])));
-  const unchanged = existing.flat().filter((path) => differences.every((one) => one.path !== path));
+  const existing = compared.flatMap(({ path, before }) => (before === null ? [] : [path]));
+  const unchanged = existing.filter((path) => differences.every((one) => one.path !== path));
   const changed = files.filter(({ path }) => !unchanged.includes(path));
   const written = print
     ? answered(false)
@@ -213,6 +236,7 @@ export async function writeProposal(
     faults,
     state: stores.length === 0 ? null : fleet.stateRoot,
     ...(stores.length > 0 && { stores: stores.map(({ path }) => join(fleet.stateRoot, path)) }),
+    ...(environment.caller && { onServer: true }),
     ...(await nextWords(
       environment,
       directory,
@@ -247,9 +271,14 @@ const wishesOf = (
 });
 
 /** On a terminal, asks once for the start command, and only if the repository does not show it. */
-async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wishes): Promise<Answer<AnyProposal>> {
+async function proposeOrAsk(
+  environment: Environment,
+  facts: Facts,
+  wishes: Wishes,
+): Promise<Answer<{ readonly proposal: AnyProposal; readonly start: readonly string[] }>> {
   const proposed = proposeAny(facts, wishes);
-  if (proposed.ok || wishes.start.length > 0) return proposed;
+  if (proposed.ok) return answered({ proposal: proposed.value, start: wishes.start });
+  if (wishes.start.length > 0) return proposed;
   // Any other refusal is a fault that a start command cannot fix.
   if (proposed.refusal.reason !== NO_START) return proposed;
   const said = await environment.ask(
@@ -260,14 +289,15 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
     .trim()
     .split(/\s+/)
     .filter((word) => word !== '');
-  return start.length === 0 ? proposed : propose(facts, { ...wishes, start });
+  const typed = start.length === 0 ? proposed : propose(facts, { ...wishes, start });
+  return typed.ok ? answered({ proposal: typed.value, start }) : typed;
 }
 
-/** Replaces existing files. Git has the recipe's previous text, and the binding's previous text is kept next to it. */
+/** Replaces existing files. The binding's previous text is kept next to it. */
 async function write(
   files: InitReport['files'],
   stores: readonly Store[] | null,
-  { directory, owner, isAdopted, again, fleet: { stateRoot, directory: fleet } }: ProposalPlace,
+  { directory, writeRecipe, isAdopted, again, fleet: { stateRoot, directory: fleet } }: ProposalPlace,
 ): Promise<Answer<boolean>> {
   // Check first, because a recipe written without its binding would make the next attempt fail.
   const bindings = join(fleet, 'bindings');
@@ -280,9 +310,9 @@ async function write(
   }
   try {
     for (const { path, text } of files) {
-      const isInTree = path.startsWith(`${directory}/`) && !path.startsWith(`${fleet}/`);
-      if (again === 'overwrite' && (await exists(path))) await replaceFile(path, text, !isInTree);
-      else await writeOnce(path, text, isInTree ? owner : undefined);
+      if (path === join(directory, RECIPE)) await writeRecipe(text);
+      else if (again === 'overwrite' && (await exists(path))) await replaceFile(path, text, true);
+      else await writeOnce(path, text);
     }
     if (stores === null) return answered(true);
     await makeOwnDirectory(stateRoot);
@@ -318,9 +348,12 @@ async function nextWords(
   const inTree = paths.filter((path) => path.startsWith(`${directory}/`) && !path.startsWith(`${fleet.directory}/`));
   const named = inTree.map((path) => pasted(path.slice(directory.length + 1))).join(' ');
   const at = directory === environment.directory ? '' : ` -C ${pasted(directory)}`;
-  const from = push ? ` --from ${directory === environment.directory ? '.' : pasted(directory)}` : '';
+  const isHere = directory === environment.directory;
+  // In a repository that remembers its server, the commands push by themselves.
+  const isImplied = isHere && environment.caller?.idunn === 'idunn';
+  const from = push && !isImplied ? ` --from ${isHere ? '.' : pasted(directory)}` : '';
   const flag = fleet.flag === null ? '' : ` --fleet ${pasted(fleet.flag)}`;
-  const idunn = `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
+  const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const serves = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
   const next = [
     ...(named === '' ? [] : [`git${at} add ${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),

@@ -1,4 +1,4 @@
-import { type AnyProposal, type Doubt, type Guess } from '@idunn/init';
+import { type AnyProposal, type Doubt, type Guess, RECIPE } from '@idunn/init';
 import type { CheckAnswer } from '../edge/check-files.ts';
 import { plural } from '../render/format.ts';
 import { renderFault } from '../render/refusal.ts';
@@ -25,6 +25,8 @@ export interface InitReport {
   readonly state: string | null;
   /** The path of each store in it. */
   readonly stores?: readonly string[];
+  /** With `--host`: all paths but the recipe's are the server's. */
+  readonly onServer?: true;
   readonly next: readonly string[];
   /** With a PostgreSQL store: the commands for the cases that `next` does not cover. */
   readonly postgres?: { readonly hosted: string; readonly existingData: string; readonly unmanaged: string };
@@ -34,9 +36,14 @@ export interface InitReport {
 export function renderInit(report: InitReport, style: Style): string[] {
   const signs = signsOf(style);
   const { written, files, guesses, doubts, faults, state, next, differences = [], unchanged = [] } = report;
+  const machine = report.onServer ? 'the server' : 'this machine';
+  const placeOf = (path: string): string => (report.onServer && !path.endsWith(RECIPE) ? ' on the server' : '');
   return [
     ...(written
-      ? files.map(({ path }) => `${style.good(signs.yes)} ${unchanged.includes(path) ? 'unchanged:' : 'wrote'} ${path}`)
+      ? files.map(
+          ({ path }) =>
+            `${style.good(signs.yes)} ${unchanged.includes(path) ? 'unchanged:' : 'wrote'} ${path}${placeOf(path)}`,
+        )
       : files.flatMap(({ path, text }) => [style.bold(`── ${path}`), ...text.trimEnd().split('\n'), ''])),
     ...renderDifferences(differences, style),
     '',
@@ -49,7 +56,7 @@ export function renderInit(report: InitReport, style: Style): string[] {
     ]),
     '',
     ...(faults.length === 0
-      ? [`${style.good(signs.yes)} both files are valid on this machine${startText(report)}`]
+      ? [`${style.good(signs.yes)} both files are valid on ${machine}${startText(report)}`]
       : [`${style.bad(signs.no)} ${plural(faults.length, 'mistake')} to correct before the first plan`]),
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(state === null ? [] : [`  its data is kept in ${report.stores?.join(', ') ?? state}`]),
@@ -60,12 +67,12 @@ export function renderInit(report: InitReport, style: Style): string[] {
   ];
 }
 
-const renderDatabase = ({ postgres }: InitReport, style: Style): string[] =>
+const renderDatabase = ({ postgres, onServer }: InitReport, style: Style): string[] =>
   postgres === undefined
     ? []
     : [
         '',
-        style.bold('That gives it a new, empty database on this machine'),
+        style.bold(`That gives it a new, empty database on ${onServer ? 'the server' : 'this machine'}`),
         '  To bring existing data, dump it with pg_dump -Fc, and run this before idunn up:',
         `      ${postgres.existingData}`,
         '  To use a hosted server, give its URL in place of postgres setup:',

@@ -26,16 +26,17 @@ export const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
 
 const CLOSING = `
 First steps:
-  idunn setup             on a server: create the fleet and start its daemon
-  idunn init              in a repository: describe its service
-  idunn init --fleet DIR  the same without setup: creates a fleet in DIR
-  idunn up                deploy the repository's newest commit
-  idunn status            show each service with its health and its URL
+  idunn setup --host USER@SERVER  in a repository: put Idunn on its server
+  idunn init --domain NAME        describe the repository's service
+  idunn init --fleet DIR          the same without a server: a fleet in DIR
+  idunn up                        deploy the repository's newest commit
+  idunn status                    show each service's health and URL
 
 idunn COMMAND --help shows a command's arguments and options.
 In arguments, flags, files and JSON, a service is called a target.
 The fleet is --fleet, else IDUNN_FLEET, else what .idunn.toml here or above
-names, else ~/.config/idunn, else /etc/idunn.
+names, else ~/.config/idunn, else /etc/idunn. The server is --host, else
+IDUNN_HOST, else git config idunn.host unless a fleet is named.
 Exit codes: 0 done, 1 failed, 2 usage error, 3 refused, 4 in progress,
 5 aborted, 6 rolled back.`;
 

@@ -42,7 +42,7 @@ import {
   wholeNumber,
 } from './arguments.ts';
 import { groupHelp } from './help.ts';
-import { OR_HERE, targetHere } from './here.ts';
+import { OR_HERE, pushByDefault, targetHere } from './here.ts';
 import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './options.ts';
 import { noPreconditions } from './preconditions.ts';
 
@@ -74,6 +74,11 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .option('--prefix <path>', 'take only the paths under this prefix, on a port that others share', pathPrefixes)
     .option('--strip-prefix', 'the program gets the path without the prefix')
     .option('--domain <name>', 'serve this host name on 443, with a certificate by ACME; may be repeated', hostNames)
+    .option(
+      '--agree-to-terms',
+      'with --domain: use Let’s Encrypt, and agree to its terms, if the fleet has no authority',
+    )
+    .option('--install', 'as root on Debian or Ubuntu: install Python or Node if the program needs it, without asking')
     .option('--state <store>', 'a store of persistent data: [ID=]sqlite:FILE or [ID=]files:DIRECTORY', stores)
     .option('--postgres', 'Idunn manages a PostgreSQL database for it (default: if the repository uses one)')
     .option('--no-postgres', 'you manage its database, and give the address with idunn env set')
@@ -141,6 +146,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     if (timeZone !== undefined && at === undefined) command.error('error: --time-zone needs --at');
     const first = named ?? (await targetHere(environment, command));
     const subjects = [first, ...others];
+    await pushByDefault(environment, command, subjects);
     if (isSeveral(subjects) || at !== undefined) {
       onlyForOne(command, 'artifact', 'allowBreaking', 'newState');
       const { batchCommand } = await import('../batches/batch.ts');
@@ -170,6 +176,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .action(async (named: string | undefined, others: string[], _options, command: Command) => {
       const first = named ?? (await targetHere(environment, command));
       const subjects = [first, ...others];
+      await pushByDefault(environment, command, subjects);
       if (isSeveral(subjects)) {
         onlyForOne(command, 'artifact', 'rollback', 'to');
         const { planBatch } = await import('../batches/batch.ts');

@@ -20,8 +20,10 @@ export function socketOption(idunn: Command, environment: Environment, finish: F
     if ((options.host ?? options.fleet ?? (environment.variable('IDUNN_HOST') || undefined)) !== undefined) {
       idunn.error(`error: ${by} cannot be used with --fleet, --host or IDUNN_HOST`);
     }
-    // A command that works through --host also needs none of the daemon's files.
-    if (TENANT_COMMANDS.has(command) && worksRemotely(command, givenOptions(action))) {
+    const given = givenOptions(action);
+    // Only the bridge carries a backup's file. Otherwise, what works through --host needs none of the daemon's files.
+    const namesFile = command === 'backup' && given.some((option) => option === 'to' || option === 'verify');
+    if (TENANT_COMMANDS.has(command) && worksRemotely(command, given) && !namesFile) {
       return useSocket(environment, { directory: resolve(environment.directory, path), by });
     }
     const reason = `This form of idunn ${command} is not for a tenant, and ${by} names a tenant’s socket.`;

@@ -1,10 +1,11 @@
 import { createServer } from 'node:http';
-import { performServerHandshake } from 'node:http2';
+import { type IncomingHttpHeaders, performServerHandshake, type ServerHttp2Stream } from 'node:http2';
 import { resolve } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { COMMAND_PATH } from './command-stream.ts';
 import {
   BRIDGE_COMMAND,
   type BridgeWish,
@@ -49,45 +50,79 @@ export async function bridge(environment: Environment, { fleet, key, target }: B
     return refuse(environment, false, remoteRefusal('access-denied', reason));
   }
   const { found } = await readThrough(process.stdin, /.*\n/);
-  const wished = (jsonOf(found?.[0] ?? '') as BridgeWish | null | undefined)?.fleet;
-  const opened = await openFleet(environment, fleet, typeof wished === 'string' ? wished : null);
-  environment.out.write(greetingLine(opened.ok ? answered(opened.value.located) : opened));
-  if (opened.ok) await serve(opened.value, restriction);
+  const wish = jsonOf(found?.[0] ?? '') as BridgeWish | null | undefined;
+  const wished = typeof wish?.fleet === 'string' ? wish.fleet : null;
+  const named = wished === null ? null : resolve(environment.home, wished.replace(/^~(?=\/|$)/, '.'));
+  const opened = await openFleet(environment, fleet, named);
+  // Such a command could leave the fleet that a line of `authorized_keys` has fixed.
+  const runsCommands = restriction === null && fleet === undefined;
+  const isBare = !opened.ok && runsCommands && wish?.mayLackFleet === true;
+  const greeting = opened.ok ? answered(opened.value.located) : isBare ? answered({ directory: '', by: '' }) : opened;
+  environment.out.write(greetingLine({ ...greeting, runsCommands }));
+  if (greeting.ok) {
+    const context = opened.ok ? opened.value : null;
+    const own = runsCommands ? ownStreams(environment, context, named) : null;
+    await serve(environment, restriction, { connect: context && apiOf(context, restriction), own });
+  }
   process.stdin.destroy();
-  return opened.ok ? EXIT.done : EXIT.refused;
+  return greeting.ok ? EXIT.done : EXIT.refused;
 }
 
 /** If the server fixes a fleet, the client can open no other. */
 async function openFleet(
   environment: Environment,
   fixed: string | undefined,
-  wished: string | null,
+  named: string | null,
 ): Promise<Answer<Context>> {
-  const named = wished === null ? undefined : resolve(environment.home, wished.replace(/^~(?=\/|$)/, '.'));
-  if (fixed !== undefined && named !== undefined && named !== resolve(fixed)) {
+  if (fixed !== undefined && named !== null && named !== resolve(fixed)) {
     return { ok: false, refusal: remoteRefusal('access-denied', `this key is not for the fleet in ${named}`) };
   }
   const fleet = fixed ?? named;
-  return openContext(environment, fleet === undefined ? {} : { fleet });
+  return openContext(environment, fleet === null ? {} : { fleet });
 }
 
-function serve({ environment, client }: Context, restriction: Restriction | null): Promise<void> {
+type StreamHandler = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => Promise<void> | void;
+
+function apiOf({ environment, client }: Context, restriction: Restriction | null): StreamHandler {
   const options = { socket: client.socket, restriction, nowMs: () => environment.nowMs() };
   // Uploads have no time limit here. The daemon aborts one that stalls.
   const api = createServer({ requestTimeout: 0 }, (asked, answer) => {
     relay(options, asked, answer).catch(() => answer.destroy());
   });
+  return (stream) => void api.emit('connection', stream);
+}
+
+const ownStreams =
+  (environment: Environment, context: Context | null, named: string | null): StreamHandler =>
+  async (stream, { ':method': method = '', ':path': path = '' }) => {
+    if (path === COMMAND_PATH) {
+      const { serveCommand } = await import('./serve-command.ts');
+      return serveCommand(environment, context?.located.directory ?? named, stream);
+    }
+    if (context === null) return void stream.end();
+    const { serveFiles } = await import('./serve-files.ts');
+    const query = new URL(path, 'http://idunn').searchParams;
+    return serveFiles({ cache: context.directories.cache, nowMs: environment.nowMs() }, { method, query }, stream);
+  };
+
+function serve(
+  environment: Environment,
+  restriction: Restriction | null,
+  handlers: Readonly<Record<'connect' | 'own', StreamHandler | null>>,
+): Promise<void> {
   const pipe = joined(process.stdin, process.stdout);
   const session = performServerHandshake(pipe, {
     settings: { initialWindowSize: WINDOW_BYTES, maxConcurrentStreams: CONNECTIONS_LIMIT },
   });
   session.on('connect', () => session.setLocalWindowSize(4 * WINDOW_BYTES));
-  session.on('stream', (stream) => {
+  session.on('stream', (stream, headers) => {
     stream.on('error', () => undefined);
     // The client may have closed the stream immediately after opening it.
     if (stream.closed || stream.destroyed) return;
+    const handle = handlers[headers[':method'] === 'CONNECT' ? 'connect' : 'own'];
+    if (handle === null) return stream.close();
     stream.respond();
-    api.emit('connection', stream);
+    handle(stream, headers)?.catch(() => stream.destroy());
   });
   const cancel = restriction === null ? null : environment.after(RESTRICTED_MS, () => pipe.destroy());
   return new Promise((done) => {

@@ -5,6 +5,7 @@ import type { Answer, Located } from '@idunn/client';
  * How the command talks to the bridge, over the standard streams of one ssh. The command sends one line of JSON, a
  * `BridgeWish`. The bridge answers one line: `idunn-bridge/VERSION` and a `BridgeGreeting`. From then on both speak
  * HTTP/2, whose streams each carry one connection to the API. HTTP/2 is there only to share the pipe fairly.
+ * If the greeting offers it, a stream with a path runs a command (`command-stream.ts`) or carries a file (`files.ts`).
  */
 
 /** The only text that the server's shell sees. It contains no user input. */
@@ -19,9 +20,12 @@ export const BRIDGE_VERSION = 1;
 
 export interface BridgeWish {
   readonly fleet: string | null;
+  /** For `setup`, which creates the fleet. */
+  readonly mayLackFleet?: true;
 }
 
-export type BridgeGreeting = Answer<Located>;
+/** `runsCommands` is missing before 0.2.0, and false for a key that is restricted or tied to one fleet. */
+export type BridgeGreeting = Answer<Located> & { readonly runsCommands?: boolean };
 
 export const greetingLine = (greeting: BridgeGreeting): string =>
   `idunn-bridge/${BRIDGE_VERSION} ${JSON.stringify(greeting)}\n`;

@@ -11,9 +11,13 @@ export interface SshHost {
 /** Allows nothing that ssh could parse as an option, or that a `ProxyCommand` would pass to a shell. */
 const HOST_URL = /^ssh(\+sudo)?:\/\/(?:(\w[\w.@-]*)@)?(?:(\w[\w.-]*)|\[([\da-f:.]+)\])(?::([1-9]\d{0,4}))?\/?$/i;
 
-export const HOST_FORM = 'Expected ssh[+sudo]://[USER@]SERVER[:PORT]; --fleet names a directory on the server.';
+export const HOST_FORM =
+  'Expected USER@SERVER or ssh[+sudo]://[USER@]SERVER[:PORT]; --fleet names a directory on the server.';
 
-export function hostOf(url: string): SshHost | null {
+/** `USER@SERVER` means the server's root fleet, so any user but root goes through sudo. */
+export function hostOf(text: string): SshHost | null {
+  const short = /^\s*([^/@]+)@[^/]+$/.exec(text);
+  const url = short === null ? text : `ssh${short[1] === 'root' ? '' : '+sudo'}://${text.trim()}`;
   const [found, sudo, user = null, name, address, port = null] = HOST_URL.exec(url.trim()) ?? [];
   if (found === undefined || Number(port) > 65_535) return null;
   return { url: found.replace(/\/$/, ''), user, name: name ?? address ?? '', port, sudo: sudo !== undefined };

@@ -10,7 +10,7 @@ export interface SshEnd {
 }
 
 /** The exit code of ssh's own failures. Any other code comes from the server's shell. */
-const SSH_FAILED = 255;
+export const SSH_FAILED = 255;
 const NOT_FOUND = 127;
 const SAID_LINES = 8;
 const SAID_CHARACTERS = 300;

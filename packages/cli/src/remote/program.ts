@@ -1,10 +1,13 @@
+import { resolve } from 'node:path';
+import type { RefusalAnswer } from '@idunn/client';
 import { type Command, CommanderError, InvalidArgumentError } from 'commander';
 import { isTenant, refuse, useServer } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { accessName, targetName } from '../program/arguments.ts';
 import type { Finish } from '../program/options.ts';
 import { HOST_FORM, hostOf, type SshHost } from './host.ts';
-import { needsLinux, notRemote, worksRemotely } from './reach.ts';
+import { isFleetless, needsLinux, notRemote, runsOnServer, worksRemotely } from './reach.ts';
+import { HOST_SETTING, rememberedServer } from './remembered.ts';
 
 function hostName(text: string): SshHost {
   const host = hostOf(text);
@@ -23,33 +26,59 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
   // The ladder's generation commands have their own --host, which a global option would shadow.
   const [first, second = ''] = environment.argv.filter((word, at, all) => word[0] !== '-' && all[at - 1] !== '--fleet');
   const isLadder = first === 'ladder' && ROUTED.has(second);
-  if (!isLadder) idunn.option('--host <url>', 'act on a server: ssh[+sudo]://[USER@]SERVER[:PORT]', hostName);
+  if (!isLadder)
+    idunn.option('--host <url>', 'act on a server: USER@SERVER, or ssh[+sudo]://[USER@]SERVER[:PORT]', hostName);
   const variable = (name: string): string | null => environment.variable(name) || null;
   const endWith = (code: number): never => {
     finish(code);
     throw new CommanderError(0, ANSWERED, '');
   };
   idunn.hook('preAction', async (_idunn, action) => {
-    const command = wordsOf(action).join(' ');
+    const [command, given] = [wordsOf(action).join(' '), givenOptions(action)];
     const options = idunn.opts<{ host?: SshHost; fleet?: string; json?: boolean }>();
-    const named = variable('IDUNN_HOST');
-    const isLocal = options.host === undefined && named === null;
-    if (command === 'bridge' || (isLocal && environment.isLinux)) return;
+    const decline = (refusal: RefusalAnswer): never => endWith(refuse(environment, options.json ?? false, refusal));
+    if (environment.caller !== undefined) {
+      if (!runsOnServer(command, given)) idunn.error(`error: idunn ${command} does not run through the bridge`);
+      return void idunn.setOptionValue('fleet', environment.caller.fleet ?? undefined);
+    }
+    if (command === 'bridge') return;
+    const [named, fleet] = [variable('IDUNN_HOST'), options.fleet ?? variable('IDUNN_FLEET')];
+    // A fleet that is named without a server is one of this machine.
+    const isDecided = (options.host ?? named ?? fleet) !== null || isTenant(environment) || isFleetless(command, given);
+    const { repository = '.', from = '.' } = command === 'restore' ? {} : action.opts<Record<string, string>>();
+    const remembered = isDecided ? null : await rememberedServer(resolve(environment.directory, repository, from));
+    const isLocal = options.host === undefined && named === null && remembered === null;
+    if (isLocal && environment.isLinux) return;
     // Completion opens no connection, and this machine's targets would be the wrong ones.
     if (command.startsWith('__')) endWith(0);
     if (isLocal) {
-      const refusal = isTenant(environment) ? null : needsLinux(command, givenOptions(action), environment.argv);
-      return refusal === null ? undefined : endWith(refuse(environment, options.json ?? false, refusal));
+      const refusal = isTenant(environment) ? null : needsLinux(command, given, environment.argv);
+      return refusal === null ? undefined : decline(refusal);
     }
-    const host = options.host ?? hostOf(named ?? '') ?? idunn.error(`error: IDUNN_HOST is invalid. ${HOST_FORM}`);
-    const configuration = variable('IDUNN_SSH_CONFIG');
-    const fleet = options.fleet === undefined ? variable('IDUNN_FLEET') : null;
-    if (!worksRemotely(command, givenOptions(action))) {
-      const refusal = notRemote({ command, argv: environment.argv, host, configuration, fleet });
-      endWith(refuse(environment, options.json ?? false, refusal));
+    const origin = named === null ? `git config ${HOST_SETTING}` : 'IDUNN_HOST';
+    const host =
+      options.host ??
+      hostOf(named ?? remembered?.host ?? '') ??
+      idunn.error(`error: ${origin} is invalid. ${HOST_FORM}`);
+    const destination = {
+      host,
+      configuration: variable('IDUNN_SSH_CONFIG'),
+      fleet: fleet ?? remembered?.fleet ?? null,
+    };
+    if (runsOnServer(command, given)) {
+      const { onServer } = await import('../server/dispatch.ts');
+      const code = await onServer(environment, destination, action, command);
+      return code.ok ? endWith(code.value) : decline(code.refusal);
+    }
+    // Without a service, `--fleet DIRECTORY` also means the fleet's own backup.
+    const isOfFleet = /^(?:backup|restore)$/.test(command) && action.args.length === 0 && options.fleet !== undefined;
+    if (isOfFleet || !worksRemotely(command, given)) {
+      const unnamed = options.fleet === undefined ? destination.fleet : null;
+      const by = options.host ? '--host' : named ? 'IDUNN_HOST' : 'repository';
+      decline(notRemote({ ...destination, command, by, argv: environment.argv, fleet: unnamed }));
     }
     const { SshTunnel } = await import('./tunnel.ts');
-    useServer(environment, new SshTunnel(environment, { host, configuration, fleet: options.fleet ?? fleet }));
+    useServer(environment, new SshTunnel(environment, destination, remembered !== null));
   });
 }
 

@@ -12,7 +12,7 @@ const withHost = (host: string): { variable: (name: string) => string | undefine
 
 test('a command or an option that is not listed does not work remotely', () => {
   assert.ok(worksRemotely('backup', ['list']));
-  assert.ok(!worksRemotely('backup', ['to']));
+  assert.ok(!worksRemotely('backup', ['wholeFleet']));
   assert.ok(!worksRemotely('remove', ['confirm', 'backupTo']));
   assert.ok(!worksRemotely('added-later', []));
 });
@@ -20,8 +20,8 @@ test('a command or an option that is not listed does not work remotely', () => {
 test('a command for the server’s files is refused with its ssh line, and touches none here', async (t) => {
   const { environment, err, asked, fleet } = await stage(t, {});
   const before = await readdir(fleet);
-  const words = ['freeze', 'engage', 'ghostlight', '--reason', 'release day'];
-  const there = `idunn freeze engage ghostlight --reason 'release day' --fleet ${fleet}`;
+  const words = ['backup', '--reason', 'release day'];
+  const there = `idunn backup --reason 'release day' --fleet ${fleet}`;
   const line = `ssh -t -p 2222 ada@server.invalid "${there}"`;
   for (const typed of [
     environment(['--host', HOST, ...words]),
@@ -55,8 +55,8 @@ test('on macOS a command without a server says how to reach one, and touches not
   for (const [words, remedy] of [
     [['status'], /Add --host ssh:\/\/USER@SERVER/],
     [['key', 'show', 'observer'], /Add --host/],
-    [['setup', '--yes'], /must be Linux[^]*ssh -t USER@SERVER "idunn setup --yes/],
-    [['backup', 'ghostlight', '--to', 'x'], /ssh -t USER@SERVER/],
+    [['setup', '--yes'], /idunn setup --host/],
+    [['daemon'], /must be Linux[^]*ssh -t USER@SERVER "idunn daemon/],
   ] as const) {
     assert.equal(await run(environment(words, { isLinux: false })), 3);
     assert.match(err.splice(0).join(''), new RegExp(`linux-required[^]*${remedy.source}`));

@@ -7,7 +7,7 @@ import { destinationOf, type SshHost } from './host.ts';
 const REMOTE: ReadonlySet<string> = new Set(
   [
     ['up', 'plan', 'rollback', 'release list', 'restart', 'down', 'remove', 'takeover', 'cancel', 'expire'],
-    ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup'],
+    ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup', 'restore'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
     ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off'],
     ['scale', 'open', 'session list', 'session end', 'graph', 'postgres shell'],
@@ -21,16 +21,32 @@ const REMOTE: ReadonlySet<string> = new Set(
   ].flat(),
 );
 
+/** Commands that work on the server's files, and so run there. */
+const ON_SERVER: ReadonlySet<string> = new Set(
+  [
+    ['init', 'setup', 'upgrade', 'doctor', 'postgres setup', 'fleet down', 'access list', 'access remove'],
+    ['engage', 'clear', 'status'].flatMap((verb) => [`freeze ${verb}`, `hold ${verb}`]),
+  ].flat(),
+);
+
+/** Commands and forms that concern no fleet, and so ignore the server that a repository remembers. */
+export const isFleetless = (command: string, options: readonly string[]): boolean =>
+  /^(?:ladder|bundle) /.test(command) || (/^(?:freeze|hold) /.test(command) && options.includes('store'));
+
+export const runsOnServer = (command: string, options: readonly string[]): boolean =>
+  ON_SERVER.has(command) && !isFleetless(command, options);
+
 /** The options that work remotely, for commands whose other options name files on the server. */
 const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
-  backup: ['list', 'reason'],
+  backup: ['list', 'reason', 'to', 'verify'],
+  restore: ['from', 'at', 'reason', 'operationId', 'detach', 'timeout', 'plain'],
   'offsite init': ['key', 'recipient', 'instanceRole'],
   'region init': ['address', 'machine', 'name', 'instanceRole', 'autoScalingGroup'],
   'region join': ['address', 'machine'],
   remove: ['confirm', 'deleteState', 'backup', 'reason', 'operationId', 'detach', 'timeout', 'plain'],
 };
 
-/** Whether a command, with the names of the options that it was given, works through `--host`. */
+/** Whether a command, with the names of the options that it was given, runs here and uses the server's API. */
 export const worksRemotely = (command: string, options: readonly string[]): boolean =>
   REMOTE.has(command) &&
   options.every((option) => /^if(?:Generation|State)$/.test(option) || (ONLY_WITH[command]?.includes(option) ?? true));
@@ -39,21 +55,27 @@ export interface TypedCommand {
   readonly command: string;
   readonly argv: readonly string[];
   readonly host: SshHost;
+  /** What named the server. */
+  readonly by: '--host' | 'IDUNN_HOST' | 'repository';
   readonly configuration: string | null;
   /** The value of IDUNN_FLEET, if `--fleet` is not given. */
   readonly fleet: string | null;
 }
 
 /** The refusal of a command that does not work through `--host`, with the line that runs it on the server. */
-export function notRemote({ command, argv, host, configuration, fleet }: TypedCommand): RefusalAnswer {
+export function notRemote({ command, argv, host, configuration, fleet, by }: TypedCommand): RefusalAnswer {
   const own = argv.includes('--') ? argv.indexOf('--') : argv.length;
   const isHost = (word: string, at: number): boolean =>
-    at < own && (/^--host=ssh[:+]/i.test(word) || [at, at - 1].some((flag) => isHostFlag(argv, flag)));
+    at < own && (/^--host=(?:ssh[:+]|.*@)/i.test(word) || [at, at - 1].some((flag) => isHostFlag(argv, flag)));
   const words = argv.filter((word, at) => !isHost(word, at));
   const idunn = host.sudo ? ['sudo', 'idunn'] : ['idunn'];
   const there = shellLine([...idunn, ...(fleet === null ? [] : ['--fleet', fleet]), ...words]);
   const ssh = shellLine(['ssh', '-t', ...destinationOf(host, configuration)]);
-  const here = words.length === argv.length ? ' For this machine, unset IDUNN_HOST.' : '';
+  const here = {
+    '--host': '',
+    IDUNN_HOST: ' For this machine, unset IDUNN_HOST.',
+    repository: ' For this machine, name a --fleet.',
+  }[by];
   return {
     code: 'command-not-remote',
     reason: `this form of idunn ${command} works on the files of the machine that it runs on; nothing was done.${here}`,
@@ -65,7 +87,7 @@ export function notRemote({ command, argv, host, configuration, fleet }: TypedCo
 const oneWord = (line: string): string => (/^[^"$`\\!]*$/.test(line) ? `"${line}"` : shellLine([line]));
 
 const isHostFlag = (argv: readonly string[], at: number): boolean =>
-  argv[at] === '--host' && /^ssh[:+]/i.test(argv[at + 1] ?? '');
+  argv[at] === '--host' && /^ssh[:+]|@/i.test(argv[at + 1] ?? '');
 
 /** Commands that have a form which needs only the user's own files, and no fleet. */
 const PERSONAL: ReadonlySet<string> = new Set([
@@ -84,7 +106,7 @@ export function noServer(): RefusalAnswer {
 /** The refusal of a command without `--host` on a machine that is not Linux; `null` if it may work there. */
 export function needsLinux(command: string, options: readonly string[], argv: readonly string[]): RefusalAnswer | null {
   if (PERSONAL.has(command)) return null;
-  if (worksRemotely(command, options)) return noServer();
+  if (worksRemotely(command, options) || runsOnServer(command, options)) return noServer();
   const reason = `This form of idunn ${command} works on the machine that it runs on, and that must be Linux.`;
   const remedy = `Run it on your server: ssh -t USER@SERVER ${oneWord(shellLine(['idunn', ...argv]))}`;
   return { ...noServer(), reason, remedy };

@@ -28,6 +28,7 @@ export interface SshDestination extends BridgeWish {
 export interface Bridged {
   readonly session: ClientHttp2Session;
   readonly located: Located;
+  readonly runsCommands: boolean | undefined;
 }
 
 /** Like scp, this overrides the settings for interactive logins. A dead connection is noticed within a minute. */
@@ -57,7 +58,7 @@ const LAST_WORDS_MS = 500;
 /** Starts one ssh and the bridge behind it. Both end with the session, or when `signal` aborts. */
 export async function dial(
   environment: Pick<Environment, 'after'>,
-  { host, configuration, fleet }: SshDestination,
+  { host, configuration, ...wish }: SshDestination,
   { mayAsk, signal }: { readonly mayAsk: boolean; readonly signal: AbortSignal },
 ): Promise<Answer<Bridged>> {
   const command = host.sudo ? SUDO_BRIDGE_COMMAND : BRIDGE_COMMAND;
@@ -76,7 +77,7 @@ export async function dial(
   signal.addEventListener('abort', end);
   const cancelDeadline = environment.after(GREETING_MS, end);
   // Ignore write errors. The exit of ssh shows why it accepted no input.
-  ssh.stdin.on('error', () => undefined).write(`${JSON.stringify({ fleet })}\n`);
+  ssh.stdin.on('error', () => undefined).write(`${JSON.stringify(wish)}\n`);
   const { found, text } = await readThrough(ssh.stdout, GREETING);
   if (found === null) {
     if (Buffer.byteLength(text) > CHATTER_LIMIT_BYTES) end();
@@ -102,7 +103,7 @@ export async function dial(
   });
   session.on('connect', () => session.setLocalWindowSize(4 * WINDOW_BYTES));
   session.on('error', end).on('close', end);
-  return answered({ session, located: greeting.value });
+  return answered({ session, located: greeting.value, runsCommands: greeting.runsCommands });
 }
 
 function greetingOf({ url }: SshHost, [, version, json = '']: readonly string[]): BridgeGreeting {

@@ -1,6 +1,6 @@
 import { addAbortListener } from 'node:events';
 import type { Duplex } from 'node:stream';
-import { type Answer, answered, type DaemonTunnel, type Located, type RefusalAnswer } from '@idunn/client';
+import { type Answer, answered, type DaemonTunnel, declined, type Located, type RefusalAnswer } from '@idunn/client';
 import { shellLine } from '@idunn/install/shell';
 import type { Environment } from '../edge/environment.ts';
 import { remoteRefusal } from './no-greeting.ts';
@@ -12,6 +12,9 @@ const LAST_PAUSE_MS = 10_000;
 
 /** Retrying these would only add failed logins. */
 const FINAL: ReadonlySet<string> = new Set(['host-login-refused', 'host-key-untrusted', 'host-sudo-refused']);
+
+export const commandFor = ({ host, fleet }: SshDestination): string =>
+  shellLine(['idunn', '--host', host.url, ...(fleet === null ? [] : ['--fleet', fleet])]);
 
 /** One ssh process for all requests of a command. If it is lost, the next request starts another. */
 export class SshTunnel implements DaemonTunnel {
@@ -28,11 +31,10 @@ export class SshTunnel implements DaemonTunnel {
   #notBeforeMs = 0;
   #pauseMs = FIRST_PAUSE_MS;
 
-  constructor(environment: Environment, destination: SshDestination) {
+  constructor(environment: Environment, destination: SshDestination, isRemembered = false) {
     this.name = destination.host.url;
     this.hostName = destination.host.name;
-    const fleet = destination.fleet === null ? [] : ['--fleet', destination.fleet];
-    this.idunn = shellLine(['idunn', '--host', this.name, ...fleet]);
+    this.idunn = isRemembered ? 'idunn' : commandFor(destination);
     this.#environment = environment;
     this.destination = destination;
   }
@@ -55,6 +57,21 @@ export class SshTunnel implements DaemonTunnel {
     if (refusal !== null) return { ok: false, refusal };
     const stream = bridged.value.session.request({ ':method': 'CONNECT', ':authority': 'idunn' });
     // Ignore stream errors, because the reader sees the stream close.
+    return answered(stream.on('error', () => undefined));
+  }
+
+  /** A stream to the bridge itself, for a command or a file. */
+  async open(method: string, path: string): Promise<Answer<Duplex>> {
+    const bridged = await this.#bridged();
+    if (!bridged.ok) return bridged;
+    const { session, runsCommands } = bridged.value;
+    if (runsCommands === undefined) {
+      const remedy = `Run ${this.idunn} upgrade first.`;
+      return declined('host-version-mismatch', `the Idunn of ${this.name} is too old for this command`, remedy);
+    }
+    const refusal = runsCommands ? this.whyDown() : remoteRefusal('access-denied', 'this key may not run that command');
+    if (refusal !== null) return { ok: false, refusal };
+    const stream = session.request({ ':method': method, ':path': path }, { endStream: method === 'GET' });
     return answered(stream.on('error', () => undefined));
   }
 

@@ -1,4 +1,5 @@
 import { type Context, refuse } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 
 /**
@@ -20,4 +21,9 @@ export async function confirmName(
     remedy: `Run ${command} on a terminal and type the name, or add --confirm ${name}.`,
   });
   return EXIT.usage;
+}
+
+/** Asks a question whose default is no. Without a terminal the answer is no. */
+export async function agrees(environment: Pick<Environment, 'ask'>, question: string): Promise<boolean> {
+  return /^y(?:es)?$/i.test((await environment.ask(`${question} [y/N] `))?.trim() ?? '');
 }

@@ -6,9 +6,10 @@ import type { Finish } from '../program/options.ts';
 export function setupCommand(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('setup')
-    .description('have systemd run the daemon, also after a reboot; creates the fleet and its users if needed')
+    .description('create the fleet, and have systemd run its daemon; with --host, first install Idunn on that server')
     .option('--yes', 'do not ask before making the changes')
     .addOption(new Option('--print', 'print the plan with the text of each file; change nothing').conflicts('yes'))
+    .option('--archive <file>', 'with --host: install this archive of Idunn (default: the version of this command)')
     .option('--remove', 'undo what setup made; data and records stay')
     .addOption(
       new Option('--allow-port <port>', 'without root: allow this port below 1024 before a binding names it')
@@ -16,6 +17,8 @@ export function setupCommand(idunn: Command, environment: Environment, finish: F
         .conflicts('remove'),
     )
     .action(async (_options, command: Command) => {
+      if (command.opts()['archive'] !== undefined && !environment.caller)
+        command.error('error: --archive needs --host');
       const { setup } = await import('./setup.ts');
       finish(await setup(environment, command.optsWithGlobals()));
     });

@@ -15,6 +15,7 @@ import { catalogue } from '@idunn/kernel';
 import { type CommonOptions, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { agrees } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { signsOf, styleOf } from '../render/style.ts';
 import { renderChanges, renderKept, renderOffers, withoutPasswords } from './render.ts';
@@ -39,7 +40,8 @@ export async function setup(environment: Environment, options: SetupOptions): Pr
   const { fleet, directories, facts, plan } = prepared.value;
   const { unit } = facts;
   const shown = withoutPasswords(plan);
-  const offers = remove ? [] : await driverOffers(environment.root);
+  // A first setup from a laptop has enough to read.
+  const offers = remove || environment.caller ? [] : await driverOffers(environment.root);
   const style = styleOf(environment, environment.out);
   const say = (...lines: string[]): void => (json ? undefined : printLines(environment.out, lines));
   const finish = (applied: boolean): number => {
@@ -54,13 +56,12 @@ export async function setup(environment: Environment, options: SetupOptions): Pr
     return finish(false);
   }
   const head = remove ? `To undo the setup of ${subject}:` : `To set up ${subject}, run by ${facts.user.name}:`;
-  say(style.bold(head), ...renderChanges(shown, unit, print, style), ...renderKept(plan), '');
+  // With --yes, the laptop has shown its own plan.
+  if (!(environment.caller && options.yes))
+    say(style.bold(head), ...renderChanges(shown, unit, print, style), ...renderKept(plan), '');
   if (offers.length > 0) say(...renderOffers(offers), '');
   if (print) return finish(false);
-  if (options.yes !== true) {
-    const said = json ? null : await environment.ask('Go on? [y/N] ');
-    if (!/^y(?:es)?$/i.test(said?.trim() ?? '')) return unconfirmed(environment, json);
-  }
+  if (!(await isConfirmed(environment, options))) return unconfirmed(environment, json);
   const done = await applyChanges({ environment, located: fleet, directories, unit }, plan.changes, ({ what }) =>
     say(`${style.good(signsOf(style).yes)} ${what}`),
   );
@@ -72,11 +73,9 @@ export async function setup(environment: Environment, options: SetupOptions): Pr
   if (!running.ok) return refuse(environment, json, running.refusal);
   const flag = options.fleet === undefined ? '' : ` --fleet ${shellLine([fleet.directory])}`;
   const idunn = `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
-  say(
-    '',
-    `The daemon answers, pid ${running.value.pid}, and starts at boot as ${unit.name}.`,
-    `Next: ${idunn} ${facts.bindings.length === 0 ? 'init, in the repository of a service' : 'doctor'}`,
-  );
+  say('', `The daemon answers, pid ${running.value.pid}, and starts at boot as ${unit.name}.`);
+  const next = facts.bindings.length === 0 ? 'init, in the repository of a service' : 'doctor';
+  if (environment.caller === undefined) say(`Next: ${idunn} ${next}`);
   return finish(true);
 }
 
@@ -111,7 +110,10 @@ async function prepare(environment: Environment, options: SetupOptions): Promise
   return usable === null || usable.ok ? answered({ ...place.value, facts, plan: plan.value }) : usable;
 }
 
-function unconfirmed(environment: Environment, json: boolean): number {
+export const isConfirmed = async (environment: Environment, { yes, json }: SetupOptions): Promise<boolean> =>
+  yes === true || (json !== true && agrees(environment, 'Go on?'));
+
+export function unconfirmed(environment: Environment, json: boolean): number {
   refuse(environment, json, {
     code: 'words-invalid',
     reason: 'the plan was not confirmed, so nothing changed',

@@ -14,6 +14,7 @@ import {
 import type { DeepReadonly, RefusalAnswer } from '@idunn/client';
 import { OBSERVER } from '@idunn/client';
 import { HOLD_IN_CLUSTER } from '@idunn/client/words';
+import { sudoCaller } from '@idunn/install/system';
 import { type Evidence, refusal } from '@idunn/kernel';
 import { boundCluster, boundTargets } from '../bound.ts';
 import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
@@ -70,7 +71,7 @@ export async function changeStop(
     if (made?.ok === false) return refuse(environment, json, made.refusal);
     const written = await writeStop(about, {
       state: verb === 'engage' ? 'engaged' : 'clear',
-      by: environment.user.name,
+      by: (environment.caller && sudoCaller(environment)?.name) ?? environment.user.name,
       reason: options.reason ?? '',
       since: new Date(environment.nowMs()).toISOString(),
       freshId: environment.freshId('draft'),

@@ -15,6 +15,7 @@ export function upgradeCommands(idunn: Command, environment: Environment, finish
     .addOption(reason)
     .addOption(new Option('--named').hideHelp())
     .action(async (spec: string | undefined, { back }: { back?: boolean }, command: Command) => {
+      if (spec !== undefined && environment.caller) command.error('error: with --host, the package is an archive here');
       if (spec !== undefined && back === true) command.error('error: --back takes no package');
       const { upgrade } = await import('./upgrade.ts');
       finish(await upgrade(environment, spec, command.optsWithGlobals()));

@@ -11,7 +11,10 @@ const PACK_LIMIT_BYTES = 4 * 1_024 ** 3;
 
 /** Both are refused unless the target's binding allows pushes (I11). */
 export interface PushParts {
-  known(target: string, signal: AbortSignal): Promise<Outcome<readonly string[]>>;
+  known(
+    target: string,
+    signal: AbortSignal,
+  ): Promise<Outcome<{ readonly commits: readonly string[]; readonly hasOrigin: boolean }>>;
   take(
     push: { readonly target: string; readonly commit: string; readonly preview: boolean },
     pack: AsyncIterable<Buffer>,
@@ -27,8 +30,8 @@ export function pushRoutes(
 ): void {
   const serve = serving(server, parts);
   serve('listPushes', { knows }, async ({ params: { target }, signal }) => {
-    const commits = await parts.pushes.known(target, signal);
-    return commits.ok ? ok({ schema: 'idunn.pushes-view/v1', target, commits: commits.value }) : commits;
+    const known = await parts.pushes.known(target, signal);
+    return known.ok ? ok({ schema: 'idunn.pushes-view/v1', target, ...known.value }) : known;
   });
   const route = { ...routeOf('push'), limitBytes: PACK_LIMIT_BYTES };
   uploadRoute<PushAnswer>(server, route, async ({ request, bytes, signal }) => {

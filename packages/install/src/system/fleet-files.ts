@@ -15,7 +15,7 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
   ['runtime', /^(?:a|deploy-keys|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
   ['state', /^(?:adoptions|freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],
-  ['cache', /^(?:fingerprints|subjects)$/],
+  ['cache', /^(?:fingerprints|subjects|transfers)$/],
   ['logs', /^router\.access$/],
   ['state', /^route-settings$/],
   ['releases', /^set-aside$/],

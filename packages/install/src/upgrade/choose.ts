@@ -48,5 +48,5 @@ export function chooseMove({ pending, previous, ...now }: Standing, wish: Wish):
 export const nameOf = ({ version, build }: IdunnVersion): string =>
   build === null ? version : `${version} (build ${build})`;
 
-const isBefore = (a: string, b: string): boolean =>
+export const isBefore = (a: string, b: string): boolean =>
   a.replace(/-.*/, '').localeCompare(b.replace(/-.*/, ''), 'en', { numeric: true }) < 0;

@@ -1,6 +1,6 @@
 export { changesOf, type ServiceChange } from './changes.ts';
 export { checkMove, type MoveCheck } from './check.ts';
-export { chooseMove, nameOf, type VersionMove } from './choose.ts';
+export { chooseMove, isBefore, nameOf, type VersionMove } from './choose.ts';
 export { settle, upgradeEffects } from './effects.ts';
 export { pendingIn, prune, standingOf } from './fleet-state.ts';
 export { type NewPackage, NPM_INSTALL, packageAt, runPackage } from './package.ts';

@@ -31,7 +31,8 @@ export const backupErrors = entries({
   }),
   'backup-unreadable': userFinal({
     reason: 'A backup file or its directory cannot be read.',
-    remedy: 'Name a file on the daemon’s machine; idunn backup --list shows those of a service.',
+    remedy:
+      'Name a file on the daemon’s machine, or with --host on yours; idunn backup --list shows those of a service.',
   }),
   'backup-damaged': userFinal({
     reason: 'The file is not a backup, or its content is not what was backed up.',

@@ -19,7 +19,7 @@ export const remoteErrors = entries({
   }),
   'host-idunn-missing': userFinal({
     reason: 'A command that ssh runs on the server does not find idunn.',
-    remedy: 'Install Idunn on the server, or link its command into /usr/local/bin or ~/.local/bin there.',
+    remedy: 'Run idunn setup with this --host, or link an installed idunn into /usr/local/bin or ~/.local/bin there.',
   }),
   'host-sudo-refused': userFinal({
     reason: 'The server’s sudo is missing, wants a password, or does not allow the command.',
@@ -27,12 +27,16 @@ export const remoteErrors = entries({
   }),
   'host-version-mismatch': userFinal({
     reason: 'The versions of Idunn here and on the server cannot talk to each other.',
-    remedy: 'Install the same version of Idunn on both machines.',
+    remedy: 'Install the newer version here, and run idunn upgrade with this --host.',
   }),
   'host-answer-unexpected': userFinal({
     reason: 'The login succeeded, but something other than Idunn answered.',
     remedy:
       'Check the user’s shell. For a command that ssh runs, its login scripts must not read input or start another shell.',
+  }),
+  'server-install-failed': userRetryable({
+    reason: 'Idunn, or a package that is needed, could not be installed on the server.',
+    remedy: 'Remove the cause, and run the command again. It keeps what is already done.',
   }),
   'host-lost': systemRetryable({
     reason: 'The connection to the server broke.',
@@ -44,7 +48,7 @@ export const remoteErrors = entries({
   }),
   'linux-required': userFinal({
     reason: 'A fleet runs only on Linux, and the command names no server.',
-    remedy: 'Add --host ssh://USER@SERVER, or set IDUNN_HOST. The server needs Idunn too, and idunn setup.',
+    remedy: 'Add --host ssh://USER@SERVER, or set IDUNN_HOST. For a new server, begin with idunn setup --host.',
   }),
   'access-denied': userFinal({
     reason: 'A restricted key asked for something other than a deployment of its service.',

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { Agent } from 'node:https';
+import { getCACertificates } from 'node:tls';
 import { type Clock, pause, readTextFile, type Timers } from '@idunn/kernel';
 import type { AcmeAuthority } from '@idunn/release';
 import acme, { type Client } from 'acme-client';
@@ -30,7 +31,10 @@ export async function connect(
 ): Promise<AcmeSession> {
   const { defaults, interceptors } = acme.axios;
   Object.assign(defaults, { timeout: REQUEST_MS, maxContentLength: ANSWER_LIMIT_BYTES, maxRedirects: 0, proxy: false });
-  defaults.httpsAgent = new Agent({ keepAlive: true, ...(caFile === null ? {} : { ca: await trusted(caFile) }) });
+  // Node's own list lacks the authorities that an administrator has added to the machine.
+  const ca =
+    caFile === null ? [...getCACertificates('default'), ...getCACertificates('system')] : await trusted(caFile);
+  defaults.httpsAgent = new Agent({ keepAlive: true, ca });
   // Replace the library's interceptors, which would sleep through a Retry-After of days and drop a problem's type.
   interceptors.request.clear();
   interceptors.response.clear();

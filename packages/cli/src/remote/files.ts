@@ -1,0 +1,76 @@
+// Carries backups between this machine and the server, over the bridge.
+import { createReadStream, createWriteStream } from 'node:fs';
+import { rename, rm, stat } from 'node:fs/promises';
+import { basename, posix } from 'node:path';
+import type { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { type Answer, answered } from '@idunn/client';
+import type { Context } from '../context.ts';
+import { bytes } from '../render/format.ts';
+import { printLines } from '../render/print.ts';
+import { jsonOf } from './greeting.ts';
+import { remoteRefusal } from './no-greeting.ts';
+import type { SshTunnel } from './tunnel.ts';
+
+const filesAt = (query: Record<string, string>): string => `/files?${new URLSearchParams(query).toString()}`;
+
+const lost = ({ name }: SshTunnel): Answer<never> => ({
+  ok: false,
+  refusal: { ...remoteRefusal('host-lost', `the transfer with ${name} broke off`), remedy: 'Run the command again.' },
+});
+
+async function request(server: SshTunnel, method: string, path: string, body?: Readable): Promise<Answer<string>> {
+  const opened = await server.open(method, path);
+  if (!opened.ok) return opened;
+  // A file that cannot be read must not arrive as a shorter one.
+  if (body === undefined) opened.value.end();
+  else body.on('error', (error) => opened.value.destroy(error)).pipe(opened.value);
+  const answer = jsonOf(await text(opened.value).catch(() => '')) as Answer<string> | undefined;
+  body?.destroy();
+  return answer ?? lost(server);
+}
+
+/** Makes a temporary directory on the server, if it has room for `sizeBytes`. */
+export const temporaryDirectory = (server: SshTunnel, sizeBytes = 0): Promise<Answer<string>> =>
+  request(server, 'POST', filesAt({ bytes: String(sizeBytes) }));
+
+export const discard = (server: SshTunnel, directory: string): Promise<unknown> =>
+  request(server, 'DELETE', filesAt({ path: directory }));
+
+/** A file that the daemon can read. A temporary copy has `discard`. */
+export interface DaemonFile {
+  readonly path: string;
+  discard?(): Promise<unknown>;
+}
+
+/** With a server, uploads the file if this machine has it. Any other path is taken as the server's. */
+export async function forDaemon({ server, environment, json }: Context, file: string): Promise<Answer<DaemonFile>> {
+  const found = server === undefined ? null : await stat(file).catch(() => null);
+  if (server === undefined || !found?.isFile()) return answered({ path: file });
+  const place = await temporaryDirectory(server, found.size);
+  if (!place.ok) return place;
+  if (!json) printLines(environment.err, [`Uploading ${file} (${bytes(found.size)})…`]);
+  const copy = { path: posix.join(place.value, basename(file)), discard: () => discard(server, place.value) };
+  const sent = await request(server, 'PUT', filesAt({ path: copy.path }), createReadStream(file));
+  if (!sent.ok) await copy.discard();
+  return sent.ok ? answered(copy) : sent;
+}
+
+/** Downloads a temporary file of the server. `to` appears only once it is whole. */
+export async function download(server: SshTunnel, path: string, sizeBytes: number, to: string): Promise<Answer<null>> {
+  const opened = await server.open('GET', filesAt({ path }));
+  if (!opened.ok) return opened;
+  const draft = `${to}.${process.pid}.part`;
+  try {
+    await pipeline(opened.value, createWriteStream(draft, { flags: 'wx', mode: 0o600, flush: true }));
+    if ((await stat(draft)).size !== sizeBytes) return lost(server);
+    await rename(draft, to);
+    return answered(null);
+  } catch (error) {
+    if (error instanceof Error && 'syscall' in error) throw error;
+    return lost(server);
+  } finally {
+    await rm(draft, { force: true });
+  }
+}

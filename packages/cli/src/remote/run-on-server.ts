@@ -1,0 +1,71 @@
+import type { Duplex } from 'node:stream';
+import { type Answer, answered, declined } from '@idunn/client';
+import type { Environment, TextOutput } from '../edge/environment.ts';
+import type { WorkTree } from '../init/work-tree.ts';
+import { COMMAND_PATH, type CommandMessage, DISPLAY_VARIABLES, messagesOf, sendMessage } from './command-stream.ts';
+import { isRemembered, rememberedServer } from './remembered.ts';
+import type { SshDestination } from './ssh.ts';
+import { SshTunnel } from './tunnel.ts';
+
+const displayOf = ({ terminal, columns, rows }: TextOutput): Omit<TextOutput, 'write'> => ({ terminal, columns, rows });
+
+/** Runs `environment.argv` on the server, with this terminal's output and questions. Answers the exit code. */
+export async function runOnServer(
+  environment: Environment,
+  destination: SshDestination,
+  { workTree, onceReached }: { readonly workTree?: WorkTree; readonly onceReached?: () => Promise<void> } = {},
+): Promise<Answer<number>> {
+  const server = new SshTunnel(environment, destination);
+  try {
+    const opened = await server.open('POST', COMMAND_PATH);
+    if (!opened.ok) return opened;
+    await onceReached?.();
+    const isDefault = isRemembered(await rememberedServer(environment.directory), destination);
+    const idunn = isDefault && !environment.variable('IDUNN_FLEET') ? 'idunn' : server.idunn;
+    const code = await converse(environment, opened.value, idunn, workTree);
+    const reason = `the connection to ${server.name} broke before the command had ended`;
+    return code === null ? declined('host-lost', reason, 'It may have finished there. Run it again.') : answered(code);
+  } finally {
+    server.close();
+  }
+}
+
+async function converse(
+  environment: Environment,
+  stream: Duplex,
+  idunn: string,
+  workTree?: WorkTree,
+): Promise<number | null> {
+  sendMessage(stream, {
+    argv: environment.argv,
+    idunn,
+    out: displayOf(environment.out),
+    err: displayOf(environment.err),
+    variables: Object.fromEntries(DISPLAY_VARIABLES.map((name) => [name, environment.variable(name)])),
+    ...(workTree && { workTree }),
+  });
+  for await (const message of messagesOf(stream) as AsyncIterable<CommandMessage>) {
+    switch (message.kind) {
+      case 'exit':
+        return message.code;
+      case 'out':
+      case 'err':
+        environment[message.kind].write(message.text);
+        break;
+      case 'ask':
+        sendMessage(stream, await environment.ask(message.text));
+        break;
+      case 'writeRecipe': {
+        const written = workTree?.writeRecipe(message.text) ?? Promise.reject(new Error('this is not idunn init'));
+        sendMessage(
+          stream,
+          await written.then(
+            () => null,
+            (error: Error) => error.message,
+          ),
+        );
+      }
+    }
+  }
+  return null;
+}

@@ -1,0 +1,26 @@
+import type { Answer } from '@idunn/client';
+import type { Command } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { runOnServer } from '../remote/run-on-server.ts';
+import type { SshDestination } from '../remote/ssh.ts';
+
+/** Runs a command that works on the server's files. Three of them have a part to do on this machine. */
+export async function onServer(
+  environment: Environment,
+  destination: SshDestination,
+  command: Command,
+  name: string,
+): Promise<Answer<number>> {
+  switch (name) {
+    case 'init':
+      return (await import('./init.ts')).initOnServer(environment, destination, command.optsWithGlobals());
+    case 'setup':
+      return (await import('./setup.ts')).setUpServer(environment, destination, command.optsWithGlobals());
+    case 'upgrade': {
+      const { upgradeServer } = await import('./upgrade.ts');
+      return upgradeServer(environment, destination, command.args[0], command.optsWithGlobals());
+    }
+    default:
+      return runOnServer(environment, destination);
+  }
+}

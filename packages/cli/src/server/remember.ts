@@ -1,0 +1,23 @@
+import { shellLine } from '@idunn/install/shell';
+import { HOST_SETTING, isRemembered, rememberedServer, rememberServer } from '../remote/remembered.ts';
+import type { SshDestination } from '../remote/ssh.ts';
+import { commandFor } from '../remote/tunnel.ts';
+
+/** Has the repository remember the server. Answers what to tell the user, and how commands there now begin. */
+export async function remember(
+  directory: string,
+  destination: SshDestination,
+): Promise<{ readonly idunn: string; readonly lines: readonly string[] }> {
+  const before = await rememberedServer(directory);
+  if (isRemembered(before, destination)) return { idunn: 'idunn', lines: [] };
+  const { url } = destination.host;
+  // An earlier server stays, so that setting up a second one never redirects a plain `up`.
+  if (before !== null) {
+    const change = shellLine(['git', 'config', HOST_SETTING, url]);
+    const line = `This repository’s server stays ${before.host}. To change it: ${change}`;
+    return { idunn: commandFor(destination), lines: [line] };
+  }
+  return (await rememberServer(directory, { host: url, fleet: destination.fleet }))
+    ? { idunn: 'idunn', lines: [`Commands in this repository now go to ${url} (git config ${HOST_SETTING}).`] }
+    : { idunn: commandFor(destination), lines: [] };
+}

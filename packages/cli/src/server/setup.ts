@@ -1,0 +1,61 @@
+import { type Answer, answered } from '@idunn/client';
+import { ownInstallation } from '@idunn/kernel/helper';
+import type { Environment } from '../edge/environment.ts';
+import { recipesHere } from '../edge/recipes.ts';
+import { EXIT } from '../exit.ts';
+import { runOnServer } from '../remote/run-on-server.ts';
+import type { SshDestination } from '../remote/ssh.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { styleOf } from '../render/style.ts';
+import { isConfirmed, type SetupOptions, unconfirmed } from '../setup/setup.ts';
+import { installOnServer } from './install.ts';
+import { type InstallPlan, isEmpty, planServerSetup } from './plan.ts';
+import { remember } from './remember.ts';
+import { surveyServer } from './survey.ts';
+
+export interface ServerSetupOptions extends SetupOptions {
+  readonly archive?: string;
+}
+
+/** `idunn setup --host`: installs what the server lacks, and runs `idunn setup` there. It can be repeated. */
+export async function setUpServer(
+  environment: Environment,
+  typed: SshDestination,
+  options: ServerSetupOptions,
+): Promise<Answer<number>> {
+  const { json = false, print = false, archive } = options;
+  const say = (...lines: string[]): void => (json ? undefined : printLines(environment.out, lines));
+  if (options.remove === true) return runOnServer(environment, typed);
+  const survey = await surveyServer(typed);
+  const planned = survey.ok ? planServerSetup(typed.host, survey.value, typed.fleet !== null) : survey;
+  if (!planned.ok) return planned;
+  const { host, ...plan } = planned.value;
+  const destination = { ...typed, host };
+  if (!isEmpty(plan)) {
+    const changes = changesOf(plan, archive ?? `Idunn ${ownInstallation().version}`);
+    const head = styleOf(environment, environment.out).bold(`To set up ${host.url}:`);
+    say(head, ...changes.map((change, index) => ` ${index + 1}. ${change}`), '');
+    if (print && json) printJson(environment, { schema: 'idunn.server-plan/v1', host: host.url, changes });
+    if (print) return answered(EXIT.done);
+    if (!(await isConfirmed(environment, options))) return answered(unconfirmed(environment, json));
+    const installed = await installOnServer(environment, { destination, plan, archive, say });
+    if (!installed.ok) return installed;
+  }
+  const argv = isEmpty(plan) ? environment.argv : [...environment.argv, '--yes'];
+  const code = await runOnServer({ ...environment, argv }, { ...destination, mayLackFleet: true });
+  if (!code.ok || code.value !== EXIT.done || print) return code;
+  const { idunn, lines } = await remember(environment.directory, destination);
+  const hasRecipe = ((await recipesHere(environment.directory))?.targets.length ?? 0) > 0;
+  const where = idunn === 'idunn' ? '' : ', in the repository of a service';
+  say(...lines, `Next: ${idunn} ${hasRecipe ? 'status, or for a new service init' : 'init'} --domain NAME${where}`);
+  return code;
+}
+
+const changesOf = ({ packages, command, sudoRule }: InstallPlan, idunn: string): readonly string[] => [
+  ...(packages.length === 0 ? [] : [`install ${packages.join(', ')} with apt-get`]),
+  ...(command === null ? [] : [`install ${idunn} as ${command.prefix}/bin/idunn`]),
+  ...(sudoRule === null
+    ? []
+    : [`let your commands act as root without a password, by this rule for sudo: ${sudoRule}`]),
+  'create what is missing of the fleet, and start its daemon, now and at each boot',
+];

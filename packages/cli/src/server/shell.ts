@@ -1,0 +1,35 @@
+import { spawn } from 'node:child_process';
+import { pipeline, type Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { type Answer, answered } from '@idunn/client';
+import { shellLine } from '@idunn/install/shell';
+import { CHATTER_LIMIT_BYTES } from '../remote/greeting.ts';
+import { remoteRefusal, type SshEnd } from '../remote/no-greeting.ts';
+import { type SshDestination, sshWords } from '../remote/ssh.ts';
+
+/**
+ * Runs a program on a server that may have no Idunn yet. Its input is a stream, or this terminal, on which sudo can
+ * ask for a password. On a terminal the output is shown instead of answered.
+ */
+export async function runOverSsh(
+  destination: SshDestination,
+  argv: readonly string[],
+  input: Readable | readonly string[] | 'terminal',
+): Promise<Answer<SshEnd>> {
+  const words = [...sshWords(destination), shellLine(argv)];
+  const ssh =
+    input === 'terminal'
+      ? spawn('ssh', ['-tt', '-o', 'LogLevel=ERROR', ...words], { stdio: ['inherit', 2, 'inherit'] })
+      : spawn('ssh', words);
+  const exited = new Promise<number | null | Error>((resolve) => ssh.on('exit', resolve).on('error', resolve));
+  // The output shows why a program accepted no input.
+  if (ssh.stdin !== null) pipeline(input, ssh.stdin, () => undefined);
+  let err = '';
+  ssh.stderr?.setEncoding('utf8').on('data', (more: string) => (err = (err + more).slice(-CHATTER_LIMIT_BYTES)));
+  const [out, exitCode] = await Promise.all([ssh.stdout === null ? '' : text(ssh.stdout), exited]);
+  // A master connection that ssh left running may keep its standard error open.
+  await new Promise(setImmediate);
+  ssh.stderr?.destroy();
+  if (exitCode instanceof Error) return { ok: false, refusal: remoteRefusal('ssh-missing', exitCode.message) };
+  return answered({ exitCode, out, err });
+}

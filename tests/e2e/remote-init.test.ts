@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { makeFleet } from './lib/fleet.ts';
+import { NO_SSHD, startSshd } from './lib/sshd.ts';
+
+test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
+  const fleet = await makeFleet(t);
+  const sshd = await startSshd(t);
+  const { IDUNN_HOST: host = '', ...ada } = sshd.identity('ada');
+  copyFileSync(join(sshd.laptop, 'ada.pub'), sshd.authorizedKeys);
+  await fleet.daemon();
+  const git = (...words: string[]) =>
+    execFileSync('git', ['-c', 'user.name=Ada', '-c', 'user.email=ada@example.org', ...words], {
+      cwd: sshd.laptop,
+      encoding: 'utf8',
+    }).trim();
+  const says = async (words: string, expected: RegExp, code = 0, variables = {}): Promise<string> => {
+    const { code: ended, out, err } = await sshd.start({ ...ada, ...variables }, ['idunn', ...words.split(' ')]).ended;
+    assert.equal(ended, code, out + err);
+    assert.match(out + err, expected);
+    return out;
+  };
+  const publish = (text: string): void => {
+    writeFileSync(join(sshd.laptop, 'index.html'), text);
+    git('add', 'index.html');
+    git('commit', '--quiet', '--message', text);
+  };
+  const binding = join(fleet.directory, 'bindings/site.toml');
+  const served = async () =>
+    (await fetch(`http://127.0.0.1:${/port = (\d+)/.exec(readFileSync(binding, 'utf8'))?.[1]}`)).text();
+  git('init', '--quiet', '--initial-branch=main');
+  publish('one');
+  const init = `init --target site --host ${host} --fleet ${fleet.directory}`;
+
+  await t.test('init writes the recipe here and the binding there, and --print neither', async () => {
+    await says(`${init} --print`, /push = true/);
+    await says(init.replace(/:\d+/, ':1'), /host-unreachable/, 1);
+    assert.ok(!existsSync(binding) && !existsSync(join(sshd.laptop, 'deployment')));
+    assert.doesNotMatch(git('config', '--local', '--list'), /idunn/);
+    await says(init, /wrote .*my laptop.*recipe\.toml\n.*site\.toml on the server[^]* {2}idunn up site\n/);
+    assert.equal(git('config', 'idunn.host'), host);
+    assert.equal(JSON.parse(await says('init --json', /./)).unchanged.length, 2);
+  });
+
+  await t.test('a plain up pushes the newest commit, but not without the remembered server', async () => {
+    git('add', 'deployment');
+    publish('two');
+    await says('up', /Pushing/);
+    assert.equal(await served(), 'two');
+    publish('three');
+    git('config', '--unset', 'idunn.host');
+    await says(`up --host ${host} --fleet ${fleet.directory}`, /already/);
+    git('config', 'idunn.host', host);
+    await says('up site', /Pushing/);
+    assert.equal(await served(), 'three');
+  });
+
+  await t.test('a named fleet is one of this machine', async () => {
+    const before = sshd.connections();
+    await says(`status --fleet ${fleet.directory}`, /site/);
+    await says('status', /site/, 0, { IDUNN_FLEET: fleet.directory });
+    assert.equal(sshd.connections(), before);
+  });
+
+  await t.test('doctor and freeze run on the server, with their exit codes', async () => {
+    await says('doctor --json', /idunn\.doctor\/v1/);
+    await says('freeze engage --fleet --reason Grüße', /engaged/);
+    assert.match((await fleet.idunn('freeze', 'status', '--fleet')).out, /Grüße/);
+    await says('freeze clear --fleet', /clear/);
+    await says('hold engage sight --reason none', /target-unknown/, 3);
+    await says(`restore --from x --host ${host} --fleet ${fleet.directory}`, /command-not-remote/, 3);
+  });
+
+  await t.test('backups travel both ways, and no copy stays on the server', async () => {
+    await says('up ghostlight', /admitted: ghostlight/);
+    mkdirSync(join(sshd.laptop, 'kept'));
+    await says('backup ghostlight --to kept', /my laptop\/kept\/.*\.tar\.gz/);
+    const file = `kept/${readdirSync(join(sshd.laptop, 'kept')).join()}`;
+    await says(`backup ghostlight --to ${file}`, /exists/, 1);
+    await says(`backup ghostlight --verify ${file}`, /verified/);
+    await says(`restore ghostlight --from ${file}`, /serves again/);
+    writeFileSync(join(sshd.laptop, file), readFileSync(join(sshd.laptop, file)).subarray(0, 200));
+    await says(`restore ghostlight --from ${file}`, /backup-/, 3);
+    assert.equal(execFileSync('find', [fleet.directory, '-path', '*/transfers/*'], { encoding: 'utf8' }), '');
+  });
+
+  await t.test('a key that may only deploy runs no command and sends no file', async () => {
+    const pipeline = sshd.identity('github');
+    await fleet.idunn(
+      'access',
+      'add',
+      'site',
+      'github',
+      join(sshd.laptop, 'github.pub'),
+      '--file',
+      sshd.authorizedKeys,
+    );
+    for (const words of [
+      'doctor',
+      'freeze engage site --reason none',
+      'init',
+      'restore ghostlight --from index.html',
+    ]) {
+      await says(words, /access-denied/, 3, pipeline);
+    }
+  });
+});
