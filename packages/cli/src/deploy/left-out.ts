@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { boundSource } from '@idunn/client';
 import type { Context } from '../context.ts';
 import { recipesHere } from '../edge/recipes.ts';
-import { uncommitted, type WorkTree } from '../edge/uncommitted.ts';
+import { type LocalOrigin, uncommitted } from '../edge/uncommitted.ts';
 import { someFiles } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 
@@ -30,7 +30,7 @@ async function origins({ located, environment, server, isTenant }: Context, targ
  * The repository in which the user runs the command, regardless of its origin. For root, Git runs as the repository's
  * owner.
  */
-async function ownTree({ environment }: Context, targets: readonly string[]): Promise<WorkTree[]> {
+async function ownTree({ environment }: Context, targets: readonly string[]): Promise<LocalOrigin[]> {
   const here = environment.err.terminal ? await recipesHere(environment.directory) : null;
   if (here?.targets.some((target) => targets.includes(target)) !== true) return [];
   const tree = { origin: here.repository, ref: null };

@@ -6,7 +6,7 @@ const run = promisify(execFile);
 /** A short timeout, because the result is only a warning. */
 const ANSWER_MS = 3_000;
 
-export interface Checkout {
+export interface LocalOrigin {
   readonly origin: string;
   /** The branch that must be checked out. `null` for any. */
   readonly ref: string | null;
@@ -19,7 +19,7 @@ export interface Checkout {
  * Empty if that cannot be determined. Takes no lock that the user's own Git would wait for, and runs no program that
  * the repository's settings name.
  */
-export async function uncommitted({ origin, ref, owner }: Checkout): Promise<readonly string[]> {
+export async function uncommitted({ origin, ref, owner }: LocalOrigin): Promise<readonly string[]> {
   if (!isAbsolute(origin)) return [];
   const emptied = ['core.fsmonitor'];
   const git = async (...words: string[]): Promise<readonly string[]> => {

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hostOf } from '../remote/host.ts';
 import { isEmpty, planServerSetup, planServerUpgrade } from './plan.ts';
-import type { ServerFacts } from './survey.ts';
+import type { SurveyedServer } from './survey.ts';
 
 const host = (text: string) => hostOf(text) ?? assert.fail(text);
-const BARE: ServerFacts = {
+const BARE: SurveyedServer = {
   user: 'ada',
   machine: 'Linux aarch64',
   privilege: 'sudo',
@@ -17,7 +17,7 @@ const BARE: ServerFacts = {
 };
 const installed = { version: '0.10.0', build: 'a', prefix: '/opt', isWritable: false };
 
-function setup(change: Partial<ServerFacts>, url = 'ssh://ada@server') {
+function setup(change: Partial<SurveyedServer>, url = 'ssh://ada@server') {
   const plan = planServerSetup(host(url), { ...BARE, ...change }, false);
   return plan.ok ? plan.value : assert.fail(plan.refusal.reason);
 }

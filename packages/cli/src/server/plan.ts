@@ -3,7 +3,7 @@ import type { Architecture } from '@idunn/install/archive';
 import { decline } from '@idunn/install/system';
 import { isBefore } from '@idunn/install/upgrade';
 import { hostOf, type SshHost } from '../remote/host.ts';
-import { DEFAULT_PREFIX, type ServerFacts } from './survey.ts';
+import { DEFAULT_PREFIX, type SurveyedServer } from './survey.ts';
 
 /** What a server needs before Idunn's own command can go on there. */
 export interface InstallPlan {
@@ -23,7 +23,7 @@ export const isEmpty = ({ packages, command, sudoRule }: InstallPlan): boolean =
 /** Plans `setup --host`. It never replaces an installed Idunn, so a colleague can repeat it without harm. */
 export function planServerSetup(
   typed: SshHost,
-  survey: ServerFacts,
+  survey: SurveyedServer,
   namesFleet: boolean,
 ): Answer<InstallPlan & { readonly host: SshHost }> {
   const { user, privilege, installed, missing } = survey;
@@ -48,7 +48,7 @@ export function planServerSetup(
 /** Plans `upgrade --host`. `build` is unknown for an archive, which is then always installed. */
 export function planServerUpgrade(
   host: SshHost,
-  survey: ServerFacts,
+  survey: SurveyedServer,
   to: { readonly version: string; readonly build: string } | null,
 ): Answer<InstallPlan> {
   const { installed } = survey;
@@ -65,14 +65,14 @@ export function planServerUpgrade(
   return how.ok ? answered({ ...nothing, command: command.value, privilege: how.value }) : how;
 }
 
-function commandFor({ url }: SshHost, { machine, installed }: ServerFacts): Answer<InstallPlan['command']> {
+function commandFor({ url }: SshHost, { machine, installed }: SurveyedServer): Answer<InstallPlan['command']> {
   const architecture = ARCHITECTURES[machine];
   if (architecture !== undefined) return answered({ prefix: installed?.prefix ?? DEFAULT_PREFIX, architecture });
   const remedy = 'Use a server with Linux on x64 or arm64.';
   return decline('server-install-failed', `${url} is ${machine}, for which Idunn has no Node`, { remedy });
 }
 
-function asRoot({ url }: SshHost, { privilege, user }: ServerFacts): Answer<InstallPlan['privilege']> {
+function asRoot({ url }: SshHost, { privilege, user }: SurveyedServer): Answer<InstallPlan['privilege']> {
   if (privilege === 'root') return answered('login');
   if (privilege !== 'none') return answered(privilege === 'sudo' ? 'sudo' : 'sudo-with-password');
   const remedy = `Log in as root, or install sudo there and add ${user} to the group sudo.`;

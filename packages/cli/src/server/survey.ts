@@ -5,7 +5,7 @@ import type { SshDestination } from '../remote/ssh.ts';
 import { runOverSsh } from './shell.ts';
 
 /** What a server has, as its login sees it. */
-export interface ServerFacts {
+export interface SurveyedServer {
   readonly user: string;
   /** As `uname -sm` prints it. */
   readonly machine: string;
@@ -60,7 +60,7 @@ fi
 fact end yes
 `;
 
-export async function surveyServer(destination: SshDestination): Promise<Answer<ServerFacts>> {
+export async function surveyServer(destination: SshDestination): Promise<Answer<SurveyedServer>> {
   const ran = await runOverSsh(destination, ['sh'], [SURVEY]);
   if (!ran.ok) return ran;
   const facts = new Map([...ran.value.out.matchAll(/^idunn-survey (\w+)=(.*)$/gm)].map(([, name, is]) => [name, is]));
@@ -70,7 +70,7 @@ export async function surveyServer(destination: SshDestination): Promise<Answer<
   return answered({
     user: facts.get('user') ?? '',
     machine: facts.get('machine') ?? '',
-    privilege: facts.get('privilege') as ServerFacts['privilege'],
+    privilege: facts.get('privilege') as SurveyedServer['privilege'],
     hasSystemd: facts.has('systemd'),
     hasApt: facts.has('apt'),
     hasOwnFleet: facts.has('fleet'),
