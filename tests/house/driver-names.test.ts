@@ -50,6 +50,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   },
   'asks whether an address or a file belongs to the daemon’s machine': {
     'client/fleet/toml.ts': 1,
+    'daemon/records-tool/changes.ts': 2,
     'daemon/records-tool/recover.ts': 1,
     'release/binding/checks.ts': 1,
     'release/model/graph.ts': 1,
@@ -57,6 +58,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   'words a message': {
     'cli/deploy/render-plan.ts': 1,
     'client/format.ts': 1,
+    'release/compatibility/changes.ts': 5,
     'release/fleet/fleet.ts': 1,
     'release/plan/graph.ts': 1,
   },
