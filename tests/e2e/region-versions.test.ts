@@ -74,7 +74,8 @@ test('two versions in one region', { skip: NO_REGION || NO_SSHD || lacksRelease(
     const upgrade = 'idunn --host ssh://root@web1 region upgrade';
     assert.match(await ends(3, current, upgrade), /versions-differ/);
     await old.sh('ln -sf /srv/good/bin/idunn /usr/local/bin/idunn');
-    assert.match(await ends(0, current, `${upgrade} --keep-floor`), /web2 +runs .* already[^]*web1 +runs/);
+    const upgraded = await ends(0, current, `${upgrade} --keep-floor`);
+    assert.match(upgraded, /web1 +almanac: .*no longer starts empty[^]*web2 +runs .* already[^]*web1 +runs/);
     await ends(0, old, 'idunn upgrade --back --check');
     assert.match(await ends(0, current, upgrade), /can no longer take part/);
     assert.match(await ends(3, old, 'idunn upgrade --back'), /too old for this machine’s region/);
