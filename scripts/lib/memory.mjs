@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 
 const MIB = 1024 * 1024;
-/** The peak of the build and a margin. docs/guides/installing.md gives the same figure. */
+/** The peak of the build, 620 MiB with npm, and a margin. docs/guides/installing.md gives the same figure. */
 export const BUILD_NEEDS_MIB = 800;
 
 /** @typedef {(path: string) => string} Read Returns '' for a missing file. */

@@ -1,9 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { appendFile, chmod, copyFile, cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type Architecture, makeArchive } from '@idunn/install/archive';
 import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { makeNamespace } from '../../../tests/e2e/lib/network.ts';
-import { makePackage, packed } from '../../../tests/e2e/lib/packages.ts';
+import { makePackage } from '../../../tests/e2e/lib/packages.ts';
 import { startPebble } from '../../../tests/e2e/lib/pebble.ts';
 import { makeRegionFixture } from '../../../tests/e2e/lib/region.ts';
 import { bootServer, type Server } from '../../../tests/e2e/lib/server.ts';
@@ -109,5 +110,6 @@ async function laterVersion(root: string): Promise<void> {
   const node = join(root, `dist/node_modules/node-linux-${process.arch}/bin/node`);
   await writeFile(node, '#!/bin/sh\nexec /usr/local/bin/node-of-idunn "$@"\n');
   await chmod(node, 0o755);
-  packed(root);
+  await writeFile(join(node, '../../package.json'), '{}');
+  await makeArchive({ root, architecture: process.arch as Architecture, into: join(root, '..') });
 }

@@ -108,10 +108,9 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
   },
   {
     page: 'docs/guides/upgrading.md',
-    begins: 'npm install --global',
+    begins: 'sh install.sh',
     directory: '/mnt',
-    before: `cp /usr/local/lib/node_modules/idunn/dist/node_modules/node-linux-*/bin/node /usr/local/bin/node-of-idunn
-      npm config set prefix=/usr/local offline=true audit=false update-notifier=false`,
+    before: `cp /usr/local/lib/node_modules/idunn/dist/node_modules/node-linux-*/bin/node /usr/local/bin/node-of-idunn`,
     after: 'has_note 8100 mended',
   },
 ];
