@@ -6,7 +6,9 @@ import { makeBareWorld, NO_BARE_WORLD } from '../../proofs/lib/bare-server/machi
 import { saveFile, tutorialBlocks } from './lib/page.ts';
 
 test('the tutorial does what it says on a bare server', { skip: NO_BARE_WORLD }, async (t) => {
-  const world = await makeBareWorld(t);
+  // The parts of the world end in reverse order, which the hooks of a test do not.
+  await using ends = new AsyncDisposableStack();
+  const world = await makeBareWorld({ after: (end) => ends.defer(end) });
   const source = join(world.home, 'notes');
   await mkdir(source);
   const type = async (line: string, code = 0): Promise<string> => {

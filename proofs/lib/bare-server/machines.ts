@@ -82,7 +82,7 @@ export async function makeBareWorld(scope: Pick<Scope, 'after'>): Promise<BareWo
   await writeFile(join(home, '.gitconfig'), '[user]\nname = Ada\nemail = ada@example.org\n');
   const authority = await pebble.root();
   await writeFile(join(home, 'authority.pem'), authority);
-  await writeFile(join(home, '.curlrc'), `cacert = ${home}/authority.pem\nconnect-to = ::${address}:\n`);
+  await writeFile(join(home, '.curlrc'), `cacert = ${home}/authority.pem\nconnect-to = "::${address}:"\n`);
   await layOutPackage(idunn);
   const variables = {
     HOME: home,
