@@ -3,5 +3,5 @@ import { run } from './run.ts';
 
 /** The `idunn` command, on the process's own arguments. */
 export async function main(): Promise<void> {
-  process.exitCode = await run(processEnvironment());
+  process.exitCode = await run({ ...processEnvironment(), runCommand: run });
 }

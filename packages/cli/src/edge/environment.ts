@@ -30,6 +30,8 @@ export interface Environment extends InstallEnvironment {
   /** Fleets run only on Linux. Anywhere else the command reaches a server by `--host`. */
   readonly isLinux: boolean;
   readonly caller?: RemoteCaller;
+  /** Runs another command line in this process, as the bridge does for a laptop. Answers the exit code. */
+  readonly runCommand?: (environment: Environment) => Promise<number>;
   readonly out: TextOutput;
   readonly err: TextOutput;
   /** Calls `fire` repeatedly until the returned function is called. */

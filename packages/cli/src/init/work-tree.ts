@@ -2,9 +2,8 @@ import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
 import { RECIPE } from '@idunn/init';
-import { exists, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
+import { exists, type InstallEnvironment, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
 import { ownInstallation } from '@idunn/kernel/helper';
-import type { Environment } from '../edge/environment.ts';
 import { type RepositoryFacts, readRepository } from '../edge/repository.ts';
 import { textAt } from './again.ts';
 
@@ -24,7 +23,7 @@ export interface WorkTree extends WorkTreeContent {
   writeRecipe(text: string): Promise<void>;
 }
 
-export async function openWorkTree(environment: Environment, repository = '.'): Promise<Answer<WorkTree>> {
+export async function openWorkTree(environment: InstallEnvironment, repository = '.'): Promise<Answer<WorkTree>> {
   const directory = resolve(environment.directory, repository);
   const facts = await readRepository(directory, (name) => environment.variable(name));
   if (!facts.ok) return facts;

@@ -1,14 +1,13 @@
 import type { Duplex } from 'node:stream';
 import type { Environment, TextOutput } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
-import { run } from '../run.ts';
 import { type CommandStart, DISPLAY_VARIABLES, messagesOf, sendMessage } from './command-stream.ts';
 
 /** Runs a laptop's command in the bridge. If the connection breaks, it runs to its end and no question is answered. */
 export async function serveCommand(environment: Environment, fleet: string | null, stream: Duplex): Promise<void> {
   const messages = messagesOf(stream);
   const start = (await messages.next()).value as CommandStart | undefined;
-  if (start === undefined) return;
+  if (start === undefined || environment.runCommand === undefined) return void stream.end();
   const output = (kind: 'out' | 'err'): TextOutput => ({
     ...start[kind],
     write: (text) => sendMessage(stream, { kind, text }),
@@ -31,7 +30,7 @@ export async function serveCommand(environment: Environment, fleet: string | nul
     ask: async (question) => (await request('ask', question)) ?? null,
     caller: { idunn: start.idunn, fleet, ...(workTree && { workTree }) },
   };
-  const code = await run(remote).catch((error: unknown) => {
+  const code = await environment.runCommand(remote).catch((error: unknown) => {
     remote.err.write(`${error instanceof Error ? error.stack : String(error)}\n`);
     return EXIT.failed;
   });

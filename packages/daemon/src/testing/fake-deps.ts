@@ -185,7 +185,7 @@ export function fakeParts(engine: EngineApi): ApiParts {
     variables: { list: noFiles, change: noFiles },
     routes: { maintenanceOf: () => undefined, setMaintenance: noFiles, accessLog: noFiles },
     pushes: {
-      known: () => Promise.resolve(ok([])),
+      known: () => Promise.resolve(ok({ commits: [], hasOrigin: false })),
       take: () => Promise.resolve(refused(refusal('push-not-admitted', 'no pushes here'))),
     },
     graph: {

@@ -19,7 +19,7 @@ export const remoteErrors = entries({
   }),
   'host-idunn-missing': userFinal({
     reason: 'A command that ssh runs on the server does not find idunn.',
-    remedy: 'Run idunn setup with this --host, or link an installed idunn into /usr/local/bin or ~/.local/bin there.',
+    remedy: 'Run idunn setup with this --host, or link an installed command into /usr/local/bin or ~/.local/bin there.',
   }),
   'host-sudo-refused': userFinal({
     reason: 'The server’s sudo is missing, wants a password, or does not allow the command.',
