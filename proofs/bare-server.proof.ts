@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import type { Scope } from '../tests/e2e/lib/fleet.ts';
 import { until } from '../tests/e2e/lib/until.ts';
 import { type BareWorld, makeBareWorld, NO_BARE_WORLD } from './lib/bare-server/machines.ts';
+import { limitMemory, NO_MEMORY_LIMIT } from './lib/bare-server/memory.ts';
 import { commandsOf, fencesOf } from './lib/manual/blocks.ts';
 import { claim, type Proof, type ProofRun } from './lib/proof.ts';
 import { app as django } from './lib/real-apps/apps/django.ts';
@@ -26,13 +27,14 @@ export const proof: Proof = {
   name: 'bare-server',
   promise:
     'Four commands on a laptop take a Django app to HTTPS on a bare server of 1 GiB, and an upgrade loses nothing.',
-  skip: NO_BARE_WORLD,
+  skip: NO_BARE_WORLD || NO_MEMORY_LIMIT,
   run: (options) => withScope((scope) => bareServer(scope, options)),
 };
 
 async function bareServer(scope: Scope, { note }: ProofRun): ReturnType<Proof['run']> {
-  const [world, bundle] = await Promise.all([makeBareWorld(scope), bundleOf('django', django)]);
-  const { server, memory } = world;
+  const memory = limitMemory(scope, 2 ** 30);
+  const [world, bundle] = await Promise.all([makeBareWorld(scope, [memory.group]), bundleOf('django', django)]);
+  const { server } = world;
   const repository = join(world.home, 'notes');
   await workspaceAt(world.home).run('git', 'clone', '--quiet', '--branch', 'main', bundle, repository);
   const type = async (line: string): Promise<string> => {

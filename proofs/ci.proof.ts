@@ -28,6 +28,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   'certificate renew': ['notes.test'],
   'env set': ['notes', 'MOOD=calm'],
   logs: ['notes'],
+  'maintenance off': ['notes'],
   plan: ['notes'],
   restart: ['notes'],
   restore: ['notes', '--from', '/nowhere.tar.gz'],

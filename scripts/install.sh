@@ -28,7 +28,7 @@ read_arguments() {
     esac
     shift
   done
-  [ -n "$prefix" ] || misused '--prefix needs a directory.'
+  case $prefix in '' | -*) misused '--prefix needs a directory.' ;; esac
   [ "$action" = install_archive ] || [ -z "$archive" ] || misused '--uninstall takes no archive.'
   case $prefix in /*) ;; *) prefix=$PWD/$prefix ;; esac
   # These are the places of npm install --global, so that either way of installing replaces the other.
@@ -120,8 +120,9 @@ install_archive() {
 uninstall() {
   [ -e "$modules/idunn" ] || [ -L "$link" ] || { say "Idunn is not installed in $prefix." && return; }
   enter_prefix
-  rm -rf "$link" "$modules/idunn" "$modules"/.idunn-install.*
-  say "Removed $link. Fleets and their data stay, and running services go on."
+  case $(readlink "$link") in *lib/node_modules/idunn/* | *lib/node_modules/.idunn-install.*) rm "$link" ;; esac
+  rm -rf "$modules/idunn" "$modules"/.idunn-install.*
+  say "Removed Idunn from $prefix. Fleets and their data stay, and running services go on."
 }
 
 read_arguments "$@"

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:http2';
 import { join } from 'node:path';
@@ -20,14 +20,11 @@ export const { worksRemotely } = (await inner('reach.ts')) as {
   worksRemotely: (command: string, options: readonly string[]) => boolean;
 };
 
-/** Every path that the daemon's source names, with its parameters as `:name`. */
+/** Every path that the API's table or the daemon's source names, with its parameters as `:name`. */
 export function apiPaths(): string[] {
-  const source = join(PACKAGES, 'daemon/src');
-  const files = readdirSync(source, { recursive: true, encoding: 'utf8' }).filter((file) =>
-    /(?<!\.test)\.ts$/.test(file),
-  );
+  const files = globSync('{daemon/src,schemas/src/calls}/**/!(*.test).ts', { cwd: PACKAGES });
   const paths = files.flatMap(
-    (file) => readFileSync(join(source, file), 'utf8').match(/(?<=')\/(?:v\d+\/[^']+|metrics)(?=')/g) ?? [],
+    (file) => readFileSync(join(PACKAGES, file), 'utf8').match(/(?<=')\/(?:v\d+\/[^']+|metrics)(?=')/g) ?? [],
   );
   return [...new Set(paths)];
 }

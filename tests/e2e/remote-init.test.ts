@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeFleet } from './lib/fleet.ts';
@@ -52,9 +52,19 @@ test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
     assert.equal(await served(), 'two');
     publish('three');
     git('config', '--unset', 'idunn.host');
-    await says(`up --host ${host} --fleet ${fleet.directory}`, /already/);
+    await says(`up --host ${host} --fleet ${fleet.directory}`, /already[^]*HEAD is not pushed/);
     git('config', 'idunn.host', host);
     await says('up site', /Pushing/);
+    assert.equal(await served(), 'three');
+    publish('four');
+    await says('up site ghostlight', /Pushing \w+ to site/);
+    assert.equal(await served(), 'four');
+  });
+
+  await t.test('a clone that is behind deploys only on request', async () => {
+    git('reset', '--quiet', '--hard', 'HEAD~');
+    await says('up', /behind that commit[^]*git pull/, 3);
+    await says('up --from .', /Pushing/);
     assert.equal(await served(), 'three');
   });
 
@@ -62,6 +72,10 @@ test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
     const before = sshd.connections();
     await says(`status --fleet ${fleet.directory}`, /site/);
     await says('status', /site/, 0, { IDUNN_FLEET: fleet.directory });
+    writeFileSync(join(sshd.laptop, '.idunn.toml'), `fleet = "${fleet.directory}"\n`);
+    await says('status', /site/);
+    rmSync(join(sshd.laptop, '.idunn.toml'));
+    await says('fleet down', /command-not-remote/, 3);
     assert.equal(sshd.connections(), before);
   });
 
@@ -75,7 +89,6 @@ test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
   });
 
   await t.test('backups travel both ways, and no copy stays on the server', async () => {
-    await says('up ghostlight', /admitted: ghostlight/);
     mkdirSync(join(sshd.laptop, 'kept'));
     await says('backup ghostlight --to kept', /my laptop\/kept\/.*\.tar\.gz/);
     const file = `kept/${readdirSync(join(sshd.laptop, 'kept')).join()}`;
@@ -85,6 +98,13 @@ test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
     writeFileSync(join(sshd.laptop, file), readFileSync(join(sshd.laptop, file)).subarray(0, 200));
     await says(`restore ghostlight --from ${file}`, /backup-/, 3);
     assert.equal(execFileSync('find', [fleet.directory, '-path', '*/transfers/*'], { encoding: 'utf8' }), '');
+  });
+
+  await t.test('init refuses a domain that another service has', async () => {
+    const other = join(fleet.directory, 'bindings/other.toml');
+    writeFileSync(other, '[route]\nnames = ["shop.example.org"]\n');
+    await says('init --target second --domain shop.example.org', /other already serves shop\.example\.org/, 3);
+    rmSync(other);
   });
 
   await t.test('a key that may only deploy runs no command and sends no file', async () => {

@@ -46,8 +46,6 @@ const servers = new WeakMap<Environment, SshTunnel>();
 /** Makes every later context of this command refer to the server's fleet. */
 export const useServer = (environment: Environment, server: SshTunnel): void => void servers.set(environment, server);
 
-export const hasServer = (environment: Environment): boolean => servers.has(environment);
-
 export const leaveServer = (environment: Environment): void => servers.get(environment)?.close();
 
 const forwarded = new WeakSet<Environment>();

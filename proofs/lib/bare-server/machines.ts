@@ -9,15 +9,13 @@ import { makeNetwork } from '../../../tests/e2e/lib/network.ts';
 import { NO_PEBBLE, startPebble } from '../../../tests/e2e/lib/pebble.ts';
 import { bootServer, layOutPackage, NO_SERVER, type Server } from '../../../tests/e2e/lib/server.ts';
 import { serveInternet } from './internet.ts';
-import { limitMemory, type MemoryLimit, NO_MEMORY_LIMIT } from './memory.ts';
 
 const run = promisify(execFile);
 const DEBOOTSTRAP = '/usr/sbin/debootstrap';
 const MISSING = [DEBOOTSTRAP, '/usr/bin/script', '/usr/bin/ssh', '/usr/bin/curl'].find(
   (program) => !existsSync(program),
 );
-export const NO_BARE_WORLD =
-  NO_SERVER || NO_PEBBLE || NO_MEMORY_LIMIT || (MISSING !== undefined && `${MISSING} is not installed`);
+export const NO_BARE_WORLD = NO_SERVER || NO_PEBBLE || (MISSING !== undefined && `${MISSING} is not installed`);
 /** Not in the clone, whose path may have a space, which debootstrap refuses. */
 const BARE_ROOT = '/var/cache/idunn-tests/bare-bookworm';
 const PASSWORD = 'correct horse';
@@ -30,7 +28,6 @@ export interface Typed {
 export interface BareWorld {
   readonly server: Server;
   readonly address: string;
-  readonly memory: MemoryLimit;
   /** The root certificate of what the authority issues. */
   readonly authority: string;
   /** The laptop's home, and its package of Idunn. */
@@ -53,16 +50,15 @@ async function bareRoot(): Promise<string> {
   return BARE_ROOT;
 }
 
-/** A Debian of 1 GiB with only sshd and sudo, and a laptop with the key of root and ada. Her sudo has a password. */
-export async function makeBareWorld(scope: Pick<Scope, 'after'>): Promise<BareWorld> {
+/** A Debian with only sshd and sudo, and a laptop with the key of root and ada. Her sudo has a password. */
+export async function makeBareWorld(scope: Pick<Scope, 'after'>, groups: readonly string[] = []): Promise<BareWorld> {
   const home = await mkdtemp('/tmp/ibare-');
   scope.after(() => rm(home, { recursive: true, force: true }));
   const socket = (await makeNetwork(scope)).socket(10);
   const { address } = socket;
   const pebble = await startPebble(scope, { httpPort: 80, tlsPort: 443, address });
   const internet = await serveInternet(scope, address.replace(/\d+$/, '2'), pebble, home);
-  const memory = limitMemory(scope, 2 ** 30);
-  const options = { root: await bareRoot(), groups: [memory.group], hostname: 'server', idunn: false };
+  const options = { root: await bareRoot(), groups, hostname: 'server', idunn: false };
   const server = await bootServer(scope, { ...options, network: () => socket.connect() });
 
   const [key, config, idunn] = [join(home, 'key'), join(home, 'ssh_config'), join(home, 'idunn')];
@@ -105,5 +101,5 @@ export async function makeBareWorld(scope: Pick<Scope, 'after'>): Promise<BareWo
     const [code] = (await once(terminal, 'close')) as [number | null];
     return { code, output: output.replaceAll('\r', '') };
   }
-  return { server, address, memory, authority, home, idunn, variables, type };
+  return { server, address, authority, home, idunn, variables, type };
 }

@@ -36,7 +36,8 @@ export const operation: Chapter = [
   {
     page: 'docs/guides/monitoring.md',
     begins: 'idunn incidents',
-    before: `idunn hold engage ghostlight --reason drill; kill -9 ${PID}; eventually "status_has continuity-held"`,
+    before: `idunn hold engage ghostlight --reason drill; kill -9 ${PID}
+      eventually '[[ $(idunn incidents) == *continuity-held* ]]'`,
     shows: /continuity-held ghostlight since .*\n +what to do: [^]*--all\n[^]*continuity-held/,
     after: 'idunn hold clear ghostlight',
   },

@@ -10,7 +10,8 @@ import {
 import { zoneWarning } from '@idunn/kernel/text';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import { leftOut } from '../deploy/left-out.ts';
-import { type PushOptions, push } from '../deploy/push.ts';
+import type { PushOptions } from '../deploy/push.ts';
+import { refToDeploy } from '../deploy/ref.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
@@ -56,7 +57,10 @@ export async function batchCommand(
     refuse(environment, context.json, { code: 'words-invalid', reason, remedy: 'Run one command for each service.' });
     return EXIT.usage;
   }
-  const asked = await withRefs(context, names.value, options);
+  const asked =
+    kind === 'up'
+      ? await withRefs(context, names.value, options)
+      : names.value.map((target) => ({ target, ref: answered(null) }));
   const unpushed = asked.flatMap(({ target, ref }) => (ref.ok ? [] : reject(context, target, ref.refusal)));
   const targets = asked.flatMap(({ target, ref }) => (ref.ok ? { target, ref: ref.value } : []));
   if (targets.length === 0 || (unpushed.length > 0 && options.at !== undefined)) return worstExit(unpushed);
@@ -197,13 +201,10 @@ export async function aboutBatch(
 async function withRefs(
   context: Context,
   targets: readonly string[],
-  { from, ...options }: Partial<PushOptions>,
+  options: Partial<PushOptions>,
 ): Promise<{ readonly target: string; readonly ref: Answer<string | null> }[]> {
   const asked = [];
-  for (const target of targets) {
-    const ref = from === undefined ? answered(options.ref ?? null) : await push(context, target, { ...options, from });
-    asked.push({ target, ref });
-  }
+  for (const target of targets) asked.push({ target, ref: await refToDeploy(context, target, options) });
   return asked;
 }
 

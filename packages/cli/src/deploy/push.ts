@@ -10,6 +10,8 @@ export interface PushOptions {
   readonly ref?: string;
   /** Set for a plan, so that a later plain `up` does not deploy the pushed commit. */
   readonly preview?: boolean;
+  /** The live commit. A clone that is behind it is refused, since it would take a colleague's work back. */
+  readonly notBehind?: string;
 }
 
 /**
@@ -18,7 +20,7 @@ export interface PushOptions {
 export async function push(
   { environment, client, json }: Pick<Context, 'environment' | 'client' | 'json'>,
   target: string,
-  { from, ref = 'HEAD', preview = false }: PushOptions,
+  { from, ref = 'HEAD', preview = false, notBehind }: PushOptions,
 ): Promise<Answer<string>> {
   const say = (line: string): void => void (json || environment.err.write(`${line}\n`));
   const directory = resolve(environment.directory, from);
@@ -30,6 +32,13 @@ export async function push(
       'push-dirty',
       `${directory} has changes that are not committed: ${someFiles(changed)}`,
       'Commit the changes, or put them aside with git stash.',
+    );
+  }
+  if (notBehind !== undefined && (await clone.value.isBehind(notBehind))) {
+    return declined(
+      'push-repository-unusable',
+      `${target} runs ${short(notBehind)}, and this clone is behind that commit`,
+      'Run git pull. To deploy this clone’s HEAD all the same, add: --from .',
     );
   }
   const known = await client.pushes(target);

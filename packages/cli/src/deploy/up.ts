@@ -6,6 +6,7 @@ import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { reject, run } from '../follow/submit.ts';
 import type { ArtifactWord } from './artifact-option.ts';
+import { refToDeploy } from './ref.ts';
 
 export interface UpOptions extends CommonOptions, FollowOptions {
   readonly ref?: string;
@@ -25,15 +26,14 @@ export async function up(environment: Environment, target: string, options: UpOp
   const context = opened.value;
   const noDaemon = await offerDaemon(context, options);
   if (noDaemon !== null) return reject(context, target, noDaemon);
-  const { from, artifact, operationId = environment.freshId('op') } = options;
+  const { artifact, operationId = environment.freshId('op') } = options;
+  const ref = await refToDeploy(context, target, options);
+  if (!ref.ok) return reject(context, target, ref.refusal);
   // Loaded on use, so that a plain `up` does not wait for the tar and zlib modules.
-  const pushed =
-    from === undefined ? null : await (await import('./push.ts')).push(context, target, { ...options, from });
-  if (pushed?.ok === false) return reject(context, target, pushed.refusal);
   const brought =
     artifact === undefined ? null : await (await import('./artifacts.ts')).broughtArtifacts(context, artifact, target);
   if (brought?.ok === false) return reject(context, target, brought.refusal);
-  const asked = { target, ref: pushed?.value ?? options.ref ?? null, ...(brought && { artifacts: brought.value }) };
+  const asked = { target, ref: ref.value, ...(brought && { artifacts: brought.value }) };
   const request: CommandRequest = {
     kind: 'up',
     operationId,

@@ -16,6 +16,8 @@ export interface Clone {
    */
   readonly changed: readonly string[];
   readonly untracked: readonly string[];
+  /** Whether the clone lacks the other commit, or that commit descends from this one. */
+  isBehind(other: string): Promise<boolean>;
   /** A pack with the commit and its history, excluding what the `known` commits contain. Throws if Git fails. */
   pack(known: readonly string[]): AsyncIterable<Buffer>;
 }
@@ -59,6 +61,10 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
   const files = (untracked: boolean): readonly string[] =>
     entries.filter((entry) => entry.startsWith('??') === untracked).map((entry) => entry.slice(STATUS_LETTERS));
 
+  const isBehind = async (other: string): Promise<boolean> =>
+    other !== commit &&
+    ((await commitOf(other)) === '' || (await git(['merge-base', '--is-ancestor', commit, other])).failure === null);
+
   async function* pack(known: readonly string[]): AsyncGenerator<Buffer> {
     // Git refuses to exclude commits that it does not have.
     const found = await git(
@@ -87,5 +93,5 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
       child.kill();
     }
   }
-  return answered({ commit, changed: files(false), untracked: files(true), pack });
+  return answered({ commit, changed: files(false), untracked: files(true), isBehind, pack });
 }

@@ -103,3 +103,9 @@ export const clusterChoicesIn = (
   replicas: Number(/^replicas\s*=\s*(\d+)/m.exec(binding)?.[1] ?? 1),
   names: textsOf(tableOf(binding, 'route'), 'names'),
 });
+
+/** The host names that a binding takes whole, and not only under a prefix. */
+export function wholeNamesIn(binding: string): readonly string[] {
+  const route = tableOf(binding, 'route');
+  return textsOf(route, 'prefixes').length > 0 ? [] : textsOf(route, 'names');
+}

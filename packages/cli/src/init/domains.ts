@@ -1,10 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type Answer, answered, declined } from '@idunn/client';
 import type { Doubt } from '@idunn/init';
 import type { FleetPlacement } from '@idunn/install/setup';
 import { replaceFile } from '@idunn/install/system';
+import { boundTargets } from '../bound.ts';
 import type { Environment } from '../edge/environment.ts';
 import { agrees } from '../render/confirm.ts';
+import { textAt, wholeNamesIn } from './again.ts';
 
 const TERMS = 'https://letsencrypt.org/repository/';
 
@@ -34,6 +37,18 @@ export async function withAuthority(
   if (text !== null) return text + table;
   if (!print) await replaceFile(file, before + table, false);
   return null;
+}
+
+/** Two bindings with one name are both refused, so a mistake here would block the service that is live. */
+export async function checkNamesFree(fleet: string, target: string, names: readonly string[]): Promise<Answer<null>> {
+  for (const other of ((await boundTargets(fleet)) ?? []).filter((one) => one !== target)) {
+    const file = join(fleet, 'bindings', `${other}.toml`);
+    const taken = wholeNamesIn((await textAt(file)) ?? '').find((name) => names.includes(name.toLowerCase()));
+    if (taken === undefined) continue;
+    const remedy = `Choose another name, share this one with --prefix, or take it out of ${file}.`;
+    return declined('init-exists', `${other} already serves ${taken}; nothing was written`, remedy);
+  }
+  return answered(null);
 }
 
 export const loopbackDoubt = (port: number): Doubt => ({

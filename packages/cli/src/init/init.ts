@@ -30,7 +30,7 @@ import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { chooseUsers, createUsers, setUpFleet } from '../setup/target-users.ts';
 import { admittedIn, clusterChoicesIn, decidedIn, differencesOf, targetIn, textAt } from './again.ts';
-import { domainDoubts, loopbackDoubt, withAuthority } from './domains.ts';
+import { checkNamesFree, domainDoubts, loopbackDoubt, withAuthority } from './domains.ts';
 import { provideLanguage } from './language.ts';
 import { ownUserFindings } from './own-user.ts';
 import { type InitReport, renderDifferences, renderInit } from './render.ts';
@@ -108,6 +108,9 @@ async function initialise(
     proposal.target,
   );
   if (!fleet.ok) return fleet;
+  const isAlone = options.prefix === undefined && options.port === undefined && options.print !== true;
+  const free = await checkNamesFree(fleet.value.directory, proposal.target, isAlone ? domains : []);
+  if (!free.ok) return free;
   const language = await provideLanguage(environment, proposal, facts, options);
   if (!language.ok) return language;
   // The proposal depends on the programs' paths and versions.

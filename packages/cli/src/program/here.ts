@@ -1,8 +1,6 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { hasServer, openContext } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { rememberedServer } from '../remote/remembered.ts';
 
 /** The suffix for the description of an argument that `targetHere` can supply. */
 export const OR_HERE = '(default: the service of the recipe in this repository)';
@@ -27,26 +25,4 @@ export async function targetHere(environment: Environment, command: Command): Pr
   const { printable } = await import('../render/print.ts');
   const argument = command.registeredArguments[0]?.name();
   return command.error(`error: missing required argument '${argument}': ${printable(why)}`);
-}
-
-/**
- * Implies `--from .` in a repository that remembers a server, for its own services whose bindings have no origin.
- * Without it, `up` would deploy the commit that was pushed last.
- */
-export async function pushByDefault(
-  environment: Environment,
-  command: Command,
-  targets: readonly string[],
-): Promise<void> {
-  const { from, rollback, to } = command.opts<{ from?: string; rollback?: boolean; to?: string }>();
-  if ((from ?? rollback ?? to) !== undefined || !hasServer(environment)) return;
-  if ((await rememberedServer(environment.directory)) === null) return;
-  const { recipesHere } = await import('../edge/recipes.ts');
-  const all = await recipesHere(environment.directory, 'all');
-  const opened = await openContext(environment, command.optsWithGlobals());
-  for (const target of targets) {
-    const pushes = opened.ok && all?.targets.includes(target) ? await opened.value.client.pushes(target) : null;
-    if (!pushes?.ok || pushes.value.hasOrigin !== false) return;
-  }
-  command.setOptionValue('from', '.');
 }

@@ -42,7 +42,7 @@ import {
   wholeNumber,
 } from './arguments.ts';
 import { groupHelp } from './help.ts';
-import { OR_HERE, pushByDefault, targetHere } from './here.ts';
+import { OR_HERE, targetHere } from './here.ts';
 import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './options.ts';
 import { noPreconditions } from './preconditions.ts';
 
@@ -146,7 +146,6 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     if (timeZone !== undefined && at === undefined) command.error('error: --time-zone needs --at');
     const first = named ?? (await targetHere(environment, command));
     const subjects = [first, ...others];
-    await pushByDefault(environment, command, subjects);
     if (isSeveral(subjects) || at !== undefined) {
       onlyForOne(command, 'artifact', 'allowBreaking', 'newState');
       const { batchCommand } = await import('../batches/batch.ts');
@@ -176,7 +175,6 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .action(async (named: string | undefined, others: string[], _options, command: Command) => {
       const first = named ?? (await targetHere(environment, command));
       const subjects = [first, ...others];
-      await pushByDefault(environment, command, subjects);
       if (isSeveral(subjects)) {
         onlyForOne(command, 'artifact', 'rollback', 'to');
         const { planBatch } = await import('../batches/batch.ts');

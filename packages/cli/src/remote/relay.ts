@@ -18,6 +18,7 @@ import { permit, type Restriction } from './permit.ts';
 const BODY_LIMIT_BYTES = 64 * 1024;
 
 const LOG_IN = 'Log in as the user that runs the daemon. If that is root, you can use ssh+sudo://USER@SERVER.';
+const OR_SETUP = ' If idunn setup made the fleet, repeat that from here.';
 
 export interface RelayOptions {
   readonly socket: string;
@@ -107,7 +108,9 @@ async function declineBriefly(
 }
 
 function decline(asked: IncomingMessage, answer: ServerResponse, why: RefusalAnswer): void {
-  const remedy = isAnothersDaemon(why) ? LOG_IN : `On the server: ${why.remedy}`;
+  const remedy = isAnothersDaemon(why)
+    ? LOG_IN
+    : `On the server: ${why.remedy}${why.code === 'daemon-unreachable' ? OR_SETUP : ''}`;
   const refusal = why.code.startsWith('daemon-') ? { ...why, remedy } : why;
   asked.unpipe().resume();
   answer.writeHead(422, { [API_HEADER]: API_VERSION, 'content-type': 'application/json' });

@@ -3,6 +3,7 @@
 import { execFile } from 'node:child_process';
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { POINTER_FILE } from '@idunn/client';
 import { hostOf } from './host.ts';
 import type { SshDestination } from './ssh.ts';
 
@@ -23,25 +24,30 @@ function gitConfig(directory: string, ...words: readonly string[]): Promise<stri
   });
 }
 
-/** Every command asks this, so Git is started only if the setting may exist. */
-async function mayRemember(directory: string): Promise<boolean> {
-  const found = await stat(join(directory, '.git')).catch(() => null);
-  if (found === null) return dirname(directory) !== directory && mayRemember(dirname(directory));
-  // A linked work tree or a submodule has its configuration elsewhere.
-  if (!found.isDirectory()) return true;
-  return /\[idunn\]/i.test(await readFile(join(directory, '.git/config'), 'utf8').catch(() => ''));
+/** The `.git` of the repository. `null` outside one, and in one whose `.idunn.toml` names a fleet of this machine. */
+async function gitOf(directory: string): Promise<string | null> {
+  const [pointer, git] = await Promise.all(
+    [POINTER_FILE, '.git'].map((name) => stat(join(directory, name)).catch(() => null)),
+  );
+  if (pointer) return null;
+  if (git) return join(directory, '.git');
+  return dirname(directory) === directory ? null : gitOf(dirname(directory));
 }
 
 export async function rememberedServer(directory: string): Promise<RememberedServer | null> {
-  const host = (await mayRemember(directory)) ? await gitConfig(directory, '--get', HOST_SETTING) : null;
+  const git = await gitOf(directory);
+  // Every command asks this, so Git is started only if the setting may exist. In a linked work tree, `.git` is a file.
+  const mayHave = git !== null && /\[idunn\]/i.test(await readFile(join(git, 'config'), 'utf8').catch(() => '[idunn]'));
+  const host = mayHave ? await gitConfig(directory, '--get', HOST_SETTING) : null;
   return host ? { host, fleet: (await gitConfig(directory, '--get', FLEET_SETTING)) || null } : null;
 }
 
 export const isRemembered = (remembered: RememberedServer | null, { host, fleet }: SshDestination): boolean =>
   remembered !== null && hostOf(remembered.host)?.url === host.url && remembered.fleet === fleet;
 
-/** False outside a repository. */
+/** False where no server can be remembered. */
 export async function rememberServer(directory: string, { host, fleet }: RememberedServer): Promise<boolean> {
+  if ((await gitOf(directory)) === null) return false;
   await gitConfig(directory, ...(fleet === null ? ['--unset', FLEET_SETTING] : [FLEET_SETTING, fleet]));
   return (await gitConfig(directory, HOST_SETTING, host)) !== null;
 }

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
-import { access, copyFile, mkdtemp, symlink } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { copyFile, mkdtemp, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
@@ -25,17 +26,13 @@ const RECEIVE =
 
 /**
  * Arguments: the uploaded directory, the prefix, the packages and the rule for sudo, each empty if it is not wanted.
- * With further ones, the command is only unpacked, and runs with them. It is one line, for the sake of login shells.
+ * It is one line, for the sake of login shells.
  */
 const INSTALL = [
   'set -eu',
   'upload=$1 prefix=$2 packages=$3 rule=$4',
-  'shift 4',
-  `trap '[ -z "$upload" ] || rm -rf "$upload"' EXIT`,
   `if [ -n "$packages" ]; then ${APT_INSTALL}; fi`,
-  '[ $# = 0 ] || prefix=$upload',
   '[ -z "$upload" ] || sh "$upload/install.sh" --prefix "$prefix" "$upload/idunn.tar.gz" > /dev/null',
-  '[ $# = 0 ] || "$prefix/bin/idunn" "$@"',
   '[ -n "$rule" ] || exit 0',
   // sudo ignores a file whose name has a dot.
   'file=/etc/sudoers.d/idunn-$(printf %s "${rule%% *}" | tr -c "[:alnum:]" _)',
@@ -44,19 +41,38 @@ const INSTALL = [
   'mv "$file.new" "$file"',
 ].join('; ');
 
+/** Arguments: the uploaded directory, and those with which its command runs. The server's own command stays. */
+const TRIAL = [
+  'set -eu',
+  'upload=$1 prefix=$1/trial',
+  'shift',
+  `trap 'rm -rf "$prefix"' EXIT`,
+  'sh "$upload/install.sh" --prefix "$prefix" "$upload/idunn.tar.gz" > /dev/null',
+  '"$prefix/bin/idunn" "$@"',
+].join('; ');
+
 export interface ServerInstall {
   readonly destination: SshDestination;
   readonly plan: InstallPlan;
   /** An archive on this machine. The default is made from this command. */
   readonly archive: string | undefined;
-  /** Run the new command with these arguments instead of installing it. */
-  readonly trial?: readonly string[];
   readonly say: (line: string) => void;
 }
 
-/** Carries out a plan. Each step can be repeated. Answers the output of a trial, whatever its exit code. */
-export async function installOnServer(environment: Environment, request: ServerInstall): Promise<Answer<SshEnd>> {
-  const { destination, plan, trial, say } = request;
+export interface Uploaded {
+  /** Runs the uploaded command as the bridge would run, whatever its exit code. */
+  tryCommand(words: readonly string[]): Promise<Answer<SshEnd>>;
+  /** Carries out the plan. It can be repeated. */
+  install(): Promise<Answer<null>>;
+}
+
+/** Uploads the command if the plan needs it, runs `work`, and deletes the upload. */
+export async function withUpload<T>(
+  environment: Environment,
+  request: ServerInstall,
+  work: (uploaded: Uploaded) => Promise<Answer<T>>,
+): Promise<Answer<T>> {
+  const { destination, plan, say } = request;
   const asks = plan.privilege === 'sudo-with-password';
   if (asks && environment.isUnattended?.() === true) {
     const remedy = 'Run this on a terminal, where sudo can ask, or log in as root.';
@@ -64,18 +80,28 @@ export async function installOnServer(environment: Environment, request: ServerI
   }
   const uploaded = plan.command ? await upload(environment, request, plan.command.architecture) : answered('');
   if (!uploaded.ok) return uploaded;
-  if (trial === undefined)
-    say(`Installing ${[...plan.packages, ...(plan.command ? ['Idunn'] : [])].join(', ') || 'the rule'}…`);
-  const sudo = plan.privilege === 'login' ? [] : asks ? ['sudo'] : ['sudo', '-n'];
-  const words = [uploaded.value, plan.command?.prefix ?? '', plan.packages.join(' '), plan.sudoRule ?? ''];
-  const argv = [...sudo, 'sh', '-c', INSTALL, 'sh', ...words, ...(trial ?? [])];
-  const ran = await runOverSsh(destination, argv, asks ? 'terminal' : []);
-  if (!ran.ok || ran.value.exitCode === 0) return ran;
-  // If sudo refused, the script did not get to clean up.
-  if (asks && uploaded.value !== '') await runOverSsh(destination, ['rm', '-rf', uploaded.value], []);
-  return trial !== undefined && ran.value.exitCode !== SSH_FAILED
-    ? ran
-    : failed(destination, 'installation', ran.value);
+  const run = (script: string, words: readonly string[], isRoot: boolean): Promise<Answer<SshEnd>> => {
+    const sudo = isRoot ? ['sudo', ...(asks ? [] : ['-n'])] : [];
+    const argv = [...sudo, 'sh', '-c', script, 'sh', uploaded.value, ...words];
+    return runOverSsh(destination, argv, isRoot && asks ? 'terminal' : []);
+  };
+  try {
+    return await work({
+      async tryCommand(words) {
+        const ran = await run(TRIAL, words, destination.host.sudo && plan.privilege !== 'login');
+        return ran.ok && ran.value.exitCode === SSH_FAILED ? failed(destination, 'check', ran.value) : ran;
+      },
+      async install() {
+        say(`Installing ${[...plan.packages, ...(plan.command ? ['Idunn'] : [])].join(', ') || 'the rule'}…`);
+        const words = [plan.command?.prefix ?? '', plan.packages.join(' '), plan.sudoRule ?? ''];
+        const ran = await run(INSTALL, words, plan.privilege !== 'login');
+        if (!ran.ok) return ran;
+        return ran.value.exitCode === 0 ? answered(null) : failed(destination, 'installation', ran.value);
+      },
+    });
+  } finally {
+    if (uploaded.value !== '') await runOverSsh(destination, ['rm', '-rf', uploaded.value], []);
+  }
 }
 
 function failed({ host }: SshDestination, step: string, end: SshEnd): Answer<never> {
@@ -98,8 +124,15 @@ async function upload(
         : answered({ archive: resolve(environment.directory, archive) });
     if (!made.ok) return made;
     const file = made.value.archive;
-    if (archive !== undefined) await copyFile(join(dirname(file), 'install.sh'), join(work, 'install.sh'));
-    await access(file).then(() => symlink(file, join(work, 'idunn.tar.gz')));
+    const needed = [file, `${file}.sha256`, join(dirname(file), 'install.sh')] as const;
+    const missing = needed.find((one) => !existsSync(one));
+    if (missing !== undefined) {
+      const remedy =
+        'Name an archive with its .sha256 and install.sh beside it, as npm run archive makes. Or name none.';
+      return decline('package-unusable', `There is no file ${missing}.`, { remedy });
+    }
+    if (archive !== undefined) await copyFile(needed[2], join(work, 'install.sh'));
+    await symlink(file, join(work, 'idunn.tar.gz'));
     await copyFile(`${file}.sha256`, join(work, 'idunn.tar.gz.sha256'));
     say('Uploading it…');
     const tar = spawn('tar', ['-chf', '-', '-C', work, 'install.sh', 'idunn.tar.gz', 'idunn.tar.gz.sha256']);

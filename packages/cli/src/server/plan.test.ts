@@ -38,6 +38,14 @@ test('setup never replaces an installed command, and never takes root for a user
   assert.ok(isEmpty(own) && !own.host.sudo);
 });
 
+test('a copy in the user’s home is not the one that sudo runs', () => {
+  const plan = setup({
+    installed: { ...installed, prefix: '/home/ada/.local', isWritable: true },
+    privilege: 'password',
+  });
+  assert.deepEqual([plan.command?.prefix, plan.sudoRule?.includes('/home')], ['/usr/local', false]);
+});
+
 test('a server that cannot take Idunn is refused before anything is asked', () => {
   for (const [change, code] of [
     [{ hasSystemd: false }, 'systemd-missing'],

@@ -26,16 +26,19 @@ export function planServerSetup(
   survey: SurveyedServer,
   namesFleet: boolean,
 ): Answer<InstallPlan & { readonly host: SshHost }> {
-  const { user, privilege, installed, missing } = survey;
+  const { user, privilege, missing } = survey;
   if (!survey.hasSystemd) return decline('systemd-missing', `systemd does not run on ${typed.url}`);
   if (missing.length > 0 && !survey.hasApt) {
     const remedy = 'Install their counterparts with the server’s package manager, and run this again.';
     return decline('server-install-failed', `${typed.url} has no apt-get, and lacks ${missing.join(', ')}`, { remedy });
   }
-  const isUsersFleet = !typed.sudo && installed !== null && (survey.hasOwnFleet || namesFleet);
+  const isUsersFleet = !typed.sudo && survey.installed !== null && (survey.hasOwnFleet || namesFleet);
   const sudo = privilege !== 'root' && !isUsersFleet;
   const host = hostOf(typed.url.replace(/^ssh(?:\+sudo)?/i, sudo ? 'ssh+sudo' : 'ssh')) ?? typed;
-  const command = installed === null ? commandFor(typed, survey) : answered(null);
+  // sudo neither finds nor should run a copy that the user has installed for themselves.
+  const isUsersCopy = survey.installed?.isWritable === true && survey.installed.prefix !== DEFAULT_PREFIX;
+  const installed = sudo && isUsersCopy ? null : survey.installed;
+  const command = installed === null ? commandFor(typed, { ...survey, installed }) : answered(null);
   if (!command.ok) return command;
   const bridge = `${installed?.prefix ?? DEFAULT_PREFIX}/bin/idunn bridge`;
   const sudoRule = sudo && privilege === 'password' ? `${user} ALL=(root) NOPASSWD: ${bridge}` : null;

@@ -8,7 +8,7 @@ import type { SshDestination } from '../remote/ssh.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { isConfirmed, type SetupOptions, unconfirmed } from '../setup/setup.ts';
-import { installOnServer } from './install.ts';
+import { withUpload } from './install.ts';
 import { type InstallPlan, isEmpty, planServerSetup } from './plan.ts';
 import { remember } from './remember.ts';
 import { surveyServer } from './survey.ts';
@@ -38,7 +38,7 @@ export async function setUpServer(
     if (print && json) printJson(environment, { schema: 'idunn.server-plan/v1', host: host.url, changes });
     if (print) return answered(EXIT.done);
     if (!(await isConfirmed(environment, options))) return answered(unconfirmed(environment, json));
-    const installed = await installOnServer(environment, { destination, plan, archive, say });
+    const installed = await withUpload(environment, { destination, plan, archive, say }, (files) => files.install());
     if (!installed.ok) return installed;
   }
   const argv = isEmpty(plan) ? environment.argv : [...environment.argv, '--yes'];

@@ -7,7 +7,7 @@ import { runOnServer } from '../remote/run-on-server.ts';
 import type { SshDestination } from '../remote/ssh.ts';
 import { printLines } from '../render/print.ts';
 import type { UpgradeOptions } from '../upgrade/upgrade.ts';
-import { installOnServer, ownPackage } from './install.ts';
+import { ownPackage, withUpload } from './install.ts';
 import { isEmpty, planServerUpgrade } from './plan.ts';
 import { surveyServer } from './survey.ts';
 
@@ -25,21 +25,21 @@ export async function upgradeServer(
   if (!plan.ok) return plan;
   if (isEmpty(plan.value)) return runOnServer(environment, destination);
   const say = (line: string): void => (json ? undefined : printLines(environment.out, [line]));
-  const request = { destination, plan: plan.value, archive, say };
-  if (check !== true) {
-    const installed = await installOnServer(environment, request);
-    const argv = environment.argv.filter((word) => word !== archive);
-    return installed.ok ? runOnServer({ ...environment, argv }, destination) : installed;
-  }
   const fleet = destination.fleet === null ? [] : ['--fleet', destination.fleet.replace(/^~(?=\/|$)/, '.')];
-  // The check must see the fleet as the bridge does.
-  const asBridge = destination.host.sudo ? plan.value : { ...plan.value, privilege: 'login' as const };
   const trial = ['upgrade', '--check', ...fleet, ...(json ? ['--json'] : [])];
-  const ran = await installOnServer(environment, { ...request, plan: asBridge, trial });
-  if (!ran.ok) return ran;
-  environment.out.write(ran.value.out);
-  environment.err.write(ran.value.err);
-  return answered(typeof ran.value.exitCode === 'number' ? ran.value.exitCode : EXIT.failed);
+  const ended = await withUpload(environment, { destination, plan: plan.value, archive, say }, async (files) => {
+    // A version that fails its checks must not become the server's command.
+    const ran = await files.tryCommand(trial);
+    if (!ran.ok) return ran;
+    const { exitCode, out, err } = ran.value;
+    if (check !== true && (exitCode === EXIT.done || exitCode === EXIT.going)) return files.install();
+    environment.out.write(out);
+    environment.err.write(err);
+    return answered<number | null>(typeof exitCode === 'number' ? exitCode : EXIT.failed);
+  });
+  if (!ended.ok) return ended;
+  if (ended.value !== null) return answered(ended.value);
+  return runOnServer({ ...environment, argv: environment.argv.filter((word) => word !== archive) }, destination);
 }
 
 /** `null` in a clone that was never packed. */

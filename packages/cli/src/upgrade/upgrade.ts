@@ -129,7 +129,7 @@ async function changeVersion(context: Context, versions: string, options: Upgrad
   const lines = checked.value === null ? [] : renderChecked(checked.value, to);
   if (context.json && lost !== null) printLines(environment.err, lines);
   say(context, ...lines);
-  const compared = back || checked.value === null ? {} : { changes: await changesOf(context, versions, move.value) };
+  const compared = checked.value === null ? {} : { changes: await changesOf(context, versions, move.value) };
   if (compared.changes) printLines(context.json ? environment.err : environment.out, renderChanges(compared.changes));
   if (options.check === true) return report({ outcome: 'checked', ...compared });
   if (lost !== null && lost.length > 0) {

@@ -19,7 +19,7 @@ import { volumesOf } from './volumes.ts';
 
 const START_ENGINE =
   'Start Podman (systemctl enable --now podman.socket) or Docker, or name its socket as containers.socket in ' +
-  'fleet.toml.';
+  'fleet.toml.\nA server that has neither needs one first: apt-get install docker.io, as root.';
 
 /**
  * Proposes the Dockerfile if a container engine responds and no option requires the stack. Otherwise uses `byStack`.

@@ -121,7 +121,7 @@ const godotenv = replacing(/\\.|\$(?:[A-Z0-9_]+|\{\w*\}?)/gs, (one) => (/[nr]/.t
 const dokku: ValueReader = (rest, at) => firstOf([DOUBLE, godotenv])(rest, at) ?? shell(rest, at);
 
 /** As text, such a value would be useless, and would replace the secret that it refers to. */
-const ONLY_A_REFERENCE = /^\$(?:[A-Z_][A-Z0-9_]*|\{[A-Za-z_]\w*\}|\(.+\))$/s;
+const ONLY_A_REFERENCE = /^\$(?:[A-Z_][A-Z0-9_]*|\{[A-Za-z_]\w*\}|\((?:[^()]|\([^()]*\))+\))$/s;
 const FOR_SOME_TOOLS = 'its $ or ` is a reference or a command for some tools, and text for others';
 /** A `$` inside a word is more often part of a password or a hash. The import reports such a line. */
 const withoutReference: Decode = (text, at) => {

@@ -45,7 +45,7 @@ function howToStart(): string {
   const start = 'sudo systemctl enable --now postgresql';
   if (has('pg_ctlcluster')) return 'Run sudo service postgresql start';
   if (has('postgres')) return `Run ${start} (the first time, after sudo postgresql-setup --initdb)`;
-  if (has('apt-get')) return 'Run sudo apt install postgresql';
+  if (has('apt-get')) return 'Run sudo apt install postgresql on the server';
   if (!has('dnf')) return 'Install and start PostgreSQL 14 or newer';
   return `Run sudo dnf install postgresql-server postgresql-contrib && sudo postgresql-setup --initdb && ${start}`;
 }

@@ -53,7 +53,8 @@ export async function placeInFleet(
       return declined(
         code,
         reason,
-        'On a server, run idunn setup first. Elsewhere run idunn init --fleet DIRECTORY: a fleet is made there.',
+        'For a server, run idunn setup --host USER@SERVER here first, or idunn setup on it. ' +
+          'Otherwise run idunn init --fleet DIRECTORY: a fleet is made there.',
       );
     }
     directory = located.value.directory;

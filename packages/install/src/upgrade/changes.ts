@@ -12,11 +12,20 @@ export async function changesOf(
   versions: string,
   move: VersionMove,
 ): Promise<ServiceChange[]> {
+  if (move.back) return move.to.version === '0.1.0' ? refusedBefore(context, move) : [];
   const since = await formerRelease(context, versions, move);
   const changes = await maintain(context.located.directory, 'changes', { since });
   if (changes.ok) return [...changes.value];
   const text = `The services were not compared: ${changes.refusal.reason} Check each afterwards with idunn plan.`;
   return [{ service: null, kind: 'unchecked', text }];
+}
+
+/** What is accepted with a warning since 0.2.0 was refused by the release before it. */
+async function refusedBefore({ located }: InstallContext, { from, to }: VersionMove): Promise<ServiceChange[]> {
+  const changes = await maintain(located.directory, 'changes', { since: (from ?? to).version });
+  return (changes.ok ? changes.value : [])
+    .filter(({ kind }) => kind === 'warning')
+    .map((change) => ({ ...change, text: `${change.text} The older version may refuse to deploy this.` }));
 }
 
 /** Three releases call themselves 0.1.0, so what they can do tells them apart. In doubt, the older one counts. */

@@ -4,7 +4,8 @@ export const containersErrors = entries({
   'container-engine-unreachable': systemRetryable({
     reason: 'The container engine does not answer at its socket.',
     remedy:
-      'Start it, as with systemctl enable --now podman.socket, or set containers.socket in fleet.toml or agent.toml.',
+      'Start it, as with systemctl enable --now podman.socket, or set containers.socket in fleet.toml or agent.toml. ' +
+      'A server without an engine needs one, as from apt-get install docker.io.',
   }),
   'container-engine-refused': systemRetryable({
     reason: 'The container engine refused a request.',

@@ -1,0 +1,48 @@
+import { type Answer, answered } from '@idunn/client';
+import type { Context } from '../context.ts';
+import { rememberedServer } from '../remote/remembered.ts';
+import type { PushOptions } from './push.ts';
+
+/** The ref that a deployment or a plan asks for: the commit that it has pushed first, else `--ref`. */
+export async function refToDeploy(
+  context: Context,
+  target: string,
+  options: Partial<PushOptions>,
+): Promise<Answer<string | null>> {
+  const from = options.from === undefined ? await impliedClone(context, target, options.ref) : answered(options.from);
+  if (!from.ok) return from;
+  if (from.value === null) return answered(options.ref ?? null);
+  // Loaded on use, so that a plain `up` does not wait for these modules.
+  const { push } = await import('./push.ts');
+  const isImplied = options.from === undefined && options.ref === undefined;
+  const live = isImplied ? await liveCommit(context, target) : null;
+  return push(context, target, { ...options, from: from.value, ...(live !== null && { notBehind: live }) });
+}
+
+async function liveCommit({ client }: Context, target: string): Promise<string | null> {
+  const status = await client.status(target);
+  const live = status.ok ? status.value.targets[0] : undefined;
+  return (live?.admitted ?? live?.static ?? live?.down)?.revision ?? null;
+}
+
+/**
+ * A repository that remembers a server pushes its own services, unless their bindings have an origin. Any other clone
+ * deploys the commit that was pushed last, as earlier releases did, and is told so.
+ */
+async function impliedClone(context: Context, target: string, ref: string | undefined): Promise<Answer<'.' | null>> {
+  const { environment, server, client } = context;
+  if (server === undefined) return answered(null);
+  const isRemembered = (await rememberedServer(environment.directory)) !== null;
+  if (!isRemembered && ref !== undefined) return answered(null);
+  const { recipesHere } = await import('../edge/recipes.ts');
+  if ((await recipesHere(environment.directory, 'all'))?.targets.includes(target) !== true) return answered(null);
+  const pushes = await client.pushes(target);
+  if (!pushes.ok) return isRemembered && pushes.refusal.code !== 'push-not-admitted' ? pushes : answered(null);
+  // A daemon before 0.2.0 does not say whether there is an origin.
+  const { hasOrigin } = pushes.value;
+  if (isRemembered && hasOrigin === false) return answered('.');
+  if (hasOrigin === false || (isRemembered && hasOrigin === undefined)) {
+    environment.err.write(`warning: this clone’s HEAD is not pushed to ${target}. To deploy it, add: --from .\n`);
+  }
+  return answered(null);
+}
