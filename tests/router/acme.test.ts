@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { type IncomingMessage, request } from 'node:http';
+import { request as tlsRequest } from 'node:https';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { type ConnectionOptions, connect } from 'node:tls';
@@ -91,6 +92,19 @@ test('HTTP-01 is answered for its name and token; anything else is redirected or
   assert.equal(await get('unasked.example', 'token'), 421);
   await put(acmeFiles(state, 'http.example').challenge, '{');
   assert.equal(await get('http.example', 'token'), 308);
+});
+
+test('HTTP-01 is answered over HTTPS too, where a CDN has redirected the authority', async () => {
+  const { listen } = await served('cdn.example');
+  await challenge('cdn.example', { type: 'http-01', token: 'token', answer: 'token.thumbprint' });
+  const get = async (token: string): Promise<string> => {
+    const path = `/.well-known/acme-challenge/${token}`;
+    const options = { ...listen, path, headers: { Host: 'cdn.example' }, agent: false, rejectUnauthorized: false };
+    const [answer] = (await once(tlsRequest(options).end(), 'response')) as [IncomingMessage];
+    return bodyOf(answer);
+  };
+  assert.equal(await get('token'), 'token.thumbprint');
+  assert.match(await get('other'), /one/);
 });
 
 test('I7: a route that moves from files to ACME keeps its certificate until one is issued', async () => {

@@ -162,7 +162,13 @@ const state = z.strictObject({
   postgres: z
     .strictObject({
       secret: secretName,
-      pooler: z.string().refine(isHostAndPort, 'a host and a port, such as "127.0.0.1:6432"').optional(),
+      pooler: z
+        .string()
+        .refine(
+          (text) => isHostAndPort(text.replace(/^\{role\}\.[\w-]+@/, '')),
+          'a host and a port, such as "127.0.0.1:6432"',
+        )
+        .optional(),
     })
     .optional(),
   own_database: z.boolean().optional(),

@@ -14,6 +14,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { absent, messageOf, type Outcome, ok, refusal, refused, seen, sideBySide, unknown } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
+import { withChecksum } from './checksum.ts';
 import { type S3Connection, STALL_MS } from './connection.ts';
 import { explain, isNoSuchKey, Refused } from './faults.ts';
 
@@ -65,14 +66,15 @@ export function blobsOf({ blobs: client, location }: S3Connection, sizes: PartSi
     const writer =
       (Body: Buffer): PartWriter =>
       async (part) =>
-        (await client.send(new UploadPartCommand({ ...part, Body }), options)).ETag;
+        (await client.send(new UploadPartCommand({ ...part, ...withChecksum(Body) }), options)).ETag;
     async function* writers(first: Buffer): AsyncGenerator<PartWriter> {
       yield writer(first);
       for await (const part of parts) yield writer(part);
     }
     try {
       const Body = (await parts.next()).value ?? Buffer.alloc(0);
-      if (Body.length < sizes.uploadBytes) await client.send(new PutObjectCommand({ ...at(key), Body }), options);
+      if (Body.length < sizes.uploadBytes)
+        await client.send(new PutObjectCommand({ ...at(key), ...withChecksum(Body) }), options);
       else await inParts(key, writers(Body));
     } finally {
       await parts.return();

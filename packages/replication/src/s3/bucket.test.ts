@@ -178,6 +178,15 @@ describe('the S3 driver, over a real MinIO', { skip: NO_MINIO, timeout: 120_000 
     assert.match(await tested({}), /^bucket-clock-skew: .* its own clock says .* GMT/);
   });
 
+  test('every upload has the checksum that AWS demands under Object Lock', async (t) => {
+    const bucket = await behind(t, async ({ method, headers, pass }) =>
+      method === 'PUT' && headers['content-md5'] === undefined ? s3Error(400, 'InvalidRequest') : pass(),
+    );
+    for (const size of [1, 9 * MIB])
+      assert.deepEqual(await bucket.upload('a', streamOf(randomBytes(size))), ok('stored'));
+    assert.equal((await bucket.put('b', ONE, { absent: true })).kind, 'written');
+  });
+
   test('a store that ignores or lacks a condition is refused, and one that keeps them is left clean', async (t) => {
     const direct = await open(t, { url: `${minio.url}?region=fra` });
     const overwrite = (key: string, body: Uint8Array) => direct.upload(key, streamOf(body));

@@ -1,6 +1,7 @@
 import { GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import type { Bucket, Listed } from '@idunn/region';
+import { withChecksum } from './checksum.ts';
 import type { S3Connection } from './connection.ts';
 import { explain, isNoSuchKey, statusOf } from './faults.ts';
 
@@ -33,7 +34,7 @@ export function requestsOf(connection: S3Connection, deadlineMs: number): Reques
     async put(key, Body, condition) {
       const quote = connection.quotesTags ? '"' : '';
       const only = 'absent' in condition ? { IfNoneMatch: '*' } : { IfMatch: quote + condition.version + quote };
-      const command = new PutObjectCommand({ Bucket, Key: root + key, Body, ...only });
+      const command = new PutObjectCommand({ Bucket, Key: root + key, ...withChecksum(Body), ...only });
       return versionOf((await connection.records.send(command, inTime())).ETag);
     },
     async list(prefix, Delimiter) {

@@ -15,7 +15,7 @@ import type { ClientSide, ConnectionHost } from './sides.ts';
 import { ACCEPTED, ignore } from './socket.ts';
 
 export interface ListenerSurroundings extends ConnectionSurroundings {
-  /** ACME challenges, which are served instead of a redirect. */
+  /** ACME challenges, which are served instead of a redirect or a route over TLS. */
   readonly challenges?: Pick<Challenges, 'answerTo'>;
 }
 
@@ -98,7 +98,8 @@ export class HttpListener {
   }
 
   #dispatch(client: ClientSide, head: RequestHead, name: string, tlsName: string | null): void {
-    const proof = this.#kind === 'redirect' ? this.#surroundings.challenges?.answerTo(name, head.target) : null;
+    // A CDN may redirect all of HTTP to HTTPS, and the authority follows.
+    const proof = this.#kind === 'http' ? null : this.#surroundings.challenges?.answerTo(name, head.target);
     if (typeof proof === 'string') return answerChallenge(client, proof);
     if (!(proof instanceof Promise)) return this.#route(client, head, name, tlsName);
     proof

@@ -14,7 +14,7 @@ export const postgresStore = z.object({
   id: z.string(),
   /** Holds Idunn's own URL of the server. No program gets it. */
   secret,
-  /** `HOST:PORT` of a connection pooler. Programs connect there; Idunn and migrations connect directly. */
+  /** A pooler's `[{role}.PROJECT@]HOST:PORT`. Programs connect there; Idunn and migrations connect directly. */
   pooler: z.exactOptional(z.string()),
   /** The variables that carry a program's login, each as a text with slots such as `{state-url:db}`. */
   variables: z.record(z.string(), z.string()),

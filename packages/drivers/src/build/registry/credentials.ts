@@ -1,3 +1,4 @@
+import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { isErrno, messageOf } from '@idunn/kernel';
 import { jsonOf } from '@idunn/release';
@@ -10,6 +11,9 @@ const dockerConfig = z.object({
   credsStore: text,
   credHelpers: z.record(z.string(), z.string()).default({}),
 });
+
+const helperAnswer = z.object({ Username: z.string(), Secret: z.string().min(1) });
+const HELPER_LIMIT_MS = 30_000;
 
 /** Docker Hub has three names, and `docker login` keeps its entry under a URL. */
 export const apiHost = (name: string): string =>
@@ -53,8 +57,22 @@ export async function loginFor(repository: string, file: string, isNamed: boolea
       : null;
   if (pair !== null) return { basic: `Basic ${pair.toString('base64')}`, described: `with the login in ${file}` };
   const helper = of(config.credHelpers) ?? config.credsStore;
-  const why = helper
-    ? `leaves it to docker-credential-${helper}, which Idunn does not run`
-    : `has none for ${repository}`;
-  return { basic: null, described: `without a login: ${file} ${why}` };
+  if (!helper) return { basic: null, described: `without a login: ${file} has none for ${repository}` };
+  const program = `docker-credential-${helper}`;
+  // Docker stores the login of its own registry under a URL.
+  const server = apiHost(repository).replace(/^registry-1\.docker\.io$/, 'https://index.docker.io/v1/');
+  const stored = helperAnswer.safeParse(jsonOf(await askHelper(program, server))).data;
+  // A public repository needs no login, so a helper that fails is no refusal yet.
+  if (stored === undefined) return { basic: null, described: `without a login: ${program} of ${file} gave none` };
+  const basic = `Basic ${Buffer.from(`${stored.Username}:${stored.Secret}`).toString('base64')}`;
+  return { basic, described: `with the login from ${program}` };
 }
+
+/** Asked at each login, because such a login expires: ECR's after twelve hours. Empty if the helper fails. */
+const askHelper = (program: string, server: string): Promise<Buffer> =>
+  new Promise((resolve) => {
+    const options = { encoding: 'buffer', timeout: HELPER_LIMIT_MS, killSignal: 'SIGKILL' } as const;
+    execFile(program, ['get'], options, (error, out) => resolve(error === null ? out : Buffer.alloc(0)))
+      .stdin?.on('error', () => undefined)
+      .end(server);
+  });

@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { digestBytes, type Outcome, type Timers } from '@idunn/kernel';
@@ -101,6 +101,23 @@ test('an unknown certificate, or a ca_file that is missing, is no broken line an
     const { registry } = await clientOf(t, (_, response) => response.end(), settings);
     assert.equal(codeOf(await registry.manifest('v1')), 'registry-insecure');
   }
+});
+
+test('a credential helper is asked at each login, for the registry’s host', async (t) => {
+  const { dockerConfig: file } = await clientOf(t, () => {});
+  const [helper, path] = [join(dirname(file), 'docker-credential-ecr'), process.env['PATH']];
+  process.env['PATH'] = `${path}:${dirname(file)}`;
+  t.after(() => void (process.env['PATH'] = path));
+  await writeFile(file, JSON.stringify({ credHelpers: { 'ecr.example.org': 'ecr' } }));
+  const loginBy = async (lines: string) => {
+    await writeFile(helper, `#!/bin/sh\n${lines}`, { mode: 0o755 });
+    return (await loginFor('ecr.example.org/shop', file, false)).basic;
+  };
+  assert.equal(
+    await loginBy(`[ "$1 $(cat)" = 'get ecr.example.org' ] && echo '{"Username":"ada","Secret":"secret"}'`),
+    BASIC,
+  );
+  assert.equal(await loginBy('echo credentials not found; exit 1'), null);
 });
 
 test('logins are found under Docker Hub’s old name, and a fault in their file quotes nothing', async (t) => {

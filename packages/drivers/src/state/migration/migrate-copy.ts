@@ -2,6 +2,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { giveTo } from '../../system/user/give.ts';
 import { stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
+import { remedyForExtension } from '../postgres/extensions.ts';
 import type { OverlaidCopy } from '../trial/overlays.ts';
 import type { MigrationDeps } from './deps.ts';
 import { checkStores, hasFiles } from './stores.ts';
@@ -43,7 +44,9 @@ export async function migrateCopy(
     const isCommand = plan.transition?.releaseCommand === true && change.migrations.length === 1;
     const more = { ...(isCommand && { remedy: COMMAND_REMEDY }), ...(postgres && { remedy: DATABASE_REMEDY }) };
     const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${plan.target}, ${because}`, more);
-    return refused(signal.aborted ? why : await programs.withOutput(why, run));
+    const shown = signal.aborted ? why : await programs.withOutput(why, run);
+    const remedy = postgres && remedyForExtension(shown.reason, state);
+    return refused(remedy ? { ...shown, remedy: shown.remedy.replace(DATABASE_REMEDY, () => remedy) } : shown);
   };
   if (hasFiles(plan)) {
     const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, context);

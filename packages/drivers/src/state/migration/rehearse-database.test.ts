@@ -119,6 +119,22 @@ for (const version of [14, 18]) {
       assert.match(JSON.stringify(await port.rehearse(grantOf({}), signal)), /postgres-programs-missing.*rare/);
     });
 
+    test('a provider’s extension is left out with a warning, unless something depends on it', async (t) => {
+      const provided = `RESET ROLE; CREATE SCHEMA theirs; CREATE EXTENSION citext SCHEMA theirs;
+        GRANT USAGE ON SCHEMA theirs TO PUBLIC; UPDATE pg_extension SET extname = 'rare' WHERE oid > 16384`;
+      const { port, grantOf, sql } = await databaseBench(t, server, provided);
+      const migrates = grantOf({ migrate: ['CREATE TABLE more ()'] });
+      assert.match(JSON.stringify(await port.rehearse(migrates, signal)), /"ok":true.*lacks the extension rare/);
+      await sql('CREATE TABLE names (name theirs.citext)');
+      assert.match(JSON.stringify(await port.rehearse(grantOf({}), signal)), /postgres-programs-missing.*rare/);
+    });
+
+    test('a migration that may not create an extension is told who can', async (t) => {
+      const { port, grantOf, state } = await databaseBench(t, server, SMALL);
+      const refused = await port.rehearse(grantOf({ migrate: ['CREATE EXTENSION IF NOT EXISTS bloom'] }), signal);
+      assert.match(JSON.stringify(refused), new RegExp(`psql ${state.stateId} -c 'CREATE EXTENSION ..bloom`));
+    });
+
     test('the old build is started on the migrated copy', async (t) => {
       const { findings } = await databaseBench(t, server, SMALL);
       const build = { migrate: ["INSERT INTO migrations VALUES ('second')"] };

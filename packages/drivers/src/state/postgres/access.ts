@@ -1,13 +1,14 @@
 import { createHmac } from 'node:crypto';
-import { type Clock, type Outcome, type SigningKey, type Timers, Turns } from '@idunn/kernel';
+import { type Clock, type Outcome, refused, type SigningKey, type Timers, Turns } from '@idunn/kernel';
 import type { PostgresStore, StateContract } from '@idunn/release';
 import type { SecretSources } from '../../system/secrets/gather.ts';
 import { AdminUrls } from './admin-urls.ts';
-import { orRefusal } from './connection.ts';
+import { whyUnadministered } from './administration.ts';
+import { hasSqlState, NO_PRIVILEGE, orRefusal } from './connection.ts';
 import { databaseOf } from './names.ts';
 import type { Session } from './port.ts';
 import { SharedSessions } from './shared-sessions.ts';
-import { type ConnectionSettings, formatUrl } from './url.ts';
+import { type ConnectionSettings, formatUrl, withUserSuffix } from './url.ts';
 
 export interface ServerAccessOptions {
   readonly fleet: string;
@@ -40,6 +41,8 @@ export class ServerAccess {
   readonly #urls: AdminUrls;
   readonly #sessions: SharedSessions;
   readonly #turns = new Turns();
+  /** By the state's root, so that a URL needs no query. */
+  readonly #withSuffix = new Map<string, ConnectionSettings>();
 
   constructor(options: ServerAccessOptions) {
     this.#options = options;
@@ -50,7 +53,7 @@ export class ServerAccess {
   async use<T>(state: StateContract, work: Work<T>): Promise<Outcome<T>> {
     const { secret } = storeOf(state);
     const admin = await this.#urls.read(secret);
-    const done = admin.ok ? await orRefusal(() => work(this.#databaseOf(state, admin.value))) : admin;
+    const done = admin.ok ? await orRefusal(() => this.#run(state, admin.value, work)) : admin;
     if (!done.ok && (!admin.ok || done.refusal.code.startsWith('postgres-'))) await this.#urls.failed(secret);
     return done;
   }
@@ -66,6 +69,21 @@ export class ServerAccess {
 
   close(): Promise<void> {
     return this.#sessions.close();
+  }
+
+  async #run<T>(state: StateContract, settings: ConnectionSettings, work: Work<T>): Promise<Outcome<T>> {
+    const [url, found] = [formatUrl(settings), this.#databaseOf(state, settings)];
+    const known = this.#withSuffix.get(state.root);
+    const admin = known && formatUrl(known) === url ? known : await withUserSuffix(settings, found.session);
+    if (admin !== settings) this.#withSuffix.set(state.root, admin);
+    const db = { ...found, admin };
+    try {
+      return await work(db);
+    } catch (error) {
+      const why = hasSqlState(error, NO_PRIVILEGE) ? await whyUnadministered(db).catch(() => null) : null;
+      if (why === null) throw error;
+      return refused(why);
+    }
   }
 
   #databaseOf(state: StateContract, admin: ConnectionSettings): StateDatabase {

@@ -32,3 +32,14 @@ export async function whyExtensionLost(servers: PostgresServers, state: StateCon
   }
   return null;
 }
+
+/** The remedy for a migration whose output shows that it may not create an extension. `null` for any other output. */
+export function remedyForExtension(output: string, state: StateContract): string | null {
+  const name = /permission denied to create extension "([\w-]+)"/.exec(output)?.[1];
+  if (name === undefined) return null;
+  return (
+    'Have an administrator create it: ' +
+    `sudo -u postgres psql ${databaseOf(state)} -c 'CREATE EXTENSION ${identifier(name)}'. ` +
+    'Do the same in template1, from which a first deployment and a restore take it. The migration needs IF NOT EXISTS.'
+  );
+}

@@ -57,6 +57,8 @@ export async function checkServer(db: StateDatabase): Promise<Outcome<'fit'>> {
     const remedy = `End the URL with another database, such as /postgres. Or ${rename}.`;
     return unfit(`${secret} names the database ${database}, which Idunn would create for the program`, remedy);
   }
+  if (`${db.name}_`.startsWith('pg_'))
+    return unfit(`it reserves names that begin with pg_, as the roles of ${db.name} would`, `To go on, ${rename}.`);
   if (lacks !== '')
     return unfit(`the role ${role} lacks ${lacks}`, `As a superuser, run ALTER ROLE ${identifier(role)} ${lacks}.`);
   if (!facts.mayKeepTables) {

@@ -3,14 +3,16 @@ import { join } from 'node:path';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { contentsOf } from '@idunn/ladder/postgres';
 import type { StateContract } from '@idunn/release';
-import { identifier, inSession } from './connection.ts';
+import { joinRole } from './administration.ts';
+import { identifier, inSession, literal } from './connection.ts';
 import { loadDump } from './dump.ts';
 import { withoutExtension } from './extensions.ts';
 import { databaseOf } from './names.ts';
 import { findPrograms, installedPrograms, majorOf, type Programs } from './programs.ts';
+import { openPublicSchema } from './provision.ts';
 import { passwordClause } from './roles.ts';
 import { createLike } from './side-databases.ts';
-import { formatUrl, loginUrl, parseUrl } from './url.ts';
+import { formatUrl, loginUrl, parseUrl, withUserSuffix } from './url.ts';
 
 export interface DatabaseLoad {
   readonly state: StateContract;
@@ -29,6 +31,7 @@ interface Dump {
 
 /** Hosted servers add these to every database. They hold no data, and only a superuser can create them. */
 const PROVIDERS_OWN = /^(?:EXTENSION - pg_stat_statements |(?:COMMENT - )?EVENT TRIGGER )/;
+const SCHEMAS = 'SELECT nspname AS name FROM pg_namespace';
 const isSchema = (entry: string): boolean => entry.startsWith('SCHEMA ');
 const isExtension = (entry: string): boolean => entry.startsWith('EXTENSION ') && !PROVIDERS_OWN.test(entry);
 
@@ -43,13 +46,16 @@ export async function loadDatabase(adminUrl: string, request: DatabaseLoad): Pro
   // A superuser gives an extension to new databases by creating it in template1.
   const template = dump?.value.contents.some(isExtension) ? 'template1' : 'template0';
   await inSession(adminUrl, (session) => createLike(session, state, name, template));
+  const settings = await inSession(adminUrl, (session) =>
+    withUserSuffix({ ...parseUrl(adminUrl), dbname: name }, session),
+  );
+  await openPublicSchema(formatUrl(settings), databaseOf(state));
   if (dump === null) return ok([`The backup holds no database, so ${databaseOf(state)} begins empty.`]);
   const [role, owner, password] = [identifier(name), identifier(databaseOf(state)), randomBytes(24).toString('hex')];
   await inSession(adminUrl, async (session) =>
     session.query(`CREATE ROLE ${role} LOGIN ${await passwordClause(session, password)} IN ROLE ${owner};
-      GRANT ${role} TO CURRENT_USER; ALTER ROLE ${role} SET role = ${owner}`),
+      DO ${literal(`BEGIN ${joinRole(name)} END`)}; ALTER ROLE ${role} SET role = ${owner}`),
   );
-  const settings = { ...parseUrl(adminUrl), dbname: name };
   const loader = loginUrl(settings, { user: name, password, dbname: name });
   const loaded = await loadInOrder(dump.value, { loader, admin: formatUrl(settings) }, signal);
   if (!loaded.ok) return loaded;
@@ -84,7 +90,12 @@ async function loadInOrder(
 ): Promise<Outcome<null>> {
   const load = (url: string, keeps: (entry: string) => boolean): Promise<void> =>
     loadDump(programs, url, { file, signal, keeps });
-  if (contents.some(isSchema)) await load(loader, isSchema);
+  // A provider's template brings schemas of its own.
+  const present = await inSession(loader, (session) => session.query<{ name: string }>(SCHEMAS));
+  const isPresent = (entry: string): boolean =>
+    present.some(({ name }) => entry.startsWith(`SCHEMA - ${name} `) || entry.startsWith(`COMMENT - SCHEMA ${name} `));
+  const isNewSchema = (entry: string): boolean => isSchema(entry) && !isPresent(entry);
+  if (contents.some(isNewSchema)) await load(loader, isNewSchema);
   for (const extension of contents.filter(isExtension)) {
     const keeps = (entry: string): boolean => entry === extension;
     try {
@@ -95,6 +106,9 @@ async function loadInOrder(
       return refused(withoutExtension(extension.split(' ')[2] ?? '', because));
     }
   }
-  await load(loader, (entry) => !isSchema(entry) && !isExtension(entry) && !PROVIDERS_OWN.test(entry));
+  await load(
+    loader,
+    (entry) => !isSchema(entry) && !isPresent(entry) && !isExtension(entry) && !PROVIDERS_OWN.test(entry),
+  );
   return ok(null);
 }

@@ -1,6 +1,7 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import type { StateDatabase } from './access.ts';
-import { hasSqlState, identifier, inSession, literal } from './connection.ts';
+import { joinRole } from './administration.ts';
+import { hasSqlState, identifier, inSession, literal, NO_PRIVILEGE } from './connection.ts';
 import { checkServer } from './fitness.ts';
 import type { Session } from './port.ts';
 import { readRow, refusalOf, type ServerRow, underRow } from './row.ts';
@@ -35,7 +36,7 @@ export async function ensureRow(db: StateDatabase): Promise<Outcome<ServerRow>> 
     VALUES (${literal(db.state.stateId)}, 0, ${literal(db.state.schema)}) ON CONFLICT DO NOTHING;
     IF FOUND OR NOT EXISTS (SELECT FROM pg_roles WHERE rolname = ${literal(db.name)}) THEN
       CREATE ROLE ${owner} NOLOGIN;
-      GRANT ${owner} TO CURRENT_USER;
+      ${joinRole(db.name)}
     END IF;
   END`;
   await db.session.query(`DO ${literal(block)}`);
@@ -56,12 +57,23 @@ async function createDatabase(session: Session, name: string): Promise<void> {
   await session.query(`CREATE DATABASE ${identifier(name)} OWNER ${identifier(name)} ${options}`);
 }
 
+/** At Azure, the schema `public` of a new database belongs to the provider's role, of which Idunn's is a member. */
+export async function openPublicSchema(url: string, owner: string): Promise<void> {
+  const block = `BEGIN IF NOT has_schema_privilege(${literal(owner)}, to_regnamespace('public'), 'CREATE') THEN
+    GRANT ALL ON SCHEMA public TO ${identifier(owner)}; END IF; END`;
+  await inSession(url, (session) => session.query(`DO ${literal(block)}`)).catch((error: unknown) => {
+    // A program may well keep its tables in another schema.
+    if (!hasSqlState(error, NO_PRIVILEGE)) throw error;
+  });
+}
+
 /** Creates whatever the server lacks of the state. A repeat finishes an interrupted call. */
 export async function provision(db: StateDatabase): Promise<Outcome<ServerRow>> {
   const row = await ensureRow(db);
   if (!row.ok || row.value.database === 'present') return row;
   const name = identifier(db.name);
   await inOwnSession(db, (session) => createDatabase(session, db.name).catch(ignoreDuplicate));
+  await openPublicSchema(formatUrl({ ...db.admin, dbname: db.name }), db.name);
   const verdict = await underRow(
     db,
     `ALTER DATABASE ${name} OWNER TO ${name}; REVOKE ALL ON DATABASE ${name} FROM PUBLIC;`,

@@ -1,5 +1,6 @@
 import { type Outcome, ok, scramVerifier } from '@idunn/kernel';
 import type { StateDatabase } from './access.ts';
+import { joinRole, keepAdministration } from './administration.ts';
 import { identifier, literal } from './connection.ts';
 import { roleOf } from './names.ts';
 import type { DatabaseLogin, Session } from './port.ts';
@@ -61,7 +62,8 @@ export async function createRole(db: StateDatabase, role: LoginRole): Promise<st
   return `${listRole(db, role, 'open')}
     IF FOUND THEN
       CREATE ROLE ${name} LOGIN ${await passwordClause(db.session, db.passwordOf(role.name))};
-      GRANT ${name} TO CURRENT_USER;
+      ${joinRole(role.name)}
+      ${keepAdministration(db)}
       ${role.kind === 'reader' ? '' : asOwner}
       ${(SETTINGS[role.kind] ?? []).map((setting) => `ALTER ROLE ${name} SET ${setting};`).join(' ')}
     END IF;`;

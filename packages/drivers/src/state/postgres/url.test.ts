@@ -27,3 +27,9 @@ test('a program’s URL keeps the TLS mode, and nothing that identifies Idunn', 
   const login = { user: 'role', password: 'own', dbname: 'shop' };
   assert.equal(loginUrl(admin, login, '[::1]:6432'), 'postgresql://role:own@[::1]:6432/shop?sslmode=require');
 });
+
+test('a pooler may add a project to the user name', () => {
+  const admin = { user: 'idunn', host: 'db.example.org', port: '5432' };
+  const url = loginUrl(admin, { user: 'shop_1', password: 'p', dbname: 'shop' }, '{role}.abc@pool.example.org:6543');
+  assert.equal(url, 'postgresql://shop_1.abc:p@pool.example.org:6543/shop');
+});

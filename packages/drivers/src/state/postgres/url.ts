@@ -1,3 +1,5 @@
+import type { Session } from './port.ts';
+
 /** The libpq parameters that a program's URL keeps. */
 const SHARED = ['host', 'sslmode', 'sslrootcert', 'sslnegotiation', 'channel_binding', 'options', 'connect_timeout'];
 /** These identify Idunn, so no program gets them. */
@@ -10,6 +12,8 @@ const ADDRESS = String.raw`(?<host>\[[\da-fA-F:.]+\]|[\w.%-]*)(?::(?<port>\d+))?
 const REST = String.raw`(?:/(?<dbname>[^?@]*))?(?:\?(?<query>\w+=.*)?)?`;
 /** The password may have characters that should have been percent-encoded. */
 const PARTS = new RegExp(`^(?:(?<user>[^:/?]*)(?::(?<password>.*?))?@)??${ADDRESS}${REST}$`);
+
+const POOLER = /^(?:\{role\}(?<suffix>.*)@)?\[?(?<host>.*?)\]?:(?<port>\d+)$/;
 
 function decoded(text: string): string {
   try {
@@ -55,15 +59,25 @@ export function formatUrl(settings: ConnectionSettings): string {
   return `postgresql://${login}@${isSocket ? 'localhost' : address}:${port}/${part('dbname')}${query && `?${query}`}`;
 }
 
-/** The URL of another role on Idunn's server, or at the pooler `HOST:PORT` before it. */
+/** Supabase's pooler finds the project in the user name, `ROLE.PROJECT`, and the server sees only the role. */
+const mayHaveSuffix = ({ user = '' }: ConnectionSettings): boolean => /[.@]/.test(user);
+
+/** Adds what follows the role in the user name, as `userSuffix`. The URLs of all other roles then get it too. */
+export async function withUserSuffix(admin: ConnectionSettings, session: Session): Promise<ConnectionSettings> {
+  const { user = '' } = admin;
+  const [found] = mayHaveSuffix(admin) ? await session.query<{ role: string }>('SELECT session_user AS role') : [];
+  return found && user.startsWith(found.role) ? { ...admin, userSuffix: user.slice(found.role.length) } : admin;
+}
+
+/** The URL of another role on Idunn's server, or at the pooler `[{role}SUFFIX@]HOST:PORT` before it. */
 export function loginUrl(
   admin: ConnectionSettings,
   login: { readonly user: string; readonly password: string; readonly dbname: string },
   pooler?: string,
 ): string {
   const shared = Object.entries(admin).filter(([name]) => !PRIVATE.includes(name));
-  const address = /^\[?(?<host>.*?)\]?:(?<port>\d+)$/.exec(pooler ?? '')?.groups;
-  return formatUrl({ ...Object.fromEntries(shared), ...address, ...login });
+  const { suffix = admin['userSuffix'] ?? '', ...address } = POOLER.exec(pooler ?? '')?.groups ?? {};
+  return formatUrl({ ...Object.fromEntries(shared), ...address, ...login, user: login.user + suffix });
 }
 
 /** The server's address, for messages. */

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
-import type { Outcome } from '@idunn/kernel';
+import { messageOf, type Outcome } from '@idunn/kernel';
 import { unlinkIfThere } from '../../../system/files.ts';
 import { inSession } from '../connection.ts';
 import { dumpDatabase, loadDump } from '../dump.ts';
-import { createDatabase, type EmptyDatabase } from './empty-database.ts';
+import { createDatabase, type EmptyDatabase, lackingExtension } from './empty-database.ts';
 import type { Selection } from './selection.ts';
 import type { DatabaseDeps, SourceDatabase } from './source.ts';
 import { LARGE_OBJECTS } from './survey.ts';
@@ -34,14 +34,20 @@ export async function withCopy<T>(
   const created = await createDatabase(server, source);
   if (!created.ok) return created;
   const copy = { ...created.value, source, selection, superuserUrl: server.urlOf(source.database) };
-  if (source.exists) await fill(copy, join(server.scratch, 'dump'), signal);
+  try {
+    if (source.exists) await fill(copy, join(server.scratch, 'dump'), signal);
+  } catch (error) {
+    // Only the load shows whether anything depends on an extension that was left out.
+    if (copy.absentExtensions.length === 0 || !/ERROR: .* does not exist/.test(messageOf(error))) throw error;
+    return lackingExtension(copy.absentExtensions.join(' or '), source.major, 'this machine lacks it');
+  }
   const access = { url: copy.url.replace(/host=[^&]*&/, ''), socket: server.socket };
   return await work({ ...copy, access, copyMs: Math.round(clock.monotonicMs() - beganMs) });
 }
 
 /** The owner loads the dump. A load runs the program's functions, which must not get a superuser's rights. */
 async function fill(
-  { source, selection, url }: Pick<DatabaseCopy, 'source' | 'selection' | 'url'>,
+  { source, selection, url, absentExtensions }: Pick<DatabaseCopy, 'source' | 'selection' | keyof EmptyDatabase>,
   file: string,
   signal: AbortSignal,
 ): Promise<void> {
@@ -54,6 +60,7 @@ async function fill(
   });
   const skipped = [
     ...NEVER_COPIED,
+    ...absentExtensions.map((name) => `EXTENSION - ${name} `),
     ...selection.dangling.flatMap(({ entries }) => entries),
     ...source.extensions.filter(({ isOwners }) => !isOwners).map(({ schema }) => `SCHEMA - ${schema} `),
   ];

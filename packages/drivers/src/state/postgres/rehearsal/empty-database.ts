@@ -8,6 +8,8 @@ export interface EmptyDatabase {
   /** A login that is no superuser and acts as the owner, as on the live server. */
   readonly url: string;
   readonly warnings: readonly string[];
+  /** The administrator's extensions that this machine lacks. Most are a provider's, which no program uses. */
+  readonly absentExtensions: readonly string[];
 }
 
 /** Does on a temporary server what Idunn and an administrator did on the live one. */
@@ -24,11 +26,17 @@ export async function createDatabase(server: TemporaryServer, source: SourceData
     if (databaseSettings.length > 0) await session.query(COPY_SETTINGS, [database, databaseSettings]);
     return differences;
   });
-  const missing =
+  const absent =
     extensions.length === 0
-      ? null
+      ? ok([])
       : await inSession(server.urlOf(database), (session) => addExtensions(session, source));
-  return missing ?? ok({ url: server.urlOf(database, login), warnings });
+  if (!absent.ok) return absent;
+  const without = absent.value.map((name) => `This machine lacks the extension ${name}, so the copy has none.`);
+  return ok({
+    url: server.urlOf(database, login),
+    warnings: [...warnings, ...without],
+    absentExtensions: absent.value,
+  });
 }
 
 const COPY_SETTINGS = 'INSERT INTO pg_db_role_setting SELECT oid, 0, $2::text[] FROM pg_database WHERE datname = $1';
@@ -54,33 +62,40 @@ async function createWithLocale(
   }
 }
 
-/** Creates the administrator's extensions. The owner's come with the dump, so that a migration may drop them. */
+export const lackingExtension = (name: string, major: number, because: string): Outcome<never> =>
+  refused(
+    refusal('postgres-programs-missing', `A copy of the database needs the extension ${name}, but ${because}.`, {
+      remedy: `Install ${name} for PostgreSQL ${major} on this machine, or drop the extension if nothing uses it.`,
+    }),
+  );
+
+/**
+ * Creates the administrator's extensions, and answers those that this machine lacks. The owner's come with the dump, so
+ * that a migration may drop them.
+ */
 async function addExtensions(
   session: Session,
   { database, extensions, major }: SourceDatabase,
-): Promise<Outcome<never> | null> {
+): Promise<Outcome<readonly string[]>> {
   const owner = identifier(database);
   const available = await session.query<{ name: string }>('SELECT name FROM pg_available_extensions');
-  for (const { name, schema, isOwners } of extensions) {
-    const lacking = (because: string): Outcome<never> =>
-      refused(
-        refusal('postgres-programs-missing', `A copy of the database needs the extension ${name}, but ${because}.`, {
-          remedy: `Install ${name} for PostgreSQL ${major} on this machine, or drop the extension if nothing uses it.`,
-        }),
-      );
-    if (!available.some((one) => one.name === name)) return lacking('this machine lacks it');
-    if (isOwners) continue;
+  const absent = extensions.filter(({ name }) => !available.some((one) => one.name === name));
+  const owners = absent.find(({ isOwners }) => isOwners);
+  if (owners !== undefined) return lackingExtension(owners.name, major, 'this machine lacks it');
+  for (const extension of extensions.filter(({ isOwners }) => !isOwners)) {
+    const { name, schema } = extension;
     const place = identifier(schema);
     try {
       if (schema !== 'pg_catalog') await session.query(`CREATE SCHEMA IF NOT EXISTS ${place} AUTHORIZATION ${owner}`);
+      if (absent.includes(extension)) continue;
       await session.query(`CREATE EXTENSION IF NOT EXISTS ${identifier(name)} SCHEMA ${place} CASCADE`);
       // The owner loads the rows of its configuration tables, such as `spatial_ref_sys`.
       if (schema !== 'pg_catalog')
         await session.query(`GRANT ALL ON ALL TABLES IN SCHEMA ${place} TO ${owner};
         GRANT ALL ON ALL SEQUENCES IN SCHEMA ${place} TO ${owner}`);
     } catch (error) {
-      return lacking(`it cannot be created here: ${messageOf(error)}`);
+      return lackingExtension(name, major, `it cannot be created here: ${messageOf(error)}`);
     }
   }
-  return null;
+  return ok(absent.map(({ name }) => name));
 }

@@ -2,8 +2,9 @@ import { type Clock, type Outcome, ok, type Timers } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { inSession } from '../connection.ts';
 import { databaseOf } from '../names.ts';
-import type { PostgresServers } from '../port.ts';
+import type { PostgresServers, Session } from '../port.ts';
 import { findPrograms, type Programs } from '../programs.ts';
+import { encodingOption } from '../provision.ts';
 import { type DatabaseContents, NO_CONTENTS, type ServerSurvey, surveyContents, surveyServer } from './survey.ts';
 import type { TemporaryServers } from './temporary-server.ts';
 
@@ -44,6 +45,18 @@ export async function sourceOf(
   const server = await inSession(admin.value, (session) => surveyServer(session, database), LIVE_SESSION);
   const programs = await findPrograms(server.major, 'server', path);
   if (!programs.ok) return programs;
-  const contents = server.exists ? await inSession(url.value, surveyContents, LIVE_SESSION) : NO_CONTENTS;
+  const contents = server.exists
+    ? await inSession(url.value, surveyContents, LIVE_SESSION)
+    : await firstContents(servers, state);
   return ok({ ...server, ...contents, database, url: url.value, adminUrl: admin.value, programs: programs.value });
+}
+
+/** A new database gets the extensions of `template1`, unless `provision` takes another template for the encoding. */
+async function firstContents(servers: PostgresServers, state: StateContract): Promise<DatabaseContents> {
+  const url = await servers.adminUrl(state, 'template1');
+  const survey = async (session: Session): Promise<DatabaseContents['extensions']> =>
+    (await encodingOption(session)) === '' ? (await surveyContents(session)).extensions : [];
+  // Some hosted servers let nobody into their template.
+  const found = url.ok ? await inSession(url.value, survey, LIVE_SESSION).catch(() => []) : [];
+  return { ...NO_CONTENTS, extensions: found.map((one) => ({ ...one, isOwners: false })) };
 }

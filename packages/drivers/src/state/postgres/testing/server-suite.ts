@@ -19,6 +19,7 @@ export function refusalTests(server: TestPostgres): void {
       [server.url.replace(/idunn$/, 'postgres'), 'shop', /^postgres-unfit.*may not keep a schema/],
       [server.url, 'idunn', /^postgres-unfit.*would create for the program/],
       [`${server.url}?sslmode=require`, 'shop', /does not support SSL/],
+      [server.url, 'pg', /^postgres-unfit.*reserves names/],
       [server.url, 'taken', /^foreign-claim: The role taken/],
       [server.url, 'template0', /^foreign-claim: The database template0/],
     ] as const) {
