@@ -219,6 +219,18 @@ test('restores of a PostgreSQL state', { skip: noPostgres() }, async (t) => {
     assert.match(whyRefused(await site.open().check({ id: 'check', file, state }, t.signal)), /^backup-not-accepted/);
   });
 
+  await t.test('row-level security makes neither an export nor a backup shorter, and the remedy works', async (t) => {
+    const { site, url } = await backedUp(t, server);
+    await sqlAt(url, 'ALTER TABLE notes ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY');
+    const reader = must(await site.postgres.urlOf(site.state, { kind: 'reader' }));
+    await assert.rejects(sqlAt(reader, 'TABLE notes'), /row-level security/);
+    await assert.rejects(site.take(), /hides rows of public\.notes/);
+    await site.asSuperuser('ALTER ROLE idunn BYPASSRLS');
+    await site.restore((await site.take()).file);
+    await site.asSuperuser('ALTER ROLE idunn NOBYPASSRLS');
+    assert.deepEqual((await site.content()).rows, ['a', 'b']);
+  });
+
   await t.test('a backup warns of an extension that needs a superuser, and the remedy works', async (t) => {
     const { site } = await backedUp(t, server);
     await site.asSuperuser('CREATE EXTENSION bloom');

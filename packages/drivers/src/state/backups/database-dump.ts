@@ -5,7 +5,7 @@ import { pinDirectory } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
 import { makeDirectory } from '../../system/files.ts';
 import { RESERVE_BYTES } from '../copy/stores.ts';
-import { inSession } from '../postgres/connection.ts';
+import { identifier, inSession } from '../postgres/connection.ts';
 import { dumpDatabase } from '../postgres/dump.ts';
 import { databaseOf } from '../postgres/names.ts';
 import type { PostgresServers } from '../postgres/port.ts';
@@ -17,6 +17,8 @@ const LOCK_WAIT_MS = 60_000;
 /** Close to the size of an uncompressed dump, which holds no indexes. */
 const TABLE_BYTES = `SET search_path = pg_catalog; SET lock_timeout = ${LOCK_WAIT_MS};
   SELECT sum(pg_table_size(oid))::float8 AS bytes FROM pg_class WHERE relkind = 'r'`;
+const HIDDEN_ROWS = `SELECT oid::regclass::text AS name, current_user AS role FROM pg_class
+  WHERE relkind = 'r' AND relrowsecurity AND row_security_active(oid) LIMIT 1`;
 
 /** Dumps the state's database into a new private directory, and returns the file. Throws if the server fails. */
 export async function dumpState(
@@ -27,10 +29,16 @@ export async function dumpState(
 ): Promise<Outcome<string>> {
   const url = await servers.adminUrl(state, databaseOf(state));
   if (!url.ok) return url;
-  const { major, bytes } = await inSession(url.value, async (session) => ({
+  const { major, bytes, hidden } = await inSession(url.value, async (session) => ({
     major: await majorOf(session),
     bytes: (await session.query<{ bytes: number }>(TABLE_BYTES))[0]?.bytes ?? 0,
+    hidden: await session.query<{ name: string; role: string }>(HIDDEN_ROWS),
   }));
+  if (hidden[0] !== undefined) {
+    const reason = `Row-level security hides rows of ${hidden[0].name} from Idunn, so a backup would lack them.`;
+    const remedy = `As a superuser, run: ALTER ROLE ${identifier(hidden[0].role)} BYPASSRLS`;
+    return refused(refusal('postgres-unfit', reason, { remedy }));
+  }
   const programs = await findPrograms(major, 'client');
   if (!programs.ok) return programs;
   await makeDirectory(directory);

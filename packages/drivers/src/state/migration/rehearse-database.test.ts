@@ -5,6 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { after, before, describe, test } from 'node:test';
 import { digestBytes } from '@idunn/kernel';
 import { codeOf, must } from '../../runtime/process/testing/bench.ts';
+import { sqlAt } from '../backups/testing/postgres.ts';
 import { inSession } from '../postgres/connection.ts';
 import { readCatalog } from '../postgres/rehearsal/catalog.ts';
 import { CATALOG_LIMIT, rememberCatalog } from '../postgres/rehearsal/release-catalogs.ts';
@@ -133,6 +134,16 @@ for (const version of [14, 18]) {
       const { port, grantOf, state } = await databaseBench(t, server, SMALL);
       const refused = await port.rehearse(grantOf({ migrate: ['CREATE EXTENSION IF NOT EXISTS bloom'] }), signal);
       assert.match(JSON.stringify(refused), new RegExp(`psql ${state.stateId} -c 'CREATE EXTENSION ..bloom`));
+    });
+
+    test('an invalid index and a setting of a role, which only seem to work on the copy, are named', async (t) => {
+      const { port, grantOf, url } = await databaseBench(t, server, 'CREATE TABLE twice AS VALUES (1), (1)');
+      await assert.rejects(sqlAt(url, 'CREATE UNIQUE INDEX CONCURRENTLY once ON twice (column1)'), /could not create/);
+      const rehearsed = await port.rehearse(
+        grantOf({ migrate: ["ALTER ROLE CURRENT_USER SET timezone = 'UTC'"] }),
+        signal,
+      );
+      assert.match(JSON.stringify(rehearsed), /"ok":true.*index public\.once is invalid.*SET TimeZone has no effect/);
     });
 
     test('the old build is started on the migrated copy', async (t) => {

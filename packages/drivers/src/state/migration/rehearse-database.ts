@@ -9,6 +9,7 @@ import { endCopySessions, watchActivity } from '../postgres/rehearsal/activity.t
 import { type Catalog, readCatalog } from '../postgres/rehearsal/catalog.ts';
 import { compareCatalogs } from '../postgres/rehearsal/compare.ts';
 import type { DatabaseCopy } from '../postgres/rehearsal/copy.ts';
+import { silentDifferences } from '../postgres/rehearsal/differences.ts';
 import { watchForeignTransactions } from '../postgres/rehearsal/foreign-transactions.ts';
 import { rememberCatalog } from '../postgres/rehearsal/release-catalogs.ts';
 import { bytesOf } from '../postgres/rehearsal/selection.ts';
@@ -94,7 +95,8 @@ async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<Migr
   if (busy !== null) return refused(busy);
   const isBackedUp = changesState || postgres?.backupOnDeploy === true;
   const backupMs = BACKUP.fixedMs + (bytesOf(database.source.tables) + files.bytes) / BACKUP.bytesPerMs;
-  const warnings = [...files.warnings, ...(changesState ? database.warnings : []), ...started.value.warnings];
+  const ofDatabase = [...(changesState ? database.warnings : []), ...(await silentDifferences(database))];
+  const warnings = [...files.warnings, ...ofDatabase, ...started.value.warnings];
   return ok({
     expectedGapMs: Math.ceil((isBackedUp ? backupMs : 0) + migrationMs + started.value.programMs),
     programMs: trial.spent.programMs,

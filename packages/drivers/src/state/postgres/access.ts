@@ -1,9 +1,8 @@
 import { createHmac } from 'node:crypto';
-import { type Clock, type Outcome, refused, type SigningKey, type Timers, Turns } from '@idunn/kernel';
+import { type Clock, type Outcome, type Refusal, refused, type SigningKey, type Timers, Turns } from '@idunn/kernel';
 import type { PostgresStore, StateContract } from '@idunn/release';
 import type { SecretSources } from '../../system/secrets/gather.ts';
 import { AdminUrls } from './admin-urls.ts';
-import { whyUnadministered } from './administration.ts';
 import { hasSqlState, NO_PRIVILEGE, orRefusal } from './connection.ts';
 import { databaseOf } from './names.ts';
 import type { Session } from './port.ts';
@@ -34,17 +33,21 @@ export interface StateDatabase extends Pick<ServerAccessOptions, 'fleet' | 'cloc
 }
 
 type Work<T> = (db: StateDatabase) => Promise<Outcome<T>>;
+type Explain = (db: StateDatabase) => Promise<Refusal | null>;
 
 /** Finds a state's server, and turns the server's failures into refusals. */
 export class ServerAccess {
   readonly #options: ServerAccessOptions;
+  readonly #explain: Explain;
   readonly #urls: AdminUrls;
   readonly #sessions: SharedSessions;
   readonly #turns = new Turns();
   /** By the state's root, so that a URL needs no query. */
   readonly #withSuffix = new Map<string, ConnectionSettings>();
 
-  constructor(options: ServerAccessOptions) {
+  /** `explain` names the cause of a missing privilege, if it knows one. */
+  constructor(options: ServerAccessOptions, explain: Explain) {
+    this.#explain = explain;
     this.#options = options;
     this.#urls = new AdminUrls(options.secrets, options.clock);
     this.#sessions = new SharedSessions(options.secrets.timers);
@@ -80,7 +83,7 @@ export class ServerAccess {
     try {
       return await work(db);
     } catch (error) {
-      const why = hasSqlState(error, NO_PRIVILEGE) ? await whyUnadministered(db).catch(() => null) : null;
+      const why = hasSqlState(error, NO_PRIVILEGE) ? await this.#explain(db).catch(() => null) : null;
       if (why === null) throw error;
       return refused(why);
     }

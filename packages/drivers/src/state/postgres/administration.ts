@@ -19,7 +19,7 @@ export const joinRole = (role: string): string =>
   `EXECUTE format('GRANT %I TO %I', ${literal(role)}, current_user)
     || CASE WHEN ${NEEDS_OPTION} THEN ' WITH ADMIN OPTION' ELSE '' END;`;
 
-/** PL/pgSQL for `underRow`. While the server still allows it, takes the option on roles of earlier versions of Idunn. */
+/** PL/pgSQL for `underRow`. While the server still allows it, takes the option on older roles too. */
 export const keepAdministration = (db: StateDatabase): string => `
   IF ${NEEDS_OPTION} THEN
     FOR one IN ${unadministered(db)} LOOP

@@ -3,6 +3,7 @@ import { absent, catalogue, type Evidence, type Outcome, ok, type Refusal, seen 
 import type { StateContract } from '@idunn/release';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { ServerAccess, type ServerAccessOptions, type StateDatabase } from './access.ts';
+import { whyUnadministered } from './administration.ts';
 import { claimServer, readClaim } from './claim.ts';
 import { literal } from './connection.ts';
 import { dropOldRoles } from './drop.ts';
@@ -26,7 +27,7 @@ export function withPostgres(
   files: SqliteLease,
   options: ServerAccessOptions,
 ): { readonly lease: HostLease; readonly postgres: PostgresServers } {
-  const access = new ServerAccess(options);
+  const access = new ServerAccess(options, whyUnadministered);
   const server = serverLease(files, access);
   const of = (state: StateContract): ServerLease => (state.postgres === undefined ? files : server);
   const lease: HostLease = {

@@ -25,6 +25,8 @@ export async function openReader(given: StateDatabase): Promise<Outcome<string>>
     await createRole(db, role),
     // Another machine, with another key, may have opened the role.
     `ALTER ROLE ${name} ${await passwordClause(db.session, db.passwordOf(role.name))};`,
+    // No policy names this role. A query then fails, where it would otherwise silently show too few rows.
+    `ALTER ROLE ${name} SET row_security = off;`,
     `GRANT CONNECT ON DATABASE ${identifier(db.name)} TO ${name};`,
   );
   if (verdict !== 'done') return refusalOf(db, verdict);

@@ -47,9 +47,17 @@ export interface DatabaseContents {
   readonly views: readonly { readonly name: string; readonly entry: string }[];
   /** `isOwners`: the database's owner created it, and no administrator. */
   readonly extensions: readonly { readonly name: string; readonly schema: string; readonly isOwners: boolean }[];
+  /** `pg_dump` leaves these out, so a copy lacks them. */
+  readonly invalidIndexes: readonly string[];
 }
 
-export const NO_CONTENTS: DatabaseContents = { tables: [], foreignKeys: [], views: [], extensions: [] };
+export const NO_CONTENTS: DatabaseContents = {
+  tables: [],
+  foreignKeys: [],
+  views: [],
+  extensions: [],
+  invalidIndexes: [],
+};
 /** Large objects count as one table. */
 export const LARGE_OBJECTS = 'pg_largeobject';
 
@@ -89,6 +97,12 @@ const EXTENSIONS = `SELECT extname AS name, nspname AS schema, extowner = datdba
   FROM pg_extension e JOIN pg_namespace n ON n.oid = extnamespace, pg_database
   WHERE datname = current_database() AND extname <> 'plpgsql' ORDER BY e.oid`;
 
+/** One that is being built is not valid yet, and neither is that of a partitioned table with `ON ONLY`. */
+const INVALID_INDEXES = `SELECT indexrelid::regclass::text AS name FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+  WHERE NOT indisvalid AND relkind = 'i' AND NOT EXISTS (SELECT FROM pg_locks WHERE relation = indrelid
+    AND mode = 'ShareUpdateExclusiveLock' AND pid IN (SELECT pid FROM pg_stat_progress_create_index))
+  ORDER BY 1 LIMIT 10`;
+
 export async function surveyServer(session: Session, database: string): Promise<ServerSurvey> {
   const [row] = await session.query<Omit<ServerSurvey, 'major'>>(SERVER, [database]);
   if (row === undefined) throw new Error('the server has no database template1');
@@ -105,5 +119,6 @@ export async function surveyContents(session: Session): Promise<DatabaseContents
     foreignKeys: await session.query(FOREIGN_KEYS),
     views: await session.query(VIEWS),
     extensions: await session.query(EXTENSIONS),
+    invalidIndexes: (await session.query<{ name: string }>(INVALID_INDEXES)).map(({ name }) => name),
   };
 }
