@@ -66,6 +66,11 @@ test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
     await says('up', /behind that commit[^]*git pull/, 3);
     await says('up --from .', /Pushing/);
     assert.equal(await served(), 'three');
+    git('branch', 'fetched');
+    git('commit', '--quiet', '--amend', '--message', 'diverged');
+    await says('plan', /Pushing/);
+    git('branch', '--set-upstream-to', 'fetched');
+    await says('up', /behind that commit/, 3);
   });
 
   await t.test('a named fleet is one of this machine', async () => {

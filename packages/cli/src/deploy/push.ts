@@ -38,7 +38,7 @@ export async function push(
     return declined(
       'push-repository-unusable',
       `${target} runs ${short(notBehind)}, and this clone is behind that commit`,
-      'Run git pull. To deploy this clone’s HEAD all the same, add: --from .',
+      'Run git pull, or ask who deployed it. To deploy this clone’s HEAD all the same, add: --from .',
     );
   }
   const known = await client.pushes(target);

@@ -16,7 +16,7 @@ export interface Clone {
    */
   readonly changed: readonly string[];
   readonly untracked: readonly string[];
-  /** Whether the clone lacks the other commit, or that commit descends from this one. */
+  /** Whether this commit misses the other one, which is unknown here, descends from it, or waits in the upstream. */
   isBehind(other: string): Promise<boolean>;
   /** A pack with the commit and its history, excluding what the `known` commits contain. Throws if Git fails. */
   pack(known: readonly string[]): AsyncIterable<Buffer>;
@@ -61,9 +61,12 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
   const files = (untracked: boolean): readonly string[] =>
     entries.filter((entry) => entry.startsWith('??') === untracked).map((entry) => entry.slice(STATUS_LETTERS));
 
-  const isBehind = async (other: string): Promise<boolean> =>
-    other !== commit &&
-    ((await commitOf(other)) === '' || (await git(['merge-base', '--is-ancestor', commit, other])).failure === null);
+  const descends = async (later: string, earlier: string): Promise<boolean> =>
+    (await git(['merge-base', '--is-ancestor', earlier, later])).failure === null;
+  const isBehind = async (other: string): Promise<boolean> => {
+    if ((await commitOf(other)) === '') return true;
+    return !(await descends(commit, other)) && ((await descends(other, commit)) || descends('@{upstream}', other));
+  };
 
   async function* pack(known: readonly string[]): AsyncGenerator<Buffer> {
     // Git refuses to exclude commits that it does not have.

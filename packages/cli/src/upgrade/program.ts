@@ -8,7 +8,7 @@ export function upgradeCommands(idunn: Command, environment: Environment, finish
   idunn
     .command('upgrade')
     .description('move the fleet to this command’s version of Idunn, or to a package; no service is touched')
-    .argument('[package]', 'an archive or .tgz file, or a git address or name that npm can install')
+    .argument('[package]', 'an archive; without --host also a .tgz file, or what npm can install')
     .option('--back', 'return to the version before the last upgrade')
     .option('--check', 'say from what to what and check the version, but change nothing')
     .option('--confirm <name>', 'where --back forgets records: the fleet’s id, instead of typing it')
