@@ -16,6 +16,7 @@ import {
   SUDO_BRIDGE_COMMAND,
   WINDOW_BYTES,
 } from './greeting.ts';
+import { fromHome } from './host.ts';
 import { remoteRefusal } from './no-greeting.ts';
 import type { Restriction } from './permit.ts';
 import { relay } from './relay.ts';
@@ -52,7 +53,7 @@ export async function bridge(environment: Environment, { fleet, key, target }: B
   const { found } = await readThrough(process.stdin, /.*\n/);
   const wish = jsonOf(found?.[0] ?? '') as BridgeWish | null | undefined;
   const wished = typeof wish?.fleet === 'string' ? wish.fleet : null;
-  const named = wished === null ? null : resolve(environment.home, wished.replace(/^~(?=\/|$)/, '.'));
+  const named = wished === null ? null : resolve(environment.home, fromHome(wished));
   const opened = await openFleet(environment, fleet, named);
   // Such a command could leave the fleet that a line of `authorized_keys` has fixed.
   const runsCommands = restriction === null && fleet === undefined;

@@ -23,6 +23,9 @@ export function hostOf(text: string): SshHost | null {
   return { url: found.replace(/\/$/, ''), user, name: name ?? address ?? '', port, sudo: sudo !== undefined };
 }
 
+/** A path on the server, relative to the login's home where it began with `~`. No shell expands it there. */
+export const fromHome = (path: string): string => path.replace(/^~(?=\/|$)/, '.');
+
 /** The ssh arguments that select the server. */
 export const destinationOf = ({ user, name, port }: SshHost, configuration: string | null): string[] => [
   ...(configuration === null ? [] : ['-F', configuration]),

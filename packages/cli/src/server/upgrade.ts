@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { fromHome } from '../remote/host.ts';
 import { runOnServer } from '../remote/run-on-server.ts';
 import type { SshDestination } from '../remote/ssh.ts';
 import { printLines } from '../render/print.ts';
@@ -25,7 +26,7 @@ export async function upgradeServer(
   if (!plan.ok) return plan;
   if (isEmpty(plan.value)) return runOnServer(environment, destination);
   const say = (line: string): void => (json ? undefined : printLines(environment.out, [line]));
-  const fleet = destination.fleet === null ? [] : ['--fleet', destination.fleet.replace(/^~(?=\/|$)/, '.')];
+  const fleet = destination.fleet === null ? [] : ['--fleet', fromHome(destination.fleet)];
   const trial = ['upgrade', '--check', ...fleet, ...(json ? ['--json'] : [])];
   const ended = await withUpload(environment, { destination, plan: plan.value, archive, say }, async (files) => {
     // A version that fails its checks must not become the server's command.

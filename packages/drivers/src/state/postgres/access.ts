@@ -75,9 +75,10 @@ export class ServerAccess {
   }
 
   async #run<T>(state: StateContract, settings: ConnectionSettings, work: Work<T>): Promise<Outcome<T>> {
-    const [url, found] = [formatUrl(settings), this.#databaseOf(state, settings)];
+    const found = this.#databaseOf(state, settings);
     const known = this.#withSuffix.get(state.root);
-    const admin = known && formatUrl(known) === url ? known : await withUserSuffix(settings, found.session);
+    const admin =
+      known && formatUrl(known) === formatUrl(settings) ? known : await withUserSuffix(settings, found.session);
     if (admin !== settings) this.#withSuffix.set(state.root, admin);
     const db = { ...found, admin };
     try {
