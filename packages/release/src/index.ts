@@ -1,3 +1,4 @@
+export * from '@idunn/schemas/traits';
 export { accountOf, groupOf, loginOf, uidOf } from './adapters/accounts.ts';
 export { artifactDifference, copyOne } from './adapters/artifact-files.ts';
 export { atOnce, FILES_AT_ONCE } from './adapters/at-once.ts';

@@ -1,4 +1,4 @@
-import type { Plan, StateContract } from '@idunn/release';
+import { type Plan, type StateContract, traitsOf } from '@idunn/release';
 
 /** A plan as one replica runs it. It is derived on use, and never stored. */
 export interface ReplicaPlan extends Plan {
@@ -20,8 +20,8 @@ export function withoutLease(plan: Plan): ReplicaPlan {
 /** The state that the program uses, with or without its lease. */
 export const usedState = ({ state, sharedState }: ReplicaPlan): StateContract | null => sharedState ?? state;
 
-/** Like `usedState`, but `null` unless the state has a PostgreSQL store. */
-export function postgresState(plan: ReplicaPlan): StateContract | null {
+/** Like `usedState`, but `null` unless the state is fenced by login. */
+export function loginState(plan: ReplicaPlan): StateContract | null {
   const state = usedState(plan);
-  return state?.postgres === undefined ? null : state;
+  return traitsOf(state).isFencedByLogin ? state : null;
 }

@@ -104,6 +104,6 @@ export function migrationView(migration: Migration | undefined): { readonly migr
   // A backup of a half-migrated state is useless for recovery, so show the earlier backup.
   const backup = earlier?.whole === false ? earlier.backup : migration.backup;
   const command = migration.releaseCommand === true ? ({ releaseCommand: true } as const) : {};
-  const postgres = { ...(database && { database }), ...(overlap && { overlap }) };
-  return { migration: { kind, from, to, reversible, ...command, step, expectedGapMs, tookMs, backup, ...postgres } };
+  const findings = { ...(database && { database }), ...(overlap && { overlap }) };
+  return { migration: { kind, from, to, reversible, ...command, step, expectedGapMs, tookMs, backup, ...findings } };
 }

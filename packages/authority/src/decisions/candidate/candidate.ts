@@ -1,5 +1,5 @@
 import { refusal } from '@idunn/kernel';
-import { postgresState } from '../../model/replica-plan.ts';
+import { loginState } from '../../model/replica-plan.ts';
 import { fencedMigration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { type StateOf, type TransactionRecord } from '../../records/transaction.ts';
@@ -107,7 +107,7 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   const silent = state.phase === 'activation-issued' ? managerAway(candidateContext(tx, e, state)) : null;
   const held = heldBySomebody(tx, e, plan, id) ?? apart ?? silent ?? observerAway(e, id);
   if (held !== null) return held;
-  if (postgresState(plan) !== null && e.rows.kind === 'unknown' && e.rows !== NOT_READ) {
+  if (loginState(plan) !== null && e.rows.kind === 'unknown' && e.rows !== NOT_READ) {
     return refusal('lease-row-unreadable', `The lease cannot be read: ${e.rows.because}`);
   }
   const steps = [

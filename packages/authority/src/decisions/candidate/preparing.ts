@@ -5,6 +5,7 @@ import {
   awaitsCarriedBuild,
   type BuildChoices,
   type Planned,
+  traitsOf,
   whyIncomplete,
   withRehearsalTime,
 } from '@idunn/release';
@@ -116,7 +117,7 @@ export function* checkedPlan(
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') yield fail(claim.why);
   if (claim.kind === 'unknown') {
-    if (plan.state?.postgres !== undefined) yield* awaitServer(tx, e);
+    if (traitsOf(plan.state).hasServer) yield* awaitServer(tx, e);
     yield wait(claim.because, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident: 'claim-unreadable' });
   }
   return planned;
@@ -196,8 +197,8 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   yield* passSealedFiles(tx, e, subject);
   const { migration } = tx;
   const plan = planOf(e, subject.plan);
-  // A PostgreSQL database is compared together with the contracts, and only its rehearsal reads it.
-  if (migration !== undefined && plan.state?.postgres !== undefined)
+  // Such a database is compared together with the contracts, and only its rehearsal reads it.
+  if (migration !== undefined && traitsOf(plan.state).comparesEveryRelease)
     yield* rehearseMigration(tx, e, subject, migration);
   const compared = yield* passContracts(tx, e, subject);
   // The rehearsal of a migration includes the start on the migrated copy.
@@ -274,8 +275,8 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
 function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Fallible<number> {
   const explicit = e.target.explicitWaits;
   const plan = withRehearsalTime(planOf(e, subject.plan), explicit);
-  // In PostgreSQL, only a release that is admitted already comes here without a migration.
-  if (plan.rehearsal === null || plan.state?.postgres !== undefined) return 0;
+  // If every release is compared, only one that is admitted already comes here without a migration.
+  if (plan.rehearsal === null || traitsOf(plan.state).comparesEveryRelease) return 0;
   const untilMs = deadlineMs(tx, 'sealed', plan);
   // A passed rehearsal stays valid, however long the later steps wait.
   if (e.answers['rehearse']?.outcome.ok !== true && isPast(e, untilMs)) {

@@ -1,5 +1,5 @@
-import { type Plan, startKindOf } from '@idunn/release';
-import { postgresState, usedState } from '../../model/replica-plan.ts';
+import { type Plan, startKindOf, traitsOf } from '@idunn/release';
+import { loginState, usedState } from '../../model/replica-plan.ts';
 import { provesAllProcessesGone } from '../../ports/handle.ts';
 import type { Handover } from '../../records/handover.ts';
 import type { Replica } from '../../records/replica.ts';
@@ -12,7 +12,7 @@ export const standsAlone = (plan: Plan): boolean => plan.rollout.strategy === 's
 export const isGated = (plan: Plan): boolean => startKindOf(plan) === 'gated';
 
 /** The program has state, and yet starts without a gate. Its PostgreSQL role lets it write from its start. */
-export const runsBeforeGrant = (plan: Plan): boolean => plan.state?.postgres?.overlap === true;
+export const runsBeforeGrant = (plan: Plan): boolean => traitsOf(plan.state).mayOverlap;
 
 /** PostgreSQL is the only store. Its server proves that a process cannot write, so the process need not be gone. */
 export const isFencedByServer = (plan: Plan): boolean => usedState(plan)?.fence === 'sessions-ended';
@@ -26,7 +26,7 @@ export const checksLeaseRow = (plan: Plan): boolean => plan.state?.lease === 'ro
  */
 function fencedByTree(successor: Plan, predecessor: Plan): boolean {
   if (successor.state === null || predecessor.state === null) return false;
-  if (postgresState(successor) || postgresState(predecessor)) return ![successor, predecessor].every(runsBeforeGrant);
+  if (loginState(successor) || loginState(predecessor)) return ![successor, predecessor].every(runsBeforeGrant);
   const strongest = [successor.state.fence, predecessor.state.fence].includes('tree-empty');
   return strongest || successor.state.lease !== predecessor.state.lease;
 }

@@ -1,5 +1,5 @@
 import { refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import { type Plan, traitsOf } from '@idunn/release';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { deadlineMs, nextLookMs } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';
@@ -8,7 +8,7 @@ import { type Fallible, fail } from '../steps/steps.ts';
 
 /** A service that has served without a PostgreSQL store may have its data elsewhere. It starts empty only if asked. */
 export function* passFirstDatabase(tx: TransactionRecord, e: DeployEvidence, { state, target }: Plan): Fallible {
-  if (state?.postgres === undefined || (tx.request.kind === 'up' && tx.request.newState === true)) return;
+  if (!traitsOf(state).hasServer || (tx.request.kind === 'up' && tx.request.newState === true)) return;
   if (e.rows.kind === 'unknown') {
     const untilMs = deadlineMs(tx, 'planned', null);
     yield wait(`the database of ${target}: ${e.rows.because}`, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });

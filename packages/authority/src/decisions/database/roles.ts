@@ -1,5 +1,5 @@
-import { type Plan } from '@idunn/release';
-import { postgresState } from '../../model/replica-plan.ts';
+import { type Plan, traitsOf } from '@idunn/release';
+import { loginState } from '../../model/replica-plan.ts';
 import { type Deployable } from '../../records/replica.ts';
 import { type EffectOf } from '../steps/effects.ts';
 import { answerTo, type CommonEvidence, type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -20,16 +20,16 @@ export function* openRole(
   activation: string,
   untilMs: number | null,
 ): Fallible<boolean> {
-  if (postgresState(planOf(e, plan))?.postgres?.overlap !== true) return true;
+  if (!traitsOf(loginState(planOf(e, plan))).mayOverlap) return true;
   const what = `PostgreSQL to let ${activation} log in`;
   const opened = yield* outcomeOf(e, { kind: 'open-role', plan, activation }, { what, untilMs });
   if (!opened.ok && opened.refusal.code !== 'activation-spent') yield fail(opened.refusal);
   return opened.ok;
 }
 
-/** `null` for a plan without PostgreSQL. */
+/** `null` unless the state is fenced by login. */
 export function lockOutOf(plan: Plan, activation: string): EffectOf<'lock-out'> | null {
-  const state = postgresState(plan);
+  const state = loginState(plan);
   return state && { kind: 'lock-out', state, activation, deadlineMs: plan.deadlines.relinquishMs };
 }
 

@@ -1,7 +1,7 @@
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { PhaseDeadlines } from '@idunn/release';
+import { type PhaseDeadlines, SERVER_NAMES, serverStoreOf } from '@idunn/release';
 import { phaseRow } from '../../model/phase-table.ts';
-import { postgresState } from '../../model/replica-plan.ts';
+import { loginState } from '../../model/replica-plan.ts';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
 import { unrecordedRefusal } from '../checks/lease-check.ts';
 import { observerAway } from '../checks/receipt.ts';
@@ -23,13 +23,14 @@ export function* checkLeaseRow(h: HandoverContext): Steps {
   const { e, progress } = h;
   if (progress.at !== 'unreadable') return;
   // The way back needs the database server too, and only the row can tell where that way begins.
-  const untilMs = postgresState(h.plan) !== null && e.rows.kind === 'unknown' ? null : h.untilMs;
+  const untilMs = loginState(h.plan) !== null && e.rows.kind === 'unknown' ? null : h.untilMs;
   const { move } = h.handover;
   const left = leftBehind(h);
   if (left?.gone === true && move !== null) yield amend(h, { move: { ...move, from: left.position } });
   const incident = e.rows.kind === 'seen' ? 'lease-row-unexpected' : 'lease-row-unreadable';
   const how = left === null ? '' : ', which goes on once its process was ended and is seen gone';
-  const place = postgresState(h.plan) === null ? (h.plan.state?.root ?? 'the data directory') : 'PostgreSQL';
+  const server = serverStoreOf(loginState(h.plan));
+  const place = server ? SERVER_NAMES[server.kind] : (h.plan.state?.root ?? 'the data directory');
   const remedy =
     `Idunn's records may be older than the database. Run idunn up ${h.tx.target}, which keeps the data as it is. ` +
     'If that activation still runs, first stop it with idunn takeover.';

@@ -1,4 +1,4 @@
-import { joinedNames, longestSettleMs, type Plan } from '@idunn/release';
+import { joinedNames, longestSettleMs, type Plan, traitsOf } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover, LeaseMove, LeasePosition } from '../../records/handover.ts';
@@ -135,7 +135,7 @@ export function progressOf(e: DeployEvidence, handover: Handover): HandoverProgr
  * (P2). There is only one row, so the next move can begin where this one stopped.
  */
 function halfway(e: DeployEvidence, handover: Handover, { to }: LeaseMove): HandoverProgress {
-  if (planFor(e, handover).state?.postgres === undefined) return { at: 'moving' };
+  if (!traitsOf(planFor(e, handover).state).isFencedByLogin) return { at: 'moving' };
   const { id } = handover.successor.launch;
   const row = { epoch: to.epoch, activation: null };
   if (to.activation !== id) return { at: 'relaunched', row };

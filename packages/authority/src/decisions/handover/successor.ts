@@ -1,5 +1,5 @@
 import type { Refusal } from '@idunn/kernel';
-import { postgresState } from '../../model/replica-plan.ts';
+import { loginState } from '../../model/replica-plan.ts';
 import type { LeasePosition } from '../../records/handover.ts';
 import { echoOf } from '../candidate/echo.ts';
 import { advanceLaunch, exited, issuedBy } from '../candidate/launch.ts';
@@ -34,7 +34,7 @@ export function* runSuccessor(h: HandoverContext): Fallible {
 
 /** An incumbent may survive its stop, but no role is opened twice. So it returns as a new activation (P2). */
 const mayBeLockedOut = ({ kind, e, handover, plan }: HandoverContext): boolean =>
-  kind === 'return' && handover.relaunches === 0 && postgresState(plan) !== null && handoverEndsFirst(e, handover);
+  kind === 'return' && handover.relaunches === 0 && loginState(plan) !== null && handoverEndsFirst(e, handover);
 
 function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallible<Decision> {
   const { tx, e, handover, plan, untilMs } = h;

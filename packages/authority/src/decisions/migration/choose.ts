@@ -1,5 +1,5 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { Plan, PlannedMigration, TransitionContract } from '@idunn/release';
+import { type Plan, type PlannedMigration, type TransitionContract, traitsOf } from '@idunn/release';
 import type { Migration } from '../../records/migration.ts';
 
 const PARTIAL = '-half-migrated';
@@ -134,9 +134,9 @@ export const runsOnce = ({ run, from, to }: PlannedMigration): boolean => run !=
 export const keepsSchema = (plan: Plan, { kind, from, to, migrations }: Migration): boolean =>
   kind === 'migrate' && unmarked(from) === to && migrations.every((place) => place === plan.transition?.everyRelease);
 
-/** True for a state in PostgreSQL if no step has a program. Idunn then opens no role for a run. */
+/** True for a state with a server if no step has a program. Idunn then opens no role for a run. */
 export const runsNothing = (plan: Plan, migration: Migration): boolean =>
-  plan.state?.postgres !== undefined &&
+  traitsOf(plan.state).hasServer &&
   migration.kind === 'migrate' &&
   stepsOf(plan, migration).every(({ run }) => run === null);
 

@@ -1,4 +1,4 @@
-import { type Plan, startKindOf } from '@idunn/release';
+import { type Plan, startKindOf, traitsOf } from '@idunn/release';
 import type { DatabaseFindings, Migration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
@@ -9,9 +9,9 @@ import { keepsSchema, runsNothing } from './choose.ts';
 /** The build that uses the plan's database now. The rehearsal checks whether it survives the deployment. */
 export function incumbentOn(e: DeployEvidence, { state }: Plan): Pick<Deployable, 'plan' | 'release'> | undefined {
   const current = onDuty(e.target);
-  if (current === null || state?.postgres === undefined) return undefined;
+  if (current === null || !traitsOf(state).comparesEveryRelease) return undefined;
   const old = planOf(e, current.plan).state;
-  const isSame = old?.postgres !== undefined && old.stateId === state.stateId;
+  const isSame = traitsOf(old).comparesEveryRelease && old?.stateId === state?.stateId;
   return isSame ? { plan: current.plan, release: current.release } : undefined;
 }
 
@@ -26,7 +26,7 @@ export function withFindings(
   const isRoutine = keepsSchema(plan, rehearsed) && rehearsed.from === rehearsed.to && cut === undefined;
   const serves = admitted !== null && stranded === null && !isGone(e, admitted.document.activation);
   const overlaps = isRoutine && serves && mayOverlap(e, plan, [admitted]) && database.breaksOld.length === 0;
-  const backsUp = !isRoutine || database.changesState || plan.state?.postgres?.backupOnDeploy === true;
+  const backsUp = !isRoutine || database.changesState || traitsOf(plan.state).backsUpEveryRelease;
   // Without a gate, only the migration's fence keeps the candidate from writing beside the incumbent (P1).
   const isSkipped = !backsUp && runsNothing(plan, rehearsed) && (overlaps || startKindOf(plan) === 'gated');
   return {

@@ -1,5 +1,5 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Plan, StateContract } from '@idunn/release';
+import { type Plan, type StateContract, serverStoreOf, traitsOf } from '@idunn/release';
 import type { LeaseRow } from '../../ports/lease-port.ts';
 import type { Migration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -40,7 +40,7 @@ export function* planMigration(
  * not run again, but its rehearsal still decides how it takes over.
  */
 export function rehearsalOnly({ state }: Plan, found: FoundState | null): { readonly migration?: Migration } {
-  if (state?.postgres === undefined) return {};
+  if (state === null || !traitsOf(state).comparesEveryRelease) return {};
   const { schema } = found ?? state;
   const unknown = { step: 'planned', expectedGapMs: null, tookMs: null, backup: null } as const;
   return { migration: { kind: 'migrate', from: schema, to: schema, migrations: [], reversible: true, ...unknown } };
@@ -81,7 +81,7 @@ export function migrationFor(
   const migration = { ...chosen.value, from: found.schema };
   if (layoutOf(found.state) === layoutOf(plan.state)) return ok(migration);
   // A plan with PostgreSQL cannot leave out its every-release step. Its backup has every store that it can change.
-  const hasDatabase = plan.state.postgres !== undefined;
+  const hasDatabase = traitsOf(plan.state).comparesEveryRelease;
   if (hasDatabase && found.state.lease === plan.state.lease && keepsSchema(plan, migration)) return ok(migration);
   const reason = `The build changes the stores of ${plan.target}, or where its lease lies, and also needs a migration.`;
   const standing = plan.transition?.releaseCommand === true ? '[release_command]' : 'what runs at every release';
@@ -99,11 +99,15 @@ export function stateIn(state: StateContract, rows: Readonly<Record<string, Leas
 /** An every-release program also creates the tables of an empty state. PostgreSQL is always rehearsed. */
 function emptyState({ state, transition }: Plan): FoundState | null {
   const run = transition?.migrations[transition.everyRelease ?? -1]?.run ?? null;
-  return state === null || (run === null && state.postgres === undefined) ? null : { schema: state.schema, state };
+  return state === null || (run === null && !traitsOf(state).comparesEveryRelease)
+    ? null
+    : { schema: state.schema, state };
 }
 
-const layoutOf = ({ root, lease, stores, postgres }: StateContract): string =>
-  JSON.stringify([root, lease, postgres !== undefined, stores.map(({ kind, path }) => `${kind} ${path}`).toSorted()]);
+const layoutOf = (state: StateContract): string => {
+  const paths = state.stores.map(({ kind, path }) => `${kind} ${path}`).toSorted();
+  return JSON.stringify([state.root, state.lease, serverStoreOf(state)?.kind, paths]);
+};
 
 /**
  * The schema in the lease rows, read where the last serving build keeps them. `null` for a state that was never
@@ -118,7 +122,7 @@ function* currentState(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fa
   const last = lastServed(e.target)?.plan ?? e.target.cut?.plan ?? null;
   const effect = last === null ? null : ({ kind: 'read-state', plan: last } as const);
   const before = effect === null ? null : yield* attempt(e, effect, { what, untilMs });
-  if (before !== null && before.state?.postgres === undefined) yield* passFirstDatabase(tx, e, plan);
+  if (before !== null && !traitsOf(before.state).hasServer) yield* passFirstDatabase(tx, e, plan);
   const { state, rows } =
     before !== null && before.state?.root === plan.state?.root ? before : { ...plan, rows: e.rows };
   if (state === null || rows.kind === 'absent') return null;

@@ -1,4 +1,5 @@
 import type { Refusal } from '@idunn/kernel';
+import { traitsOf } from '@idunn/release';
 import type { Migration, OpenCut } from '../../records/migration.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import type { HandoverContext } from '../handover/progress.ts';
@@ -30,7 +31,7 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
   if (migration.step === 'restored') return yield* resume(h, migration, why);
   if (migration.restoreEpoch !== undefined) return yield* restore(h, migration, why, migration.restoreEpoch);
   // Every way back needs the database server, and only its row shows that no later holder has written (P6).
-  if (plan.state?.postgres !== undefined && e.rows.kind === 'unknown')
+  if (traitsOf(plan.state).hasServer && e.rows.kind === 'unknown')
     yield awaitRows({ ...h, untilMs: null }, e.rows.because);
   yield* spend(e, handover.successor.launch, plan, { wholeTree: true, graceMs: plan.deadlines.relinquishMs });
   if (!(yield* mayHaveChanged(h, migration)) || migration.withoutBackup) {

@@ -1,5 +1,5 @@
 import { type Digest, type Refusal, refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import { type Plan, traitsOf } from '@idunn/release';
 import { launchOf } from '../../records/replica.ts';
 import type { RestoreIntent } from '../../records/restore.ts';
 import { lastServed, onDuty } from '../../records/target.ts';
@@ -122,7 +122,7 @@ function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist
 function* planFirstDatabase(tx: TransactionRecord, e: DeployEvidence, otherwise: Refusal): Fallible<Persist> {
   const { target } = tx;
   const plan = yield* nextPlan(tx, e);
-  if (plan.state?.postgres === undefined) yield fail(otherwise);
+  if (!traitsOf(plan.state).hasServer) yield fail(otherwise);
   if (onDuty(e.target) !== null) {
     const reason = `${target} still runs on its old database, so what it writes after the dump would be lost.`;
     const remedy = `Run idunn down ${target}, dump the database again, restore that file, and run idunn up ${target}.`;

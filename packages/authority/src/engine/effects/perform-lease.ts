@@ -3,7 +3,7 @@ import type { StateContract } from '@idunn/release';
 import { isOwnClaim } from '../../decisions/checks/claim.ts';
 import { agreedPosition } from '../../decisions/checks/rows.ts';
 import type { EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
-import { postgresState } from '../../model/replica-plan.ts';
+import { loginState } from '../../model/replica-plan.ts';
 import type { LeasePort, LeaseRows } from '../../ports/lease-port.ts';
 import { type Performing, planOf, unfit } from './performing.ts';
 
@@ -83,7 +83,7 @@ export async function lease(
  */
 export async function openRole(context: Performing, effect: EffectOf<'open-role'>): Promise<Outcome<unknown>> {
   const plan = await planOf(context, effect);
-  const state = postgresState(plan);
+  const state = loginState(plan);
   const port = context.machine.lease;
   if (state === null || port.openRole === undefined) return unfit(effect);
   const notYet = (because: string): Outcome<never> => refused(refusal('evidence-unknown', because));

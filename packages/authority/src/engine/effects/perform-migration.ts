@@ -29,8 +29,8 @@ export async function migration(
     return passed.ok ? ok({ ...passed.value, tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
   }
   const { id, epoch, keepsSchema, overlap, withoutBackup } = effect;
-  const postgres = { ...(overlap && { overlap }), ...(withoutBackup && { withoutBackup }) };
-  const grant = { ...change, id, epoch, keepsSchema, incarnation: subject.incarnation, ...postgres };
+  const waivers = { ...(overlap && { overlap }), ...(withoutBackup && { withoutBackup }) };
+  const grant = { ...change, id, epoch, keepsSchema, incarnation: subject.incarnation, ...waivers };
   if (effect.kind === 'back-up') return port.backUp(grant, signal);
   if (effect.kind === 'migrate') return port.run(grant, signal);
   const end = await port.revoke(grant);

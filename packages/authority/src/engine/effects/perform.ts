@@ -1,5 +1,5 @@
 import { type Evidence, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isStaticPlan, type Plan, startKindOf, withRehearsalTime } from '@idunn/release';
+import { isStaticPlan, type Plan, startKindOf, traitsOf, withRehearsalTime } from '@idunn/release';
 import { standsAlone } from '../../decisions/checks/strategy.ts';
 import type { Effect, EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
 import { usedState } from '../../model/replica-plan.ts';
@@ -48,7 +48,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const planned = await (machine.release.planAny?.(order, signal) ?? machine.release.plan(order, signal));
       if (!planned.ok || effect.running === undefined || isStaticPlan(planned.value.plan)) return planned;
       const { launch, state } = planned.value.plan;
-      const changed = await machine.workload.secretsChanged?.(effect.running, launch, state?.postgres && state);
+      const withLogin = state !== null && traitsOf(state).hasServer ? state : undefined;
+      const changed = await machine.workload.secretsChanged?.(effect.running, launch, withLogin);
       return changed === true ? ok({ ...planned.value, otherSecrets: true }) : planned;
     }
     case 'materialize': {

@@ -1,5 +1,5 @@
 import { moment } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import { type Plan, traitsOf } from '@idunn/release';
 import { isForcedStop } from '../../decisions/life/forced-stop.ts';
 import { followsBinding } from '../../decisions/machine/moving.ts';
 import { mayPauseReplicas } from '../../decisions/replicas/pausing.ts';
@@ -40,7 +40,8 @@ export async function gather(
   const readings = kept ?? (await readNow(core, run, target, plan));
   const stop = wantsStops(run.tx, plan) ? await stops(context, run.tx, plan) : STOPS_NOT_READ;
   const { phase } = run.tx.state;
-  const pauses = mayPauseReplicas(run.tx) && Object.values(plans).some(({ state }) => state?.postgres);
+  const pauses =
+    mayPauseReplicas(run.tx) && Object.values(plans).some(({ state }) => traitsOf(state).comparesEveryRelease);
   const rolls = target.scale !== undefined && (phase === 'scaling' || phase === 'stopping' || pauses);
   const replicas = rolls ? await core.ports.replicas?.read(run.tx.id, target, mayPauseReplicas(run.tx)) : undefined;
   const set = machine?.isCluster && (phase === 'scaling' ? target.admitted : launchIn(run.tx));

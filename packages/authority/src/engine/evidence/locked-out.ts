@@ -2,7 +2,7 @@ import { absent, seen } from '@idunn/kernel';
 import { type Plan } from '@idunn/release';
 import { agreedPosition } from '../../decisions/checks/rows.ts';
 import { NOT_READ } from '../../decisions/steps/evidence.ts';
-import { postgresState } from '../../model/replica-plan.ts';
+import { loginState } from '../../model/replica-plan.ts';
 import { type LeasePort } from '../../ports/lease-port.ts';
 import { type RunReadings } from '../actor/transaction-run.ts';
 
@@ -12,7 +12,7 @@ import { type RunReadings } from '../actor/transaction-run.ts';
  */
 export async function withoutLockedOut(lease: LeasePort, plan: Plan, readings: RunReadings): Promise<RunReadings> {
   const { rows, holder, others } = readings;
-  const state = postgresState(plan);
+  const state = loginState(plan);
   const named = holder.found === NOT_READ || holder.found.kind === 'absent' ? null : agreedPosition(rows)?.activation;
   if (state === null || (!named && (others.kind !== 'seen' || others.value.length === 0))) return readings;
   const writers = await lease.writers?.(state);

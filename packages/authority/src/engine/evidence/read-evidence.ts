@@ -1,6 +1,6 @@
 import { absent, type Digest, type Evidence, isRecordId, seen, unknown } from '@idunn/kernel';
 import type { IncarnationKey, ObservedRuntime } from '@idunn/readiness';
-import type { Plan } from '@idunn/release';
+import { type Plan, traitsOf } from '@idunn/release';
 import { isOlderThanClaim } from '../../decisions/checks/claim.ts';
 import { incumbentsOf } from '../../decisions/checks/lease-check.ts';
 import { isFencedByServer, runsBeforeGrant, standsAlone } from '../../decisions/checks/strategy.ts';
@@ -63,7 +63,7 @@ export function readingsOf(
   if (migration?.step === 'backed-up' && migration.failure === undefined) return { reads: [], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);
   // The builds overlap only if the incumbent still runs after the rehearsal.
-  if (phase === 'sealed' && plan?.state?.postgres?.overlap && migration?.step === 'planned')
+  if (phase === 'sealed' && traitsOf(plan?.state).mayOverlap && migration?.step === 'planned')
     return { reads: [...row.reads, 'predecessor'], each: true };
   const stops =
     plan !== null &&

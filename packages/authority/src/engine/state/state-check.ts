@@ -1,5 +1,5 @@
 import { type Digest, type Evidence, type Refusal, refusal, seen } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
+import { type StateContract, traitsOf } from '@idunn/release';
 import { hadState, isDelivered, markingOf, whyOtherState, whyStateGone } from '../../decisions/state/judge.ts';
 import { asksForNewState, isAboutToStart } from '../../decisions/state/steps.ts';
 import type { Effect } from '../../decisions/steps/effects.ts';
@@ -122,8 +122,10 @@ export class StateCheck implements StateQuestions {
   }
 }
 
-export const whyUnread = ({ root, postgres }: StateContract, because: string): Refusal =>
-  refusal('lease-row-unreadable', `The ${postgres ? 'state' : `state root ${root}`} cannot be read: ${because}.`);
+export const whyUnread = (state: StateContract, because: string): Refusal => {
+  const what = traitsOf(state).hasServer ? 'state' : `state root ${state.root}`;
+  return refusal('lease-row-unreadable', `The ${what} cannot be read: ${because}.`);
+};
 
 const refusalOf = (state: StateContract, { gone, unread }: StateFinding): Refusal | null =>
   unread === null ? gone : whyUnread(state, unread);

@@ -1,4 +1,4 @@
-import { type Plan } from '@idunn/release';
+import { type Plan, traitsOf } from '@idunn/release';
 import { whyNotClaimed } from '../../decisions/region/home.ts';
 import { isFurther } from '../../model/replica-name.ts';
 import { lastServed, onDuty } from '../../records/target.ts';
@@ -87,7 +87,8 @@ export class StateWatch {
     const isCurrent = (): boolean => actor.record !== null && onDuty(actor.record.value) !== null;
     if (plan?.state && isCurrent()) this.#watched.add(actor);
     else this.#watched.delete(actor);
-    if (!plan?.state?.postgres || !isCurrent()) incidents.report(target, new Map(), 'writers');
+    const { isFencedByLogin } = traitsOf(plan?.state);
+    if (!isFencedByLogin || !isCurrent()) incidents.report(target, new Map(), 'writers');
     // If a service's home is another machine, the region owns the local data and sets it aside.
     if (!plan?.state || whyNotClaimed(target, ports.home?.standing(target), plan) !== null) {
       return incidents.report(target, new Map(), 'state');
@@ -103,7 +104,7 @@ export class StateWatch {
     // The target's machine is silent.
     if (found === null) return incidents.report(target, new Map(), 'state', UNSURE);
     incidents.report(target, new Map(found.gone === null ? [] : [['state-gone', found.gone.reason]]), 'state');
-    if (plan.state.postgres !== undefined && found.gone === null) await this.#lookAtWriters(actor, plan);
+    if (isFencedByLogin && found.gone === null) await this.#lookAtWriters(actor, plan);
   }
 
   async #lookAtWriters(actor: TargetActor, plan: Plan): Promise<void> {

@@ -2,7 +2,7 @@ import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import { type Plan } from '@idunn/release';
 import { agreedPosition } from '../../decisions/checks/rows.ts';
 import { furtherUpTo, replicaName } from '../../model/replica-name.ts';
-import { postgresState } from '../../model/replica-plan.ts';
+import { loginState } from '../../model/replica-plan.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { scaleOf } from '../../records/scale.ts';
 import { type EngineCore } from '../core.ts';
@@ -13,7 +13,7 @@ import { type EngineCore } from '../core.ts';
  */
 export async function checkWriters(core: EngineCore, target: string, plan: Plan): Promise<Evidence<readonly string[]>> {
   const { lease, route } = machineFor(core.ports, target);
-  const state = postgresState(plan);
+  const state = loginState(plan);
   if (state === null || lease.writers === undefined) return seen([]);
   const expected = await servingAtRest(core, target);
   if (expected === null) return unknown('a transaction may be opening or locking roles');

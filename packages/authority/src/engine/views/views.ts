@@ -1,5 +1,14 @@
 import { type Code, catalogue, type Evidence, moment } from '@idunn/kernel';
-import { type AnyPlan, driverNamesOf, type Plan, podContractOf, type Steward } from '@idunn/release';
+import {
+  type AnyPlan,
+  driverNamesOf,
+  type Plan,
+  podContractOf,
+  type ServerKind,
+  type Steward,
+  serverStoreOf,
+  traitsOf,
+} from '@idunn/release';
 import { routeTroubles } from '../../decisions/checks/route-troubles.ts';
 import { whyNotClaimed, whyNotHome } from '../../decisions/region/home.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
@@ -182,7 +191,7 @@ export async function targetView(
       one.role === 'admitted' && managed?.kind === 'seen' ? disagreeing(one, managed.value) : one,
     ),
     lease: rows === null ? null : leaseOf(rows),
-    ...postgresOf(plan?.state ?? null),
+    ...serverView(plan?.state ?? null),
     route:
       route?.kind === 'seen' && contract !== null
         ? {
@@ -305,8 +314,10 @@ function membersOf(members: readonly RouteMember[]): Pick<NonNullable<TargetView
   };
 }
 
-function postgresOf(state: Plan['state']): Pick<TargetView, 'postgres'> {
-  if (state?.postgres === undefined) return {};
-  const overlap = state.postgres.overlap === true;
-  return { postgres: { database: state.stateId, overlap, hasFiles: state.stores.length > 0 } };
+/** The view has one field for each kind of server, which is named after the kind. */
+function serverView(state: Plan['state']): Pick<TargetView, ServerKind> {
+  const server = serverStoreOf(state);
+  if (state === null || server === undefined) return {};
+  const { mayOverlap, hasFiles } = traitsOf(state);
+  return { [server.kind]: { database: state.stateId, overlap: mayOverlap, hasFiles } };
 }

@@ -11,7 +11,7 @@ import {
   Turns,
   unknown,
 } from '@idunn/kernel';
-import { inLocalContainer } from '@idunn/release';
+import { inLocalContainer, traitsOf } from '@idunn/release';
 import { closeState, openState } from '../../system/user/state-access.ts';
 import { backUpFor } from '../backups/before-migration.ts';
 import { type BackupFile, backupAt } from '../backups/directory.ts';
@@ -20,7 +20,7 @@ import { databasesOf, type MigrationDeps } from './deps.ts';
 import { GrantStore } from './grant-store.ts';
 import { LiveDatabase } from './live-database.ts';
 import { rehearseChange } from './rehearse.ts';
-import { checkStores, finishAside, hasFiles, setAside, whyNotFenced } from './stores.ts';
+import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
 import { type LiveTasks, type PreparedTasks, programStepsOf, type TasksEnd } from './tasks.ts';
 
 export interface MigrationDriverOptions extends MigrationDeps {
@@ -139,7 +139,7 @@ export class Migrations implements MigrationPort {
     };
     const migrate = async (): Promise<TasksEnd> => {
       if (grant.migrations.length === 0) return failed((await setAside(this.#deps, grant, signal)) ?? '');
-      if (steps.value.count === 0 || !hasFiles(plan)) return warned(await runPrograms());
+      if (steps.value.count === 0 || !traitsOf(state).hasFiles) return warned(await runPrograms());
       // Close our connections: a migration may need exclusive access, for example to change the page size.
       await lease.release(state);
       const opened = runs === null ? null : await openState(state, runs);
@@ -192,7 +192,7 @@ export class Migrations implements MigrationPort {
     if (left !== null) return refused(refusal('migration-not-ended', `The migration may still write: ${left}.`));
     const aside = grant.migrations.length === 0 ? await finishAside(lease, grant) : ok(null);
     if (!aside.ok) return aside;
-    if (hasFiles(grant.plan)) await this.#closeFiles(grant);
+    if (traitsOf(grant.plan.state).hasFiles) await this.#closeFiles(grant);
     const detail = `the old stores are in ${aside.value}`;
     const explained = (await database?.explain(known)) ?? known;
     const end = aside.value === null ? explained : { ...known, outcome: 'succeeded' as const, detail };
@@ -211,9 +211,9 @@ export class Migrations implements MigrationPort {
     if (user.ok && user.value !== null) await closeState(state, user.value);
   }
 
-  /** `null` unless the grant runs a program on a state in PostgreSQL. */
+  /** `null` unless the grant runs a program on a state with a server. */
   #databaseOf(grant: MigrationGrant): LiveDatabase | null {
-    if (grant.plan.state?.postgres === undefined || programStepsOf(grant).length === 0) return null;
+    if (!traitsOf(grant.plan.state).hasServer || programStepsOf(grant).length === 0) return null;
     return new LiveDatabase(databasesOf(this.#deps).servers, grant, this.#deps.directory);
   }
 

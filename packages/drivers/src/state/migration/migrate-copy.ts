@@ -1,11 +1,12 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { traitsOf } from '@idunn/release';
 import { giveTo } from '../../system/user/give.ts';
 import { stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
 import { remedyForExtension } from '../postgres/extensions.ts';
 import type { OverlaidCopy } from '../trial/overlays.ts';
 import type { MigrationDeps } from './deps.ts';
-import { checkStores, hasFiles } from './stores.ts';
+import { checkStores } from './stores.ts';
 import type { TaskRun } from './tasks.ts';
 
 /** The epoch for the copy's lease rows. */
@@ -48,7 +49,7 @@ export async function migrateCopy(
     const remedy = postgres && remedyForExtension(shown.reason, state);
     return refused(remedy ? { ...shown, remedy: shown.remedy.replace(DATABASE_REMEDY, () => remedy) } : shown);
   };
-  if (hasFiles(plan)) {
+  if (traitsOf(plan.state).hasFiles) {
     const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, context);
     if (!rows.ok) return rows;
   }
@@ -66,7 +67,7 @@ export async function migrateCopy(
     const { outcome, detail } = await steps.value.run(signal);
     programMs = clock.monotonicMs() - startedMs;
     if (outcome !== 'succeeded') return await failed(detail);
-    if (!hasFiles(plan)) return done();
+    if (!traitsOf(plan.state).hasFiles) return done();
     const found = await checkStores(lease, state, { epoch: EPOCH, runs, wasSound, isCopy: true }, context);
     return 'broken' in found ? await failed(`the migration left the stores unusable: ${found.broken}.`) : done();
   } finally {

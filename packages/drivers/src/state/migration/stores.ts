@@ -8,7 +8,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere, SIDE_FILES } from '@idunn/kernel/state-files';
-import { DEFAULT_COPY_LIMIT_BYTES, hasOwnUser, type Plan, type StateContract } from '@idunn/release';
+import { DEFAULT_COPY_LIMIT_BYTES, hasOwnUser, type StateContract } from '@idunn/release';
 import { takeBack } from '../../system/user/give.ts';
 import type { RunsAs } from '../../system/user/setpriv.ts';
 import { whyImmovable } from '../backups/obstacles.ts';
@@ -19,9 +19,6 @@ import { runCopier } from '../copy/run-copier.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
 import type { MigrationDeps } from './deps.ts';
-
-/** False if PostgreSQL is the only store. A migration then leaves the root alone, since the incumbent may still run. */
-export const hasFiles = ({ state }: Plan): boolean => state?.postgres === undefined || state.stores.length > 0;
 
 /** Why the state is not fenced; `null` if the lease has this epoch, and no holder unless `overlap` allows one. */
 export async function whyNotFenced(

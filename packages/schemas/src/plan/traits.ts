@@ -1,0 +1,49 @@
+import type { StateContract, StateStore } from './types.ts';
+
+/** What a decision may ask about a state. It is derived on use, and never stored. */
+export interface StateTraits {
+  /** A store is in a database server, which may be away for a while although the machine is well. */
+  readonly hasServer: boolean;
+  /** Some of the data is in the state root. Otherwise a migration leaves the root alone. */
+  readonly hasFiles: boolean;
+  /** The server holds the lease row, gives each activation its own login, and locks it out for good (P2, P3). */
+  readonly isFencedByLogin: boolean;
+  /** A build may write from its start, beside the one before it. */
+  readonly mayOverlap: boolean;
+  /** Every release is rehearsed as a migration, which compares the database before and after, even without a step. */
+  readonly comparesEveryRelease: boolean;
+  /** A deployment takes a backup even if that comparison finds no change. */
+  readonly backsUpEveryRelease: boolean;
+}
+
+type MaybeState = StateContract | null | undefined;
+
+/** Without a state, every trait is false. */
+export function traitsOf(state: MaybeState): StateTraits {
+  const postgres = state?.postgres;
+  return {
+    hasServer: postgres !== undefined,
+    hasFiles: Boolean(state && (postgres === undefined || state.stores.length > 0)),
+    isFencedByLogin: postgres !== undefined,
+    mayOverlap: postgres?.overlap === true,
+    comparesEveryRelease: postgres !== undefined,
+    backsUpEveryRelease: postgres?.backupOnDeploy === true,
+  };
+}
+
+/** What every store in a database server has, whoever makes the server. */
+export interface ServerStore
+  extends Pick<NonNullable<StateContract['postgres']>, 'id' | 'secret' | 'pooler' | 'variables'> {
+  readonly kind: ServerKind;
+}
+
+/** The kinds of store that are in a server, each with its name for messages. */
+export const SERVER_NAMES = { postgres: 'PostgreSQL' } as const;
+export type ServerKind = keyof typeof SERVER_NAMES;
+
+/** A store of any other kind has a path in the state root. */
+export const isServerKind = (kind: StateStore['kind']): kind is ServerKind => Object.hasOwn(SERVER_NAMES, kind);
+
+/** A state has at most one. */
+export const serverStoreOf = (state: MaybeState): ServerStore | undefined =>
+  state?.postgres && { ...state.postgres, kind: 'postgres' };
