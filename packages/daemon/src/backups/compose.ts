@@ -101,7 +101,7 @@ export function composeBackups(
 }
 
 function answerOf({ manifest: whole, ...file }: BackupFile): BackupAnswer {
-  const { losses: _, ...manifest } = whole;
+  const { losses: _, rows: __, ...manifest } = whole;
   return {
     ...manifest,
     schema: 'idunn.backup/v1',

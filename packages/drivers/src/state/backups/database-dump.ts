@@ -4,8 +4,10 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
 import { makeDirectory } from '../../system/files.ts';
+import type { RowCounts } from '../copy/copy-orders.ts';
 import { RESERVE_BYTES } from '../copy/stores.ts';
 import { identifier, inSession } from '../postgres/connection.ts';
+import { countedDump } from '../postgres/count-rows.ts';
 import { dumpDatabase } from '../postgres/dump.ts';
 import { databaseOf } from '../postgres/names.ts';
 import type { PostgresServers } from '../postgres/port.ts';
@@ -20,13 +22,14 @@ const TABLE_BYTES = `SET search_path = pg_catalog; SET lock_timeout = ${LOCK_WAI
 const HIDDEN_ROWS = `SELECT oid::regclass::text AS name, current_user AS role FROM pg_class
   WHERE relkind = 'r' AND relrowsecurity AND row_security_active(oid) LIMIT 1`;
 
-/** Dumps the state's database into a new private directory, and returns the file. Throws if the server fails. */
+/** Dumps the state's database into a new private directory, and counts its rows. Throws if the server fails. */
 export async function dumpState(
   servers: PostgresServers,
   state: StateContract,
   directory: string,
   signal: AbortSignal,
-): Promise<Outcome<string>> {
+  isPaused = false,
+): Promise<Outcome<{ readonly file: string; readonly rows: RowCounts }>> {
   const url = await servers.adminUrl(state, databaseOf(state));
   if (!url.ok) return url;
   const { major, bytes, hidden } = await inSession(url.value, async (session) => ({
@@ -49,8 +52,10 @@ export async function dumpState(
     return refused(refusal('backup-no-space', reason));
   }
   const file = join(directory, DUMP);
-  await dumpDatabase(programs.value, url.value, { file, signal, argv: [`--lock-wait-timeout=${LOCK_WAIT_MS}`] });
-  return ok(file);
+  const rows = await countedDump(url.value, { state, isPaused, signal }, (argv) =>
+    dumpDatabase(programs.value, url.value, { file, signal, argv: [`--lock-wait-timeout=${LOCK_WAIT_MS}`, ...argv] }),
+  );
+  return ok({ file, rows });
 }
 
 /** Puts the dump beside the copied stores. The service's user made that copy, so no link is followed. */

@@ -41,6 +41,8 @@ export const manifestSchema = z.object({
   warnings: z.exactOptional(z.array(z.string())),
   /** Set if the backup holds the files of a running database server, which may be inconsistent. */
   unverified: z.exactOptional(z.literal(true)),
+  /** Rows by `STORE/TABLE`, counted in the snapshot that was copied. Absent in older backups, and tables may be. */
+  rows: z.exactOptional(z.record(z.string(), z.number())),
   entries: z.int().nonnegative(),
   contentBytes: z.int().nonnegative(),
   /** How many of the content bytes are holes in sparse files, which need no space. */
@@ -55,6 +57,20 @@ export type BackupFacts = Omit<BackupManifest, keyof Content>;
 /** Adds warnings without duplicates. The field stays absent if there are none. */
 export function withWarnings<Facts extends BackupFacts>(facts: Facts, more: readonly string[]): Facts {
   return more.length === 0 ? facts : { ...facts, warnings: [...new Set([...(facts.warnings ?? []), ...more])] };
+}
+
+/** The counts that fit into a manifest, whose size every version of Idunn limits. The largest tables come first. */
+export function recordedRows(rows: NonNullable<BackupManifest['rows']>): NonNullable<BackupManifest['rows']> {
+  let leftBytes = MANIFEST_LIMIT_BYTES / 2;
+  const fits = (table: readonly [string, number]): boolean => {
+    leftBytes -= Buffer.byteLength(JSON.stringify(table, null, 2));
+    return leftBytes > 0;
+  };
+  return Object.fromEntries(
+    Object.entries(rows)
+      .toSorted((a, b) => b[1] - a[1])
+      .filter(fits),
+  );
 }
 
 /** Whether no database in the backup had a problem. All warnings stored in a manifest concern databases. */

@@ -16,7 +16,7 @@ import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { isRestoring } from '../sqlite-lease/exchange.ts';
 import { addDump, dumpState } from './database-dump.ts';
 import { type BackupFile, bytesOf } from './directory.ts';
-import { type BackupFacts, withWarnings } from './manifest.ts';
+import { type BackupFacts, recordedRows, withWarnings } from './manifest.ts';
 import { obstaclesTo } from './obstacles.ts';
 import type { PartsOrders } from './parts/changes.ts';
 import { inParts, LISTING } from './parts/layout.ts';
@@ -127,8 +127,8 @@ async function copyWithFacts(
   const { id, state, launch, about } = request;
   const before = await positionOf(lease, state);
   // The database comes first, so that the backup has the uploads that its rows name.
-  const dumped =
-    state.postgres && (await dumpState(serversOf(deps), state, join(scratch.pathOf(id), 'dump'), context.signal));
+  const [directory, isPaused] = [join(scratch.pathOf(id), 'dump'), !['manual', 'scheduled'].includes(about.kind)];
+  const dumped = state.postgres && (await dumpState(serversOf(deps), state, directory, context.signal, isPaused));
   if (dumped?.ok === false) return dumped;
   const parts = await compareWithParts(request, scratch.pathOf(id), context);
   const how = {
@@ -138,7 +138,7 @@ async function copyWithFacts(
   };
   const copied = await makeCopy({ state, launch, ...how }, copy, context);
   if (copied.kind !== 'copied') return notCopied(about.target, copied, copy);
-  if (dumped !== undefined) await addDump(dumped.value, copy);
+  if (dumped !== undefined) await addDump(dumped.value.file, copy);
   const position = await positionOf(lease, state);
   if (position.stateSchema !== before.stateSchema) return failed(request, 'a deployment changed its schema meanwhile');
   const servers = request.isLive === true ? (copied.servers ?? []) : [];
@@ -147,6 +147,7 @@ async function copyWithFacts(
   const content = {
     stateId: state.stateId,
     stores: backedUpStores(state),
+    rows: recordedRows({ ...dumped?.value.rows, ...copied.rows }),
     flaws,
     ...(flaws.length > 0 && { losses: [...losses] }),
   };

@@ -3,6 +3,9 @@ import type { StateStore } from '@idunn/release';
 import type { RunsAs } from '../../system/user/setpriv.ts';
 import type { NameListing } from './walk.ts';
 
+/** The number of rows, by `STORE/TABLE`. */
+export type RowCounts = Readonly<Record<string, number>>;
+
 /** The copier's instructions, sent as one JSON text on stdin. */
 export interface CopyOrders {
   /** The live state. It is only read. */
@@ -57,6 +60,7 @@ export type CopyAnswer =
       readonly omissions?: readonly string[];
       readonly warnings?: readonly string[];
       readonly servers?: readonly string[];
+      readonly rows?: RowCounts;
       /** These two are present only for a rehearsal. */
       readonly overlays?: readonly Overlay[];
       readonly leftOut?: readonly string[];

@@ -15,6 +15,7 @@ import { copyDatabase } from './copy-database.ts';
 import { makeLike, ownLike } from './copy-file.ts';
 import { type CopyAnswer, type CopyOrders, sourceAt } from './copy-orders.ts';
 import { copyTree } from './copy-tree.ts';
+import { countRowsIn } from './count-rows.ts';
 import { roomOf } from './sparse.ts';
 import { outermost, RESERVE_BYTES } from './stores.ts';
 import { onlyIn, walk } from './walk.ts';
@@ -40,7 +41,8 @@ export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
   const damage = damageIn(to, orders, report.warnings);
   if (damage !== null) return { kind: 'failed', because: damage };
   const [omissions, warnings, servers] = [report.omissions.texts, report.warnings.texts, report.servers.texts];
-  return { kind: 'copied', bytes, losses: report.losses.all, omissions, warnings, servers };
+  const rows = countRowsIn(to, orders.stores);
+  return { kind: 'copied', bytes, losses: report.losses.all, omissions, warnings, servers, rows };
 }
 
 /** Describes the first damaged declared database of a private copy; `null` if there is none. */
