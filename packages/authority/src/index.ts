@@ -52,6 +52,7 @@ export type * from './ports/lease-port.ts';
 export type * from './ports/link-port.ts';
 export { type MachineLink, MachineSilent, type MachineStanding } from './ports/machine-link.ts';
 export type * from './ports/migration-port.ts';
+export { grantIdOf, undoOutlookSchema } from './ports/migration-port.ts';
 export type * from './ports/observer-port.ts';
 export type { PodPort, PodReport, PodSetReport } from './ports/pod-port.ts';
 export type * from './ports/policy-port.ts';

@@ -58,6 +58,8 @@ const choices = {
   noCache: z.exactOptional(z.literal(true)),
   /** Abandons the target's previous state and accepts whatever its state root holds now. */
   newState: z.exactOptional(z.literal(true)),
+  /** The migration runs although Idunn could not undo it. */
+  withoutUndo: z.exactOptional(z.literal(true)),
   ...allowance,
 };
 

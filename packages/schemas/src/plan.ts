@@ -84,6 +84,7 @@ export const plan = z.object({
       everyRelease: z.exactOptional(z.int()),
       releaseCommand: z.exactOptional(z.literal(true)),
       permitsIrreversible: z.boolean(),
+      requiresUndo: z.exactOptional(z.literal(true)),
     }),
   ),
   /** Set only for a gated start: the trial run on a copy of the state before the fence. */

@@ -22,6 +22,10 @@ function end({ violations, results, world }: Report): string {
 }
 
 const FAILS = { migration: { fails: 'run' } } as const;
+const AT_ONCE = { migration: { fails: 'at-once' } } as const;
+const blocked = (undoBlocked: 'rehearsal' | 'backup', how = {}) =>
+  onPostgres({ ...BREAKING, requiresUndo: true, ...how }, { migration: { undoBlocked } });
+const NO_UNDO = /could not undo a failure. The server is full/;
 const HANGS = onPostgres(COMPATIBLE, { migration: { fails: 'hanging' } });
 const NAMED = onPostgres(COMPATIBLE, { migration: {} });
 const KEPT = /database keeps whatever this deployment has changed.*The backup from before is \/backups\//;
@@ -66,6 +70,20 @@ const COURSES: readonly (readonly [string, Scenario, string, reason?: RegExp])[]
   ],
   ['a failed breaking run', onPostgres(BREAKING, FAILS), 'rolled-back exclusive good/1 backed-up began put-back'],
   [
+    'a run that commits nothing',
+    onPostgres(BREAKING, AT_ONCE),
+    'rolled-back exclusive good/1 backed-up began',
+    /committed nothing/,
+  ],
+  ['no way back', blocked('rehearsal'), 'aborted exclusive good/1', NO_UNDO],
+  ['no way back after the fence', blocked('backup'), 'rolled-back exclusive good/1 backed-up', NO_UNDO],
+  [
+    'no way back, and none required',
+    blocked('rehearsal', { requiresUndo: undefined }),
+    'admitted exclusive good/2 backed-up began',
+  ],
+  ['no way back, and none needed', blocked('rehearsal', COMPATIBLE), 'admitted overlap good/2 backed-up began'],
+  [
     'a failed run without a backup',
     onPostgres({ releaseCommand: true }, FAILS),
     'rolled-back exclusive good/1 began',
@@ -84,6 +102,7 @@ for (const [name, scenario, expected, reason] of COURSES) {
     const report = await run(scenario);
     const said = report.results.at(-1)?.refusal?.reason ?? '';
     assert.equal(end(report), expected, `${end(report)}: ${said}`);
+    assert.ok(![...report.world.migrations.values()].some(({ hasClone }) => hasClone));
     if (reason === undefined) assert.doesNotMatch(said, /database keeps/);
     else assert.match(said, reason);
   });
@@ -163,6 +182,8 @@ const SWEPT = [
   ['a breaking change', onPostgres(BREAKING, { worker: 'restart-process' }), 'admitted'],
   ['a failed compatible change', onPostgres(COMPATIBLE, FAILS), 'aborted'],
   ['a failed breaking change', onPostgres(BREAKING, FAILS), 'rolled-back'],
+  ['a breaking change that commits nothing', onPostgres(BREAKING, AT_ONCE), 'rolled-back'],
+  ['no way back after the fence', blocked('backup'), 'rolled-back'],
 ] as const;
 
 for (const [name, scenario, outcome] of SWEPT) {
@@ -212,6 +233,14 @@ for (const way of ['the pair', 'the backup']) {
     assert.deepEqual([back.refusal, back.outcome, back.migration?.tookMs], [null, 'admitted', null]);
   });
 }
+
+test('the override runs a migration without a way back, and says so before the old version stops', async () => {
+  const command = operate(blocked('rehearsal'));
+  await command({ kind: 'up', ref: 'good/1' });
+  assert.match((await command({ kind: 'up', ref: 'good/2' })).refusal?.remedy ?? '', /idunn up app --without-undo$/);
+  const { outcome, warnings } = await command({ kind: 'up', ref: 'good/2', withoutUndo: true });
+  assert.deepEqual([outcome, warnings?.length], ['admitted', 1]);
+});
 
 test('P6: a restore that keeps the database leaves its later changes', async () => {
   const command = operate(onPostgres(BREAKING));

@@ -8,6 +8,7 @@ import { type HandoverContext, handoverContext } from './handover/progress.ts';
 import { barredBeforeFence } from './life/gate.ts';
 import { whileSilent, withoutSilence } from './machine/silence.ts';
 import { decideMigration } from './migration/migrating.ts';
+import { discardUndoFirst } from './migration/undo-outlook.ts';
 import { withKeptChanges } from './migration/ways-back.ts';
 import { decideStopping } from './operator/down.ts';
 import { isThawed } from './operator/freeze.ts';
@@ -45,7 +46,7 @@ export function decide(recorded: TransactionRecord, e: DeployEvidence): Decision
   if (isThawed(tx, e)) return persist(tx.state, { clock: 'thaw' });
   const barred = awayFromHome(tx, e) ?? barredBeforeFence(tx, e) ?? withoutState(tx, e);
   const next = barred ?? underClaim(tx, e, decideAtHome(tx, e));
-  return withKeptChanges(tx, outOfShare(tx, e, next));
+  return decideBy(discardUndoFirst(tx, e, withKeptChanges(tx, outOfShare(tx, e, next))));
 }
 
 function decideAtHome(tx: TransactionRecord, e: DeployEvidence): Decision {

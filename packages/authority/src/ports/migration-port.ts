@@ -1,7 +1,23 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { Plan, ReleaseProgress } from '@idunn/release';
+import { z } from 'zod';
+import { refusalSchema } from '../records/fields.ts';
 import type { DatabaseFindings } from '../records/migration.ts';
+
+/** What the undo of a failed migration would meet. */
+export const undoOutlookSchema = z.object({
+  /** Why it would fail. */
+  obstacles: z.array(refusalSchema).readonly(),
+  /** What it would not bring back, such as `the replication slot debezium`. */
+  losses: z.array(z.string()).readonly(),
+  /** What Idunn cannot find out. */
+  unchecked: z.string().exactOptional(),
+});
+export type UndoOutlook = z.infer<typeof undoOutlookSchema>;
+
+/** A transaction has at most one grant. */
+export const grantIdOf = (transaction: string): string => `${transaction}-migration`;
 
 /** One change of a state's schema by one sealed release. */
 export interface StateChange {
@@ -40,6 +56,8 @@ export interface MigrationBackup {
   readonly digest: string;
   /** The size of the file, if it can still be read. */
   readonly bytes?: number;
+  /** Set if a failure would be undone. An older agent does not say it. */
+  readonly undo?: UndoOutlook;
 }
 
 /**
@@ -65,6 +83,8 @@ export interface MigrationRehearsal {
   readonly database?: DatabaseFindings;
   /** Warnings from the start on the migrated copy. */
   readonly warnings?: readonly string[];
+  /** An older agent does not say it. */
+  readonly undo?: UndoOutlook;
 }
 
 /** Changes a state between fence and grant. `RestorePort.replace` restores the backup. */
@@ -80,4 +100,8 @@ export interface MigrationPort {
   run(grant: MigrationGrant, signal: AbortSignal): Promise<Outcome<MigrationEnd>>;
   /** Revokes the grant and stops its processes. `absent`: the grant was never used, and now never will be. */
   revoke(grant: MigrationGrant): Promise<Evidence<MigrationEnd>>;
+  /** Whether nothing was committed since the grant's backup. Call it once every process is gone. In doubt, `false`. */
+  isUnchanged?(grant: MigrationGrant): Promise<boolean>;
+  /** Drops what `backUp` has kept for a quick undo. The backup stays. */
+  discardUndo?(grant: MigrationGrant): Promise<Outcome<'discarded'>>;
 }

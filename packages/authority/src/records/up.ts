@@ -17,6 +17,8 @@ export const upRequestSchema = z.strictObject({
   noCache: z.exactOptional(z.literal(true)),
   /** Gives up the target's previous state, and uses whatever its root holds now. */
   newState: z.exactOptional(z.literal(true)),
+  /** The migration runs although Idunn could not undo it. */
+  withoutUndo: z.exactOptional(z.literal(true)),
   ...allowance,
 });
 export type UpRequest = z.infer<typeof upRequestSchema>;

@@ -15,6 +15,7 @@ export interface UpOptions extends CommonOptions, FollowOptions {
   /** `false` with `--no-cache`. */
   readonly cache?: boolean;
   readonly newState?: true;
+  readonly withoutUndo?: true;
   readonly allowBreaking?: Digest;
   readonly artifact?: readonly ArtifactWord[];
 }
@@ -40,10 +41,12 @@ export async function up(environment: Environment, target: string, options: UpOp
     ...asked,
     ...(options.cache === false && { noCache: true }),
     ...(options.newState && { newState: true }),
+    ...(options.withoutUndo && { withoutUndo: true }),
     ...(options.allowBreaking && { allowBreaking: options.allowBreaking }),
   };
-  // A batch cannot carry `--allow-breaking` or `--new-state`, so the providers must be deployed beforehand.
-  if (options.allowBreaking !== undefined || options.newState) return run(context, request, options);
+  // A batch cannot carry these three options, so the providers must be deployed beforehand.
+  if (options.allowBreaking !== undefined || options.newState || options.withoutUndo)
+    return run(context, request, options);
   const withProviders = async (alone: RefusalAnswer): Promise<number> => {
     const { runBatch } = await import('../batches/batch.ts');
     return runBatch(

@@ -121,7 +121,7 @@ function leave(
 function choiceOf(request: CommandRequest): string {
   const allowed = 'allowBreaking' in request ? ` --allow-breaking ${request.allowBreaking}` : '';
   if (request.kind === 'up') {
-    const { ref, artifacts = [], noCache, newState } = request;
+    const { ref, artifacts = [], noCache, newState, withoutUndo } = request;
     const brought = artifacts.map(({ id, url, sha256 }) =>
       url === null ? `${id}=${sha256}` : shellQuoted(`${id}=${url}#${sha256.replace(':', '=')}`),
     );
@@ -130,6 +130,7 @@ function choiceOf(request: CommandRequest): string {
       ...brought.map((word) => ` --artifact ${word}`),
       noCache === true ? ' --no-cache' : '',
       newState === true ? ' --new-state' : '',
+      withoutUndo === true ? ' --without-undo' : '',
       allowed,
     ].join('');
   }

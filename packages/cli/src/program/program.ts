@@ -131,6 +131,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
       .addOption(
         new Option('--new-state', 'give up data that is gone: start empty, or on what is there now').conflicts('at'),
       )
+      .addOption(new Option('--without-undo', 'migrate although a failure could not be undone').conflicts('at'))
       .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref')
       .addOption(parallel)
       .addOption(
@@ -147,7 +148,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     const first = named ?? (await targetHere(environment, command));
     const subjects = [first, ...others];
     if (isSeveral(subjects) || at !== undefined) {
-      onlyForOne(command, 'artifact', 'allowBreaking', 'newState');
+      onlyForOne(command, 'artifact', 'allowBreaking', 'newState', 'withoutUndo');
       const { batchCommand } = await import('../batches/batch.ts');
       return finish(await batchCommand(environment, 'up', subjects, command.optsWithGlobals()));
     }

@@ -25,12 +25,15 @@ export function withBackupSettings(
       const taken = await port.backUp(located({ ...grant, revision }), signal);
       if (!taken.ok) return taken;
       // Record before the engine continues. It does not ask again afterwards, so a crash would lose the entry.
-      await keeper.recordOnce(grant.plan.target, taken.value).catch(warn);
+      const { undo: _, ...backup } = taken.value;
+      await keeper.recordOnce(grant.plan.target, backup).catch(warn);
       keeper.pruneAfter(grant, taken.value).catch(warn);
       return taken;
     },
     run: (grant, signal) => port.run(grant, signal),
     revoke: (grant) => port.revoke(grant),
+    ...(port.isUnchanged && { isUnchanged: port.isUnchanged.bind(port) }),
+    ...(port.discardUndo && { discardUndo: port.discardUndo.bind(port) }),
   });
   // Getters, because an agent's ports follow its greeting.
   return {

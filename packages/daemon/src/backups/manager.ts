@@ -156,7 +156,7 @@ export class BackupKeeper {
   }
 
   /** Records a deployment's backup once. After a crash the engine asks again, and the host returns the same file. */
-  async recordOnce(target: string, taken: MigrationBackup): Promise<void> {
+  async recordOnce(target: string, taken: Omit<MigrationBackup, 'undo'>): Promise<void> {
     const recent = await this.#context.store.history({ subject: target, newestFirst: true, limit: RECENT_ENTRIES });
     if (recent.some(({ kind, body }) => kind === 'backup.taken' && Object(body).file === taken.file)) return;
     await this.record(IDUNN, 'backup.taken', target, { ...taken });

@@ -155,6 +155,8 @@ const SITE_WORKLOAD = [
   'driver = "static-release"',
 ].join('\n');
 
+const REQUIRE_UNDO = '# Refuse a migration whose failure Idunn could not undo.\nrequire_undo = true';
+
 function postgresText(service: Proposal | null): string | null {
   if (service?.postgres === undefined) return null;
   return [
@@ -163,6 +165,7 @@ function postgresText(service: Proposal | null): string | null {
     'postgres = { secret = "postgres" }',
     '# A migration runs first on a copy, and then after a backup: docs/guides/postgres.md.',
     'transition = "migrate"',
+    REQUIRE_UNDO,
     ...(service.postgres.overlap
       ? [
           '# The old build serves on while the new one starts, unless the migration would break it. Both then write for',
@@ -177,7 +180,7 @@ function migrationsText(proposal: AnyProposal): string {
   if (proposal.kind === 'static' || (proposal.migrations ?? proposal.releaseCommand) === undefined) return '';
   const line =
     proposal.migrations === 'own' ? 'backup_on_deploy = true\nbackup_in_parts = true' : 'transition = "migrate"';
-  return `\n# A new release starts after a backup, which comes back if it fails: docs/guides/migrations.md.\n${line}`;
+  return `\n# A new release starts after a backup, which comes back if it fails: docs/guides/migrations.md.\n${line}\n${REQUIRE_UNDO}`;
 }
 
 function workloadText(

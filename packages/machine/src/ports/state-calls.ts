@@ -6,12 +6,14 @@ import {
   type MigrationPort,
   type RestorePort,
   type StateChange,
+  undoOutlookSchema,
 } from '@idunn/authority';
 import type { HostBackups, LocatedBackups } from '@idunn/host';
 import { backup as shownBackup } from '@idunn/schemas/backup';
 import { z } from 'zod';
 import {
   count,
+  done,
   evidence,
   launch,
   list,
@@ -51,6 +53,7 @@ const grant = z.tuple([
   }),
 ]);
 const programMs = z.number().exactOptional();
+const undo = undoOutlookSchema.exactOptional();
 const end = object({
   outcome: z.enum(['succeeded', 'failed', 'interrupted']),
   tookMs: z.number(),
@@ -74,19 +77,27 @@ export const migration: CallRows<MigrationPort> = {
   rehearse: {
     args: z.tuple([object(change)]),
     answer: outcome(
-      object({ expectedGapMs: z.number(), programMs, warnings, database: databaseFindingsSchema.exactOptional() }),
+      object({
+        expectedGapMs: z.number(),
+        programMs,
+        warnings,
+        undo,
+        database: databaseFindingsSchema.exactOptional(),
+      }),
     ),
     about: (asked) => ({ ...ofChange(asked), ...(asked.incumbent && { incumbent: asked.incumbent.plan }) }),
     long: 'shared',
   },
   backUp: {
     args: grant,
-    answer: outcome(object({ file: text, digest: text, bytes: count.exactOptional() })),
+    answer: outcome(object({ file: text, digest: text, bytes: count.exactOptional(), undo })),
     about: ofChange,
     long: 'own',
   },
   run: { args: grant, answer: outcome(end), about: ofChange, long: 'own' },
   revoke: { args: grant, answer: evidence(end), about: ofState },
+  isUnchanged: { args: grant, answer: z.boolean(), about: ofState, long: 'own', optional: true },
+  discardUndo: { args: grant, answer: done('discarded'), about: ofState, long: 'own', optional: true },
 };
 
 const restoring = {

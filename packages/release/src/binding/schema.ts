@@ -175,6 +175,7 @@ const state = z.strictObject({
   overlap: z.boolean().optional(),
   transition: z.enum(['none', 'migrate', 'fresh-root']).default('none'),
   irreversible_cut: z.enum(['refuse', 'permit']).default('refuse'),
+  require_undo: z.boolean().optional(),
   backup_on_deploy: z.boolean().optional(),
   backup_in_parts: z.boolean().optional(),
   backup_root: absolutePath.optional(),

@@ -16,6 +16,8 @@ export interface TransitionContract {
   /** The `everyRelease` migration is the recipe's `[release_command]`. It never runs without a sandbox. */
   readonly releaseCommand?: true;
   readonly permitsIrreversible: boolean;
+  /** A reversible migration is refused if Idunn could not undo it. Without this, Idunn warns. */
+  readonly requiresUndo?: true;
 }
 
 export interface PlannedMigration {

@@ -83,5 +83,6 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   const everyRelease = asked.findIndex(({ from }) => from === undefined);
   const standing = everyRelease === -1 ? {} : { everyRelease };
   const command = recipe.release_command === undefined ? {} : ({ releaseCommand: true } as const);
-  return { transition: { kind, migrations, ...standing, ...command, permitsIrreversible: cut === 'permit' } };
+  const undo = binding.state.require_undo === true ? ({ requiresUndo: true } as const) : {};
+  return { transition: { kind, migrations, ...standing, ...command, ...undo, permitsIrreversible: cut === 'permit' } };
 }

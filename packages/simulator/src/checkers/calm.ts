@@ -27,7 +27,9 @@ export function isCalmBut(scenario: Scenario, { spans = [], strikes = [], misfor
 }
 
 export const isEveryBuildGood = ({ deploys, shapes, answering = {} }: Scenario): boolean =>
-  Object.values(shapes).every(({ postgres, migration }) => postgres === undefined || migration?.fails === undefined) &&
+  Object.values(shapes).every(
+    ({ postgres, migration }) => postgres === undefined || (migration?.fails ?? migration?.undoBlocked) === undefined,
+  ) &&
   Object.keys(answering).length === 0 &&
   deploys.every(({ behaviour, newSchema }) => behaviour === 'good' && newSchema !== true);
 

@@ -24,6 +24,11 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
   const commits = ({ id, plan: { target, state, source } }: MigrationGrant): boolean =>
     state?.postgres === undefined ||
     world.databaseOf(target).migrate({ kind: 'migration', of: id }, revisionOf(world.refs.get(source.commit) ?? ''));
+  const undoAt = (call: 'rehearsal' | 'backup', { target, source }: Plan) => {
+    const isBlocked =
+      shapes[target]?.migration?.undoBlocked === call && revisionOf(world.refs.get(source.commit) ?? '') > 1;
+    return { obstacles: isBlocked ? [refusal('backup-no-space', 'The server is full.')] : [], losses: [] };
+  };
   const bootOf = ({ plan }: MigrationGrant): string => world.bootOf(shapes[plan.target]?.machine ?? 'local');
   const nameOf = ({ id, plan, release, epoch }: MigrationGrant): string =>
     `${release} ${plan.state?.postgres === undefined ? epoch : id}`;
@@ -37,7 +42,8 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
     if (use.end !== undefined) return use.end;
     const found = grant.from.replace('-half-migrated', '');
     const reached = transition?.migrations[0]?.run === null ? found : (state?.schema ?? null);
-    world.ledger.note({ kind: 'migration', target, step: 'ended', schema: outcome === 'succeeded' ? reached : null });
+    const left = failureOf(grant.plan) === 'at-once' ? found : null;
+    world.ledger.note({ kind: 'migration', target, step: 'ended', schema: outcome === 'succeeded' ? reached : left });
     use.end = { outcome, tookMs: RUN_MS, detail: `It ${outcome}.` };
     return use.end;
   };
@@ -51,7 +57,7 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
     if (fails === 'hanging') return;
     world.time.after(RUN_MS, () => {
       if (bootOf(grant) !== bootId || use.end !== undefined) return;
-      end(grant, fails === 'run' || !commits(grant) ? 'failed' : 'succeeded');
+      end(grant, fails === 'run' || fails === 'at-once' || !commits(grant) ? 'failed' : 'succeeded');
     });
   };
   return {
@@ -59,7 +65,9 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
       life.effect('rehearse-migration', () => {
         const passed = failureOf(plan) !== 'rehearsal';
         world.ledger.note({ kind: 'rehearsed', release, passed });
-        return passed ? ok({ expectedGapMs: RUN_MS }) : refused(refusal('migration-failed', 'It failed on the copy.'));
+        return passed
+          ? ok({ expectedGapMs: RUN_MS, undo: undoAt('rehearsal', plan) })
+          : refused(refusal('migration-failed', 'It failed on the copy.'));
       }),
     backUp: (grant) =>
       life.effect('back-up', () => {
@@ -68,7 +76,9 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
         if (!use.isBackedUp)
           world.ledger.note({ kind: 'migration', target, step: 'backed-up', grant: nameOf(grant), file });
         use.isBackedUp = true;
-        return ok({ file, digest: file });
+        use.hasClone ??=
+          grant.plan.state?.postgres !== undefined && !grant.overlap && !shapes[target]?.migration?.irreversible;
+        return ok({ file, digest: file, undo: undoAt('backup', grant.plan) });
       }),
     async run(grant) {
       await life.effect('begin-migration', () => begin(grant));
@@ -81,6 +91,12 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
       life.effect('revoke-migration', () => {
         useOf(grant).isVoid = true;
         return useOf(grant).bootId === undefined ? absent : seen(end(grant, 'interrupted'));
+      }),
+    isUnchanged: (grant) => life.effect('compare-state', () => failureOf(grant.plan) === 'at-once'),
+    discardUndo: (grant) =>
+      life.effect('discard-undo', () => {
+        useOf(grant).hasClone = false;
+        return ok('discarded' as const);
       }),
   };
 }

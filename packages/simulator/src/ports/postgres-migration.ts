@@ -82,6 +82,7 @@ export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'
   };
   const portFor = ({ plan }: StateChange): MigrationPort => (plan.state?.postgres === undefined ? port : own);
   return {
+    ...port,
     rehearse: (change, signal) => portFor(change).rehearse(change, signal),
     backUp: (grant, signal) => portFor(grant).backUp(grant, signal),
     run: (grant, signal) => portFor(grant).run(grant, signal),

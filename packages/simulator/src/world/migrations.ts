@@ -1,3 +1,4 @@
+import type { MigrationEnd } from '@idunn/authority';
 import type { Plan, PlannedMigration } from '@idunn/release';
 
 export const [OLD_SCHEMA, NEW_SCHEMA] = ['events-v1', 'events-v2'];
@@ -6,7 +7,10 @@ export const MENDED = 3;
 
 /** How a target's builds with the new schema take over a state with the old schema. */
 export interface SimulatedMigration {
-  readonly fails?: 'rehearsal' | 'backup' | 'run' | 'hanging';
+  /** `run` fails half way, and `at-once` before it has committed anything. */
+  readonly fails?: 'rehearsal' | 'backup' | 'run' | 'at-once' | 'hanging';
+  /** The call that first sees an obstacle to the undo. */
+  readonly undoBlocked?: 'rehearsal' | 'backup';
   readonly irreversible?: true;
   /** The service migrates by itself, once it has its grant. */
   readonly atStart?: true;
@@ -17,6 +21,16 @@ export interface SimulatedMigration {
   readonly mends?: true;
   /** Builds of the old schema accept the new one. */
   readonly tolerated?: true;
+}
+
+/** What a machine's disk knows of a grant. */
+export interface GrantUse {
+  isBackedUp?: true;
+  isVoid?: true;
+  bootId?: string;
+  end?: MigrationEnd;
+  /** The server keeps a clone of the database for the undo. */
+  hasClone?: boolean;
 }
 
 /** What happens to the content of a state. `grant` names a migration's grant by its release and epoch. */

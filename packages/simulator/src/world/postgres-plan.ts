@@ -8,6 +8,7 @@ export interface SimulatedPostgres {
   readonly overlap?: true;
   readonly releaseCommand?: true;
   readonly backupOnDeploy?: true;
+  readonly requiresUndo?: true;
   /** What each newer revision does to the database: in its release command, or else at its start. */
   readonly changes?: 'compatible' | 'breaking';
 }
@@ -37,6 +38,7 @@ export function withPostgres(plan: Plan, how: SimulatedPostgres | undefined, rev
       migrations: [...chain, step],
       everyRelease: chain.length,
       ...(how.releaseCommand && { releaseCommand: true }),
+      ...(how.requiresUndo && { requiresUndo: true }),
       permitsIrreversible: true,
     },
   };

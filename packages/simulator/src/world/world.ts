@@ -1,4 +1,4 @@
-import type { LeaseRow, MigrationEnd, OwnerClaim, ReleaseRecord, RouteMember } from '@idunn/authority';
+import type { LeaseRow, OwnerClaim, ReleaseRecord, RouteMember } from '@idunn/authority';
 import type { Activation, Expected, IncarnationKey } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
 import type { Dice } from '../seed.ts';
@@ -6,6 +6,7 @@ import type { VirtualTime } from '../virtual-time.ts';
 import type { Behaviour } from './behaviour.ts';
 import { SimulatedDatabase } from './database.ts';
 import { type Deed, Ledger } from './ledger.ts';
+import type { GrantUse } from './migrations.ts';
 import { Pace } from './pace.ts';
 import type { Process, SimulatedRun } from './process.ts';
 import { SharedTraffic } from './traffic.ts';
@@ -93,7 +94,7 @@ export class World {
   readonly states = new Map<string, StateRoot>();
   readonly databases = new Map<string, SimulatedDatabase>();
   /** The migration driver's records, by grant. `bootId` is the boot in which the grant was spent. */
-  readonly migrations = new Map<string, { isBackedUp?: true; isVoid?: true; bootId?: string; end?: MigrationEnd }>();
+  readonly migrations = new Map<string, GrantUse>();
   readonly routes = new Map<string, Route>();
   /** For each route, the latest staged version that is not served yet. */
   readonly staged = new Map<string, StagedRoute>();

@@ -26,6 +26,7 @@ import { isGated } from '../checks/strategy.ts';
 import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
 import { foreignRow } from '../migration/cut.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
+import { undoWarnings } from '../migration/undo-outlook.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { whyNotBesideReplicas } from '../replicas/joining.ts';
 import { kindChanged } from '../site/flips.ts';
@@ -210,7 +211,8 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   const pause = pauseOf(tx, e, plan, migration?.expectedGapMs ?? (plan.rehearsal === null ? null : foreignMs));
   const drainedMs = yield* drainAhead(e, plan, pause);
   const fenced = fencedMigration(tx);
-  const note = [compared, fenced && forecast(fenced), pause && pauseNote(pause)].filter(Boolean).join('; ');
+  const notes = [compared, fenced && forecast(fenced), pause && pauseNote(pause), ...undoWarnings(tx)];
+  const note = notes.filter(Boolean).join('; ');
   const rehearsed = answerTo(e, { kind: 'rehearse', subject })?.outcome;
   const warnings = rehearsed?.ok === true ? rehearsed.value.warnings : undefined;
   const notices = { note: note || undefined, ...(pause && { pause }), ...(warnings && { warnings }) };

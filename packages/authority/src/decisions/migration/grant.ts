@@ -1,6 +1,6 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
-import type { MigrationEnd } from '../../ports/migration-port.ts';
+import { grantIdOf, type MigrationEnd } from '../../ports/migration-port.ts';
 import type { Migration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -19,7 +19,7 @@ export function grantFor(tx: TransactionRecord, subject: Deployable, plan: Plan,
     subject,
     from,
     migrations,
-    id: `${tx.id}-migration`,
+    id: grantIdOf(tx.id),
     epoch,
     keepsSchema: keepsSchema(plan, migration),
   };

@@ -27,6 +27,7 @@ import {
 import { failedRun } from './grant.ts';
 import { awaitRows, finishMove, isOvertaken, isVacant, vacate } from './rows.ts';
 import { grantOf, undo } from './undo.ts';
+import { judgeUndo } from './undo-outlook.ts';
 
 /**
  * The first half of a migrating handover: fence, back up, migrate. Returns `null` once the state is ready for the
@@ -91,7 +92,10 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
   const step = runsNothing(plan, migration) ? 'ran' : 'backed-up';
   if (migration.withoutBackup) return persist(h.state, { migration: { ...migration, step }, clock: 'restart' });
   const backingUp = { what: `the backup before ${named(migration)}`, untilMs: h.untilMs, failFast: true };
-  const { file: backup, digest } = yield* attempt(e, { kind: 'back-up', ...grantOf(h, migration) }, backingUp);
+  const taken = yield* attempt(e, { kind: 'back-up', ...grantOf(h, migration) }, backingUp);
+  const { file: backup, digest } = taken;
+  // The rehearsal has judged this too. A session may have begun since, or the clone may have failed.
+  const warnings = lastServed(e.target) === null ? [] : yield* judgeUndo(tx, plan, migration, taken.undo);
   const { from, to } = migration;
   const earlier = e.target.cut;
   const first = { transaction: tx.id, from, backup, plan: lastServed(e.target)?.plan ?? null };
@@ -101,7 +105,13 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
   const next = { ...migration, step, backup, digest, ...(earlier && { earlier }) } as const;
   const broken = breaksIncumbent(migration) && earlier === undefined ? lastServed(e.target) : null;
   const target = broken && { target: { beforeBreak: { backup, revision: broken.revision } } };
-  return persist(h.state, { migration: next, cut, ...target, clock: 'restart' });
+  return persist(h.state, {
+    migration: next,
+    cut,
+    ...target,
+    ...(warnings.length > 0 && { warnings }),
+    clock: 'restart',
+  });
 }
 
 /** Writes the state's new schema into the row, even if the candidate never gets the lease. */

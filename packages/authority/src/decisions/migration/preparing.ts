@@ -16,6 +16,7 @@ import { attempt, type Fallible, fail, failOn, outcomeOf, repeat } from '../step
 import { chooseMigration, keepsSchema, limitMs, named, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
 import { incumbentOn, withFindings } from './findings.ts';
+import { judgeUndo } from './undo-outlook.ts';
 import { suggestRollback } from './ways-back.ts';
 
 /** Plans the deployment's migration. A refusal this early costs neither a build nor downtime (I7). */
@@ -152,11 +153,12 @@ export function* rehearseMigration(
   const incumbent = incumbentOn(e, plan);
   const passed = yield* outcomeOf(e, { ...effect, ...(incumbent && { incumbent }) }, { what, untilMs, failFast: true });
   if (!passed.ok) return yield fail(suggestRollback(passed.refusal, e.target, subject, migration));
-  const { expectedGapMs, tookMs, programMs = tookMs, warnings, database } = passed.value;
-  const changes = { foreignMs: programMs, ...(warnings && { warnings }) };
+  const { expectedGapMs, tookMs, programMs = tookMs, database, undo } = passed.value;
   const rehearsed = { ...migration, step: 'rehearsed', expectedGapMs } as const;
-  if (database === undefined) return yield persist(tx.state, { migration: rehearsed, ...changes });
-  yield persist(tx.state, { migration: withFindings(e, plan, rehearsed, database), clock: 'restart', ...changes });
+  const next = database === undefined ? rehearsed : withFindings(e, plan, rehearsed, database);
+  const warnings = [...(passed.value.warnings ?? []), ...(yield* judgeUndo(tx, plan, next, undo))];
+  const changes = { foreignMs: programMs, ...(warnings.length > 0 && { warnings }) };
+  yield persist(tx.state, { migration: next, ...(database && { clock: 'restart' }), ...changes });
 }
 
 export const forecast = (migration: Migration): string =>

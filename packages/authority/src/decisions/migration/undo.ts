@@ -38,6 +38,7 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
     if (h.progress.at === 'moving' && !isPast(e, h.untilMs)) yield* finishMove(h, migration.from);
     return yield* resume(h, migration, why);
   }
+  if (yield* isUnchanged(h, migration)) return yield* resume(h, migration, why);
   yield* markPartial(h, migration);
   if (!migration.reversible) return yield* halt(h, migration, why, 'The migration is irreversible, so nothing serves.');
   if (migration.served)
@@ -50,6 +51,18 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
 function* mayHaveChanged(h: HandoverContext, migration: Migration): Steps<boolean> {
   if (migration.step !== 'rehearsed' && migration.step !== 'backed-up') return true;
   return (yield* revokeGrant(h.e, grantOf(h, migration))) !== null;
+}
+
+/**
+ * Most migrations fail inside one transaction. Then no restore is needed, also for an irreversible one. After a
+ * successful run, only a migration that keeps its schema has left the lease row as the incumbent needs it.
+ */
+function* isUnchanged(h: HandoverContext, migration: Migration): Steps<boolean> {
+  const { step, from, to, database } = migration;
+  if (step !== 'backed-up' && (from !== to || database === undefined)) return false;
+  const effect = { kind: 'compare-state', ...grantOf(h, migration) } as const;
+  if (answerTo(h.e, effect) === undefined) yield* holdRoute(h);
+  return (yield* bestEffort(h.e, effect, 'the comparison of the state with its backup', 1)) === 'unchanged';
 }
 
 /**

@@ -13,14 +13,18 @@ export function withKeptChanges({ target, migration }: TransactionRecord, decisi
   const { refusal: why, outcome } = decision.result;
   // Where an exclusive migration needs an operator, its refusal describes the state and the backup already.
   if (outcome === 'operator-required' && why.reason.includes(migration.backup ?? '')) return decision;
-  return { ...decision, result: { ...decision.result, refusal: withDatabase(why, target, migration) } };
+  return { ...decision, result: { ...decision.result, refusal: withDatabase(why, target, migration, outcome) } };
 }
 
-function withDatabase(why: Refusal, target: string, { step, tookMs, backup, database }: Migration): Refusal {
+function withDatabase(why: Refusal, target: string, migration: Migration, outcome: string): Refusal {
+  const { step, tookMs, backup, database, failure } = migration;
   const saying = (text: string): Refusal => ({ ...why, reason: `${why.reason}\n${text}` });
   if (step === 'restored') return saying('Idunn restored the backup, which undid the changes of this deployment.');
   const mayHaveStarted = step === 'migrated' || step === 'proven';
   if (tookMs === null && (backup === null || !mayHaveStarted)) return why;
+  // An undo ends without a restore only if it has found the state unchanged.
+  if (failure !== undefined && backup !== null && outcome === 'rolled-back')
+    return saying('It had committed nothing, so the data is unchanged, and Idunn restored nothing.');
   const kept = 'Nothing was restored, so the database keeps whatever this deployment has changed.';
   if (backup === null) return saying(`${kept} No backup was taken, as the rehearsal changed nothing.`);
   // A failed run reports its own changes.

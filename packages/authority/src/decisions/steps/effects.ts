@@ -199,6 +199,8 @@ export interface EffectShapes extends SiteEffectShapes {
   migrate: { asks: MigrationAsks; answers: MigrationEnd };
   /** `null`: the grant was never used. */
   'revoke-migration': { asks: MigrationAsks; answers: MigrationEnd | null };
+  'compare-state': { asks: MigrationAsks; answers: 'unchanged' | 'may-differ' };
+  'discard-undo': { asks: MigrationAsks; answers: 'discarded' };
   retire: { asks: { activation: string }; answers: 'retired' };
   /** Removes all members from the plan's route, and reads the route back. */
   'empty-route': { asks: { plan: Digest }; answers: 'emptied' };
@@ -240,6 +242,8 @@ const OVERTAKEN: ReadonlySet<EffectKind> = new Set([
   'await-requests',
   'back-up',
   'migrate',
+  'compare-state',
+  'discard-undo',
   'verify-backup',
   'replace-state',
   'open-channel',
@@ -266,6 +270,8 @@ export function effectKey(effect: Effect): string {
     case 'back-up':
     case 'migrate':
     case 'revoke-migration':
+    case 'compare-state':
+    case 'discard-undo':
     case 'replace-state':
     case 'prepare-lease':
     case 'adopt-lease':

@@ -8,10 +8,12 @@ export async function readState(context: Performing, effect: EffectOf<'read-stat
   return ok({ state, rows: state === null ? absent : await context.machine.lease.read(state) });
 }
 
+type WithGrant = 'back-up' | 'migrate' | 'revoke-migration' | 'compare-state' | 'discard-undo';
+
 /** Performs the effects that use the migration driver. */
 export async function migration(
   context: Performing,
-  effect: EffectOf<'rehearse-migration'> | EffectOf<'back-up'> | EffectOf<'migrate'> | EffectOf<'revoke-migration'>,
+  effect: EffectOf<'rehearse-migration'> | { [K in WithGrant]: EffectOf<K> }[WithGrant],
 ): Promise<Outcome<unknown>> {
   const { ports, machine, target, signal } = context;
   const port = machine.migration;
@@ -33,6 +35,8 @@ export async function migration(
   const grant = { ...change, id, epoch, keepsSchema, incarnation: subject.incarnation, ...waivers };
   if (effect.kind === 'back-up') return port.backUp(grant, signal);
   if (effect.kind === 'migrate') return port.run(grant, signal);
+  if (effect.kind === 'compare-state') return ok((await port.isUnchanged?.(grant)) ? 'unchanged' : 'may-differ');
+  if (effect.kind === 'discard-undo') return port.discardUndo?.(grant) ?? ok('discarded');
   const end = await port.revoke(grant);
   if (end.kind === 'unknown') return refused(refusal('evidence-unknown', end.because));
   return ok(end.kind === 'seen' ? end.value : null);

@@ -74,6 +74,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     case 'back-up':
     case 'migrate':
     case 'revoke-migration':
+    case 'compare-state':
+    case 'discard-undo':
       return migration(context, effect);
     case 'verify-backup':
     case 'replace-state':

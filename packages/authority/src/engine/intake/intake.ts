@@ -228,6 +228,7 @@ function requestOf(
         ...(command.movesWith === undefined ? {} : { movesWith: command.movesWith }),
         ...(command.noCache === undefined ? {} : { noCache: true }),
         ...(command.newState === undefined ? {} : { newState: true }),
+        ...(command.withoutUndo === undefined ? {} : { withoutUndo: true }),
         ...allowanceOf(command),
       };
     case 'rollback':

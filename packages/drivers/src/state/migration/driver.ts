@@ -22,6 +22,7 @@ import { LiveDatabase } from './live-database.ts';
 import { rehearseChange } from './rehearse.ts';
 import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
 import { type LiveTasks, type PreparedTasks, programStepsOf, type TasksEnd } from './tasks.ts';
+import { databaseUndoOf, fingerprintFiles, fingerprintState, isAsBefore, prepareUndo } from './undo.ts';
 
 export interface MigrationDriverOptions extends MigrationDeps {
   /** A private directory on a disk, for the grants. */
@@ -71,8 +72,13 @@ export class Migrations implements MigrationPort {
       const revision = grant.revision ?? (await revisionOf?.(target)) ?? source.commit;
       const taken = await backUpFor(backup, grant, { id: grant.id, directory, atMs: clock.wallMs(), revision }, signal);
       if (!taken.ok) return taken;
-      const kept = { file: taken.value.file, digest: taken.value.manifest.digest };
-      await this.#grants.write(grant, { backup: kept });
+      const { file, manifest } = taken.value;
+      // In the state's turn, because a scheduled backup has a session in the database.
+      const undo = await backup.inTurn(stateOf(grant.plan).root, () => prepareUndo(this.#deps, grant, manifest));
+      if (!undo.ok) return undo;
+      const kept = { file, digest: manifest.digest, ...(undo.value && { undo: undo.value }) };
+      const before = grant.overlap ? {} : await fingerprintState(this.#deps, grant.plan);
+      await this.#grants.write(grant, { backup: kept, before });
       onBackup?.(taken.value);
       return ok({ ...kept, bytes: taken.value.bytes });
     });
@@ -97,6 +103,19 @@ export class Migrations implements MigrationPort {
       return end.ok ? seen(end.value) : unknown(end.refusal.reason);
     }).catch((error: unknown) => unknown(messageOf(error)));
   };
+
+  isUnchanged(grant: MigrationGrant): Promise<boolean> {
+    return this.#inTurn(grant, null, async () => {
+      const { before, status, end } = this.#grants.read(grant);
+      const mayRun = status === 'spent' && end === null;
+      return before !== undefined && !mayRun && isAsBefore(this.#deps, grant.plan, before);
+    }).catch(() => false);
+  }
+
+  async discardUndo({ id, plan }: MigrationGrant): Promise<Outcome<'discarded'>> {
+    const dropped = await databaseUndoOf(this.#deps, stateOf(plan))?.discard(id);
+    return dropped?.ok === false ? dropped : ok('discarded');
+  }
 
   async #void(grant: MigrationGrant): Promise<Evidence<never>> {
     await this.#grants.write(grant, { status: 'void' });
@@ -144,6 +163,10 @@ export class Migrations implements MigrationPort {
       await lease.release(state);
       const opened = runs === null ? null : await openState(state, runs);
       if (opened?.ok === false) return failed(opened.refusal.reason);
+      // Closing a database may have written its log into it.
+      const known = this.#grants.read(grant).before;
+      if (known !== undefined)
+        await this.#grants.write(grant, { before: { ...known, ...(await fingerprintFiles(plan)) } });
       const account = await runPrograms();
       if (account.outcome !== 'succeeded') return account;
       const found = await checkStores(lease, state, { epoch, runs, wasSound: before?.length === 0 }, context);

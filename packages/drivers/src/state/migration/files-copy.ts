@@ -47,13 +47,17 @@ export async function onCopyOfFiles<T>(
 
 /**
  * A digest that changes when a file below `root` is written, added or removed. It reads no content. Of a store
- * under an overlay, the copy holds exactly what has changed.
+ * under an overlay, the copy holds exactly what has changed. Throws if there are more entries than `limit`.
  */
-export async function fingerprintOf(root: string): Promise<string> {
+export async function fingerprintOf(root: string, limit: number = Number.POSITIVE_INFINITY): Promise<string> {
   const hash = createHash('sha256');
+  let entries = 0;
   // Names are bytes, because a file's need not be UTF-8.
   const visit = async (directory: Buffer): Promise<void> => {
-    for (const name of (await readdir(directory, 'buffer')).toSorted((a, b) => a.compare(b))) {
+    const names = await readdir(directory, 'buffer');
+    entries += names.length;
+    if (entries > limit) throw new RangeError(`${root} has more than ${limit} entries`);
+    for (const name of names.toSorted((a, b) => a.compare(b))) {
       const [path, text] = [Buffer.concat([directory, Buffer.from('/'), name]), name.toString()];
       const status = await lstat(path, { bigint: true });
       // A mere reader of a SQLite database creates these.

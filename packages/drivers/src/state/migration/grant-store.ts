@@ -1,15 +1,22 @@
 import { closeSync, fsyncSync, openSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { MigrationBackup, MigrationEnd, MigrationGrant } from '@idunn/authority';
+import { type MigrationBackup, type MigrationEnd, type MigrationGrant, undoOutlookSchema } from '@idunn/authority';
 import { readPlainFileSync } from '@idunn/kernel';
 import { z } from 'zod';
 import { makeDirectory } from '../../system/files.ts';
+import { databaseFingerprintSchema } from '../postgres/undo/fingerprint.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
+
+const fingerprintSchema = z.object({
+  files: z.string().nullable().exactOptional(),
+  database: databaseFingerprintSchema.exactOptional(),
+});
+export type StateFingerprint = z.infer<typeof fingerprintSchema>;
 
 const useSchema = z.object({
   schema: z.literal('idunn.migration-use/v1'),
   grant: z.string(),
-  backup: z.object({ file: z.string(), digest: z.string() }).nullable(),
+  backup: z.object({ file: z.string(), digest: z.string(), undo: undoOutlookSchema.exactOptional() }).nullable(),
   status: z.enum(['open', 'spent', 'void']),
   end: z
     .object({
@@ -20,6 +27,7 @@ const useSchema = z.object({
       warnings: z.exactOptional(z.array(z.string())),
     })
     .nullable(),
+  before: fingerprintSchema.exactOptional(),
 });
 
 /** How far a grant has been used. */
@@ -27,6 +35,8 @@ export interface GrantUse {
   readonly backup: MigrationBackup | null;
   readonly status: 'open' | 'spent' | 'void';
   readonly end: MigrationEnd | null;
+  /** The state as its backup has it. */
+  readonly before?: StateFingerprint;
 }
 
 const FILE_LIMIT_BYTES = 1_048_576;

@@ -79,9 +79,11 @@ export class LiveDatabase {
       const { changes } = compareCatalogs(catalogSchema.parse(JSON.parse(noted)), await readCatalog(session));
       const invalid = bounded((await session.query<{ name: string }>(INVALID_INDEXES)).map(({ name }) => name));
       const drop = `An index is invalid. Before you retry, run DROP INDEX IF EXISTS ${invalid.join(', ')}.`;
+      // Where an undo may follow, the refusal says what became of the rows.
+      const rows = this.#grant.overlap || this.#grant.withoutBackup ? ', but may have changed rows' : '';
       return [
         changes.length === 0
-          ? 'It left the schema unchanged, but may have changed rows.'
+          ? `It left the schema unchanged${rows}.`
           : `It had already committed these changes: ${bounded(changes).join('; ')}.`,
         ...(invalid.length === 0 ? [] : [drop]),
       ];

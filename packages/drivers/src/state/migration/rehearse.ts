@@ -14,6 +14,7 @@ import { onCopyOfFiles } from './files-copy.ts';
 import { type CopyRun, migrateCopy } from './migrate-copy.ts';
 import { rehearseDatabase } from './rehearse-database.ts';
 import { NO_START, startOnCopy } from './start-on-copy.ts';
+import { databaseUndoOf, withFiles } from './undo.ts';
 
 /**
  * Takes a backup, migrates a copy of the state, and starts a gated program on that copy. The expected gap is the
@@ -37,8 +38,9 @@ export async function rehearseChange(
     const rehearsed = await rehearseDatabase(deps, change, signal);
     if (!rehearsed.ok) return rehearsed;
     const isBackedUp = rehearsed.value.database?.changesState || state.postgres.backupOnDeploy || from !== state.schema;
-    const prepared = isBackedUp ? await prepareFor(backup, plan, directory, signal) : ok(null);
-    return prepared.ok ? rehearsed : prepared;
+    if (!isBackedUp) return rehearsed;
+    const prepared = await prepareFor(backup, plan, directory, signal);
+    return prepared.ok ? withOutlook(deps, change, rehearsed.value) : prepared;
   }
   const prepared = await prepareFor(backup, plan, directory, signal);
   if (!prepared.ok) return prepared;
@@ -62,10 +64,29 @@ export async function rehearseChange(
       ),
     );
     if (!tried.ok) return tried;
-    return ok({ ...tried.value, expectedGapMs: Math.ceil(backupMs + tried.value.expectedGapMs) });
+    const undo = withFiles(deps, state, taken.value.manifest);
+    return ok({ ...tried.value, undo, expectedGapMs: Math.ceil(backupMs + tried.value.expectedGapMs) });
   } finally {
     for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
   }
+}
+
+/** Without an incumbent, nothing stops, and the database may not exist yet. */
+async function withOutlook(
+  deps: MigrationDeps,
+  { plan, incumbent }: StateChange,
+  rehearsed: MigrationRehearsal,
+): Promise<Outcome<MigrationRehearsal>> {
+  const state = stateOf(plan);
+  const database = databaseUndoOf(deps, state);
+  if (incumbent === undefined || database === null) return ok(rehearsed);
+  // An earlier deployment may have failed to drop its clone, which would take the room.
+  await database.discard();
+  const found = await database.outlook();
+  if (!found.ok) return found;
+  const { prepareMs, ...outlook } = found.value;
+  const undo = withFiles(deps, state, null, outlook);
+  return ok({ ...rehearsed, undo, expectedGapMs: rehearsed.expectedGapMs + prepareMs });
 }
 
 async function tryOnCopy(

@@ -1,4 +1,4 @@
-import type { LeaseRow } from '@idunn/authority';
+import { grantIdOf, type LeaseRow } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { identifier, inSession, literal, orRefusal } from './connection.ts';
@@ -8,7 +8,10 @@ import type { PostgresServers, Session } from './port.ts';
 import {
   copySettings,
   dropSide,
+  dropSides,
   foreignRolesIn,
+  hasDatabase,
+  lostBySwap,
   sideDatabaseOf,
   sideDatabases,
   signalSessions,
@@ -28,6 +31,9 @@ export class DatabaseRestore {
   readonly #id: string;
   readonly #incoming: string;
   readonly #replaced: string;
+  /** These exist only if the restore undoes a migration. */
+  readonly #clone: string;
+  readonly #settings: string;
 
   constructor(servers: PostgresServers, state: StateContract, id: string) {
     this.#servers = servers;
@@ -35,6 +41,8 @@ export class DatabaseRestore {
     this.#id = id;
     this.#incoming = sideDatabaseOf(state, 'incoming', id);
     this.#replaced = sideDatabaseOf(state, 'replaced', id);
+    this.#clone = sideDatabaseOf(state, 'undo', grantIdOf(id));
+    this.#settings = sideDatabaseOf(state, 'settings', grantIdOf(id));
   }
 
   /** Refuses while a session would block the rename. The undo of a migration waits on this code, and tries again. */
@@ -71,7 +79,24 @@ export class DatabaseRestore {
     const state = this.#state;
     const row = await this.#servers.ensureRow(state);
     const cleared = row.ok ? await dropIncoming(this.#servers, state) : row;
-    const url = cleared.ok ? await this.#servers.adminUrl(state) : cleared;
+    const found = cleared.ok ? await this.#survey() : cleared;
+    if (!found.ok) return found;
+    const { hasClone, warnings } = found.value;
+    const loaded = hasClone ? ok([]) : await this.#loadDump(file, signal);
+    return loaded.ok ? ok([...loaded.value, ...warnings]) : loaded;
+  }
+
+  #survey(): Promise<Outcome<{ readonly hasClone: boolean; readonly warnings: readonly string[] }>> {
+    return onServer(this.#servers, this.#state, async (session) => {
+      const lost = await lostBySwap(session, databaseOf(this.#state));
+      const warnings = lost.length === 0 ? [] : [`The restored database lacks ${lost.join(', ')}.`];
+      return ok({ hasClone: await hasDatabase(session, this.#clone), warnings });
+    });
+  }
+
+  async #loadDump(file: string | null, signal: AbortSignal): Promise<Outcome<readonly string[]>> {
+    const state = this.#state;
+    const url = await this.#servers.adminUrl(state);
     if (!url.ok) return url;
     return loadDatabase(url.value, { state, name: this.#incoming, file, signal }).catch((error: unknown) => {
       // The lines after the first may quote rows.
@@ -85,10 +110,13 @@ export class DatabaseRestore {
     const state = this.#state;
     const own = databaseOf(state);
     return onServer(this.#servers, state, async (session) => {
-      const placing = rename(this.#incoming, own);
-      if ((await session.query('SELECT FROM pg_database WHERE datname = $1', [own])).length === 0)
-        return this.#commit(session, row, placing);
-      await copySettings(session, state, this.#incoming);
+      const isCloned = await hasDatabase(session, this.#clone);
+      const placing = isCloned
+        ? `${rename(this.#clone, own)} ALTER DATABASE ${identifier(own)} ALLOW_CONNECTIONS true;`
+        : rename(this.#incoming, own);
+      if (!(await hasDatabase(session, own))) return this.#commit(session, row, placing);
+      const like = (await hasDatabase(session, this.#settings)) ? this.#settings : own;
+      if (!isCloned) await copySettings(session, like, this.#incoming);
       await signalSessions(session, own);
       return this.#commit(session, row, rename(own, this.#replaced) + placing);
     });
@@ -128,7 +156,9 @@ export class DatabaseRestore {
       // The service need not wait for a drop that fails: the answer then names the database.
       if (!keepsOld) await dropSide(session, this.#replaced).catch(() => {});
       const isKept = (await sideDatabases(session, this.#state)).includes(this.#replaced);
-      return ok(isKept ? [`the database ${this.#replaced}`] : []);
+      const held = (await lostBySwap(session, this.#replaced)).map((name) => `, with ${name}`).join('');
+      const danger = held.includes(' slot ') ? ' (the server keeps all WAL until you drop that slot)' : '';
+      return ok(isKept ? [`the database ${this.#replaced}${held}${danger}`] : []);
     });
   }
 
@@ -140,11 +170,7 @@ export class DatabaseRestore {
 
 /** Drops the databases that earlier restores loaded and never used. */
 export const dropIncoming = (servers: PostgresServers, state: StateContract): Promise<Outcome<unknown>> =>
-  onServer(servers, state, async (session) => {
-    const isIncoming = (name: string): boolean => /^_incoming_[0-9a-f]{8}$/.test(name.slice(databaseOf(state).length));
-    for (const name of (await sideDatabases(session, state)).filter(isIncoming)) await dropSide(session, name);
-    return ok(null);
-  });
+  onServer(servers, state, (session) => dropSides(session, state, ['incoming']).then(ok));
 
 async function onServer<T>(
   servers: PostgresServers,

@@ -1,0 +1,68 @@
+import { type Plan, traitsOf } from '@idunn/release';
+import type { UndoOutlook } from '../../ports/migration-port.ts';
+import { fencedMigration, type Migration } from '../../records/migration.ts';
+import type { Deployable } from '../../records/replica.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import type { Decision } from '../steps/decision.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { bestEffort, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { grantFor } from './grant.ts';
+
+const IF_IT_FAILS = 'If the migration fails,';
+/** How many losses a warning names. */
+const NAMED_LOSSES = 20;
+
+/** Whether a failure of this migration ends in a restore. */
+const isUndone = (migration: Migration): boolean =>
+  fencedMigration({ migration }) !== undefined && migration.reversible && !migration.withoutBackup;
+
+/** Refuses a migration without a way back, if the binding requires one. Returns the warnings that are new. */
+export function* judgeUndo(
+  { request, target, warnings: known = [] }: TransactionRecord,
+  { transition }: Plan,
+  migration: Migration,
+  outlook: UndoOutlook | undefined,
+): Fallible<readonly string[]> {
+  if (outlook === undefined || !isUndone(migration)) return [];
+  const { obstacles, losses, unchecked } = outlook;
+  const [first] = obstacles;
+  const reasons = obstacles.map(({ reason }) => reason).join(' ');
+  const remedies = obstacles.map(({ remedy }) => remedy).join(' ');
+  // A rollback is the way out of a bad release, so it is never refused here.
+  if (first !== undefined && transition?.requiresUndo && request.kind === 'up' && !request.withoutUndo) {
+    const reason = `Idunn did not run the migration, because it could not undo a failure. ${reasons}`;
+    yield fail({ ...first, reason, remedy: `${remedies} To accept that risk: idunn up ${target} --without-undo` });
+  }
+  const more = losses.length > NAMED_LOSSES ? [`${losses.length - NAMED_LOSSES} more`] : [];
+  const lost = [...losses.slice(0, NAMED_LOSSES), ...more].join('; ');
+  const blocked = `${IF_IT_FAILS} Idunn may be unable to undo it, and nothing would serve.`;
+  return [
+    // The figures in a reason change between two looks.
+    ...(first === undefined || known.some((one) => one.startsWith(blocked))
+      ? []
+      : [`${blocked} ${reasons} ${remedies}`]),
+    ...(lost === '' ? [] : [`${IF_IT_FAILS} its undo cannot bring back: ${lost}.`]),
+    ...(unchecked === undefined ? [] : [`${IF_IT_FAILS} Idunn loads the backup. It cannot check ${unchecked}.`]),
+  ].filter((warning) => !known.includes(warning));
+}
+
+/** The warnings of `judgeUndo`. They are shown before the old version stops, and not only with the result. */
+export const undoWarnings = ({ warnings = [] }: TransactionRecord): readonly string[] =>
+  warnings.filter((warning) => warning.startsWith(IF_IT_FAILS));
+
+function candidateOf({ state }: TransactionRecord): Deployable | null {
+  if (state.phase === 'draining') return state.admitted;
+  if (state.phase === 'returning') return state.candidate.subject;
+  return 'passage' in state && state.passage !== null ? state.passage.successor.subject : null;
+}
+
+/** Before a transaction ends, drops the clone that a database server has kept for its undo. No request waits then. */
+export function* discardUndoFirst(tx: TransactionRecord, e: DeployEvidence, decision: Decision): Steps<Decision> {
+  const { migration } = tx;
+  if (decision.kind !== 'persist' || decision.leaves !== 'end' || migration?.epoch === undefined) return decision;
+  const subject = isUndone(migration) ? candidateOf(tx) : null;
+  if (subject === null || !traitsOf(planOf(e, subject.plan).state).hasServer) return decision;
+  const grant = grantFor(tx, subject, planOf(e, subject.plan), migration);
+  yield* bestEffort(e, { kind: 'discard-undo', ...grant }, 'the copy for the undo to be dropped');
+  return decision;
+}

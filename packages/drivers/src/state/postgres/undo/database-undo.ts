@@ -1,0 +1,132 @@
+import type { UndoOutlook } from '@idunn/authority';
+import { messageOf, type Outcome, ok, pause, type Timers } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { hasSqlState, identifier, inSession, orRefusal } from '../connection.ts';
+import { whyExtensionLost } from '../extensions.ts';
+import { databaseOf } from '../names.ts';
+import type { PostgresServers, Session } from '../port.ts';
+import { majorOf } from '../programs.ts';
+import { copySettings, createLike, dropSide, dropSides, sideDatabaseOf, signalSessions } from '../side-databases.ts';
+import { type DatabaseFingerprint, fingerprintDatabase } from './fingerprint.ts';
+import { noRoom, surveyUndo } from './outlook.ts';
+
+/** From this size on, two checkpoints cost less than writing the clone to the WAL as well. */
+const FILE_COPY_BYTES = 64 * 1024 * 1024;
+/** A rough cost of the clone and the fingerprint. */
+const COST = { fixedMs: 200, bytesPerMs: 150_000 } as const;
+const SIGNAL_AGAIN_MS = 200;
+const DISK_FULL = '53100';
+const SURVEY = { answerLimitMs: 30_000 } as const;
+const COPYING = { answerLimitMs: 3_600_000 } as const;
+
+/**
+ * The way back from a migration of one database. A clone from inside the pause is exact, and a rename brings it back.
+ * Without one, the undo loads the backup's dump. `DatabaseRestore` does either.
+ */
+export class DatabaseUndo {
+  readonly #servers: PostgresServers;
+  readonly #state: StateContract;
+  readonly #timers: Timers;
+
+  constructor(deps: { readonly servers: PostgresServers; readonly timers: Timers }, state: StateContract) {
+    this.#servers = deps.servers;
+    this.#state = state;
+    this.#timers = deps.timers;
+  }
+
+  /** What an undo would meet now, and how long `prepare` will take. It changes nothing. */
+  outlook(): Promise<Outcome<UndoOutlook & { readonly prepareMs: number }>> {
+    return this.#inDatabase(SURVEY, async (session) => {
+      const found = await surveyUndo(session, this.#state, this.#timers);
+      const { obstacles, losses, unchecked } = found.mayClone ? found : await this.#byDump(session, found);
+      const prepareMs = Math.ceil(COST.fixedMs + found.bytes / COST.bytesPerMs);
+      return { obstacles, losses, ...(unchecked && { unchecked }), prepareMs };
+    });
+  }
+
+  /** Clones the database, while every role is locked out. Returns what an undo would meet. */
+  async prepare(grant: string): Promise<Outcome<UndoOutlook>> {
+    const found = await this.#inDatabase(SURVEY, (session) => surveyUndo(session, this.#state, this.#timers));
+    const url = found.ok ? await this.#servers.adminUrl(this.#state) : found;
+    if (!url.ok) return url;
+    if (!found.ok) return found;
+    const { mayClone, bytes, ...outlook } = found.value;
+    const keep = (side: 'undo' | 'settings'): Promise<void> =>
+      inSession(url.value, (session) => this.#keep(session, url.value, { side, grant, bytes }), COPYING);
+    const failure = mayClone
+      ? await keep('undo').then(
+          () => null,
+          (error: unknown) => error,
+        )
+      : undefined;
+    if (failure === null) return ok(outlook);
+    const obstacles = hasSqlState(failure, DISK_FULL) ? [noRoom(`${messageOf(failure)}.`)] : outlook.obstacles;
+    // A dump cannot bring back the database's own settings and privileges, which the migration may change too.
+    if (!obstacles.some(({ code }) => code === 'backup-no-space')) await keep('settings').catch(() => {});
+    return this.#inDatabase(SURVEY, (session) => this.#byDump(session, { ...outlook, obstacles }));
+  }
+
+  /** Valid only while no role can write. */
+  fingerprint(): Promise<Outcome<DatabaseFingerprint>> {
+    return this.#inDatabase(COPYING, fingerprintDatabase);
+  }
+
+  /** Drops what `prepare` made for a grant, or for every grant. */
+  async discard(grant?: string): Promise<Outcome<unknown>> {
+    const state = this.#state;
+    const url = await this.#servers.adminUrl(state);
+    const drop = async (session: Session): Promise<void> => {
+      if (grant === undefined) return dropSides(session, state, ['undo', 'settings']);
+      for (const side of ['undo', 'settings'] as const) await dropSide(session, sideDatabaseOf(state, side, grant));
+    };
+    return url.ok ? orRefusal(() => inSession(url.value, drop, COPYING).then(ok)) : url;
+  }
+
+  /** The new database gets its name last. So one that a crash left unfinished is never used. */
+  async #keep(
+    session: Session,
+    url: string,
+    { side, grant, bytes }: { readonly side: 'undo' | 'settings'; readonly grant: string; readonly bytes: number },
+  ): Promise<void> {
+    const state = this.#state;
+    await dropSides(session, state, ['undo', 'settings', 'incoming']);
+    const draft = sideDatabaseOf(state, 'incoming', `${grant} ${side}`);
+    if (side === 'undo') await this.#clone(session, url, draft, bytes);
+    else await createLike(session, state, draft, 'template0');
+    await copySettings(session, databaseOf(state), draft);
+    const name = sideDatabaseOf(state, side, grant);
+    await session.query(`ALTER DATABASE ${identifier(draft)} RENAME TO ${identifier(name)}`);
+  }
+
+  async #clone(session: Session, url: string, name: string, bytes: number): Promise<void> {
+    const own = databaseOf(this.#state);
+    const strategy = bytes > FILE_COPY_BYTES && (await majorOf(session)) >= 15 ? 'STRATEGY FILE_COPY' : '';
+    const options = `TEMPLATE ${identifier(own)} OWNER ${identifier(own)} ALLOW_CONNECTIONS false ${strategy}`;
+    const done = new AbortController();
+    // A pool connects again at once. The statement holds new logins back, and waits five seconds for the others.
+    const signalling = pause(this.#timers, SIGNAL_AGAIN_MS, done.signal)
+      .then(() => (done.signal.aborted ? null : inSession(url, (other) => signalSessions(other, own), SURVEY)))
+      .catch(() => {});
+    try {
+      await signalSessions(session, own);
+      await session.query(`CREATE DATABASE ${identifier(name)} ${options}`);
+    } finally {
+      done.abort();
+      await signalling;
+    }
+  }
+
+  /** Adds what only a clone would bring back. */
+  async #byDump<Found extends UndoOutlook>(_session: Session, found: Found): Promise<Found> {
+    const extension = await whyExtensionLost(this.#servers, this.#state);
+    return { ...found, obstacles: [...found.obstacles, ...(extension === null ? [] : [extension])] };
+  }
+
+  async #inDatabase<T>(
+    limit: { readonly answerLimitMs: number },
+    work: (session: Session) => Promise<T>,
+  ): Promise<Outcome<T>> {
+    const url = await this.#servers.adminUrl(this.#state, databaseOf(this.#state));
+    return url.ok ? orRefusal(() => inSession(url.value, work, limit).then(ok)) : url;
+  }
+}

@@ -1,0 +1,65 @@
+import type { UndoOutlook } from '@idunn/authority';
+import { pause, type Refusal, refusal, type Timers } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { identifier } from '../connection.ts';
+import { databaseOf } from '../names.ts';
+import type { Session } from '../port.ts';
+import { foreignRolesIn, lostBySwap, lostSettings } from '../side-databases.ts';
+import { freeBytesOfServer } from './free-space.ts';
+
+const MIB = 1024 * 1024;
+/** A second database needs room for WAL too. By default the server keeps about this much. */
+const WAL_BYTES = 1024 * MIB;
+const SPARE_BYTES = 64 * MIB;
+/** A clone that fills a disk can stop the server. So on a disk that Idunn cannot see, it clones only a small database. */
+const UNSEEN_LIMIT_BYTES = 512 * MIB;
+/** A health check's session ends within this time. A pool's does not. */
+const BRIEF_SESSION_MS = 1_000;
+
+interface DatabaseOutlook extends UndoOutlook {
+  readonly bytes: number;
+  readonly mayClone: boolean;
+}
+
+const mib = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`;
+
+/** What an undo needs whether it uses a clone or the dump: both end in a rename. `session` is in the state's database. */
+export async function surveyUndo(session: Session, state: StateContract, timers: Timers): Promise<DatabaseOutlook> {
+  const own = databaseOf(state);
+  await session.query('SET ROLE NONE; SET search_path = pg_catalog');
+  const [size] = await session.query<{ bytes: number }>('SELECT pg_database_size($1)::float8 AS bytes', [own]);
+  const bytes = size?.bytes ?? 0;
+  const needed = bytes + Math.min(bytes, WAL_BYTES) + SPARE_BYTES;
+  const free = await freeBytesOfServer(session);
+  const obstacles = [
+    ...(free !== null && free < needed
+      ? [noRoom(`A second copy of ${own} needs ${mib(needed)}, and the server has ${mib(free)} free.`)]
+      : []),
+    ...(await lastingSessions(session, own, timers)),
+  ];
+  const isUnchecked = free === null && bytes > UNSEEN_LIMIT_BYTES;
+  const losses = [...(await lostBySwap(session, own)), ...(await lostSettings(session, own))];
+  return {
+    obstacles,
+    losses,
+    ...(isUnchecked && { unchecked: `whether the server's disk has ${mib(needed)} free for a second copy of ${own}` }),
+    bytes,
+    mayClone: obstacles.length === 0 && !isUnchecked,
+  };
+}
+
+export const noRoom = (reason: string): Refusal =>
+  refusal('backup-no-space', reason, { remedy: 'Make room on the disk of the database server.' });
+
+async function lastingSessions(session: Session, database: string, timers: Timers): Promise<readonly Refusal[]> {
+  const first = await foreignRolesIn(session, database);
+  if (first.length === 0) return [];
+  await pause(timers, BRIEF_SESSION_MS);
+  const roles = (await foreignRolesIn(session, database)).filter((role) => first.includes(role));
+  if (roles.length === 0) return [];
+  const [me] = await session.query<{ name: string }>('SELECT session_user AS name');
+  const reason = `${database} has sessions that Idunn may not end, of: ${roles.join(', ')}.`;
+  const grant = `GRANT pg_signal_backend TO ${identifier(me?.name ?? '')}`;
+  const remedy = `Close them for this deployment. Unless they are a superuser's, let Idunn end them: ${grant}.`;
+  return [refusal('postgres-busy', reason, { remedy })];
+}
