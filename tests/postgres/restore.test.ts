@@ -3,7 +3,6 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { gzipSync } from 'node:zlib';
 import { must } from '@idunn/authority/testing';
 import { inSession } from '@idunn/drivers';
 import { noPostgres, postgresBackups, sqlAt, startPostgres, type TestPostgres } from '@idunn/drivers/testing';
@@ -76,10 +75,6 @@ test('a newer server’s dump, with other owners, becomes a new state', {
     writeFileSync(file, content);
     return whyRefused(await site.open().verify({ id: 'refused', plan: site.plan, file }, t.signal));
   };
-  assert.match(await refusalOf(dump('p')), /is plain SQL.*pg_dump -Fc/);
-  assert.match(await refusalOf(gzipSync(dump('p'))), /is plain SQL/);
-  assert.match(await refusalOf(dump('t')), /tar format/);
-  assert.match(await refusalOf(gzipSync(dump('c'))), /gunzip/);
   if (!existsSync('/usr/lib/postgresql/17') && !existsSync('/usr/lib/postgresql/18')) {
     assert.match(await refusalOf(dump('c')), /^postgres-programs-missing: A newer pg_dump/);
   }

@@ -27,8 +27,8 @@ export async function originOf(session: TextSession, database: string): Promise<
 }
 
 /**
- * Copies the privileges, connection limit, settings and comment from another database with the same owner. The server
- * stores settings that are lists of names with its own quoting.
+ * Copies the privileges, connection limit, settings and comment from another database with the same owner. A setting
+ * that the database has already, as from its dump, stays. The server stores lists of names with its own quoting.
  */
 export const liken = (session: TextSession, database: string, like: string): Promise<void> =>
   performAll(
@@ -52,7 +52,10 @@ export const liken = (session: TextSession, database: string, like: string): Pro
           THEN (SELECT string_agg(quote_literal(coalesce(replace(part[1], '""', '"'), part[2])), ', ')
             FROM regexp_matches(value, '"((?:[^"]|"")*)"|([^",\\s]+)', 'g') AS part)
           ELSE quote_literal(value) END)
-      FROM setting`,
+      FROM setting WHERE NOT EXISTS (
+        SELECT FROM pg_db_role_setting AS made JOIN pg_database AS d ON d.oid = setdatabase, unnest(setconfig) AS line
+        WHERE datname = ${literal(database)} AND datname <> ${literal(like)} AND made.setrole = setting.setrole
+          AND starts_with(line, name || '='))`,
   );
 
 /**

@@ -101,7 +101,8 @@ for (const version of [14, 18]) {
         CREATE TABLE hidden AS SELECT 1; CREATE POLICY few ON hidden TO idunn USING (false);
         ALTER TABLE hidden ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
         CREATE EXTENSION citext; ALTER DATABASE "${state.stateId}" SET search_path = public, "My app";
-        RESET ROLE; CREATE SCHEMA tools; CREATE EXTENSION earthdistance SCHEMA tools CASCADE`);
+        RESET ROLE; CREATE SCHEMA tools; CREATE EXTENSION earthdistance SCHEMA tools CASCADE;
+        GRANT USAGE ON SCHEMA tools TO PUBLIC`);
       const whole = demand('EXISTS (TABLE a) AND EXISTS (TABLE "a b") AND NOT EXISTS (TABLE "Big.*")');
       const found = await findings({
         migrate: [whole, 'SELECT tools.earth()', 'DROP EXTENSION citext'],

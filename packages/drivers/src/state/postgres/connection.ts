@@ -104,7 +104,7 @@ export async function connect(url: string, options: SessionOptions = {}): Promis
   };
 }
 
-async function logIn(settings: ConnectionSettings, { answerLimitMs }: SessionOptions): Promise<Client> {
+export async function logIn(settings: ConnectionSettings, { answerLimitMs }: SessionOptions): Promise<Client> {
   const { default: pg } = await import('pg');
   const { host, port, user, dbname, password = '', options, channel_binding, connect_timeout } = settings;
   let failure: unknown;

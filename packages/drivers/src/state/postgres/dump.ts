@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type DumpRun, dump, type LoadRun, load } from '@idunn/ladder/postgres';
+import { type DumpRun, dump } from '@idunn/ladder/postgres';
 import type { Programs } from './programs.ts';
 import { parseUrl, sslModeOf } from './url.ts';
 
@@ -31,7 +31,3 @@ export const dumpDatabase = ({ directory }: Programs, url: string, run: Omit<Dum
     argv: ['--compress=0', '--no-sync', ...(run.argv ?? [])],
     variables: libpqVariables(url),
   });
-
-/** Runs `pg_restore`, without the dump's owners and privileges. Throws with the program's error output. */
-export const loadDump = ({ directory }: Programs, url: string, run: Omit<LoadRun, 'variables'>): Promise<void> =>
-  load(join(directory, 'pg_restore'), { ...run, variables: libpqVariables(url) });

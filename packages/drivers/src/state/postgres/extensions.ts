@@ -4,9 +4,12 @@ import { hasSqlState, identifier, inSession, NO_PRIVILEGE } from './connection.t
 import { databaseOf } from './names.ts';
 import type { PostgresServers } from './port.ts';
 import { SESSION_SETTINGS } from './shared-sessions.ts';
+import { formatUrl, parseUrl } from './url.ts';
 
 const UNTRUSTED = `${SESSION_SETTINGS}; SELECT name FROM pg_available_extension_versions
-  WHERE installed AND superuser AND NOT trusted AND name <> 'pg_stat_statements'`;
+  WHERE installed AND superuser AND NOT trusted`;
+/** Hosted servers add this one to every database. It holds no data, so a load can go without it. */
+export const OPTIONAL = 'pg_stat_statements';
 
 export function withoutExtension(name: string, because: string): Refusal {
   const remedy =
@@ -15,16 +18,21 @@ export function withoutExtension(name: string, because: string): Refusal {
   return refusal('postgres-programs-missing', `The data needs the extension ${name}: ${because}.`, { remedy });
 }
 
+/** The extensions of a database that need a superuser. `null` if Idunn cannot look, as into a provider's template. */
+export const untrustedIn = (url: string): Promise<readonly string[] | null> =>
+  inSession(url, (session) => session.query<{ name: string }>(UNTRUSTED)).then(
+    (rows) => rows.map(({ name }) => name),
+    () => null,
+  );
+
 /** Finds an extension of the state's database that a restore could not create again. `null` if none is known. */
 export async function whyExtensionLost(servers: PostgresServers, state: StateContract): Promise<Refusal | null> {
-  const ask = async (text: string, database?: string): Promise<readonly string[]> => {
-    const url = await servers.adminUrl(state, database);
-    const rows = url.ok ? await inSession(url.value, (session) => session.query<{ name: string }>(text)) : [];
-    return rows.map(({ name }) => name);
-  };
-  const untrustedIn = (database: string): Promise<readonly string[]> => ask(UNTRUSTED, database).catch(() => []);
-  for (const name of await untrustedIn(databaseOf(state))) {
-    if ((await untrustedIn('template1')).includes(name)) continue;
+  const admin = await servers.adminUrl(state);
+  if (!admin.ok) return null;
+  const urlOf = (dbname: string): string => formatUrl({ ...parseUrl(admin.value), dbname });
+  const ask = (text: string): Promise<unknown> => inSession(admin.value, (session) => session.query(text));
+  for (const name of (await untrustedIn(urlOf(databaseOf(state)))) ?? []) {
+    if (name === OPTIONAL || (await untrustedIn(urlOf('template1')))?.includes(name)) continue;
     // Only a trial shows what a hosted server allows.
     const trial = ask(`BEGIN; CREATE EXTENSION IF NOT EXISTS ${identifier(name)} CASCADE; ROLLBACK`);
     const failure: unknown = await trial.catch((error: unknown) => error);

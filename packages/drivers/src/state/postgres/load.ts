@@ -1,13 +1,15 @@
 import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { contentsOf } from '@idunn/ladder/postgres';
 import type { StateContract } from '@idunn/release';
 import { joinRole } from './administration.ts';
 import { identifier, inSession, literal } from './connection.ts';
-import { loadDump } from './dump.ts';
-import { withoutExtension } from './extensions.ts';
+import { untrustedIn } from './extensions.ts';
+import { type Dump, fillDatabase } from './loading/fill.ts';
+import { openDumpFile, sqlOf } from './loading/formats.ts';
+import { type Outline, outlineOf } from './loading/outline.ts';
+import { readable, statementsOf } from './loading/script.ts';
 import { databaseOf } from './names.ts';
+import type { Session } from './port.ts';
 import { findPrograms, installedPrograms, majorOf, type Programs } from './programs.ts';
 import { openPublicSchema } from './provision.ts';
 import { passwordClause } from './roles.ts';
@@ -18,22 +20,10 @@ export interface DatabaseLoad {
   readonly state: StateContract;
   /** The name of the new database, and of the role that loads it. */
   readonly name: string;
-  /** A dump in the custom format. With `null` the database stays empty. */
+  /** A dump in a format that `openDumpFile` knows. With `null` the database stays empty. */
   readonly file: string | null;
   readonly signal: AbortSignal;
 }
-
-interface Dump {
-  readonly file: string;
-  readonly programs: Programs;
-  readonly contents: readonly string[];
-}
-
-/** Hosted servers add these to every database. They hold no data, and only a superuser can create them. */
-const PROVIDERS_OWN = /^(?:EXTENSION - pg_stat_statements |(?:COMMENT - )?EVENT TRIGGER )/;
-const SCHEMAS = 'SELECT nspname AS name FROM pg_namespace';
-const isSchema = (entry: string): boolean => entry.startsWith('SCHEMA ');
-const isExtension = (entry: string): boolean => entry.startsWith('EXTENSION ') && !PROVIDERS_OWN.test(entry);
 
 /**
  * Creates a database beside the state's, and loads a dump into it. Returns warnings, and throws if a statement fails.
@@ -41,74 +31,96 @@ const isExtension = (entry: string): boolean => entry.startsWith('EXTENSION ') &
  */
 export async function loadDatabase(adminUrl: string, request: DatabaseLoad): Promise<Outcome<readonly string[]>> {
   const { state, name, file, signal } = request;
-  const dump = file === null ? null : await openDump(file, await inSession(adminUrl, majorOf));
+  const owner = databaseOf(state);
+  const dump = file === null ? null : await openDump(file, owner, await inSession(adminUrl, majorOf));
   if (dump?.ok === false) return dump;
   // A superuser gives an extension to new databases by creating it in template1.
-  const template = dump?.value.contents.some(isExtension) ? 'template1' : 'template0';
-  await inSession(adminUrl, (session) => createLike(session, state, name, template));
-  const settings = await inSession(adminUrl, (session) =>
-    withUserSuffix({ ...parseUrl(adminUrl), dbname: name }, session),
-  );
-  await openPublicSchema(formatUrl(settings), databaseOf(state));
-  if (dump === null) return ok([`The backup holds no database, so ${databaseOf(state)} begins empty.`]);
-  const [role, owner, password] = [identifier(name), identifier(databaseOf(state)), randomBytes(24).toString('hex')];
+  const needed = dump?.value.outline.extensions ?? [];
+  const given = needed.length === 0 ? [] : await untrustedIn(formatUrl({ ...parseUrl(adminUrl), dbname: 'template1' }));
+  const template = needed.some((one) => given?.includes(one) ?? true) ? 'template1' : 'template0';
+  const { settings, differences, isFirst } = await inSession(adminUrl, async (session) => ({
+    differences: await create(session, request, template, dump?.value.outline),
+    settings: await withUserSuffix({ ...parseUrl(adminUrl), dbname: name }, session),
+    isFirst: (await session.query('SELECT FROM pg_database WHERE datname = $1', [owner])).length === 0,
+  }));
+  const admin = formatUrl(settings);
+  await openPublicSchema(admin, owner);
+  if (dump === null) return ok([`The backup holds no database, so ${owner} begins empty.`]);
+  const [role, password] = [identifier(name), randomBytes(24).toString('hex')];
   await inSession(adminUrl, async (session) =>
-    session.query(`CREATE ROLE ${role} LOGIN ${await passwordClause(session, password)} IN ROLE ${owner};
-      DO ${literal(`BEGIN ${joinRole(name)} END`)}; ALTER ROLE ${role} SET role = ${owner}`),
+    session.query(`CREATE ROLE ${role} LOGIN ${await passwordClause(session, password)} IN ROLE ${identifier(owner)};
+      DO ${literal(`BEGIN ${joinRole(name)} END`)}; ALTER ROLE ${role} SET role = ${identifier(owner)}`),
   );
   const loader = loginUrl(settings, { user: name, password, dbname: name });
-  const loaded = await loadInOrder(dump.value, { loader, admin: formatUrl(settings) }, signal);
-  if (!loaded.ok) return loaded;
-  await inSession(loader, (session) => session.query('ANALYZE'));
+  // A database that is replaced hands on its own privileges.
+  const filled = await fillDatabase(dump.value, { database: name, owner, loader, admin, takesAccess: isFirst, signal });
+  if (!filled.ok) return filled;
   await inSession(adminUrl, (session) => session.query(`DROP ROLE ${role}`));
-  const left = dump.value.contents.filter((entry) => PROVIDERS_OWN.test(entry) && !entry.startsWith('COMMENT'));
-  const names = left.map((entry) => entry.replace(/ - (\S+).*/, ' $1')).join(', ');
-  return ok(names === '' ? [] : [`Only a superuser can create these, so they were left out: ${names}.`]);
+  return ok([...differences, ...filled.value.warnings]);
 }
 
-/** Finds the oldest `pg_restore` that fits both the server and the dump's format. */
-async function openDump(file: string, major: number): Promise<Outcome<Dump>> {
-  const installed = (await installedPrograms('client')).filter((one) => one.major >= major);
+/** Reads an archive with the oldest `pg_restore` that fits both the server and its format. Throws if it is damaged. */
+export async function openDump(path: string, owner: string, reader: number | Programs): Promise<Outcome<Dump>> {
+  const file = await openDumpFile(path);
+  if (file === null) throw new Error('it is neither SQL nor an archive of pg_dump');
+  if (!file.isArchive) {
+    const statements = () => statementsOf(file.open());
+    const outline = await outlineOf(statements(), owner);
+    if (!outline.hasTables) throw new Error('its SQL creates no table');
+    return ok({ outline, statements });
+  }
+  const isGiven = typeof reader !== 'number';
+  const installed = isGiven ? [reader] : (await installedPrograms('client')).filter(({ major }) => major >= reader);
   for (const programs of installed) {
     try {
-      return ok({ file, programs, contents: await contentsOf(join(programs.directory, 'pg_restore'), { file }) });
+      const outline = await outlineOf(statementsOf(sqlOf(file, programs, '--schema-only')), owner);
+      return ok({ outline, statements: () => statementsOf(sqlOf(file, programs)) });
     } catch (error) {
       if (!messageOf(error).includes('unsupported version')) throw error;
     }
   }
-  const found = await findPrograms(major, 'client');
+  const found = await findPrograms(isGiven ? reader.major : reader, 'client');
   if (!found.ok) return found;
   const reason = `A newer pg_dump wrote the dump, and this machine has only PostgreSQL ${installed.at(-1)?.major}.`;
   const remedy = 'Install the client of that pg_dump’s version, such as postgresql-client-18, and restore again.';
   return refused(refusal('postgres-programs-missing', reason, { remedy }));
 }
 
-async function loadInOrder(
-  { file, programs, contents }: Dump,
-  { loader, admin }: { readonly loader: string; readonly admin: string },
-  signal: AbortSignal,
-): Promise<Outcome<null>> {
-  const load = (url: string, keeps: (entry: string) => boolean): Promise<void> =>
-    loadDump(programs, url, { file, signal, keeps });
-  // A provider's template brings schemas of its own.
-  const present = await inSession(loader, (session) => session.query<{ name: string }>(SCHEMAS));
-  const isPresent = (entry: string): boolean =>
-    present.some(({ name }) => entry.startsWith(`SCHEMA - ${name} `) || entry.startsWith(`COMMENT - SCHEMA ${name} `));
-  const isNewSchema = (entry: string): boolean => isSchema(entry) && !isPresent(entry);
-  if (contents.some(isNewSchema)) await load(loader, isNewSchema);
-  for (const extension of contents.filter(isExtension)) {
-    const keeps = (entry: string): boolean => entry === extension;
-    try {
-      // A hosted server lets Idunn's role create extensions that the owner cannot.
-      await load(loader, keeps).catch(() => load(admin, keeps));
-    } catch (error) {
-      const because = /ERROR: +(.*)/.exec(messageOf(error))?.[1] ?? messageOf(error);
-      return refused(withoutExtension(extension.split(' ')[2] ?? '', because));
-    }
+const PRESENT = `SELECT pg_encoding_to_char(encoding) AS encoding, datcollate AS collation, datctype AS ctype,
+  coalesce(to_jsonb(d)->>'datlocale', to_jsonb(d)->>'daticulocale') AS provided
+  FROM pg_database d WHERE datname = $1`;
+
+/** Creates the database with the dump's encoding and locale if the server can, and otherwise names the difference. */
+async function create(
+  session: Session,
+  { state, name }: DatabaseLoad,
+  template: 'template0' | 'template1',
+  outline: Outline | undefined,
+): Promise<readonly string[]> {
+  const { LOCALE_PROVIDER, ...origin } = outline?.origin ?? {};
+  // Version 14 knows no providers, and a later one takes the template's unless it is told.
+  const provider = (await majorOf(session)) < 15 ? [] : [`LOCALE_PROVIDER ${LOCALE_PROVIDER ?? 'libc'}`];
+  const options = [...provider, ...Object.entries(origin).map((pair) => pair.join(' '))].join(' ');
+  const isRecorded = 'ENCODING' in origin;
+  const like = (): Promise<void> => createLike(session, state, name, template);
+  await (isRecorded ? createLike(session, state, name, template, readable(options)).catch(like) : like());
+  const [is] = await session.query<Record<string, string | null>>(PRESENT, [name]);
+  if (outline === undefined || is === undefined) return [];
+  const described = (...parts: readonly (string | null | undefined)[]): string =>
+    [...new Set(parts.flatMap((part) => part?.replaceAll("'", '').replace(/\.utf-?8/i, '.UTF-8') ?? []))].join(', ');
+  const { ENCODING, LOCALE, LC_COLLATE = LOCALE, LC_CTYPE = LOCALE, ICU_LOCALE, BUILTIN_LOCALE } = origin;
+  const before = described(ENCODING, LC_COLLATE, LC_CTYPE, ICU_LOCALE ?? BUILTIN_LOCALE);
+  const now = described(is['encoding'], is['collation'], is['ctype'], is['provided']);
+  if (!isRecorded) {
+    return [
+      `The dump records no locale, time zone or search path, so the database has ${now} and this server’s settings. ` +
+        'pg_dump -Fc would keep them.',
+    ];
   }
-  await load(
-    loader,
-    (entry) => !isSchema(entry) && !isPresent(entry) && !isExtension(entry) && !PROVIDERS_OWN.test(entry),
-  );
-  return ok(null);
+  if (before === now) return [];
+  const cause = template === 'template1' ? 'Its extensions come with the locale of template1' : 'This server lacks it';
+  return [
+    `The database had the encoding and locale ${before}. ${cause}, so it now has ${now}, ` +
+      'and may sort text and compare case differently.',
+  ];
 }

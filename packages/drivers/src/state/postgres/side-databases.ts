@@ -33,20 +33,22 @@ const asText = (session: Session): TextSession => ({
   perform: (statement) => session.query(statement),
 });
 
-/** Creates an empty database with the owner, encoding and locale of the state's own. */
+/** Creates an empty database with the owner, encoding and locale of the state's own, or with the options `locale`. */
 export async function createLike(
   session: Session,
   state: StateContract,
   name: string,
   template: 'template0' | 'template1',
+  locale?: string,
 ): Promise<void> {
   const own = databaseOf(state);
   const origin = (await originOf(asText(session), own)) ?? (await encodingOption(session));
-  const options = `OWNER ${identifier(own)} ${origin}`;
+  const tablespace = / TABLESPACE (?:(?:"[^"]*")+|\w+)/.exec(origin)?.[0] ?? '';
+  const options = `OWNER ${identifier(own)} ${locale === undefined ? origin : locale + tablespace}`;
   const create = (from: string): Promise<unknown> =>
     session.query(`CREATE DATABASE ${identifier(name)} TEMPLATE ${from} ${options}`);
   await create(template).catch((error: unknown) => {
-    if (!hasSqlState(error, TEMPLATE_DIFFERS)) throw error;
+    if (locale !== undefined || !hasSqlState(error, TEMPLATE_DIFFERS)) throw error;
     return create('template0');
   });
   await session.query(`REVOKE ALL ON DATABASE ${identifier(name)} FROM PUBLIC`);

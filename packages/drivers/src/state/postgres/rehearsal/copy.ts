@@ -1,10 +1,13 @@
 import { join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
-import { messageOf, type Outcome } from '@idunn/kernel';
+import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import { unlinkIfThere } from '../../../system/files.ts';
 import { inSession } from '../connection.ts';
-import { dumpDatabase, loadDump } from '../dump.ts';
-import { createDatabase, type EmptyDatabase, lackingExtension } from './empty-database.ts';
+import { dumpDatabase } from '../dump.ts';
+import { openDump } from '../load.ts';
+import { openByteSession } from '../loading/byte-session.ts';
+import { fillDatabase, needsRows } from '../loading/fill.ts';
+import { copySettings, createDatabase, type EmptyDatabase, lackingExtension } from './empty-database.ts';
 import type { Selection } from './selection.ts';
 import type { DatabaseDeps, SourceDatabase } from './source.ts';
 import { LARGE_OBJECTS } from './survey.ts';
@@ -17,10 +20,12 @@ export interface DatabaseCopy extends EmptyDatabase {
   readonly access: DatabaseAccess;
   readonly superuserUrl: string;
   readonly copyMs: number;
+  /** What the load did not bring back, and a restore on the live server would not either. */
+  readonly losses: readonly string[];
 }
 
-/** Only an administrator can create these, and a user mapping holds the password of a live server (P5). */
-const NEVER_COPIED = ['EVENT TRIGGER ', 'COMMENT - EVENT TRIGGER ', 'USER MAPPING '];
+/** It holds the password of a live server (P5). */
+const NEVER_COPIED = 'USER MAPPING ';
 
 /** Runs `work` on a new copy, and deletes the copy. Throws if the server, the dump or the load fails. */
 export async function withCopy<T>(
@@ -34,49 +39,49 @@ export async function withCopy<T>(
   const created = await createDatabase(server, source);
   if (!created.ok) return created;
   const copy = { ...created.value, source, selection, superuserUrl: server.urlOf(source.database) };
-  try {
-    if (source.exists) await fill(copy, join(server.scratch, 'dump'), signal);
-  } catch (error) {
+  const file = join(server.scratch, 'dump');
+  const filled = await (source.exists ? fill(copy, file, signal) : Promise.resolve(ok([]))).catch((error: unknown) => {
     // Only the load shows whether anything depends on an extension that was left out.
-    if (copy.absentExtensions.length === 0 || !/ERROR: .* does not exist/.test(messageOf(error))) throw error;
+    if (copy.absentExtensions.length === 0 || !/ does not exist/.test(messageOf(error))) throw error;
     return lackingExtension(copy.absentExtensions.join(' or '), source.major, 'this machine lacks it');
-  }
+  });
+  if (!filled.ok) return filled;
+  await copySettings(server, source);
   const access = { url: copy.url.replace(/host=[^&]*&/, ''), socket: server.socket };
-  return await work({ ...copy, access, copyMs: Math.round(clock.monotonicMs() - beganMs) });
+  return await work({ ...copy, access, losses: filled.value, copyMs: Math.round(clock.monotonicMs() - beganMs) });
 }
 
-/** The owner loads the dump. A load runs the program's functions, which must not get a superuser's rights. */
+/** Loads as a restore does, and returns its warnings. Only then does the copy get what that load was denied. */
 async function fill(
-  { source, selection, url, absentExtensions }: Pick<DatabaseCopy, 'source' | 'selection' | keyof EmptyDatabase>,
+  copy: Pick<DatabaseCopy, 'source' | 'selection' | 'superuserUrl' | keyof EmptyDatabase>,
   file: string,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<Outcome<readonly string[]>> {
+  const { source, selection, url, absentExtensions } = copy;
   const parts = selection.leftOut.flatMap((table) => table.parts);
   const without = parts.map((part) => (part === LARGE_OBJECTS ? '--no-blobs' : `--exclude-table-data=${part}`));
-  await dumpDatabase(source.programs, source.url, {
-    file,
-    signal,
-    argv: ['--no-publications', '--no-security-labels', ...without],
-  });
+  await dumpDatabase(source.programs, source.url, { file, signal, argv: without });
   const skipped = [
-    ...NEVER_COPIED,
+    NEVER_COPIED,
     ...absentExtensions.map((name) => `EXTENSION - ${name} `),
     ...selection.dangling.flatMap(({ entries }) => entries),
-    ...source.extensions.filter(({ isOwners }) => !isOwners).map(({ schema }) => `SCHEMA - ${schema} `),
   ];
-  // In the dump's order, because a view may read another.
-  const views: string[] = [];
-  const keeps = (entry: string): boolean => {
-    const view = source.views.find((one) => entry.startsWith(one.entry));
-    if (view !== undefined) views.push(view.name);
-    return view === undefined && !skipped.some((start) => entry.startsWith(start));
-  };
-  await loadDump(source.programs, url, { file, signal, keeps });
+  const keeps = (entry: string): boolean => !skipped.some((start) => entry.startsWith(start));
+  const { database } = source;
+  const dump = await openDump(file, database, source.programs);
+  const to = { database, owner: database, loader: url, takesAccess: true, keeps, signal };
+  const filled = dump.ok ? await fillDatabase(dump.value, to) : dump;
+  if (!filled.ok) return filled;
   await unlinkIfThere(file);
-  if (selection.dangling.length + views.length === 0) return;
-  await inSession(url, async (session) => {
-    for (const { statement } of selection.dangling) await session.query(`${statement} NOT VALID`);
-    // A view's query may fail on empty tables. It then stays unpopulated, which only a reader of it notices.
-    for (const name of views) await session.query(`REFRESH MATERIALIZED VIEW ${name}`).catch(() => {});
-  });
+  if (selection.dangling.length > 0)
+    await inSession(url, (session) =>
+      session.query(selection.dangling.map((key) => `${key.statement} NOT VALID`).join(';')),
+    );
+  if (filled.value.denied.length > 0) {
+    // None of these statements runs a function of the program, which must not get a superuser's rights.
+    using session = await openByteSession(copy.superuserUrl, signal);
+    for (const { text, rows } of filled.value.denied) await session.run(text, rows).catch(() => {});
+  }
+  // A view or a check may fail only because its tables are empty here.
+  return ok(parts.length === 0 ? filled.value.warnings : filled.value.warnings.filter((one) => !needsRows(one)));
 }

@@ -14,17 +14,15 @@ export interface EmptyDatabase {
 
 /** Does on a temporary server what Idunn and an administrator did on the live one. */
 export async function createDatabase(server: TemporaryServer, source: SourceDatabase): Promise<Outcome<EmptyDatabase>> {
-  const { database, roles, databaseSettings, extensions } = source;
+  const { database, roles, rights, extensions } = source;
   const login = { user: `${database}_rehearsal`, password: randomPassword() };
   const [owner, user] = [identifier(database), identifier(login.user)];
   const warnings = await inSession(server.urlOf('postgres'), async (session) => {
     const created = [...new Set([...roles, database, login.user])].map((role) => `CREATE ROLE ${identifier(role)};`);
     await session.query(`${created.join('')} GRANT ${owner} TO ${user};
       ALTER ROLE ${user} LOGIN PASSWORD ${literal(login.password)}; ALTER ROLE ${user} SET role = ${owner}`);
-    const differences = await createWithLocale(session, source);
-    // `ALTER DATABASE` would need each value in the syntax of its setting.
-    if (databaseSettings.length > 0) await session.query(COPY_SETTINGS, [database, databaseSettings]);
-    return differences;
+    if (rights.length > 0) await session.query(rights.join(';'));
+    return createWithLocale(session, source);
   });
   const absent =
     extensions.length === 0
@@ -39,7 +37,20 @@ export async function createDatabase(server: TemporaryServer, source: SourceData
   });
 }
 
-const COPY_SETTINGS = 'INSERT INTO pg_db_role_setting SELECT oid, 0, $2::text[] FROM pg_database WHERE datname = $1';
+const COPY_SETTINGS = `INSERT INTO pg_db_role_setting SELECT oid, 0, $2::text[] FROM pg_database WHERE datname = $1`;
+
+/** Comes after the load, which must do without the settings that only a superuser can make. */
+export function copySettings(
+  server: TemporaryServer,
+  { database, databaseSettings }: SourceDatabase,
+): Promise<unknown> {
+  return inSession(server.urlOf('postgres'), async (session) => {
+    await session.query(`ALTER DATABASE ${identifier(database)} RESET ALL`);
+    // `ALTER DATABASE` would need each value in the syntax of its setting.
+    if (databaseSettings.length > 0) await session.query(COPY_SETTINGS, [database, databaseSettings]);
+  });
+}
+
 const PROVIDERS: Readonly<Record<string, string>> = { i: 'icu', b: 'builtin' };
 
 /** Returns a warning if this machine lacks the locale. */
@@ -89,10 +100,6 @@ async function addExtensions(
       if (schema !== 'pg_catalog') await session.query(`CREATE SCHEMA IF NOT EXISTS ${place} AUTHORIZATION ${owner}`);
       if (absent.includes(extension)) continue;
       await session.query(`CREATE EXTENSION IF NOT EXISTS ${identifier(name)} SCHEMA ${place} CASCADE`);
-      // The owner loads the rows of its configuration tables, such as `spatial_ref_sys`.
-      if (schema !== 'pg_catalog')
-        await session.query(`GRANT ALL ON ALL TABLES IN SCHEMA ${place} TO ${owner};
-        GRANT ALL ON ALL SEQUENCES IN SCHEMA ${place} TO ${owner}`);
     } catch (error) {
       return lackingExtension(name, major, `it cannot be created here: ${messageOf(error)}`);
     }

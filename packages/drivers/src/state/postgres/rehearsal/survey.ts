@@ -12,9 +12,11 @@ export interface ServerSurvey {
   readonly locale: Readonly<Record<string, string | null>>;
   /** Policies and migrations may name any role. */
   readonly roles: readonly string[];
+  /** The statements that give those roles their memberships and attributes. */
+  readonly rights: readonly string[];
   /** The server's settings that decide whether a statement works. */
   readonly serverSettings: Readonly<Record<string, string>>;
-  /** Those of `ALTER DATABASE … SET` that change what a statement means, each as `NAME=VALUE`. */
+  /** The server's and then the database's settings that change what a statement does, each as `NAME=VALUE`. */
   readonly databaseSettings: readonly string[];
 }
 
@@ -43,8 +45,8 @@ export interface ForeignKey {
 export interface DatabaseContents {
   readonly tables: readonly SizedTable[];
   readonly foreignKeys: readonly ForeignKey[];
-  /** The populated materialized views, each with the start of its entry in a dump. */
-  readonly views: readonly { readonly name: string; readonly entry: string }[];
+  /** The populated materialized views. */
+  readonly views: readonly { readonly name: string }[];
   /** `isOwners`: the database's owner created it, and no administrator. */
   readonly extensions: readonly { readonly name: string; readonly schema: string; readonly isOwners: boolean }[];
   /** `pg_dump` leaves these out, so a copy lacks them. */
@@ -61,14 +63,33 @@ export const NO_CONTENTS: DatabaseContents = {
 /** Large objects count as one table. */
 export const LARGE_OBJECTS = 'pg_largeobject';
 
+const SETTINGS = `search_path|timezone|datestyle|intervalstyle|default_text_search_config|bytea_output|row_security|
+  standard_conforming_strings|default_transaction_isolation|(statement|lock|idle_in_transaction_session)_timeout`.replace(
+  /\s/g,
+  '',
+);
+
+/** The copy's server runs outside the sandbox, so no role may reach its files or programs (P5). */
+const RIGHTS = `SELECT format('GRANT %s TO %s', roleid::regrole, member::regrole) || CASE
+      WHEN to_jsonb(m) ? 'set_option' THEN format(' WITH ADMIN %s, INHERIT %s, SET %s', admin_option::text,
+        to_jsonb(m)->>'inherit_option', to_jsonb(m)->>'set_option')
+      WHEN admin_option THEN ' WITH ADMIN OPTION' ELSE '' END
+    FROM pg_auth_members m WHERE pg_get_userbyid(member) !~ '^pg_'
+      AND pg_get_userbyid(roleid) !~ '^pg_(execute_server_program|(read|write)_server_files)$'
+  UNION ALL SELECT concat_ws(' ', 'ALTER ROLE', oid::regrole, CASE WHEN rolbypassrls THEN 'BYPASSRLS' END,
+      CASE WHEN NOT rolinherit THEN 'NOINHERIT' END, CASE WHEN rolcreatedb THEN 'CREATEDB' END,
+      CASE WHEN rolcreaterole AND current_setting('server_version_num')::int >= 160000 THEN 'CREATEROLE' END)
+    FROM pg_roles WHERE rolname !~ '^pg_'`;
+
 /** A new database takes after `template1`. */
 const SERVER = `SELECT datname = $1 AS exists, pg_encoding_to_char(encoding) AS encoding, to_json(d) AS locale,
-    ARRAY(SELECT rolname::text FROM pg_roles WHERE rolname !~ '^pg_') AS roles,
+    ARRAY(SELECT rolname::text FROM pg_roles WHERE rolname !~ '^pg_') AS roles, ARRAY(${RIGHTS}) AS rights,
     (SELECT json_object_agg(name, setting) FROM pg_settings
       WHERE name IN ('max_locks_per_transaction', 'max_prepared_transactions')) AS "serverSettings",
+    ARRAY(SELECT name || '=' || reset_val FROM pg_settings
+      WHERE name ~* '^(${SETTINGS})$' AND source IN ('configuration file', 'command line', 'global')) ||
     ARRAY(SELECT setting FROM pg_db_role_setting, unnest(setconfig) setting WHERE setdatabase = d.oid AND setrole = 0
-      AND setting ~* '^(search_path|timezone|datestyle|intervalstyle|default_text_search_config|[^=]+[.][^=]+)='
-    ) AS "databaseSettings"
+      AND setting ~* '^(${SETTINGS}|[^=]+[.][^=]+)=') AS "databaseSettings"
   FROM pg_database d WHERE datname IN ($1, 'template1') ORDER BY 1 DESC`;
 
 const rootOf = (relation: string): string => `coalesce(pg_partition_root(${relation}), ${relation}::regclass)::text`;
@@ -90,8 +111,7 @@ const FOREIGN_KEYS = `SELECT ${rootOf('conrelid')} AS "from", ${rootOf('confreli
   FROM pg_constraint k JOIN pg_class c ON c.oid = conrelid JOIN pg_namespace n ON n.oid = relnamespace
   WHERE contype = 'f' AND conparentid = 0`;
 
-const VIEWS = `SELECT format('%I.%I', schemaname, matviewname) AS name,
-  format('MATERIALIZED VIEW DATA %s %s ', schemaname, matviewname) AS entry FROM pg_matviews WHERE ispopulated`;
+const VIEWS = "SELECT format('%I.%I', schemaname, matviewname) AS name FROM pg_matviews WHERE ispopulated";
 
 const EXTENSIONS = `SELECT extname AS name, nspname AS schema, extowner = datdba AS "isOwners"
   FROM pg_extension e JOIN pg_namespace n ON n.oid = extnamespace, pg_database

@@ -1,0 +1,301 @@
+import { messageOf, type Outcome, ok, refused } from '@idunn/kernel';
+import { hasSqlState, identifier, inSession, NO_PRIVILEGE, SqlError } from '../connection.ts';
+import { OPTIONAL, withoutExtension } from '../extensions.ts';
+import { type ByteSession, NOT_REVOKED, openByteSession } from './byte-session.ts';
+import { type LateCheck, liftChecks, runAsProgram, WIDE_PATH } from './functions.ts';
+import { Grantees } from './grantees.ts';
+import { connectsTo, EXTENSION, type Outline, OWNER_TO } from './outline.ts';
+import { NAME, readable, type Statement, unquoted } from './script.ts';
+
+export interface Dump {
+  readonly outline: Outline;
+  statements(): AsyncIterable<Statement>;
+}
+
+/** A new database, and who fills it. */
+export interface Destination {
+  readonly database: string;
+  readonly owner: string;
+  /** A login that acts as the owner, and has no other privilege. */
+  readonly loader: string;
+  /** Creates the extensions that the owner may not, as a hosted server allows. It runs no text of the dump. */
+  readonly admin?: string;
+  /** Whether the database takes its own privileges from the dump, too. */
+  readonly takesAccess: boolean;
+  /** Chooses among the dump's entries. */
+  readonly keeps?: (entry: string) => boolean;
+  readonly signal: AbortSignal;
+}
+
+export interface Filled {
+  /** Each names what did not come back as it was. */
+  readonly warnings: readonly string[];
+  /** The rows of extensions, the owners and the privileges, if the loader was denied any of them. */
+  readonly denied: readonly { readonly text: string; readonly rows?: readonly string[] }[];
+}
+
+/** The swap's commit makes the load durable. */
+const SESSION = `SET statement_timeout = '6h'; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0;
+  SET idle_session_timeout = 0; SET synchronous_commit = off; SET client_min_messages = warning;
+  SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'transaction_timeout'`;
+/** A bare COMMIT would silently roll back a transaction in which a statement has failed. */
+const COMMIT = 'SELECT; COMMIT';
+const NAMED_LIMIT = 10;
+
+const anyOf = (...starts: readonly string[]): RegExp =>
+  new RegExp(`^(?:${starts.join('|').replaceAll(' ', '\\s+')})`, 'is');
+/** What concerns the old server or session. `DROP DATABASE` would even hit the live database. */
+const SKIPPED = anyOf(
+  '\\\\',
+  '(?:CREATE|ALTER|DROP) (?:DATABASE|ROLE|GROUP|USER(?! MAPPING)|TABLESPACE|SYSTEM)\\b',
+  '(?:COMMENT|SECURITY LABEL FOR \\S+) ON (?:DATABASE|ROLE|TABLESPACE|EXTENSION)\\b',
+  '(?:RE)?SET (?:SESSION AUTHORIZATION|ROLE\\b|\\w+_timeout|client_min_messages|default_tablespace|default_with_oids)',
+  'SELECT \\* FROM pg_catalog.pg_restore_\\w+_stats',
+);
+const PRIVILEGE = anyOf('(?:GRANT|REVOKE) .*\\sON\\s', 'ALTER DEFAULT PRIVILEGES');
+const ON_DATABASE = new RegExp(`^((?:GRANT|REVOKE) [A-Z, ]+ ON DATABASE )(${NAME})`);
+/** These hold no rows of the program and guard none, so the data comes back without them. */
+const DISPENSABLE = anyOf(
+  '(?:CREATE|ALTER) (?:EVENT TRIGGER|PUBLICATION|SERVER|FOREIGN|USER MAPPING|CAST|TRANSFORM|OPERATOR (?:CLASS|FAMILY))',
+  'CREATE (?:OR REPLACE )?(?:TRUSTED )?(?:PROCEDURAL )?LANGUAGE',
+  'COMMENT |SECURITY LABEL |SET session_replication_role',
+);
+/** The SQLSTATEs for a table, function, object or schema that does not exist. */
+const UNDEFINED = ['42P01', '42883', '42704', '3F000'];
+/** People set the first to stop the writes before they dump. */
+const NEVER_SET = /^"?(?:default_transaction_read_only|role|session_authorization)"?$/i;
+
+const UNFILLED = 'These materialized views are empty, because their queries fail';
+const UNCHECKED = 'Some rows fail these checks, which are now NOT VALID and hold only for new rows';
+
+/** Whether a warning may come from rows that a dump has left out. */
+export const needsRows = (warning: string): boolean => warning.startsWith(UNFILLED) || warning.startsWith(UNCHECKED);
+
+/**
+ * Runs a dump in a new database, as its owner. Every load of Idunn goes through here. Throws if a statement fails that
+ * the data needs, and then leaves a part of the dump in the database.
+ */
+export async function fillDatabase(dump: Dump, to: Destination): Promise<Outcome<Filled>> {
+  const losses = new Losses();
+  const grantees = await applySettings(dump.outline, to, losses);
+  // A new session, which has those settings.
+  using session = await openByteSession(to.loader, to.signal);
+  await session.run(SESSION);
+  const load = new Load(session, to, grantees, losses);
+  let database: string | null = null;
+  for await (const statement of dump.statements()) {
+    database = connectsTo(statement.text) ?? database;
+    // Before its first `\connect`, a dump sets the encoding.
+    const isChosen = database === dump.outline.name || (database === null && /^SET /.test(statement.text));
+    const taken = isChosen ? await load.take(statement, dump.outline) : null;
+    if (taken?.ok === false) return taken;
+  }
+  const denied = await load.finish();
+  if (grantees.isImport && dump.outline.objectOwners.size > 1)
+    for (const role of dump.outline.objectOwners) losses.add(`What these roles owned now belongs to ${to.owner}`, role);
+  for (const role of grantees.absent)
+    losses.add('This server lacks these roles, so their privileges and policies were left out', role);
+  return ok({ warnings: losses.warnings(), denied });
+}
+
+/** The settings of an imported owner were those of the program, and so become the database's. */
+async function applySettings(outline: Outline, to: Destination, losses: Losses): Promise<Grantees> {
+  using session = await openByteSession(to.loader, to.signal);
+  const grantees = new Grantees(outline, to.owner, await session.ask('SELECT rolname FROM pg_roles'));
+  for (const { role, name, value } of outline.settings) {
+    if (role !== null && !grantees.isImport) continue;
+    const lose = (): void =>
+      losses.add('These settings were left out', `${unquoted(name)}${role ? ` of ${role}` : ''}`);
+    if (NEVER_SET.test(name) || (role !== null && !grantees.isOwner(role))) lose();
+    else await session.run(`ALTER DATABASE ${identifier(to.database)} SET ${name} TO ${value}`).catch(ifAnswered(lose));
+  }
+  return grantees;
+}
+
+/** Handles what the server has refused, but not a lost connection or a lack of disk or memory. */
+const ifAnswered =
+  (handle: (error: SqlError) => unknown) =>
+  async (error: unknown): Promise<void> => {
+    if (!(error instanceof SqlError) || /^(?:$|08|5[378]|XX)/.test(error.code ?? '')) throw error;
+    await handle(error);
+  };
+
+const causeOf = (error: unknown): string => messageOf(error).replace(/^PostgreSQL at \S+: /, '');
+
+class Losses {
+  readonly #names = new Map<string, Set<string>>();
+
+  add(what: string, name: string): void {
+    this.#names.set(what, (this.#names.get(what) ?? new Set<string>()).add(readable(name)));
+  }
+
+  warnings(): readonly string[] {
+    return [...this.#names].map(([what, names]) => {
+      const more = names.size > NAMED_LIMIT ? ` and ${names.size - NAMED_LIMIT} more` : '';
+      return `${what}: ${[...names].slice(0, NAMED_LIMIT).join(', ')}${more}.`;
+    });
+  }
+}
+
+class Load {
+  readonly #session: ByteSession;
+  readonly #to: Destination;
+  readonly #grantees: Grantees;
+  readonly #losses: Losses;
+  /** These come last, so that the loader keeps its hold on every object until then. */
+  readonly #owners: string[] = [];
+  readonly #privileges: string[] = [];
+  readonly #deniedRows: { readonly text: string; readonly rows: readonly string[] }[] = [];
+  #checks: readonly LateCheck[] | null = null;
+  #hasLeftOut = false;
+
+  constructor(session: ByteSession, to: Destination, grantees: Grantees, losses: Losses) {
+    this.#session = session;
+    this.#to = to;
+    this.#grantees = grantees;
+    this.#losses = losses;
+  }
+
+  async take(statement: Statement, { name }: Outline): Promise<Outcome<unknown> | null> {
+    const { text, entry, rows } = statement;
+    // What `pg_dump --clean` puts before its first entry would drop what does not exist yet.
+    const isCleaning = entry === '' && !/^(?:SET |SELECT pg_catalog.set_config)/.test(text);
+    if (isCleaning || SKIPPED.test(text) || this.#to.keeps?.(readable(entry ?? '')) === false) return null;
+    if (EXTENSION.test(text)) return this.#addExtension(statement);
+    if (entry?.startsWith('TABLE DATA ')) this.#checks ??= await liftChecks(this.#session);
+    if (entry?.startsWith('ROW SECURITY ')) await this.#addChecks();
+    const onDatabase = ON_DATABASE.exec(text);
+    if (onDatabase !== null) {
+      const isTaken = this.#to.takesAccess && !this.#grantees.isImport && unquoted(onDatabase[2] ?? '') === name;
+      if (isTaken) this.#privileges.push(text.replace(ON_DATABASE, `$1${identifier(this.#to.database)}`));
+    } else if (OWNER_TO.test(text)) this.#owners.push(text);
+    else if (PRIVILEGE.test(text)) this.#privileges.push(text);
+    else if (/^(?:CREATE|ALTER)\s+SUBSCRIPTION|^GRANT\s/i.test(text)) this.#leaveOut(statement);
+    else if (/^(?:COMMIT|END)\b/i.test(text)) await this.#session.run(COMMIT);
+    else if (rows !== undefined) await this.#copy(text, rows);
+    else await this.#run(statement);
+    return null;
+  }
+
+  async finish(): Promise<Filled['denied']> {
+    await this.#session.run(COMMIT);
+    await this.#addChecks();
+    // A statistic that cannot be computed costs only speed.
+    await this.#session.run('ANALYZE').catch(ifAnswered(() => this.#runAsProgram('ANALYZE').catch(() => {})));
+    const owners = this.#owners.filter((text) => {
+      const role = unquoted(OWNER_TO.exec(text)?.[2] ?? '');
+      return !this.#grantees.isOwner(role) && !this.#grantees.isLogin(role) && !this.#grantees.isImport;
+    });
+    const [version = ''] = await this.#session.ask("SELECT current_setting('server_version_num')");
+    const privileges = this.#privileges
+      .flatMap((text) => this.#grantees.translate(text) ?? [])
+      .map((text) => (Number(version) < 170_000 ? text.replace(/,MAINTAIN\b/, '') : text));
+    let isDenied = this.#deniedRows.length > 0;
+    // A new owner needs its privileges on the schema.
+    const rank = (text: string): number => (/^(?:ALTER|(?:GRANT|REVOKE) [A-Z, ]+ ON) SCHEMA /.test(text) ? 0 : 1);
+    const rights = [...owners, ...privileges].toSorted((a, b) => rank(a) - rank(b));
+    for (const text of rights) {
+      const deny = (error: SqlError): void => {
+        isDenied = true;
+        this.#nameDenied(text, error);
+      };
+      await this.#session.run(text).catch(ifAnswered(deny));
+    }
+    return isDenied ? [...this.#deniedRows, ...rights.map((text) => ({ text }))] : [];
+  }
+
+  #nameDenied(text: string, error: SqlError): void {
+    const [, object, role] = OWNER_TO.exec(text) ?? [];
+    // The template decides who owns the schema `public`, and `openPublicSchema` has let the owner in.
+    const isOwners = /^GRANT/.test(text) && text.endsWith(` TO ${identifier(this.#to.owner)}`);
+    if (object === 'SCHEMA public' || isOwners || (this.#hasLeftOut && hasSqlState(error, ...UNDEFINED))) return;
+    if (object !== undefined) this.#losses.add(`These now belong to ${this.#to.owner}`, `${object} (of ${role})`);
+    else if (!/^REVOKE/i.test(text)) this.#losses.add('Idunn could not repeat these statements', text);
+    else if (!hasSqlState(error, NO_PRIVILEGE, NOT_REVOKED, ...UNDEFINED)) throw error;
+    else this.#losses.add('Rights are wider than they were until a superuser repeats these', text);
+  }
+
+  async #run(statement: Statement): Promise<void> {
+    const text = /^CREATE POLICY/i.test(statement.text) ? this.#grantees.translate(statement.text) : statement.text;
+    if (text === null) return;
+    const retry = async (error: SqlError): Promise<void> => {
+      if (!hasSqlState(error, NO_PRIVILEGE, ...UNDEFINED)) throw error;
+      await this.#runAsProgram(text).catch((second: unknown) => {
+        throw hasSqlState(second, '25P02') ? error : second;
+      });
+    };
+    const giveUp = (error: SqlError): void => {
+      const isDenied = hasSqlState(error, NO_PRIVILEGE);
+      // A template brings schemas, and extensions with their sequences.
+      if (hasSqlState(error, '42P06') || (isDenied && /^COMMENT ON SCHEMA |^SELECT pg_catalog.setval/.test(text)))
+        return;
+      if (/^REFRESH /.test(text)) return this.#losses.add(UNFILLED, text.replace('REFRESH MATERIALIZED VIEW ', ''));
+      const isOrphan = this.#hasLeftOut && hasSqlState(error, ...UNDEFINED);
+      if (isOrphan && /^(?:COMMENT|ALTER (?:EVENT|PUBLICATION|FOREIGN)) /.test(text)) return;
+      const holdsNothing = /^CREATE (?:OR REPLACE )?(?:FUNCTION|VIEW) /.test(text) && (isDenied || isOrphan);
+      if (!holdsNothing && !DISPENSABLE.test(text))
+        throw new Error(`${nameOf(statement, readable)}: ${causeOf(error)}`);
+      this.#leaveOut(statement);
+    };
+    await this.#session.run(text).catch(ifAnswered(retry)).catch(ifAnswered(giveUp));
+  }
+
+  #runAsProgram(text: string): Promise<void> {
+    return runAsProgram(this.#session, text);
+  }
+
+  #leaveOut(statement: Statement): void {
+    this.#hasLeftOut = true;
+    this.#losses.add('Idunn could not create these, so they were left out', nameOf(statement));
+  }
+
+  /** Checks and generated columns run during a COPY, which cannot be tried twice. */
+  async #copy(text: string, rows: AsyncIterable<string>): Promise<void> {
+    await this.#session.run(`${WIDE_PATH}; ${text}`, rows).catch(
+      ifAnswered(async (error) => {
+        const table = new RegExp(String.raw`^COPY\s+(${NAME}(?:\.${NAME})?)`, 'i').exec(text)?.[1] ?? '';
+        const isExtensions = `SELECT 1 FROM pg_depend WHERE deptype = 'e' AND classid = 'pg_class'::regclass
+          AND objid = to_regclass($name$${table}$name$) AND NOT has_table_privilege(objid, 'INSERT')`;
+        if (!hasSqlState(error, NO_PRIVILEGE) || (await this.#session.ask(isExtensions)).length === 0)
+          throw new Error(`the rows of ${readable(table)}: ${causeOf(error)}`);
+        // The dump has only the rows that were added to the extension's own, and mostly none.
+        const added: string[] = [];
+        for await (const piece of rows) added.push(piece);
+        if (added.length === 0) return;
+        this.#deniedRows.push({ text, rows: added });
+        this.#losses.add('Only a superuser can load the rows that were added to these tables of extensions', table);
+      }),
+    );
+  }
+
+  async #addChecks(): Promise<void> {
+    for (const { name, add, comment } of this.#checks ?? []) {
+      const addUnchecked = async (): Promise<void> => {
+        await this.#runAsProgram(`${add} NOT VALID`);
+        this.#losses.add(UNCHECKED, name);
+      };
+      await this.#runAsProgram(add).catch(ifAnswered(addUnchecked));
+      await this.#session.run(comment);
+    }
+    this.#checks = [];
+  }
+
+  async #addExtension(statement: Statement): Promise<Outcome<unknown>> {
+    const [name = '', schema] = (EXTENSION.exec(statement.text) ?? [])
+      .slice(1)
+      .map((one) => one && readable(unquoted(one)));
+    const create = `CREATE EXTENSION IF NOT EXISTS ${identifier(name)} ${schema ? `SCHEMA ${identifier(schema)}` : ''}`;
+    const { admin } = this.#to;
+    const failure = await this.#session
+      .run(statement.text.replace(/EXTENSION\s+(?!IF\s)/i, '$&IF NOT EXISTS '))
+      .catch((error: unknown) => (admin ? inSession(admin, (one) => one.query(create)) : Promise.reject(error)))
+      .then(() => null, causeOf);
+    if (failure !== null && name !== OPTIONAL) return refused(withoutExtension(name, failure));
+    if (failure !== null) this.#leaveOut(statement);
+    return ok(null);
+  }
+}
+
+/** Never the whole statement, which may hold rows or a password. */
+const nameOf = ({ entry, text }: Statement, shown = (bytes: string): string => bytes): string =>
+  shown(entry ? entry.replace(' - ', ' ').trim() : (/^(?:[^\s'(]+\s*){1,4}/.exec(text)?.[0].trim() ?? ''));
