@@ -27,7 +27,7 @@ installRegionTools();
 if (words.includes('component')) installWasmTools();
 if (words.some((word) => word.endsWith('-wine'))) await installWineTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
-if (words.includes('postgres-fence') || words.includes('--all')) installPostgres();
+if (words.includes('postgres-fence') || words.includes('undo') || words.includes('--all')) installPostgres();
 process.exitCode = run(OWN_NODE, ['node_modules/typescript/bin/tsc', '-b']);
 process.exitCode ||= run(OWN_NODE, ['scripts/bundle-for-tests.mjs']);
 process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
