@@ -2,6 +2,7 @@ import type { UndoOutlook } from '@idunn/authority';
 import { messageOf, type Outcome, ok, pause, type Timers } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { hasSqlState, identifier, inSession, orRefusal } from '../connection.ts';
+import { lostByDump } from '../dump-losses.ts';
 import { whyExtensionLost } from '../extensions.ts';
 import { databaseOf } from '../names.ts';
 import type { PostgresServers, Session } from '../port.ts';
@@ -117,9 +118,10 @@ export class DatabaseUndo {
   }
 
   /** Adds what only a clone would bring back. */
-  async #byDump<Found extends UndoOutlook>(_session: Session, found: Found): Promise<Found> {
+  async #byDump<Found extends UndoOutlook>(session: Session, found: Found): Promise<Found> {
     const extension = await whyExtensionLost(this.#servers, this.#state);
-    return { ...found, obstacles: [...found.obstacles, ...(extension === null ? [] : [extension])] };
+    const losses = [...new Set([...found.losses, ...(await lostByDump(session))])];
+    return { ...found, losses, obstacles: [...found.obstacles, ...(extension === null ? [] : [extension])] };
   }
 
   async #inDatabase<T>(

@@ -27,6 +27,7 @@ const TABLES = `SELECT oid, CASE
       ' ', pg_stat_get_tuples_inserted(oid), pg_stat_get_tuples_updated(oid), pg_stat_get_tuples_deleted(oid))
     ELSE gen_random_uuid()::text END AS rows
   FROM pg_class WHERE relkind IN ('r', 'm') AND relispopulated AND relpersistence <> 't' AND NOT relisshared
+    AND relnamespace IS DISTINCT FROM to_regnamespace('information_schema')
     AND oid NOT IN ('pg_statistic'::regclass, 'pg_statistic_ext_data'::regclass) ORDER BY oid`;
 
 /** The server keeps these outside the database. */
