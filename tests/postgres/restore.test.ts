@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { must } from '@idunn/authority/testing';
-import { inSession } from '@idunn/drivers';
+import { createPostgresStore, inSession } from '@idunn/drivers';
 import { noPostgres, postgresBackups, sqlAt, startPostgres, type TestPostgres } from '@idunn/drivers/testing';
 import type { Outcome } from '@idunn/kernel';
 
@@ -118,7 +118,10 @@ test('restores of a PostgreSQL state', { skip: noPostgres() }, async (t) => {
               return answer;
             },
         });
-      const driver = site.open({ lease: mortal(site.lease), postgres: mortal(site.postgres) });
+      const driver = site.open({
+        lease: mortal(site.lease),
+        servers: { postgres: createPostgresStore(mortal(site.postgres)) },
+      });
       const request = await site.intend(file, driver);
       left = point;
       hasDied = await Promise.race([death.promise, driver.replace(request, t.signal).then(() => false)]);

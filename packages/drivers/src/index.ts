@@ -19,6 +19,7 @@ export * from './state/backups/index.ts';
 export * from './state/migration/index.ts';
 export * from './state/postgres/index.ts';
 export * from './state/sqlite-lease/index.ts';
+export * from './state/store/index.ts';
 export * from './system/keys/keyring.ts';
 export * from './system/secrets/index.ts';
 export * from './traffic/acme/index.ts';

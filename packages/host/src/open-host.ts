@@ -3,7 +3,9 @@ import { attendantBuild, attendantProgram } from '@idunn/attendant';
 import {
   attendWatched,
   connectPrograms,
+  createPostgresStore,
   createSqliteLease,
+  loginsOf,
   logReader,
   programPorts,
   removeFleetGroups,
@@ -36,6 +38,8 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const { fleet, machine, name, directories, key, keyring, secrets, hidden, log, clock, timers, ids } = options;
   const digests = createDigestMemo(clock);
   const { lease, postgres } = withPostgres(createSqliteLease(), { fleet, key: key.signingKey, secrets, clock });
+  const servers = { postgres: createPostgresStore(postgres) };
+  const logins = loginsOf(servers);
   const runtime = await openRuntime({
     host: options,
     name,
@@ -47,7 +51,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     stages: stagesDirectory(directories.cache),
     options: {
       ...workloadOptions(options),
-      logins: postgres,
+      logins,
       compiled: async (request) => tools?.compiled(request) ?? {},
     },
   });
@@ -94,7 +98,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     }),
     logs: logReader(directories.logs, workload, options.whoseLog),
     upkeep: {
-      ...createUpkeep(options, { ...drivers, postgres }),
+      ...createUpkeep(options, { ...drivers, servers }),
       ...(linux && { checkPostgres: (target, state) => checkPostgres(postgres, target, state) }),
     },
     clearExec: async (run, activation) => runtime.linux?.workload.clearExec(run, activation),
@@ -104,7 +108,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     resumeTraffic: () => traffic.resume(),
     keys: createKeys(keyring),
     facts,
-    logins: postgres,
+    logins,
     doctor: createDoctor(attendant, linux),
     attendant,
     runsAs: async (activation) => (await linux?.workload.runsAs(activation)) ?? null,

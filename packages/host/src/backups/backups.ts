@@ -8,6 +8,7 @@ import {
   backupAt,
   checkReadable,
   createBackupDriver,
+  createPostgresStore,
   fileNameOf,
   listBackups,
   type PostgresServers,
@@ -29,7 +30,7 @@ export function openBackups(
     // Under root, a workload's user makes the copy, and it cannot enter the state directory.
     scratch: uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
     lease,
-    ...(postgres && { postgres }),
+    ...(postgres && { postgres, servers: { postgres: createPostgresStore(postgres) } }),
     directoryOf: directoryFinder(directories),
     checkSecrets: ({ target, launch }) => checkReadable(target, launch.secrets, secrets),
     timers,

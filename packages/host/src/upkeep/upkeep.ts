@@ -2,12 +2,13 @@ import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   type AttendantDriver,
-  deleteState,
   gitCachesOf,
   grantFile,
-  type PostgresServers,
   removeActivations,
+  type ServerStores,
   type SqliteLease,
+  serverFor,
+  storesFor,
 } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -22,7 +23,7 @@ type UpkeepOptions = Pick<HostOptions, 'directories' | 'key' | 'keyring' | 'cloc
 interface UpkeepDrivers extends Pick<Runtime, 'workload' | 'runner' | 'linux'> {
   readonly attendant: AttendantDriver;
   readonly lease: SqliteLease;
-  readonly postgres: PostgresServers;
+  readonly servers: ServerStores;
   readonly traffic: TrafficDrivers;
 }
 
@@ -40,7 +41,7 @@ export async function removeTargetBuilds(
 
 export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): HostUpkeep {
   const { directories, key, keyring } = options;
-  const { workload, attendant, lease, postgres, linux, traffic } = drivers;
+  const { workload, attendant, lease, servers, linux, traffic } = drivers;
   return {
     redact: (_target, activation, text) => workload.redact(activation, text),
     async attended(target) {
@@ -75,14 +76,15 @@ export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): Ho
     realPaths: (_target, paths) => Promise.all(paths.map((path) => realpath(path).catch(() => null))),
     closeState: (_target, state) => lease.release(state).then(() => null),
     async removeState(_target, state) {
-      const dropped = state.postgres && (await postgres.drop(state));
-      if (dropped?.ok === false) return dropped;
       await lease.release(state);
-      await deleteState(state);
+      for (const store of storesFor(servers, state)) {
+        const dropped = await store.drop(state);
+        if (!dropped.ok) return dropped;
+      }
       return ok('erased');
     },
     async removeFiles(target, files) {
-      const locked = files.state && (await postgres.lockOutAll(files.state));
+      const locked = files.state && (await serverFor(servers, files.state)?.lockOutAll(files.state));
       if (locked?.ok === false) return locked;
       await removeActivations(workload, directories.runtime, target, files.activations);
       const cleared = await linux?.workload.clearManagers(target);

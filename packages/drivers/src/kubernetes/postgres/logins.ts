@@ -1,7 +1,7 @@
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { isLoopback, type StateContract } from '@idunn/release';
-import type { DatabaseLogins } from '../../state/postgres/port.ts';
 import { addressOf, parseUrl } from '../../state/postgres/url.ts';
+import type { DatabaseLogins } from '../../state/store/port.ts';
 
 /** Refuses each URL that would lead a pod to itself instead of the server. */
 export const loginsForPods = (logins: DatabaseLogins): DatabaseLogins => ({

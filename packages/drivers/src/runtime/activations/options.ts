@@ -1,6 +1,6 @@
 import type { LaunchRequest } from '@idunn/authority';
 import type { Clock, Digest, Outcome, SigningKey, Timers } from '@idunn/kernel';
-import type { DatabaseLogins } from '../../state/postgres/port.ts';
+import type { DatabaseLogins } from '../../state/store/port.ts';
 import type { SecretSources } from '../../system/secrets/gather.ts';
 import type { ObserverEndpoint } from './launch-document.ts';
 

@@ -1,4 +1,3 @@
 export { removeActivations } from './activations.ts';
 export { gitCachesOf } from './git-caches.ts';
 export { removeFleetGroups } from './groups.ts';
-export { deleteState, stateEntries } from './state.ts';

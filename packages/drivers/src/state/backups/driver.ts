@@ -3,15 +3,16 @@ import { messageOf, type Outcome, ok, type Timers } from '@idunn/kernel';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { BackupFile } from './directory.ts';
 import { withWarnings } from './manifest.ts';
-import { obstaclesTo } from './obstacles.ts';
 import { type PrepareRequest, prepareParts } from './prepare.ts';
 import { type RestoreDeps, Restorer, stateOf } from './restore.ts';
 import { Scratch } from './scratch.ts';
 import { RestoreStaging } from './staging.ts';
 import { type TakeRequest, takeBackup } from './take.ts';
 import { type VerifyRequest, verifyBackup } from './verify.ts';
+import { obstaclesTo } from './warnings.ts';
 
-export interface BackupDriverOptions extends Pick<RestoreDeps, 'directoryOf' | 'checkSecrets' | 'postgres'> {
+export interface BackupDriverOptions
+  extends Pick<RestoreDeps, 'directoryOf' | 'checkSecrets' | 'postgres' | 'servers'> {
   /** Where states are copied and unpacked. Under root, workload users must be able to traverse to it. */
   readonly scratch: string;
   readonly lease: SqliteLease;

@@ -13,7 +13,7 @@ export {
 } from './directory.ts';
 export { type BackupDriver, createBackupDriver } from './driver.ts';
 export { type BackupFacts, type BackupManifest, hasSoundDatabases } from './manifest.ts';
-export { isObstacle } from './obstacles.ts';
 export { runArchiver } from './run-archiver.ts';
 export type { TakeRequest } from './take.ts';
 export type { VerifyRequest } from './verify.ts';
+export { isObstacle } from './warnings.ts';

@@ -3,24 +3,19 @@ import { dirname, join } from 'node:path';
 import { messageOf, type Refusal, refusal } from '@idunn/kernel';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
-import { whyExtensionLost } from '../postgres/extensions.ts';
-import type { PostgresServers } from '../postgres/port.ts';
 import { claimedAbove } from '../sqlite-lease/claim-file.ts';
 import { parseMounts } from '../sqlite-lease/mounts.ts';
 import { inspectRoot } from '../sqlite-lease/store-file.ts';
-import type { BackupManifest } from './manifest.ts';
-import type { Scratch } from './scratch.ts';
+import type { BackupSize } from '../store/port.ts';
 
 /** Spare space for the lease file, the owner claim, and the service's writes until it stops. */
 const MARGIN = { bytes: 1_048_576, entries: 16 } as const;
-
-type Size = Pick<BackupManifest, 'entries' | 'contentBytes' | 'holeBytes'>;
 
 /**
  * Why the state's disk has no room for a backup's stores beside the old ones, or `null`. On the same mount as `scratch`
  * they need none.
  */
-export function whyNoRoomBeside({ root, stores }: StateContract, scratch: string, size: Size): Refusal | null {
+export function whyNoRoomBeside({ root, stores }: StateContract, scratch: string, size: BackupSize): Refusal | null {
   if (stores.length === 0 || mountOf(root) === mountOf(scratch)) return null;
   const { bavail, bsize, files, ffree } = statfsSync(root);
   // Each entry may leave most of a block unused.
@@ -37,22 +32,6 @@ function mountOf(path: string): string {
   const real = `${realpathSync(path)}/`;
   const points = parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')).map(({ point }) => point);
   return points.filter((point) => real.startsWith(`${point}/`)).toSorted((a, b) => b.length - a.length)[0] ?? '/';
-}
-
-const REFUSED = 'A restore here would be refused.';
-
-/** Whether a backup's warning is one of `obstaclesTo`. */
-export const isObstacle = (warning: string): boolean => warning.startsWith(REFUSED);
-
-/** Warnings about what would block restoring this backup today, so that the operator can fix it in time. */
-export async function obstaclesTo(
-  { scratch, postgres }: { readonly scratch: Scratch; readonly postgres?: PostgresServers },
-  { id, state }: { readonly id: string; readonly state: StateContract },
-  size: Size,
-): Promise<readonly string[]> {
-  const inRoot = whyImmovable(state) ?? whyNoRoomBeside(state, scratch.pathOf(id), size);
-  const obstacle = inRoot ?? (postgres && state.postgres ? await whyExtensionLost(postgres, state) : null);
-  return obstacle === null ? [] : [`${REFUSED} ${obstacle.reason} ${obstacle.remedy}`];
 }
 
 /**

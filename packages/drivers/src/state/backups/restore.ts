@@ -8,16 +8,17 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
 import { hasOwnUser } from '@idunn/release';
 import { takeBack } from '../../system/user/give.ts';
-import type { DatabaseRestore } from '../postgres/restore.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
+import { type ServerRestore } from '../store/port.ts';
+import { serverFor } from '../store/stores.ts';
 import { backupAt, fileNameOf } from './directory.ts';
 import { whyImmovable } from './obstacles.ts';
 import { inParts, sharedIn } from './parts/layout.ts';
 import { holdsAllParts } from './parts/shared.ts';
 import { databaseRestoreOf, type RestoreStaging, type StagingDeps } from './staging.ts';
 import { replacedPartOf, restoresOnly, stateOf } from './stores.ts';
-import { isComplete, serversOf, takeBackup } from './take.ts';
+import { isComplete, takeBackup } from './take.ts';
 import { unpackedIn } from './verify.ts';
 
 export { stateOf };
@@ -29,7 +30,7 @@ export interface RestoreDeps extends StagingDeps {
 }
 
 /**
- * Replaces states. A PostgreSQL database is swapped first, because its server may refuse that. The new files then lie
+ * Replaces states. A database is swapped first, because its server may refuse that. The new files then lie
  * durably in INCOMING, and from that commit the only way is forward.
  */
 export class Restorer {
@@ -93,7 +94,7 @@ export class Restorer {
     const database = databaseRestoreOf(this.#deps, request);
     await removeTree(join(state.root, INCOMING));
     const staged = await this.#staging.stage(request, signal);
-    const fenced = staged.ok && database !== null ? await this.#lockOut(request) : staged;
+    const fenced = staged.ok ? await this.#lockOut(request) : staged;
     if (!fenced.ok) return fenced;
     // Move the new stores first, so that the backup of the old state cannot use up the space that was checked.
     await carry(unpackedIn(this.#deps.scratch, id), join(state.root, INCOMING), id);
@@ -113,11 +114,13 @@ export class Restorer {
 
   /** Locks every role out. Only the owner may do that, so an existing claim is renewed or taken over first (I1). */
   async #lockOut(request: ReplaceRequest): Promise<Outcome<unknown>> {
-    const { lease } = this.#deps;
+    const { lease, servers } = this.#deps;
     const state = stateOf(request.plan);
+    const server = serverFor(servers, state);
+    if (server === null) return ok(null);
     const isNew = (await lease.readClaim(state)).kind === 'absent';
     const claimed = isNew ? ok(null) : await lease.writeClaim(state, claimOf(request), request.over);
-    return claimed.ok ? serversOf(this.#deps).lockOutAll(state) : claimed;
+    return claimed.ok ? server.lockOutAll(state) : claimed;
   }
 }
 
@@ -132,7 +135,7 @@ const claimOf = ({ plan, epoch }: ReplaceRequest): OwnerClaim => ({
 const unfinished = (why: Refusal): Outcome<never> => refused({ ...why, code: 'restore-unfinished' });
 
 /** A swap whose answer was lost may have committed (I10). */
-async function mayBeSwapped(database: DatabaseRestore | null): Promise<boolean> {
+async function mayBeSwapped(database: ServerRestore | null): Promise<boolean> {
   const swapped = (await database?.isSwapped()) ?? ok(false);
   return !swapped.ok || swapped.value;
 }

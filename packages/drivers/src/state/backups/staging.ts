@@ -1,16 +1,14 @@
-import { join } from 'node:path';
 import type { ReplaceRequest, RestoreRequest, VerifiedBackup } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
-import type { Plan, StateContract } from '@idunn/release';
-import { unlinkIfThere } from '../../system/files.ts';
-import { DatabaseRestore, dropIncoming } from '../postgres/restore.ts';
-import { readBareDump } from './bare-dump.ts';
+import { type Plan, SERVER_NAMES, type ServerKind, type StateContract } from '@idunn/release';
+import { type ServerRestore } from '../store/port.ts';
+import { writeRows } from '../store/root.ts';
+import { serverFor, storesFor } from '../store/stores.ts';
 import type { BackupManifest } from './manifest.ts';
-import { whyImmovable, whyNoRoomBeside } from './obstacles.ts';
-import { runArchiver } from './run-archiver.ts';
-import { DUMP, replacedPartOf, restoresOnly, restoringOnly, stateOf } from './stores.ts';
-import { type BackupDeps, serversOf } from './take.ts';
+import { whyImmovable } from './obstacles.ts';
+import { restoresOnly, stateOf } from './stores.ts';
+import type { BackupDeps } from './take.ts';
 import { unpackedIn, verifyBackup } from './verify.ts';
 
 export interface StagingDeps extends BackupDeps {
@@ -28,8 +26,7 @@ interface Staged {
 export const databaseRestoreOf = (
   deps: BackupDeps,
   { id, plan }: Pick<RestoreRequest, 'id' | 'plan'>,
-): DatabaseRestore | null =>
-  plan.state?.postgres === undefined ? null : new DatabaseRestore(serversOf(deps), plan.state, id);
+): ServerRestore | null => serverFor(deps.servers, stateOf(plan))?.restoreOf(stateOf(plan), id) ?? null;
 
 /**
  * Keeps verified backups ready until they are used: their files unpacked in scratch, and their dump loaded into a new
@@ -52,13 +49,7 @@ export class RestoreStaging {
     const unpacked = await this.unpack(request, signal);
     const staged = this.#waiting.get(id);
     if (!unpacked.ok || staged === undefined) return unpacked;
-    const state = stateOf(plan);
-    const { manifest } = staged;
-    const cramped =
-      manifest && isThere(state.root) ? whyNoRoomBeside(state, this.#deps.scratch.pathOf(id), manifest) : null;
-    // Write the rows once as a test. They are rewritten when the epoch is decided.
-    const ready = cramped === null ? await this.#writeRows(request, unpacked.value, signal) : refused(cramped);
-    const loaded = ready.ok ? await this.#load(request, unpacked.value, signal) : ready;
+    const loaded = await this.#load(request, staged, unpacked.value, signal);
     if (!loaded.ok || signal.aborted) await this.#clear(id, plan);
     else this.#waiting.set(id, { ...staged, digest: loaded.value.digest });
     return loaded;
@@ -67,17 +58,13 @@ export class RestoreStaging {
   async unpack({ id, plan, file }: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
     const { scratch } = this.#deps;
     const state = stateOf(plan);
-    const bare = await readBareDump(file, state);
-    if (bare?.ok === true && state.postgres === undefined) {
-      return refused(
-        refusal('postgres-not-used', `${file} is a PostgreSQL dump, and ${plan.target} has no such store.`),
-      );
-    }
+    const server = serverFor(this.#deps.servers, state);
+    const bare = server === null ? await this.#whyNoServer(file, plan) : await server.readDump(file, state);
     if (bare?.ok === true) {
       await scratch.begin(id);
       this.#waiting.set(id, { plan, digest: bare.value.digest });
     }
-    if (bare !== null && state.postgres !== undefined) return bare;
+    if (bare !== null) return bare;
     // A missing root is created after the backup has been verified.
     const immovable = isThere(state.root) ? whyImmovable(state) : null;
     if (immovable !== null) return refused(immovable);
@@ -105,7 +92,8 @@ export class RestoreStaging {
     if (this.#waiting.get(id)?.digest !== digest) {
       return refused(refusal('restore-failed', `${file} has changed since it was verified.`));
     }
-    return this.#writeRows(request, request, signal);
+    const { scratch } = this.#deps;
+    return writeRows(request.plan, unpackedIn(scratch, id), request, scratch.contextOf(id, signal));
   }
 
   /** Deletes what was made ready for a restore that has ended. */
@@ -117,7 +105,7 @@ export class RestoreStaging {
   /** Drops a loaded database that no restore waits for. A crash or an absent server leaves one. */
   async sweep(state: StateContract): Promise<void> {
     const isAwaited = [...this.#waiting.values()].some(({ plan }) => plan.state?.stateId === state.stateId);
-    if (state.postgres !== undefined && !isAwaited) await dropIncoming(serversOf(this.#deps), state);
+    if (!isAwaited) await serverFor(this.#deps.servers, state)?.sweep(state);
   }
 
   /** Sessions are checked first, so that a restore that waits for one does not unpack the backup at each attempt. */
@@ -133,38 +121,28 @@ export class RestoreStaging {
     await databaseRestoreOf(this.#deps, { id, plan })?.discard();
   }
 
-  async #load(request: RestoreRequest, backup: VerifiedBackup, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
-    const database = databaseRestoreOf(this.#deps, request);
-    if (database === null) return ok(backup);
-    const surviving =
-      request.keepsDatabase === true && !restoresOnly('database', backup) ? await database.survivingSchema() : ok(null);
-    if (!surviving.ok) return surviving;
-    if (surviving.value !== null) {
-      const warnings = [...(backup.warnings ?? []), 'The server still has the database, so Idunn kept it.'];
-      return ok({ ...backup, digest: restoringOnly('files', backup.digest), stateSchema: surviving.value, warnings });
+  /** Refuses the dump of a server that the state lacks. */
+  async #whyNoServer(file: string, plan: Plan): Promise<Outcome<never> | null> {
+    for (const kind of Object.keys(SERVER_NAMES) as ServerKind[]) {
+      if ((await this.#deps.servers?.[kind]?.readDump(file, stateOf(plan)))?.ok !== true) continue;
+      const reason = `${file} is a ${SERVER_NAMES[kind]} dump, and ${plan.target} has no such store.`;
+      return refused(refusal(`${kind}-not-used`, reason));
     }
-    const sessions = await database.checkSessions();
-    if (!sessions.ok) return sessions;
-    const unpacked = join(unpackedIn(this.#deps.scratch, request.id), DUMP);
-    const hasDump = this.#waiting.get(request.id)?.manifest?.stores.some(({ kind }) => kind === 'postgres');
-    const loaded = await database.load(
-      restoresOnly('database', backup) ? request.file : hasDump ? unpacked : null,
-      signal,
-    );
-    await unlinkIfThere(unpacked);
-    if (!loaded.ok) return loaded;
-    const warnings = [...(backup.warnings ?? []), ...loaded.value];
-    return ok({ ...backup, ...(warnings.length > 0 && { warnings }) });
+    return null;
   }
 
-  #writeRows(
-    { id, plan }: RestoreRequest,
-    backup: Pick<VerifiedBackup, 'digest' | 'epoch' | 'stateSchema'>,
+  /** The root comes first, because it refuses quickly. */
+  async #load(
+    request: RestoreRequest,
+    { plan, manifest }: Staged,
+    backup: VerifiedBackup,
     signal: AbortSignal,
-  ): Promise<Outcome<unknown>> {
-    const { scratch } = this.#deps;
-    const row = { epoch: backup.epoch, stateSchema: backup.stateSchema };
-    const orders = { kind: 'rows', copy: unpackedIn(scratch, id), state: replacedPartOf(plan, backup), row } as const;
-    return runArchiver(orders, scratch.contextOf(id, signal));
+  ): Promise<Outcome<VerifiedBackup>> {
+    const { scratch, servers } = this.#deps;
+    const order = { ...request, manifest, unpacked: unpackedIn(scratch, request.id) };
+    let loaded: Outcome<VerifiedBackup> = ok(backup);
+    for (const store of storesFor(servers, stateOf(plan)).toReversed())
+      if (loaded.ok) loaded = await store.load(order, loaded.value, scratch.contextOf(request.id, signal));
+    return loaded;
   }
 }

@@ -1,19 +1,20 @@
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import type { Plan, StateContract, StateStore } from '@idunn/release';
+import { type Plan, type ServerKind, type StateContract, type StateStore, serverStoreOf } from '@idunn/release';
 
 export function stateOf({ state, target }: Plan): StateContract {
   if (state === null) throw new TypeError(`${target} keeps no state`);
   return state;
 }
 
-/** The dump of a PostgreSQL database in a backup. No store may have such a name. */
-export const DUMP: string = `${OWN_FILES}postgres.dump`;
+/** The name of a server's dump in a backup. No store may have such a name. */
+export const dumpNameOf = (kind: ServerKind): string => `${OWN_FILES}${kind}.dump`;
+export const DUMP: string = dumpNameOf('postgres');
 
 /** The stores of a backup. The dump is listed as one, so that an Idunn that cannot load it refuses the backup. */
-export const backedUpStores = ({ stores, postgres }: StateContract): StateStore[] => [
-  ...(postgres === undefined ? [] : [{ id: postgres.id, kind: 'postgres', path: DUMP } as const]),
-  ...stores,
-];
+export function backedUpStores(state: StateContract): StateStore[] {
+  const server = serverStoreOf(state);
+  return [...(server ? [{ id: server.id, kind: server.kind, path: dumpNameOf(server.kind) }] : []), ...state.stores];
+}
 
 type Part = 'database' | 'files';
 

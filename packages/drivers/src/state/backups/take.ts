@@ -14,15 +14,16 @@ import type { NameListing } from '../copy/walk.ts';
 import type { PostgresServers } from '../postgres/port.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { isRestoring } from '../sqlite-lease/exchange.ts';
+import { type ServerStores, storesFor } from '../store/stores.ts';
 import { addDump, dumpState } from './database-dump.ts';
 import { type BackupFile, bytesOf } from './directory.ts';
 import { type BackupFacts, recordedRows, withWarnings } from './manifest.ts';
-import { obstaclesTo } from './obstacles.ts';
 import type { PartsOrders } from './parts/changes.ts';
 import { inParts, LISTING } from './parts/layout.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
 import { backedUpStores } from './stores.ts';
+import { obstaclesTo } from './warnings.ts';
 
 /** Whether the backup is known to hold every byte of its stores. */
 export const isComplete = ({ manifest }: BackupFile): boolean =>
@@ -51,6 +52,7 @@ export interface BackupDeps {
   readonly lease: Pick<LeasePort, 'read'>;
   /** Needed for a state in PostgreSQL. */
   readonly postgres?: PostgresServers;
+  readonly servers?: ServerStores;
 }
 
 export function serversOf({ postgres }: Pick<BackupDeps, 'postgres'>): PostgresServers {
@@ -75,8 +77,7 @@ export async function takeBackup(
     const unusable = await beginDraft(request, draft);
     if (unusable !== null) return unwritable(request.file, unusable);
     if (isRestoring(state)) return failed(request, 'a restore is exchanging its stores');
-    const hasStore =
-      state.postgres !== undefined || state.stores.some(({ path }) => existsSync(join(state.root, path)));
+    const hasStore = storesFor(deps.servers, state).some((store) => store.exists(state));
     if (request.mayBeEmpty !== true && !hasStore) {
       return refused(refusal('nothing-to-back-up', `No store of ${request.about.target} is in ${state.root}.`));
     }

@@ -7,3 +7,4 @@ export type * from './port.ts';
 export { findPrograms, majorOf } from './programs.ts';
 export type { DatabaseDeps } from './rehearsal/source.ts';
 export { TemporaryServers } from './rehearsal/temporary-server.ts';
+export { createPostgresStore } from './store.ts';

@@ -1,25 +1,6 @@
 import type { Outcome } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-
-/** Who logs in to a state's database. Each has a role of its own. */
-export type DatabaseLogin =
-  /** The main process of an activation. */
-  | { readonly kind: 'service'; readonly activation: string }
-  /** The companions, jobs and `exec --with-lease` of the activation that holds the lease. */
-  | { readonly kind: 'holder'; readonly activation: string }
-  /** One run of a migration. */
-  | { readonly kind: 'migration'; readonly grant: string }
-  /** A role that cannot write, for `idunn postgres shell`. */
-  | { readonly kind: 'reader' };
-
-/** Gives programs their URLs. */
-export interface DatabaseLogins {
-  /**
-   * The URL of a login, with its password. For a service or a migration it needs no server, and works only once the
-   * role is open. For a holder, it is refused unless the lease row names that activation.
-   */
-  urlOf(state: StateContract, login: DatabaseLogin): Promise<Outcome<string>>;
-}
+import { type DatabaseLogins } from '../store/port.ts';
 
 /** One connection. A failed statement throws. */
 export interface Session {

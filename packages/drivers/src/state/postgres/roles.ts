@@ -1,9 +1,10 @@
 import { type Outcome, ok, scramVerifier } from '@idunn/kernel';
+import { type DatabaseLogin } from '../store/port.ts';
 import type { StateDatabase } from './access.ts';
 import { joinRole, keepAdministration } from './administration.ts';
 import { identifier, literal } from './connection.ts';
 import { roleOf } from './names.ts';
-import type { DatabaseLogin, Session } from './port.ts';
+import type { Session } from './port.ts';
 import { isForeign, queryTables, refusalOf, stopIf, underRow } from './row.ts';
 import { loginUrl } from './url.ts';
 

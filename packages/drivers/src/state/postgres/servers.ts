@@ -1,10 +1,11 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type DatabaseLogin } from '../store/port.ts';
 import type { ServerAccess, StateDatabase } from './access.ts';
 import { dropState } from './drop.ts';
 import { lockOut, lockOutAll } from './fence.ts';
 import { checkServer, tryLogin } from './fitness.ts';
 import { holderRoleOf, roleOf } from './names.ts';
-import type { DatabaseLogin, PostgresServers } from './port.ts';
+import type { PostgresServers } from './port.ts';
 import { ensureRow } from './provision.ts';
 import { openReader } from './reader.ts';
 import { migrationRole, openRole, roleUrl } from './roles.ts';

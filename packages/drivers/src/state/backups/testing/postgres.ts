@@ -18,7 +18,7 @@ export const sqlAt = async (url: string, text: string): Promise<readonly unknown
 /** The real backup driver over a state with a database and uploads. Nothing is prepared before `serve`. */
 export function postgresBackups(t: TestContext, server: TestPostgres) {
   const stores = [{ id: 'uploads', kind: 'files', path: 'uploads' }] as const;
-  const { lease, postgres, state } = postgresSite(t, server, { state: { stores, fence: 'tree-empty' } });
+  const { lease, postgres, servers, state } = postgresSite(t, server, { state: { stores, fence: 'tree-empty' } });
   const top = mkdtempSync(join(tmpdir(), 'idunn backup '));
   t.after(() => removeTree(top));
   const uploads = join(state.root, 'uploads');
@@ -29,6 +29,7 @@ export function postgresBackups(t: TestContext, server: TestPostgres) {
     scratch: join(top, 'scratch'),
     lease,
     postgres,
+    servers,
     timers: systemTimers,
     directoryOf: async () => top,
   };

@@ -4,8 +4,9 @@ import type { OwnerClaim } from '@idunn/authority';
 import { must } from '@idunn/authority/testing';
 import type { Outcome } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
+import { type DatabaseLogin } from '../../store/port.ts';
 import { connect, inSession } from '../connection.ts';
-import type { DatabaseLogin, Session } from '../port.ts';
+import type { Session } from '../port.ts';
 import { leaseMove, type PostgresSite, postgresSite, type SiteOptions } from './site.ts';
 
 export const SWAPPED = { kind: 'swapped' };

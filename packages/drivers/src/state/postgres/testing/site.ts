@@ -8,13 +8,16 @@ import { ok, systemClock, systemTimers } from '@idunn/kernel';
 import type { PostgresStore, StateContract } from '@idunn/release';
 import type { SqliteLease } from '../../sqlite-lease/driver.ts';
 import { LeaseStores } from '../../sqlite-lease/lease-stores.ts';
+import { type ServerStores } from '../../store/stores.ts';
 import type { ServerAccessOptions } from '../access.ts';
 import { type HostLease, withPostgres } from '../lease.ts';
 import type { PostgresServers } from '../port.ts';
+import { createPostgresStore } from '../store.ts';
 
 export interface PostgresSite {
   readonly lease: HostLease;
   readonly postgres: PostgresServers;
+  readonly servers: ServerStores;
   readonly state: StateContract;
   readonly options: ServerAccessOptions;
 }
@@ -51,7 +54,7 @@ export function postgresSite(
     fence: 'sessions-ended',
     ...given.state,
   };
-  return { ...host, state, options };
+  return { ...host, servers: { postgres: createPostgresStore(host.postgres) }, state, options };
 }
 
 /** A thread takes longer to start than most tests take to run. */

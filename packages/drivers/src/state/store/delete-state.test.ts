@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { StateContract, StateStore } from '@idunn/release';
-import { deleteState } from './state.ts';
+import { deleteState } from './delete-state.ts';
 
 async function yard(t: TestContext, files: readonly string[]): Promise<string> {
   const top = await mkdtemp(join(tmpdir(), 'idunn removal '));

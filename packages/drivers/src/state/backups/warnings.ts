@@ -1,0 +1,19 @@
+import type { StateContract } from '@idunn/release';
+import type { BackupSize } from '../store/port.ts';
+import { type ServerStores, storesFor } from '../store/stores.ts';
+import type { Scratch } from './scratch.ts';
+
+const REFUSED = 'A restore here would be refused.';
+
+/** Whether a backup's warning is one of `obstaclesTo`. */
+export const isObstacle = (warning: string): boolean => warning.startsWith(REFUSED);
+
+/** Warnings about what would block restoring this backup today, so that the operator can fix it in time. */
+export async function obstaclesTo(
+  { scratch, servers }: { readonly scratch: Scratch; readonly servers?: ServerStores },
+  { id, state }: { readonly id: string; readonly state: StateContract },
+  size: BackupSize,
+): Promise<readonly string[]> {
+  const found = await Promise.all(storesFor(servers, state).map((one) => one.check(state, scratch.pathOf(id), size)));
+  return found.flatMap((why) => (why === null ? [] : [`${REFUSED} ${why.reason} ${why.remedy}`]));
+}

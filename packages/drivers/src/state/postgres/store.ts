@@ -1,0 +1,47 @@
+import { join } from 'node:path';
+import type { VerifiedBackup } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import { unlinkIfThere } from '../../system/files.ts';
+import { readBareDump } from '../backups/bare-dump.ts';
+import { dumpNameOf, restoresOnly, restoringOnly, stateOf } from '../backups/stores.ts';
+import type { LoadOrder, ServerStorePort } from '../store/port.ts';
+import { whyExtensionLost } from './extensions.ts';
+import type { PostgresServers } from './port.ts';
+import { DatabaseRestore, dropIncoming } from './restore.ts';
+
+export const createPostgresStore = (servers: PostgresServers): ServerStorePort => ({
+  exists: () => true,
+  check: (state) => whyExtensionLost(servers, state),
+  load: (order, backup, { signal }) =>
+    load(new DatabaseRestore(servers, stateOf(order.plan), order.id), order, backup, signal),
+  drop: (state) => servers.drop(state),
+  urlOf: (state, login) => servers.urlOf(state, login),
+  readDump: readBareDump,
+  restoreOf: (state, id) => new DatabaseRestore(servers, state, id),
+  sweep: (state) => dropIncoming(servers, state),
+  lockOutAll: (state) => servers.lockOutAll(state),
+});
+
+async function load(
+  database: DatabaseRestore,
+  order: LoadOrder,
+  backup: VerifiedBackup,
+  signal: AbortSignal,
+): Promise<Outcome<VerifiedBackup>> {
+  const isBare = restoresOnly('database', backup);
+  const surviving = order.keepsDatabase === true && !isBare ? await database.survivingSchema() : ok(null);
+  if (!surviving.ok) return surviving;
+  if (surviving.value !== null) {
+    const warnings = [...(backup.warnings ?? []), 'The server still has the database, so Idunn kept it.'];
+    return ok({ ...backup, digest: restoringOnly('files', backup.digest), stateSchema: surviving.value, warnings });
+  }
+  const sessions = await database.checkSessions();
+  if (!sessions.ok) return sessions;
+  const unpacked = join(order.unpacked, dumpNameOf('postgres'));
+  const hasDump = order.manifest?.stores.some(({ kind }) => kind === 'postgres');
+  const loaded = await database.load(isBare ? order.file : hasDump ? unpacked : null, signal);
+  await unlinkIfThere(unpacked);
+  if (!loaded.ok) return loaded;
+  const warnings = [...(backup.warnings ?? []), ...loaded.value];
+  return ok({ ...backup, ...(warnings.length > 0 && { warnings }) });
+}

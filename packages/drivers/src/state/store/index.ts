@@ -1,0 +1,3 @@
+export { deleteState, stateEntries } from './delete-state.ts';
+export type * from './port.ts';
+export { loginsOf, type ServerStores, serverFor, storesFor } from './stores.ts';

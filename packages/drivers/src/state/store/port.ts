@@ -1,0 +1,73 @@
+import type { LeaseRow, RestoreRequest, VerifiedBackup } from '@idunn/authority';
+import type { Outcome, Refusal } from '@idunn/kernel';
+import type { CopyContext } from '@idunn/kernel/helper';
+import type { StateContract } from '@idunn/release';
+import type { BackupManifest } from '../backups/manifest.ts';
+
+/** One place of a state's data: its root, or a database server. Callers use each store alike. */
+export interface StorePort {
+  /** False only if there is certainly nothing to back up. */
+  exists(state: StateContract): boolean;
+  /** Why a restore of a backup of this size, unpacked in `work`, would be refused today. It changes nothing. */
+  check(state: StateContract, work: string, size: BackupSize): Promise<Refusal | null>;
+  /** Makes a backup's data ready beside the live data, which it leaves alone. Returns `backup` with what it found. */
+  load(order: LoadOrder, backup: VerifiedBackup, context: CopyContext): Promise<Outcome<VerifiedBackup>>;
+  /** Deletes the data and Idunn's own marks. A repeat finishes an interrupted call. */
+  drop(state: StateContract): Promise<Outcome<unknown>>;
+}
+
+/** A server also has logins, and swaps by itself. The files of a root are swapped with their lease, by its port. */
+export interface ServerStorePort extends StorePort, DatabaseLogins {
+  /** Describes a dump that the server's own tools wrote. `null` for any other file. */
+  readDump(file: string, state: StateContract): Promise<Outcome<VerifiedBackup> | null>;
+  /** The rest of the restore `id`, after `load`. */
+  restoreOf(state: StateContract, id: string): ServerRestore;
+  /** Drops what `load` made for restores that never ended. */
+  sweep(state: StateContract): Promise<Outcome<unknown>>;
+  /** Locks every login, and confirms that their sessions have ended. Refused for another fleet's state. */
+  lockOutAll(state: StateContract): Promise<Outcome<'locked-out'>>;
+}
+
+export type BackupSize = Pick<BackupManifest, 'entries' | 'contentBytes' | 'holeBytes'>;
+
+export interface LoadOrder extends RestoreRequest {
+  /** The directory of the unpacked backup. */
+  readonly unpacked: string;
+  /** A bare dump has none. */
+  readonly manifest: BackupManifest | undefined;
+}
+
+/** The server holds all progress of a restore, so each step can be repeated after a crash. */
+export interface ServerRestore {
+  /** Refuses while somebody's session would block the swap. */
+  checkSessions(): Promise<Outcome<unknown>>;
+  /** Puts the loaded data in place and raises the epoch, all or nothing. Every login must be locked out. */
+  swap(row: Pick<LeaseRow, 'epoch' | 'stateSchema'>): Promise<Outcome<unknown>>;
+  /** In the place of `swap`, for a restore of only the files. */
+  keep(row: Pick<LeaseRow, 'epoch' | 'stateSchema'>): Promise<Outcome<unknown>>;
+  isSwapped(): Promise<Outcome<boolean>>;
+  /** Drops the replaced data unless it is to be kept. Returns where it still is. */
+  finish(keepsOld: boolean): Promise<Outcome<readonly string[]>>;
+  /** Drops the loaded data, unless it was swapped in. */
+  discard(): Promise<Outcome<unknown>>;
+}
+
+/** Who logs in to a state's database. Each has a role of its own. */
+export type DatabaseLogin =
+  /** The main process of an activation. */
+  | { readonly kind: 'service'; readonly activation: string }
+  /** The companions, jobs and `exec --with-lease` of the activation that holds the lease. */
+  | { readonly kind: 'holder'; readonly activation: string }
+  /** One run of a migration. */
+  | { readonly kind: 'migration'; readonly grant: string }
+  /** A role that cannot write, for `idunn postgres shell`. */
+  | { readonly kind: 'reader' };
+
+/** Gives programs their URLs. */
+export interface DatabaseLogins {
+  /**
+   * The URL of a login, with its password. For a service or a migration it needs no server, and works only once the
+   * role is open. For a holder, it is refused unless the lease row names that activation.
+   */
+  urlOf(state: StateContract, login: DatabaseLogin): Promise<Outcome<string>>;
+}

@@ -1,0 +1,37 @@
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { VerifiedBackup } from '@idunn/authority';
+import { type Outcome, ok, refused } from '@idunn/kernel';
+import type { CopyContext } from '@idunn/kernel/helper';
+import { isThere } from '@idunn/kernel/state-files';
+import type { Plan } from '@idunn/release';
+import { whyImmovable, whyNoRoomBeside } from '../backups/obstacles.ts';
+import { runArchiver } from '../backups/run-archiver.ts';
+import { replacedPartOf, stateOf } from '../backups/stores.ts';
+import { deleteState } from './delete-state.ts';
+import type { StorePort } from './port.ts';
+
+/** The SQLite databases and the files in a state root. They are one store, because either may lie inside the other. */
+export const rootStore: StorePort = {
+  exists: ({ root, stores }) => stores.some(({ path }) => existsSync(join(root, path))),
+  check: async (state, work, size) => whyImmovable(state) ?? whyNoRoomBeside(state, work, size),
+  async load({ plan, unpacked, manifest }, backup, context) {
+    const state = stateOf(plan);
+    const cramped = manifest && isThere(state.root) ? whyNoRoomBeside(state, dirname(unpacked), manifest) : null;
+    // Write the rows once as a test. They are rewritten when the epoch is decided.
+    const written = cramped === null ? await writeRows(plan, unpacked, backup, context) : refused(cramped);
+    return written.ok ? ok(backup) : written;
+  },
+  drop: (state) => deleteState(state).then(ok),
+};
+
+/** Writes the lease rows of an unpacked backup. */
+export function writeRows(
+  plan: Plan,
+  copy: string,
+  backup: Pick<VerifiedBackup, 'digest' | 'epoch' | 'stateSchema'>,
+  context: CopyContext,
+): Promise<Outcome<unknown>> {
+  const row = { epoch: backup.epoch, stateSchema: backup.stateSchema };
+  return runArchiver({ kind: 'rows', copy, state: replacedPartOf(plan, backup), row }, context);
+}
