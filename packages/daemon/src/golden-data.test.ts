@@ -53,7 +53,7 @@ async function fleetOf(t: TestContext, release: string) {
   return openGoldenFleet(t, file);
 }
 
-type StatePorts = Pick<Parameters<typeof createBackupDriver>[0], 'lease' | 'postgres' | 'servers'>;
+type StatePorts = Pick<Parameters<typeof createBackupDriver>[0], 'lease' | 'servers'>;
 
 /** Replaces the plan's state by a backup, as `idunn restore` does. Returns the backup's facts. */
 async function restore(t: TestContext, ports: StatePorts, plan: Plan, file: string, epoch: number) {

@@ -77,7 +77,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     log,
   });
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
-  const { backups, restore, assemble, driver: backup } = openBackups(options, lease, postgres);
+  const { backups, restore, assemble, driver: backup } = openBackups(options, lease, servers);
   const databases = openDatabases(options, postgres);
   const drivers = { ...runtime, lease, channel, attendant, traffic };
   return {

@@ -8,11 +8,10 @@ import {
   backupAt,
   checkReadable,
   createBackupDriver,
-  createPostgresStore,
   fileNameOf,
   listBackups,
-  type PostgresServers,
   removeBackup,
+  type ServerStores,
   type SqliteLease,
 } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
@@ -24,13 +23,13 @@ import { type AssembleBackup, type BackupLocation, type HostBackupRequest, type 
 export function openBackups(
   { directories, uid, secrets, timers, warn }: Pick<HostOptions, 'directories' | 'uid' | 'secrets' | 'timers' | 'warn'>,
   lease: SqliteLease,
-  postgres?: PostgresServers,
+  servers: ServerStores = {},
 ): Readonly<{ backups: HostBackups; restore: RestorePort; assemble: AssembleBackup; driver: BackupDriver }> {
   const driver = createBackupDriver({
     // Under root, a workload's user makes the copy, and it cannot enter the state directory.
     scratch: uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
     lease,
-    ...(postgres && { postgres, servers: { postgres: createPostgresStore(postgres) } }),
+    servers,
     directoryOf: directoryFinder(directories),
     checkSecrets: ({ target, launch }) => checkReadable(target, launch.secrets, secrets),
     timers,

@@ -11,8 +11,7 @@ import { type TakeRequest, takeBackup } from './take.ts';
 import { type VerifyRequest, verifyBackup } from './verify.ts';
 import { obstaclesTo } from './warnings.ts';
 
-export interface BackupDriverOptions
-  extends Pick<RestoreDeps, 'directoryOf' | 'checkSecrets' | 'postgres' | 'servers'> {
+export interface BackupDriverOptions extends Pick<RestoreDeps, 'directoryOf' | 'checkSecrets' | 'servers'> {
   /** Where states are copied and unpacked. Under root, workload users must be able to traverse to it. */
   readonly scratch: string;
   readonly lease: SqliteLease;

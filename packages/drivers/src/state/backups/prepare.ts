@@ -3,10 +3,10 @@ import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { LaunchContract, StateContract } from '@idunn/release';
 import { makeCopy } from '../copy/make-copy.ts';
+import { listingIn, notCopied } from '../store/root-snapshot.ts';
 import { fileStores } from './parts/scan.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
-import { listingIn, notCopied } from './take.ts';
 
 export interface PrepareRequest {
   /** Names the scratch directory and the new part. */

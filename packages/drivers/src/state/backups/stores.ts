@@ -8,7 +8,6 @@ export function stateOf({ state, target }: Plan): StateContract {
 
 /** The name of a server's dump in a backup. No store may have such a name. */
 export const dumpNameOf = (kind: ServerKind): string => `${OWN_FILES}${kind}.dump`;
-export const DUMP: string = dumpNameOf('postgres');
 
 /** The stores of a backup. The dump is listed as one, so that an Idunn that cannot load it refuses the backup. */
 export function backedUpStores(state: StateContract): StateStore[] {

@@ -1,25 +1,20 @@
 import { existsSync } from 'node:fs';
-import { mkdir, open, readFile, realpath, rename, unlink } from 'node:fs/promises';
+import { mkdir, open, realpath, rename, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
 import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
-import { CopyFindings, OMISSIONS, OWN_FILES, SIDE_FILE } from '@idunn/kernel/state-files';
-import type { LaunchContract, StateContract } from '@idunn/release';
-import { namesIn } from '../../system/files.ts';
-import type { CopyAnswer } from '../copy/copy-orders.ts';
-import { makeCopy } from '../copy/make-copy.ts';
-import { outermost } from '../copy/stores.ts';
-import type { NameListing } from '../copy/walk.ts';
-import type { PostgresServers } from '../postgres/port.ts';
+import { pinDirectory } from '@idunn/kernel/state-files';
+import type { StateContract } from '@idunn/release';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { isRestoring } from '../sqlite-lease/exchange.ts';
+import { type SnapshotOrder, type StoreSnapshot } from '../store/port.ts';
+import { failed } from '../store/root-snapshot.ts';
 import { type ServerStores, storesFor } from '../store/stores.ts';
-import { addDump, dumpState } from './database-dump.ts';
 import { type BackupFile, bytesOf } from './directory.ts';
 import { type BackupFacts, recordedRows, withWarnings } from './manifest.ts';
 import type { PartsOrders } from './parts/changes.ts';
-import { inParts, LISTING } from './parts/layout.ts';
+import { inParts } from './parts/layout.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';
 import { backedUpStores } from './stores.ts';
@@ -29,35 +24,21 @@ import { obstaclesTo } from './warnings.ts';
 export const isComplete = ({ manifest }: BackupFile): boolean =>
   manifest.unverified !== true && (manifest.losses ?? manifest.flaws).length === 0;
 
-export interface TakeRequest {
+export interface TakeRequest extends Omit<SnapshotOrder, 'work' | 'copy'> {
   /** Names the scratch directory and the temporary file. */
   readonly id: string;
-  readonly state: StateContract;
-  readonly launch: LaunchContract;
   /** A new file in a directory that exists. */
   readonly file: string;
-  /** The directory of the shared parts. If they hold some of the state, the backup is `inParts(file)` instead. */
-  readonly shared?: string;
-  /** The backup is deleted unread, so it needs no copy of the shared parts. */
-  readonly isRehearsed?: boolean;
   /** Back up the state even if none of its stores exists yet. */
   readonly mayBeEmpty?: boolean;
-  /** Whether its programs may be running, possibly with a database server in a file store. */
-  readonly isLive?: boolean;
   readonly about: Pick<BackupFacts, 'fleet' | 'target' | 'kind' | 'takenAt' | 'actor' | 'reason' | 'revision'>;
 }
 
 export interface BackupDeps {
   readonly scratch: Scratch;
   readonly lease: Pick<LeasePort, 'read'>;
-  /** Needed for a state in PostgreSQL. */
-  readonly postgres?: PostgresServers;
+  /** Needed for a state with a server. */
   readonly servers?: ServerStores;
-}
-
-export function serversOf({ postgres }: Pick<BackupDeps, 'postgres'>): PostgresServers {
-  if (postgres === undefined) throw new TypeError('the backup driver was created without PostgreSQL');
-  return postgres;
 }
 
 /**
@@ -125,75 +106,38 @@ async function copyWithFacts(
   context: CopyContext,
 ): Promise<Outcome<{ readonly facts: BackupFacts; readonly parts: PartsOrders | null }>> {
   const { lease, scratch } = deps;
-  const { id, state, launch, about } = request;
+  const { id, state, about } = request;
   const before = await positionOf(lease, state);
-  // The database comes first, so that the backup has the uploads that its rows name.
-  const [directory, isPaused] = [join(scratch.pathOf(id), 'dump'), !['manual', 'scheduled'].includes(about.kind)];
-  const dumped = state.postgres && (await dumpState(serversOf(deps), state, directory, context.signal, isPaused));
-  if (dumped?.ok === false) return dumped;
-  const parts = await compareWithParts(request, scratch.pathOf(id), context);
-  const how = {
-    limitBytes: Number.MAX_SAFE_INTEGER,
-    isKept: true,
-    ...(parts && { only: await listingIn(parts.work) }),
-  };
-  const copied = await makeCopy({ state, launch, ...how }, copy, context);
-  if (copied.kind !== 'copied') return notCopied(about.target, copied, copy);
-  if (dumped !== undefined) await addDump(dumped.value.file, copy);
+  const snapshots: StoreSnapshot[] = [];
+  for (const store of storesFor(deps.servers, state)) {
+    const snapshot = await store.snapshot({ ...request, work: scratch.pathOf(id), copy }, context);
+    if (!snapshot.ok) return snapshot;
+    snapshots.push(snapshot.value);
+  }
+  for (const { dump } of snapshots) if (dump !== undefined) await addDump(dump, copy);
   const position = await positionOf(lease, state);
   if (position.stateSchema !== before.stateSchema) return failed(request, 'a deployment changed its schema meanwhile');
-  const servers = request.isLive === true ? (copied.servers ?? []) : [];
-  const { losses = [], omissions = [] } = copied;
-  const flaws = [...servers, ...losses.map(({ text }) => text), ...omissions, ...(await undeclaredIn(state))];
-  const content = {
+  const flaws = snapshots.flatMap((one) => one.flaws ?? []);
+  const facts: BackupFacts = {
+    schema: 'idunn.backup-manifest/v1',
+    ...about,
+    ...position,
     stateId: state.stateId,
     stores: backedUpStores(state),
-    rows: recordedRows({ ...dumped?.value.rows, ...copied.rows }),
+    rows: recordedRows(Object.fromEntries(snapshots.flatMap((one) => Object.entries(one.rows ?? {})))),
     flaws,
-    ...(flaws.length > 0 && { losses: [...losses] }),
+    ...(flaws.length > 0 && { losses: snapshots.flatMap((one) => one.losses ?? []) }),
+    ...(snapshots.some((one) => one.unverified) && { unverified: true }),
   };
-  const facts: BackupFacts = { schema: 'idunn.backup-manifest/v1', ...about, ...position, ...content };
-  const warned = withWarnings(servers.length === 0 ? facts : { ...facts, unverified: true }, copied.warnings ?? []);
-  return ok({ facts: warned, parts });
+  const warnings = snapshots.flatMap((one) => one.warnings ?? []);
+  return ok({ facts: withWarnings(facts, warnings), parts: snapshots.find((one) => one.parts)?.parts ?? null });
 }
 
-/** `null` if the whole state must be copied. That is also the answer to any failure of the comparison. */
-async function compareWithParts(
-  { state, shared, isRehearsed = false }: TakeRequest,
-  work: string,
-  context: CopyContext,
-): Promise<PartsOrders | null> {
-  if (shared === undefined || state.backupInParts !== true || !existsSync(shared)) return null;
-  const found = await runArchiver({ kind: 'find-changes', state, shared, work }, context);
-  return found.ok && found.value === 'changed' ? { state, shared, work, isRehearsed } : null;
-}
-
-export const listingIn = async (work: string): Promise<NameListing> =>
-  JSON.parse(await readFile(join(work, LISTING), 'utf8')) as NameListing;
-
-export function notCopied(
-  target: string,
-  answer: Exclude<CopyAnswer, { kind: 'copied' }>,
-  copy: string,
-): Outcome<never> {
-  if ('because' in answer) return failed({ about: { target } }, answer.because);
-  const reason = `The state has ${answer.bytes} bytes, more than is free for its copy in ${dirname(copy)}.`;
-  return refused(refusal('backup-no-space', reason));
-}
-
-/** Lists files beside the stores. No backup holds them, and the operator should know that before a restore. */
-async function undeclaredIn({ root, stores }: StateContract): Promise<readonly string[]> {
-  const declared = new Set(outermost(stores).map(({ path }) => path));
-  const found = new CopyFindings();
-  const search = async (directory: string): Promise<void> => {
-    for (const path of (await namesIn(join(root, directory))).map((name) => join(directory, name))) {
-      if (path.startsWith(OWN_FILES) || declared.has(path) || declared.has(path.replace(SIDE_FILE, ''))) continue;
-      if ([...declared].some((store) => store.startsWith(`${path}/`))) await search(path);
-      else found.add(path, OMISSIONS.undeclared);
-    }
-  };
-  await search('.');
-  return found.texts;
+/** Puts the dump beside the copied stores. The service's user made that copy, so no link is followed. */
+async function addDump(file: string, copy: string): Promise<void> {
+  using top = pinDirectory(dirname(copy), basename(copy));
+  if (top === null) throw new Error(`${copy} has gone`);
+  await rename(file, join(top.path, basename(file)));
 }
 
 /** Reads the epoch and last written schema from the lease row. A state without a row has its build's schema. */
@@ -208,6 +152,3 @@ async function positionOf(
 
 const unwritable = (file: string, because: string): Outcome<never> =>
   refused(refusal('backup-unwritable', `${file} cannot be written: ${because}.`));
-
-const failed = ({ about }: { readonly about: { readonly target: string } }, because: string): Outcome<never> =>
-  refused(refusal('backup-failed', `The state of ${about.target} could not be backed up: ${because}.`));

@@ -8,10 +8,12 @@ import type { LoadOrder, ServerStorePort } from '../store/port.ts';
 import { whyExtensionLost } from './extensions.ts';
 import type { PostgresServers } from './port.ts';
 import { DatabaseRestore, dropIncoming } from './restore.ts';
+import { dumpState } from './snapshot.ts';
 
 export const createPostgresStore = (servers: PostgresServers): ServerStorePort => ({
   exists: () => true,
   check: (state) => whyExtensionLost(servers, state),
+  snapshot: (order, { signal }) => dumpState(servers, order, signal),
   load: (order, backup, { signal }) =>
     load(new DatabaseRestore(servers, stateOf(order.plan), order.id), order, backup, signal),
   drop: (state) => servers.drop(state),

@@ -1,8 +1,9 @@
 import type { LeaseRow, RestoreRequest, VerifiedBackup } from '@idunn/authority';
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
-import type { StateContract } from '@idunn/release';
-import type { BackupManifest } from '../backups/manifest.ts';
+import type { LaunchContract, StateContract } from '@idunn/release';
+import type { BackupFacts, BackupManifest } from '../backups/manifest.ts';
+import type { PartsOrders } from '../backups/parts/changes.ts';
 
 /** One place of a state's data: its root, or a database server. Callers use each store alike. */
 export interface StorePort {
@@ -10,6 +11,8 @@ export interface StorePort {
   exists(state: StateContract): boolean;
   /** Why a restore of a backup of this size, unpacked in `work`, would be refused today. It changes nothing. */
   check(state: StateContract, work: string, size: BackupSize): Promise<Refusal | null>;
+  /** Copies the data while the program may write. Throws if a server fails. */
+  snapshot(order: SnapshotOrder, context: CopyContext): Promise<Outcome<StoreSnapshot>>;
   /** Makes a backup's data ready beside the live data, which it leaves alone. Returns `backup` with what it found. */
   load(order: LoadOrder, backup: VerifiedBackup, context: CopyContext): Promise<Outcome<VerifiedBackup>>;
   /** Deletes the data and Idunn's own marks. A repeat finishes an interrupted call. */
@@ -29,6 +32,30 @@ export interface ServerStorePort extends StorePort, DatabaseLogins {
 }
 
 export type BackupSize = Pick<BackupManifest, 'entries' | 'contentBytes' | 'holeBytes'>;
+
+export interface SnapshotOrder {
+  readonly state: StateContract;
+  readonly launch: LaunchContract;
+  readonly about: Pick<BackupFacts, 'target' | 'kind'>;
+  /** A private directory, which the caller deletes. */
+  readonly work: string;
+  /** Where the root's stores are copied to. All that lies there is packed. */
+  readonly copy: string;
+  /** The directory of the shared parts. If they hold some of the state, the backup is `inParts(file)` instead. */
+  readonly shared?: string;
+  /** The backup is deleted unread, so it needs no copy of the shared parts. */
+  readonly isRehearsed?: boolean;
+  /** Whether its programs may be running, possibly with a database server in a file store. */
+  readonly isLive?: boolean;
+}
+
+export interface StoreSnapshot
+  extends Partial<Pick<BackupFacts, 'rows' | 'flaws' | 'losses' | 'warnings' | 'unverified'>> {
+  /** A file in `work`, which belongs at the top of the copy under the same name. */
+  readonly dump?: string;
+  /** Set if the copy lacks what the shared parts hold. */
+  readonly parts?: PartsOrders;
+}
 
 export interface LoadOrder extends RestoreRequest {
   /** The directory of the unpacked backup. */

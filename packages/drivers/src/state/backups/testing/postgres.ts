@@ -28,7 +28,6 @@ export function postgresBackups(t: TestContext, server: TestPostgres) {
   const options = {
     scratch: join(top, 'scratch'),
     lease,
-    postgres,
     servers,
     timers: systemTimers,
     directoryOf: async () => top,

@@ -1,18 +1,16 @@
-import { rename, statfs } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { statfs } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { pinDirectory } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { makeDirectory } from '../../system/files.ts';
-import type { RowCounts } from '../copy/copy-orders.ts';
+import { dumpNameOf } from '../backups/stores.ts';
 import { RESERVE_BYTES } from '../copy/stores.ts';
-import { identifier, inSession } from '../postgres/connection.ts';
-import { countedDump } from '../postgres/count-rows.ts';
-import { dumpDatabase } from '../postgres/dump.ts';
-import { databaseOf } from '../postgres/names.ts';
-import type { PostgresServers } from '../postgres/port.ts';
-import { findPrograms, majorOf } from '../postgres/programs.ts';
-import { DUMP } from './stores.ts';
+import type { SnapshotOrder, StoreSnapshot } from '../store/port.ts';
+import { identifier, inSession } from './connection.ts';
+import { countedDump } from './count-rows.ts';
+import { dumpDatabase } from './dump.ts';
+import { databaseOf } from './names.ts';
+import type { PostgresServers } from './port.ts';
+import { findPrograms, majorOf } from './programs.ts';
 
 /** How long a dump waits for a table that another session has locked against reading. */
 const LOCK_WAIT_MS = 60_000;
@@ -25,11 +23,10 @@ const HIDDEN_ROWS = `SELECT oid::regclass::text AS name, current_user AS role FR
 /** Dumps the state's database into a new private directory, and counts its rows. Throws if the server fails. */
 export async function dumpState(
   servers: PostgresServers,
-  state: StateContract,
-  directory: string,
+  { state, work, about }: SnapshotOrder,
   signal: AbortSignal,
-  isPaused = false,
-): Promise<Outcome<{ readonly file: string; readonly rows: RowCounts }>> {
+): Promise<Outcome<StoreSnapshot>> {
+  const [directory, isPaused] = [join(work, 'dump'), !['manual', 'scheduled'].includes(about.kind)];
   const url = await servers.adminUrl(state, databaseOf(state));
   if (!url.ok) return url;
   const { major, bytes, hidden } = await inSession(url.value, async (session) => ({
@@ -51,16 +48,9 @@ export async function dumpState(
     const reason = `The tables have ${bytes} bytes, more than is free for their dump in ${directory}.`;
     return refused(refusal('backup-no-space', reason));
   }
-  const file = join(directory, DUMP);
+  const file = join(directory, dumpNameOf('postgres'));
   const rows = await countedDump(url.value, { state, isPaused, signal }, (argv) =>
     dumpDatabase(programs.value, url.value, { file, signal, argv: [`--lock-wait-timeout=${LOCK_WAIT_MS}`, ...argv] }),
   );
-  return ok({ file, rows });
-}
-
-/** Puts the dump beside the copied stores. The service's user made that copy, so no link is followed. */
-export async function addDump(file: string, copy: string): Promise<void> {
-  using top = pinDirectory(dirname(copy), basename(copy));
-  if (top === null) throw new Error(`${copy} has gone`);
-  await rename(file, join(top.path, DUMP));
+  return ok({ dump: file, rows });
 }

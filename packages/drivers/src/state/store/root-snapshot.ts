@@ -1,0 +1,75 @@
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { CopyContext } from '@idunn/kernel/helper';
+import { CopyFindings, OMISSIONS, OWN_FILES, SIDE_FILE } from '@idunn/kernel/state-files';
+import type { StateContract } from '@idunn/release';
+import { namesIn } from '../../system/files.ts';
+import type { PartsOrders } from '../backups/parts/changes.ts';
+import { LISTING } from '../backups/parts/layout.ts';
+import { runArchiver } from '../backups/run-archiver.ts';
+import type { CopyAnswer } from '../copy/copy-orders.ts';
+import { makeCopy } from '../copy/make-copy.ts';
+import { outermost } from '../copy/stores.ts';
+import type { NameListing } from '../copy/walk.ts';
+import type { SnapshotOrder, StoreSnapshot } from './port.ts';
+
+/** Makes `order.copy`, even for a state that has no store in its root. */
+export async function snapshotRoot(order: SnapshotOrder, context: CopyContext): Promise<Outcome<StoreSnapshot>> {
+  const { state, launch, copy } = order;
+  const parts = await compareWithParts(order, context);
+  const how = {
+    limitBytes: Number.MAX_SAFE_INTEGER,
+    isKept: true,
+    ...(parts && { only: await listingIn(parts.work) }),
+  };
+  const copied = await makeCopy({ state, launch, ...how }, copy, context);
+  if (copied.kind !== 'copied') return notCopied(order.about.target, copied, copy);
+  const { rows = {}, losses = [], omissions = [], warnings = [] } = copied;
+  const servers = order.isLive === true ? (copied.servers ?? []) : [];
+  const flaws = [...servers, ...losses.map(({ text }) => text), ...omissions, ...(await undeclaredIn(state))];
+  const findings = { rows, flaws, losses: [...losses], warnings: [...warnings] };
+  return ok({ ...findings, ...(servers.length > 0 && { unverified: true }), ...(parts && { parts }) });
+}
+
+/** `null` if the whole state must be copied. That is also the answer to any failure of the comparison. */
+async function compareWithParts(
+  { state, work, shared, isRehearsed = false }: SnapshotOrder,
+  context: CopyContext,
+): Promise<PartsOrders | null> {
+  if (shared === undefined || state.backupInParts !== true || !existsSync(shared)) return null;
+  const found = await runArchiver({ kind: 'find-changes', state, shared, work }, context);
+  return found.ok && found.value === 'changed' ? { state, shared, work, isRehearsed } : null;
+}
+
+export const listingIn = async (work: string): Promise<NameListing> =>
+  JSON.parse(await readFile(join(work, LISTING), 'utf8')) as NameListing;
+
+export function notCopied(
+  target: string,
+  answer: Exclude<CopyAnswer, { kind: 'copied' }>,
+  copy: string,
+): Outcome<never> {
+  if ('because' in answer) return failed({ about: { target } }, answer.because);
+  const reason = `The state has ${answer.bytes} bytes, more than is free for its copy in ${dirname(copy)}.`;
+  return refused(refusal('backup-no-space', reason));
+}
+
+/** Lists files beside the stores. No backup holds them, and the operator should know that before a restore. */
+async function undeclaredIn({ root, stores }: StateContract): Promise<readonly string[]> {
+  const declared = new Set(outermost(stores).map(({ path }) => path));
+  const found = new CopyFindings();
+  const search = async (directory: string): Promise<void> => {
+    for (const path of (await namesIn(join(root, directory))).map((name) => join(directory, name))) {
+      if (path.startsWith(OWN_FILES) || declared.has(path) || declared.has(path.replace(SIDE_FILE, ''))) continue;
+      if ([...declared].some((store) => store.startsWith(`${path}/`))) await search(path);
+      else found.add(path, OMISSIONS.undeclared);
+    }
+  };
+  await search('.');
+  return found.texts;
+}
+
+export const failed = ({ about }: { readonly about: { readonly target: string } }, because: string): Outcome<never> =>
+  refused(refusal('backup-failed', `The state of ${about.target} could not be backed up: ${because}.`));
