@@ -171,6 +171,9 @@ for (const version of [undefined, 18]) {
         );
       }
 
+      writeFileSync(file, 'CREATE SCHEMA app; CREATE TABLE app.mine AS SELECT 1; ALTER TABLE app.mine OWNER TO app;');
+      await restore(t, site, file);
+      assert.deepEqual(await sqlAt(await site.serve(), 'TABLE mine'), [1]);
       writeFileSync(file, dump('--clean'));
       assert.match(await restore(t, site, file), /records no locale, time zone or search path/);
       writeFileSync(file, dump('-C').toString('latin1').replace("LOCALE = 'C'", "LOCALE = 'xx_YY.utf8'"), 'latin1');

@@ -69,7 +69,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       .option('--confirm <name>', 'with --fleet: the fleet’s id, to replace records and keys that are here')
       .option(
         '--from <file>',
-        'a file that idunn backup wrote, in this fleet or another; or one from pg_dump -Fc',
+        'a file that idunn backup wrote, in this fleet or another; or a PostgreSQL dump',
         backupPath,
       )
       .addOption(

@@ -147,6 +147,18 @@ for (const version of [14, 18]) {
       assert.match(JSON.stringify(rehearsed), /"ok":true.*index public\.once is invalid.*SET TimeZone has no effect/);
     });
 
+    test('the copy has the real server’s memberships, settings, owners, and lack of TLS', async (t) => {
+      const { state, sql, port, grantOf, findings, databases } = await databaseBench(t, server, SMALL);
+      await sql(`RESET ROLE; CREATE ROLE tenant; GRANT tenant TO "${state.stateId}"; CREATE TABLE theirs ();
+        GRANT SELECT ON theirs TO PUBLIC; ALTER DATABASE "${state.stateId}" SET app.mode = 'live'`);
+      const same = demand("current_setting('app.mode') = 'live' AND NOT has_table_privilege('theirs', 'INSERT')");
+      await findings({
+        migrate: [same, 'TABLE theirs', 'GRANT SELECT ON orders TO tenant; SET ROLE tenant; TABLE orders'],
+      });
+      assert.match(JSON.stringify(await port.rehearse(grantOf({ migrate: ['tls'] }), signal)), /does not support SSL/);
+      assert.match(must(await databases.servers.urlOf(state, { kind: 'migration', grant: 'a' })), /\?sslmode=disable$/);
+    });
+
     test('the old build is started on the migrated copy', async (t) => {
       const { findings } = await databaseBench(t, server, SMALL);
       const build = { migrate: ["INSERT INTO migrations VALUES ('second')"] };

@@ -3,11 +3,11 @@ import { type Clock, type Outcome, type Refusal, refused, type SigningKey, type 
 import type { PostgresStore, StateContract } from '@idunn/release';
 import type { SecretSources } from '../../system/secrets/gather.ts';
 import { AdminUrls } from './admin-urls.ts';
-import { hasSqlState, NO_PRIVILEGE, orRefusal } from './connection.ts';
+import { hasSqlState, lacksTls, NO_PRIVILEGE, orRefusal } from './connection.ts';
 import { databaseOf } from './names.ts';
 import type { Session } from './port.ts';
 import { SharedSessions } from './shared-sessions.ts';
-import { type ConnectionSettings, formatUrl, withUserSuffix } from './url.ts';
+import { addressOf, type ConnectionSettings, formatUrl, sslModeOf, withUserSuffix } from './url.ts';
 
 export interface ServerAccessOptions {
   readonly fleet: string;
@@ -44,6 +44,8 @@ export class ServerAccess {
   readonly #turns = new Turns();
   /** By the state's root, so that a URL needs no query. */
   readonly #withSuffix = new Map<string, ConnectionSettings>();
+  /** By the server's address. A deployment asks again. */
+  readonly #lacksTls = new Map<string, boolean>();
 
   /** `explain` names the cause of a missing privilege, if it knows one. */
   constructor(options: ServerAccessOptions, explain: Explain) {
@@ -67,7 +69,17 @@ export class ServerAccess {
   }
 
   async refreshUrl(state: StateContract): Promise<void> {
-    await this.#urls.refresh(storeOf(state).secret);
+    const admin = await this.#urls.refresh(storeOf(state).secret);
+    if (admin.ok) this.#lacksTls.delete(addressOf(admin.value));
+  }
+
+  /** Says in a silent URL that the server has no TLS, which drivers such as Go's lib/pq would otherwise demand. */
+  async withSslMode(db: StateDatabase): Promise<StateDatabase> {
+    const { admin } = db;
+    if ('sslmode' in admin || sslModeOf(admin) !== 'prefer') return db;
+    const lacks = this.#lacksTls.get(addressOf(admin)) ?? (await lacksTls(admin));
+    if (lacks !== null) this.#lacksTls.set(addressOf(admin), lacks);
+    return lacks ? { ...db, admin: { ...admin, sslmode: 'disable' } } : db;
   }
 
   close(): Promise<void> {

@@ -104,6 +104,17 @@ export async function connect(url: string, options: SessionOptions = {}): Promis
   };
 }
 
+/** Whether the server at a network address answers that it has no TLS. `null` if it does not answer. */
+export async function lacksTls(settings: ConnectionSettings): Promise<boolean | null> {
+  if (settings['host']?.startsWith('/')) return false;
+  try {
+    await (await logIn({ ...settings, sslmode: 'require' }, {})).end();
+    return false;
+  } catch (error) {
+    return messageOf(error) === NO_TLS || null;
+  }
+}
+
 export async function logIn(settings: ConnectionSettings, { answerLimitMs }: SessionOptions): Promise<Client> {
   const { default: pg } = await import('pg');
   const { host, port, user, dbname, password = '', options, channel_binding, connect_timeout } = settings;

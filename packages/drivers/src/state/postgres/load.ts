@@ -82,7 +82,7 @@ export async function openDump(path: string, owner: string, reader: number | Pro
   const found = await findPrograms(isGiven ? reader.major : reader, 'client');
   if (!found.ok) return found;
   const reason = `A newer pg_dump wrote the dump, and this machine has only PostgreSQL ${installed.at(-1)?.major}.`;
-  const remedy = 'Install the client of that pg_dump’s version, such as postgresql-client-18, and restore again.';
+  const remedy = 'Install the client of that pg_dump’s version, such as postgresql-client-18, or dump as plain SQL.';
   return refused(refusal('postgres-programs-missing', reason, { remedy }));
 }
 

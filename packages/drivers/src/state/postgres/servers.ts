@@ -13,7 +13,12 @@ import { describe, readRow } from './row.ts';
 import { formatUrl } from './url.ts';
 
 export const createServers = (access: ServerAccess): PostgresServers => ({
-  urlOf: (state, login) => access.use(state, (db) => urlOf(db, login)),
+  urlOf: (state, login) =>
+    access.use(state, async (db) => {
+      // A pooler may have TLS where the server has none.
+      const isDirect = db.store.pooler === undefined || login.kind === 'migration';
+      return urlOf(isDirect ? await access.withSslMode(db) : db, login);
+    }),
   adminUrl: (state, dbname) =>
     access.use(state, async ({ admin }) => ok(formatUrl({ ...admin, ...(dbname && { dbname }) }))),
   async check(state) {

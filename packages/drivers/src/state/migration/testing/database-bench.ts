@@ -16,12 +16,12 @@ import { TemporaryServers } from '../../postgres/rehearsal/temporary-server.ts';
 import type { TestPostgres } from '../../postgres/testing/server.ts';
 import { postgresSite } from '../../postgres/testing/site.ts';
 
-/** Runs each statement, or writes a file for the word `touch`. With a port it then serves. */
+/** Runs each statement, or writes a file for the word `touch`; `tls` demands TLS. With a port it then serves. */
 const PROGRAM = `import pg from '${import.meta.resolve('pg')}';
   import { writeFileSync } from 'node:fs';
   import { createServer } from 'node:http';
   const [port, root, ...statements] = process.argv.slice(2);
-  const client = new pg.Client(process.env.DATABASE_URL);
+  const client = new pg.Client(process.env.DATABASE_URL + (statements[0] === 'tls' ? '&sslmode=no-verify' : ''));
   await client.connect();
   for (const text of statements) {
     if (text === 'touch') writeFileSync(root + '/uploads/a', 'new');

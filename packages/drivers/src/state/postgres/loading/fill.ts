@@ -68,9 +68,6 @@ const NEVER_SET = /^"?(?:default_transaction_read_only|role|session_authorizatio
 const UNFILLED = 'These materialized views are empty, because their queries fail';
 const UNCHECKED = 'Some rows fail these checks, which are now NOT VALID and hold only for new rows';
 
-/** Whether a warning may come from rows that a dump has left out. */
-export const needsRows = (warning: string): boolean => warning.startsWith(UNFILLED) || warning.startsWith(UNCHECKED);
-
 /**
  * Runs a dump in a new database, as its owner. Every load of Idunn goes through here. Throws if a statement fails that
  * the data needs, and then leaves a part of the dump in the database.
@@ -102,7 +99,11 @@ export async function fillDatabase(dump: Dump, to: Destination): Promise<Outcome
 async function applySettings(outline: Outline, to: Destination, losses: Losses): Promise<Grantees> {
   using session = await openByteSession(to.loader, to.signal);
   const grantees = new Grantees(outline, to.owner, await session.ask('SELECT rolname FROM pg_roles'));
-  for (const { role, name, value } of outline.settings) {
+  // In a search path, `$user` meant the schema with the old owner's name.
+  const home = grantees.isImport ? outline.schemas.find((name) => grantees.isOwner(name)) : undefined;
+  const usual = home === undefined ? [] : [{ role: null, name: 'search_path', value: "'$user', public" }];
+  for (const { role, name, value: given } of [...usual, ...outline.settings]) {
+    const value = home && name === 'search_path' ? given.replace(/(['"])\$user\1/, () => identifier(home)) : given;
     if (role !== null && !grantees.isImport) continue;
     const lose = (): void =>
       losses.add('These settings were left out', `${unquoted(name)}${role ? ` of ${role}` : ''}`);

@@ -68,12 +68,13 @@ async function* filtered(bytes: Bytes, program: string, argv: readonly string[])
   child.on('error', () => (output = `the program ${program} is not installed`));
   const closed = new Promise((resolve) => child.once('close', resolve));
   // A program may well end before its input does.
-  pipeline(bytes, child.stdin).catch(({ code = '', message }: NodeJS.ErrnoException) => {
+  const fed = pipeline(bytes, child.stdin).catch(({ code = '', message }: NodeJS.ErrnoException) => {
     if (!/^(?:EPIPE|ERR_STREAM_)/.test(code)) unread = message;
   });
   try {
     yield* child.stdout;
-    if ((await closed) !== 0) throw new Error(unread || output.trim() || `${program} was ended`);
+    const [code] = await Promise.all([closed, fed]);
+    if (code !== 0 || unread !== '') throw new Error(unread || output.trim() || `${program} was ended`);
   } finally {
     child.kill();
   }

@@ -10,6 +10,7 @@ export interface Outline {
   /** Each value is SQL. With a role, it is a setting of that role's sessions. */
   readonly settings: { readonly role: string | null; readonly name: string; readonly value: string }[];
   readonly objectOwners: Set<string>;
+  readonly schemas: string[];
   readonly extensions: string[];
   hasTables: boolean;
 }
@@ -21,9 +22,10 @@ const pattern = (source: string): RegExp =>
   );
 const CONNECT = pattern(String.raw`^\\(?:c|connect) (?:-reuse-previous=on "dbname='(.*)'"|(@))`);
 const CREATED = pattern('^CREATE DATABASE (@)(.*)');
+const SCHEMA = pattern('^CREATE SCHEMA (@)');
 const OWNED = pattern('^ALTER DATABASE (@) OWNER TO (@)$');
 const SETTING = pattern(String.raw`^ALTER (?:ROLE (@) )?(?:(?:IN )?DATABASE (@) )?SET (@(?:\.@)*) (?:TO|=) (.*)`);
-export const OWNER_TO: RegExp = pattern('^ALTER (.*) OWNER TO (@)$');
+export const OWNER_TO: RegExp = pattern('^ALTER (.*[^,\\s]) OWNER TO (@)$');
 export const EXTENSION: RegExp = pattern('^CREATE EXTENSION (?:IF NOT EXISTS )?(@)(?: (?:WITH )?SCHEMA (@))?');
 const ORIGIN = /\b(ENCODING|LOCALE_PROVIDER|(?:ICU_|BUILTIN_)?LOCALE|LC_COLLATE|LC_CTYPE|ICU_RULES) = ('[^'\\]*'|\w+)/g;
 /** These only steer psql itself. */
@@ -43,7 +45,7 @@ export function connectsTo(text: string): string | undefined {
 export async function outlineOf(statements: AsyncIterable<Statement>, wanted: string): Promise<Outline> {
   const outlines = new Map<string | null, Outline>();
   const of = (name: string | null): Outline => {
-    const empty = { name, owner: null, origin: {}, settings: [], extensions: [], hasTables: false };
+    const empty = { name, owner: null, origin: {}, settings: [], schemas: [], extensions: [], hasTables: false };
     return outlines.get(name) ?? (outlines.set(name, { ...empty, objectOwners: new Set() }).get(name) as Outline);
   };
   const ofRoles: Outline['settings'] = [];
@@ -64,6 +66,8 @@ export async function outlineOf(statements: AsyncIterable<Statement>, wanted: st
     const [, role, database, name, value = ''] = SETTING.exec(text) ?? [];
     const settings = database ? of(unquoted(database)).settings : ofRoles;
     if (name) settings.push({ role: role ? unquoted(role) : null, name, value });
+    const [, schema] = SCHEMA.exec(text) ?? [];
+    if (schema) current.schemas.push(unquoted(schema));
     const [, extension] = EXTENSION.exec(text) ?? [];
     if (extension) current.extensions.push(unquoted(extension));
   }

@@ -6,7 +6,7 @@ import { inSession } from '../connection.ts';
 import { dumpDatabase } from '../dump.ts';
 import { openDump } from '../load.ts';
 import { openByteSession } from '../loading/byte-session.ts';
-import { fillDatabase, needsRows } from '../loading/fill.ts';
+import { fillDatabase } from '../loading/fill.ts';
 import { copySettings, createDatabase, type EmptyDatabase, lackingExtension } from './empty-database.ts';
 import type { Selection } from './selection.ts';
 import type { DatabaseDeps, SourceDatabase } from './source.ts';
@@ -20,8 +20,6 @@ export interface DatabaseCopy extends EmptyDatabase {
   readonly access: DatabaseAccess;
   readonly superuserUrl: string;
   readonly copyMs: number;
-  /** What the load did not bring back, and a restore on the live server would not either. */
-  readonly losses: readonly string[];
 }
 
 /** It holds the password of a live server (P5). */
@@ -40,23 +38,25 @@ export async function withCopy<T>(
   if (!created.ok) return created;
   const copy = { ...created.value, source, selection, superuserUrl: server.urlOf(source.database) };
   const file = join(server.scratch, 'dump');
-  const filled = await (source.exists ? fill(copy, file, signal) : Promise.resolve(ok([]))).catch((error: unknown) => {
-    // Only the load shows whether anything depends on an extension that was left out.
-    if (copy.absentExtensions.length === 0 || !/ does not exist/.test(messageOf(error))) throw error;
-    return lackingExtension(copy.absentExtensions.join(' or '), source.major, 'this machine lacks it');
-  });
+  const filled = await (source.exists ? fill(copy, file, signal) : Promise.resolve(ok(null))).catch(
+    (error: unknown) => {
+      // Only the load shows whether anything depends on an extension that was left out.
+      if (copy.absentExtensions.length === 0 || !/ does not exist/.test(messageOf(error))) throw error;
+      return lackingExtension(copy.absentExtensions.join(' or '), source.major, 'this machine lacks it');
+    },
+  );
   if (!filled.ok) return filled;
   await copySettings(server, source);
   const access = { url: copy.url.replace(/host=[^&]*&/, ''), socket: server.socket };
-  return await work({ ...copy, access, losses: filled.value, copyMs: Math.round(clock.monotonicMs() - beganMs) });
+  return await work({ ...copy, access, copyMs: Math.round(clock.monotonicMs() - beganMs) });
 }
 
-/** Loads as a restore does, and returns its warnings. Only then does the copy get what that load was denied. */
+/** Loads as a restore does. Only then does the copy get what that load was denied, so as to be like the original. */
 async function fill(
   copy: Pick<DatabaseCopy, 'source' | 'selection' | 'superuserUrl' | keyof EmptyDatabase>,
   file: string,
   signal: AbortSignal,
-): Promise<Outcome<readonly string[]>> {
+): Promise<Outcome<null>> {
   const { source, selection, url, absentExtensions } = copy;
   const parts = selection.leftOut.flatMap((table) => table.parts);
   const without = parts.map((part) => (part === LARGE_OBJECTS ? '--no-blobs' : `--exclude-table-data=${part}`));
@@ -82,6 +82,5 @@ async function fill(
     using session = await openByteSession(copy.superuserUrl, signal);
     for (const { text, rows } of filled.value.denied) await session.run(text, rows).catch(() => {});
   }
-  // A view or a check may fail only because its tables are empty here.
-  return ok(parts.length === 0 ? filled.value.warnings : filled.value.warnings.filter((one) => !needsRows(one)));
+  return ok(null);
 }

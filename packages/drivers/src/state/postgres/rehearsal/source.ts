@@ -1,10 +1,11 @@
 import { type Clock, type Outcome, ok, type Timers } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { inSession } from '../connection.ts';
+import { inSession, lacksTls } from '../connection.ts';
 import { databaseOf } from '../names.ts';
 import type { PostgresServers, Session } from '../port.ts';
 import { findPrograms, type Programs } from '../programs.ts';
 import { encodingOption } from '../provision.ts';
+import { parseUrl } from '../url.ts';
 import { type DatabaseContents, NO_CONTENTS, type ServerSurvey, surveyContents, surveyServer } from './survey.ts';
 import type { TemporaryServers } from './temporary-server.ts';
 
@@ -48,7 +49,17 @@ export async function sourceOf(
   const contents = server.exists
     ? await inSession(url.value, surveyContents, LIVE_SESSION)
     : await firstContents(servers, state);
-  return ok({ ...server, ...contents, database, url: url.value, adminUrl: admin.value, programs: programs.value });
+  const isPlain = state.postgres?.pooler === undefined && (await lacksTls(parseUrl(admin.value) ?? {}));
+  const serverSettings = { ...server.serverSettings, ...(isPlain && { ssl: 'off' }) };
+  return ok({
+    ...server,
+    ...contents,
+    serverSettings,
+    database,
+    url: url.value,
+    adminUrl: admin.value,
+    programs: programs.value,
+  });
 }
 
 /** A new database gets the extensions of `template1`, unless `provision` takes another template for the encoding. */

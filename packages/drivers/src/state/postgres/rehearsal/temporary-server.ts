@@ -15,7 +15,7 @@ import { openTlsProxy } from './tls-proxy.ts';
 
 /** A PostgreSQL server for one rehearsal. Disposal stops it and deletes its files. */
 export interface TemporaryServer extends AsyncDisposable {
-  /** For the programs. Unlike the server's own socket, it offers TLS. */
+  /** For the programs. Unlike the server's own socket, it offers TLS, unless the setting `ssl` is `off`. */
   readonly socket: string;
   /** A private directory that is deleted with the server. */
   readonly scratch: string;
@@ -101,7 +101,7 @@ export class TemporaryServers {
     await inSession(urlOf('postgres', { user: SUPERUSER, password: SUPERUSER }), (session) =>
       session.query(`ALTER ROLE CURRENT_USER PASSWORD ${literal(superuser.password)}`),
     );
-    undo.use(await openTlsProxy(join(proxy, SOCKET), join(sockets, SOCKET)));
+    undo.use(await openTlsProxy(join(proxy, SOCKET), join(sockets, SOCKET), settings['ssl'] !== 'off'));
     await letPass(proxy);
     const kept = undo.move();
     return { socket: join(proxy, SOCKET), scratch, urlOf, [Symbol.asyncDispose]: () => kept.disposeAsync() };

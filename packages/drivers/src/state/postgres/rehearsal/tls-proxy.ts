@@ -6,10 +6,10 @@ import { placeholderCredentials } from '@idunn/router';
 const SSL_REQUEST = Buffer.from('0000000804d2162f', 'hex');
 
 /**
- * Forwards the Unix socket `path` to a server's, and offers TLS with a self-signed certificate. Many programs require
- * TLS whatever their URL says, and PostgreSQL has none on a Unix socket.
+ * Forwards the Unix socket `path` to a server's, and can offer TLS with a self-signed certificate. Many programs
+ * require TLS whatever their URL says, and PostgreSQL has none on a Unix socket.
  */
-export async function openTlsProxy(path: string, serverPath: string): Promise<AsyncDisposable> {
+export async function openTlsProxy(path: string, serverPath: string, offersTls: boolean): Promise<AsyncDisposable> {
   const secureContext = createSecureContext(placeholderCredentials());
   const clients = new Set<Socket>();
   const proxy = createServer({ allowHalfOpen: true }, (client) => {
@@ -19,7 +19,7 @@ export async function openTlsProxy(path: string, serverPath: string): Promise<As
       const first: Buffer | null = client.read(SSL_REQUEST.length);
       if (first === null) return;
       client.off('readable', begin);
-      if (first.equals(SSL_REQUEST)) {
+      if (offersTls && first.equals(SSL_REQUEST)) {
         client.write('S');
         forward(new TLSSocket(client, { isServer: true, secureContext }), serverPath);
       } else {
