@@ -1,11 +1,12 @@
 import type { PlanAnswer, TargetStatus, TransactionAnswer } from '@idunn/schemas';
+import { type ServerKind, traitsOf } from '@idunn/schemas/traits';
 import { bytes, duration } from './format.ts';
 
 /** What a PostgreSQL store promises about writers, for the plan, the status and the page. */
 export function writersText({
   overlap,
   hasFiles,
-}: Pick<NonNullable<TargetStatus['postgres']>, 'overlap' | 'hasFiles'>): string {
+}: Pick<NonNullable<TargetStatus[ServerKind]>, 'overlap' | 'hasFiles'>): string {
   if (overlap) {
     return 'old and new version both write during a deployment, unless its migration would break the old one';
   }
@@ -14,7 +15,7 @@ export function writersText({
 
 /** Whether a deployment takes a backup before its migration. One that changes the schema's name always does. */
 export const backupText = (state: PlanAnswer['state'] | undefined, keepsSchema: boolean): string =>
-  state?.postgres === undefined || state.postgres.backupOnDeploy || !keepsSchema
+  !traitsOf(state).comparesEveryRelease || traitsOf(state).backsUpEveryRelease || !keepsSchema
     ? 'a backup'
     : 'a backup if it changes a copy';
 

@@ -1,7 +1,7 @@
 import type { SecretChanges, SecretList } from '@idunn/client';
 import type { SecretChange } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
-import { boundSecrets, type SecretGrant, withCommandSecrets } from '@idunn/release';
+import { boundSecrets, SERVER_NAMES, type SecretGrant, serverStoreOf, withCommandSecrets } from '@idunn/release';
 import type { SecretParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import { credentialUsers } from './graph/admitted.ts';
@@ -66,9 +66,11 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
         return refused(refusal('secret-not-stored', reason));
       }
       // The daemon connects to this URL as its own user, and reads the files that it names.
-      const server = fleet.last.fleet.bindings.get(target)?.binding.state?.postgres?.secret;
-      if (by.tenant !== 'local' && values.some(({ name }) => name === server)) {
-        return refused(refusal('operator-only', `The secret ${server} is Idunn's own login to PostgreSQL.`));
+      const server = serverStoreOf(fleet.last.fleet.bindings.get(target)?.binding.state);
+      if (by.tenant !== 'local' && server && values.some(({ name }) => name === server.secret)) {
+        return refused(
+          refusal('operator-only', `The secret ${server.secret} is Idunn's own login to ${SERVER_NAMES[server.kind]}.`),
+        );
       }
       const stored = request.existing === true ? await secrets.list(target) : values;
       const unset = values.find(({ name }) => !stored.some((one) => one.name === name));

@@ -1,4 +1,3 @@
-export * from '@idunn/schemas/traits';
 export { accountOf, groupOf, loginOf, uidOf } from './adapters/accounts.ts';
 export { artifactDifference, copyOne } from './adapters/artifact-files.ts';
 export { atOnce, FILES_AT_ONCE } from './adapters/at-once.ts';
@@ -83,6 +82,7 @@ export type * from './model/sealed-release.ts';
 export type * from './model/site.ts';
 export { isStaticPlan, sitePaths } from './model/site.ts';
 export type * from './model/source-facts.ts';
+export * from './model/traits.ts';
 export { heldPackage, type PackageDocuments } from './package/held.ts';
 export {
   descriptorOf,

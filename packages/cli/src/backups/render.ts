@@ -1,4 +1,5 @@
 import type { BackupAnswer, Backups } from '@idunn/client';
+import { isServerKind, SERVER_NAMES } from '@idunn/schemas/traits';
 import { bytes, dateTimeOf, plural, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
@@ -6,7 +7,7 @@ import { table } from '../render/table.ts';
 
 export function renderBackup(what: 'backed up' | 'verified', backup: BackupAnswer, style: Style): string[] {
   const { target, takenAt, file, stores, stateSchema, flaws, warnings = [] } = backup;
-  const names = stores.map(({ kind, path }) => (kind === 'postgres' ? 'the PostgreSQL database' : path));
+  const names = stores.map(({ kind, path }) => (isServerKind(kind) ? `the ${SERVER_NAMES[kind]} database` : path));
   const doubt = what === 'verified' ? 'unchanged, but may not be consistent:' : 'copied, but may not be consistent:';
   const head = backup.unverified === true ? style.note(doubt) : style.good(`${signsOf(style).yes} ${what}:`);
   return [

@@ -1,6 +1,7 @@
 import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
 import { backupText, writersText } from '@idunn/client/database-words';
 import { namespaceOf } from '@idunn/client/words';
+import { SERVER_NAMES, serverStoreOf, traitsOf } from '@idunn/schemas/traits';
 import { warningLines } from '../follow/outcome.ts';
 import { openRequestsOf } from '../follow/requests.ts';
 import { graphRows } from '../graph/render.ts';
@@ -80,7 +81,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ...grantRows(plan),
     ['data', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}`],
     ...(state?.stores ?? []).map((store): [string, string] => ['store', `${store.id}: ${store.kind} ${store.path}`]),
-    ...postgresRows(plan),
+    ...serverRows(plan),
     ...(launch.writable?.mounts ?? []).map(({ store, path }): [string, string] => ['mount', `${store} at ${path}`]),
     ...transitionRows(plan),
     ...stateChangeRows(plan),
@@ -146,11 +147,8 @@ const interpreterOf = (program: Interpreter): string =>
 /** How the program uses its lease. This determines what a deployment costs. */
 export function startOf({ health, state }: PlanAnswer): string {
   if (health.kind === 'idunn') return 'uses the SDK: it checks its lease at every write';
-  if (state?.postgres !== undefined) {
-    const overlap = state.postgres.overlap === true;
-    const writers = writersText({ overlap, hasFiles: state.stores.length > 0 });
-    return `${overlap ? 'overlapping' : 'one at a time'}: ${writers}`;
-  }
+  const { hasServer, hasFiles, mayOverlap: overlap } = traitsOf(state);
+  if (hasServer) return `${overlap ? 'overlapping' : 'one at a time'}: ${writersText({ overlap, hasFiles })}`;
   return state === null
     ? 'overlapping: old and new run side by side'
     : 'one at a time: it starts after the old process has exited';
@@ -196,12 +194,13 @@ export const upcomingRows = ({ upcoming = [] }: Pick<PlanAnswer, 'upcoming'>): [
     return job === null ? ['backup', `at ${cron}; next ${next}`] : ['next runs', `${job}: ${next}`];
   });
 
-function postgresRows({ state }: PlanAnswer): [string, string][] {
-  if (state?.postgres === undefined) return [];
-  const { id, secret, pooler, variables } = state.postgres;
+function serverRows({ state }: PlanAnswer): [string, string][] {
+  const server = serverStoreOf(state);
+  if (state === null || server === undefined) return [];
+  const { id, kind, secret, pooler, variables } = server;
   const login = `login in ${Object.keys(variables).join(', ')}${pooler === undefined ? '' : `, through ${pooler}`}`;
   return [
-    ['store', `${id}: PostgreSQL database ${state.stateId}; ${login}`],
+    ['store', `${id}: ${SERVER_NAMES[kind]} database ${state.stateId}; ${login}`],
     ['secret', `${secretOf(secret)}, for Idunn alone`],
   ];
 }

@@ -1,5 +1,6 @@
 import type { OutcomeEvent, PlanAnswer } from '@idunn/client';
 import { namespaceOf } from '@idunn/client/words';
+import { traitsOf } from '@idunn/schemas/traits';
 import { duration, plural } from '../render/format.ts';
 
 /** The requests that the router refused or cut during the switch, or whose clients gave up. */
@@ -30,7 +31,7 @@ export function openRequestsOf(plan: PlanAnswer): string {
   const { health, state, rollout, route, drainMs, deadlines } = plan;
   const drain = `drain ${duration(drainMs)}`;
   const isGated =
-    state !== null && !state.postgres?.overlap && (health.kind !== 'idunn' || state.fence === 'tree-empty');
+    state !== null && !traitsOf(state).mayOverlap && (health.kind !== 'idunn' || state.fence === 'tree-empty');
   if (route === null || (!isGated && rollout.strategy !== 'stop-then-start')) return drain;
   if (namespaceOf(plan) !== null) return 'requests fail until the new pod is ready, because a Service holds none';
   const [graceMs, setting] = state === null ? [deadlines.stopMs, 'stop_ms'] : [deadlines.relinquishMs, 'relinquish_ms'];

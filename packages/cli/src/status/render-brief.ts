@@ -10,7 +10,7 @@ import { healthMark, type Style, signsOf } from '../render/style.ts';
 import { fit, table, widthOf } from '../render/table.ts';
 import { isWindowWait } from '../rollouts/render.ts';
 import { branchLines, fleetLines, isStopping, targetsHere } from './render.ts';
-import { postgresLines } from './target-notes.ts';
+import { serverLines } from './target-notes.ts';
 
 export interface BriefOptions {
   /** The target that was asked for by name. */
@@ -43,7 +43,7 @@ export function renderBriefStatus(status: Status, options: BriefOptions): string
 /** Missing pods are among the troubles instead. */
 function factLines(target: TargetStatus): string[] {
   const { pods } = target;
-  return [...(pods && pods.ready >= pods.wanted ? [podsText(pods)] : []), ...postgresLines(target)];
+  return [...(pods && pods.ready >= pods.wanted ? [podsText(pods)] : []), ...serverLines(target)];
 }
 
 /** The daemon deploys its observer at every start. */

@@ -16,7 +16,7 @@ import { table, widthOf } from '../render/table.ts';
 import { isWindowWait, stageLines } from '../rollouts/render.ts';
 import { podLines } from './render-pods.ts';
 import { siteHead, siteLines } from './render-site.ts';
-import { hasPollProblem, maintenanceLines, pollLines, postgresLines } from './target-notes.ts';
+import { hasPollProblem, maintenanceLines, pollLines, serverLines } from './target-notes.ts';
 
 /**
  * The human-readable fleet status: a heading, then each target with Expected, Present and Ready of each incarnation
@@ -151,7 +151,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
     ...(target.hold === null ? [] : [`${style.note('held')}    ${stopText(target.hold, nowMs)}`]),
     ...detail(siteLines(target.static, style), target.health !== 'healthy' && target.transaction === null),
     ...detail(authorityLines(target, signsOf(style))),
-    ...detail(postgresLines(target)),
+    ...detail(serverLines(target)),
     ...routeTroubleLines(target),
     ...certificates.flatMap((one) => detail([certificateLine(one)], one.expiresAt === null)),
     ...detail(replicaLines(target, style), target.health !== 'healthy'),

@@ -1,5 +1,6 @@
 import type { TargetStatus } from '@idunn/client';
 import { writersText } from '@idunn/client/database-words';
+import { SERVER_NAMES, serverStoreOf } from '@idunn/schemas/traits';
 import { ago, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
@@ -12,8 +13,10 @@ export function maintenanceLines({ target, maintenance }: TargetStatus, nowMs: n
   return [`${style.note('maintenance')} by ${actor}, ${ago(since, nowMs)}${why}; ${end}`];
 }
 
-export const postgresLines = ({ postgres }: TargetStatus): string[] =>
-  postgres === undefined ? [] : [`PostgreSQL ${postgres.database}: ${writersText(postgres)}`];
+export function serverLines(status: TargetStatus): string[] {
+  const server = serverStoreOf(status);
+  return server === undefined ? [] : [`${SERVER_NAMES[server.kind]} ${server.database}: ${writersText(server)}`];
+}
 
 const isBehind = ({ poll, admitted, static: site }: TargetStatus): boolean =>
   poll?.state === 'watching' && poll.head !== (admitted ?? site)?.revision;

@@ -3,7 +3,7 @@ import type { Requester } from '@idunn/authority';
 import type { AdoptedStore, AdoptionPlan, AdoptionRehearsal } from '@idunn/client';
 import { outermost } from '@idunn/drivers';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { namesPath, type Plan, type StateContract, wayToState } from '@idunn/release';
+import { isServerKind, namesPath, type Plan, type StateContract, wayToState } from '@idunn/release';
 import { BackupKeeper } from '../backups/manager.ts';
 import { backupSettings } from '../backups/settings.ts';
 import type { AdoptionDeps, RequestOf } from './deps.ts';
@@ -24,7 +24,7 @@ export async function planAhead(
   if (!planned.ok) return planned;
   const { source, route, state } = planned.value.plan;
   const stores = outermost(state?.stores ?? []).flatMap(({ id, kind, path }) =>
-    kind === 'postgres' ? [] : [{ id, kind, path }],
+    isServerKind(kind) ? [] : [{ id, kind, path }],
   );
   return ok({
     commit: source.commit,

@@ -1,5 +1,5 @@
 import { type AnyProposal, type Facts, forks, give, type ProposedLaunch, readVariables } from '@idunn/init';
-import type { Recipe } from '@idunn/release';
+import { isServerKind, type Recipe } from '@idunn/release';
 
 /** The store's id in the slot of a PostgreSQL login. */
 const LOGIN_STORE = /(?<=\{state-(?!path)\w+:)[^}]+/g;
@@ -38,10 +38,8 @@ export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | 
     several: null,
     brought: null,
   };
-  const stores = (state?.store ?? []).flatMap(({ id, kind, path }) =>
-    kind === 'postgres' ? [] : [{ id, kind, path }],
-  );
-  const database = state?.store.find(({ kind }) => kind === 'postgres');
+  const stores = (state?.store ?? []).flatMap(({ id, kind, path }) => (isServerKind(kind) ? [] : [{ id, kind, path }]));
+  const database = state?.store.find(({ kind }) => isServerKind(kind));
   const known = guessed?.kind === 'static' ? null : guessed;
   const guessedValues = (known?.variables ?? []).map(({ value, ...rest }) => ({
     ...rest,

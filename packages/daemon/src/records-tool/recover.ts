@@ -6,6 +6,7 @@ import type { FleetRecovery, MaintenanceOrders, NamedBucket, StoredBackup, Targe
 import { CLAIM_FILE } from '@idunn/drivers';
 import { type Outcome, ok, type RecordStore, type Refusal, refusal, refused, replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { serverStoreOf } from '@idunn/release';
 import { parseCredentials } from '@idunn/replication/s3';
 import { restoreFleet } from '../backups/fleet-restore.ts';
 import { RECORDS } from '../context.ts';
@@ -145,7 +146,7 @@ function recoveryOf(
     commit: binding?.source.selection === 'ref-head' && binding.source.package === undefined ? commit : null,
     machine: binding === undefined || binding.node === MACHINE ? null : binding.node,
     isInRegion: binding?.region !== undefined,
-    ...(binding?.state?.postgres && { hasDatabase: true }),
+    ...(serverStoreOf(binding?.state) && { hasDatabase: true }),
     state: root === undefined ? null : { root, isClaimed: existsSync(join(root, CLAIM_FILE)), backup },
     repository: origin !== null && existsSync(bundle) ? { ...origin, bundle } : null,
   };

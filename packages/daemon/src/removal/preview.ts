@@ -4,6 +4,7 @@ import type { Removal } from '@idunn/client';
 import { stateEntries } from '@idunn/drivers';
 import { backupDirectory } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { traitsOf } from '@idunn/release';
 import { backupSettings } from '../backups/settings.ts';
 import { type DaemonContext, RECORDS } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
@@ -72,7 +73,7 @@ export async function previewRemoval(
     target,
     deleteState,
     stores: (isUnknown ? stores : await existing(stores)).map(shown),
-    ...(state?.postgres && { database: state.stateId }),
+    ...(state && traitsOf(state).hasServer && { database: state.stateId }),
     leaves: [
       ...roots.map(
         (root) => ({ what: deleteState && root === state?.root ? 'state-root' : 'state', path: shown(root) }) as const,

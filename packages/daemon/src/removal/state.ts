@@ -1,6 +1,6 @@
 import type { Host } from '@idunn/host';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { fleetOn, type StateContract } from '@idunn/release';
+import { fleetOn, type StateContract, serverStoreOf, traitsOf } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { type RecordedState, recordedState } from './records.ts';
 
@@ -49,9 +49,9 @@ export async function whyNotDeletable(
   return refusal('state-not-deletable', `${state.root} belongs to ${claim.value.fleet}/${claim.value.target}.`);
 }
 
-/** Whether the stored secret with the URL of the state's PostgreSQL server is gone. */
+/** Whether the stored secret with the URL of the state's server is gone. */
 export async function lacksServerUrl({ secrets }: DaemonContext, { state }: RecordedState): Promise<boolean> {
-  const secret = state.postgres?.secret;
+  const secret = serverStoreOf(state)?.secret;
   if (secret === undefined || !('storedFor' in secret)) return false;
   return !(await secrets.list(secret.storedFor)).some(({ name }) => name === (secret.storedAs ?? secret.name));
 }
@@ -63,7 +63,7 @@ export async function stateToLock(
   target: string,
 ): Promise<StateContract | null> {
   const state = (await recordedState(store, target))?.state;
-  if (state?.postgres === undefined) return null;
+  if (state === undefined || !traitsOf(state).isFencedByLogin) return null;
   const claim = await host.lease.readClaim(state);
   if (claim.kind === 'unknown') log.warn({ part: 'removal' }, `roles of ${target} may stay open: ${claim.because}`);
   const isOwn = claim.kind === 'seen' && claim.value.fleet === fleet.last.fleet.id && claim.value.target === target;

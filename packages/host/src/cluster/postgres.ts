@@ -1,13 +1,14 @@
 import { type ClusterContext, checkAddresses } from '@idunn/drivers/kubernetes';
 import { type Refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
+import { type StateContract, traitsOf } from '@idunn/release';
 import type { Host, LocalHost } from '../host.ts';
 
 /** Keeps rehearsals and psql on the daemon's machine, and refuses early a server that pods cannot reach. */
 export function withDatabases<Whole extends Host>({ options }: ClusterContext, local: LocalHost, host: Whole): Whole {
   const { release, workload, upkeep, exec } = host;
   async function whyUnreachable(state: StateContract | null): Promise<Refusal | null> {
-    const checked = state?.postgres && options.logins && (await checkAddresses(options.logins, state));
+    const checked =
+      state && traitsOf(state).hasServer && options.logins ? await checkAddresses(options.logins, state) : null;
     return checked?.ok === false && checked.refusal.code === 'postgres-local-only' ? checked.refusal : null;
   }
   const changed: Partial<Host> = {

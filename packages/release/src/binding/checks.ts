@@ -2,6 +2,7 @@ import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
 import { OWN_NODE } from '../model/graph.ts';
+import { serverStoreOf } from '../model/traits.ts';
 import { checkProxy } from '../proxies/check.ts';
 import { checkAccess, checkOrigin } from './access.ts';
 import { checkInterpreters, checkRunners } from './build-checks.ts';
@@ -216,7 +217,8 @@ function checkBackups(document: Document, { state }: Sections<BindingShape>): Co
   if (state === undefined) return [];
   const not = (field: string, message: string): ConfigFault =>
     faultAt(document, ['state', field], 'invalid-value', `state.${field}: ${message}`);
-  const deploys = state.backup_on_deploy === true || state.transition === 'migrate' || state.postgres !== undefined;
+  const deploys =
+    state.backup_on_deploy === true || state.transition === 'migrate' || serverStoreOf(state) !== undefined;
   const idle = (['backup_time_zone', 'backup_keep'] as const).filter(
     (field) =>
       state[field] !== undefined && state.backup_schedule === undefined && !(field === 'backup_keep' && deploys),

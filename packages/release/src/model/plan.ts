@@ -27,6 +27,7 @@ import type { PackageContract } from './package.ts';
 import type { PrebuiltContract } from './prebuilt.ts';
 import type { LaunchProgram, LaunchValue } from './program.ts';
 import type { SourceFacts } from './source-facts.ts';
+import { traitsOf } from './traits.ts';
 
 export type * from '@idunn/schemas/plan-types';
 export * from './program.ts';
@@ -219,5 +220,5 @@ export type StartKind = 'embedded' | 'overlapping' | 'gated';
 
 export const startKindOf = (plan: Pick<Plan, 'health' | 'state'>): StartKind => {
   if (plan.health.kind === 'idunn') return 'embedded';
-  return plan.state === null || plan.state.postgres?.overlap === true ? 'overlapping' : 'gated';
+  return plan.state === null || traitsOf(plan.state).mayOverlap ? 'overlapping' : 'gated';
 };

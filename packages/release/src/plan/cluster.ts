@@ -6,6 +6,7 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import { isNot, type Unsupported, unsupportedFaults } from '../configuration/features.ts';
 import { type ClusterSettings, hasCertificateIssuer } from '../fleet/clusters.ts';
 import { routeName } from '../fleet/fleet.ts';
+import { SERVER_NAMES } from '../model/traits.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { IN_BINDING, IN_RECIPE, IN_ROUTE, is } from './other-machine.ts';
 
@@ -35,7 +36,7 @@ const OF_BINDING: readonly Use[] = [
 
 const OF_RECIPE: readonly Use[] = [
   ...IN_RECIPE,
-  ['file-store', { at: ['state', 'store', '*', 'kind'], when: isNot('postgres') }],
+  ['file-store', { at: ['state', 'store', '*', 'kind'], when: isNot(...Object.keys(SERVER_NAMES)) }],
   ['embedded', { at: ['health', 'kind'], when: is('idunn') }],
   ['socket', { at: ['service', 'socket'], when: is(true) }],
   ['error-pages', { at: ['service', 'error_pages'] }],

@@ -1,4 +1,5 @@
 import type { BindingDocument } from '../binding/parse.ts';
+import { isServerKind, serverStoreOf } from '../model/traits.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { carriesLogin } from './postgres.ts';
 
@@ -14,8 +15,8 @@ interface Documents {
 export function withoutDeclinedStore({ binding: bound, recipe: asked }: Documents): Partial<Documents> {
   const { state: granted, ...binding } = bound.binding;
   const { state, ...recipe } = asked.recipe;
-  if (granted?.own_database !== true || granted.postgres !== undefined || !state || !recipe.service) return {};
-  const store = state.store.filter(({ kind }) => kind !== 'postgres');
+  if (granted?.own_database !== true || serverStoreOf(granted) || !state || !recipe.service) return {};
+  const store = state.store.filter(({ kind }) => !isServerKind(kind));
   if (store.length === state.store.length) return {};
   const required = recipe.service.required_environment.filter((name) => !carriesLogin(binding.environment[name] ?? ''));
   const service = { ...recipe.service, required_environment: required };

@@ -6,6 +6,7 @@ import { faultAt } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import { hasOwnUser } from '../model/own-user.ts';
 import type { Plan } from '../model/plan.ts';
+import { traitsOf } from '../model/traits.ts';
 import { podContractOf } from './managers/kubernetes.ts';
 
 /** The maximum number of replicas of one target. */
@@ -33,10 +34,10 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
   if (count === 1) return null;
   if (count > REPLICA_LIMIT) return `a service has at most ${REPLICA_LIMIT} replicas`;
   if (state !== null && state.fence !== 'sessions-ended') {
-    return `it has ${state.postgres ? 'files beside its database' : '[state]'}, which only one process may write`;
+    return `it has ${traitsOf(state).hasServer ? 'files beside its database' : '[state]'}, which only one process may write`;
   }
   if (rollout.strategy === 'stop-then-start') return 'its rollout is stop-then-start, so two never run side by side';
-  if (state !== null && !state.postgres?.overlap)
+  if (state !== null && !traitsOf(state).mayOverlap)
     return 'its PostgreSQL store needs overlap = true in [state] for that';
   const cell = refusedCell('replicas', placesOfPlan(plan));
   if (cell !== null) return whyAt(cell.place);

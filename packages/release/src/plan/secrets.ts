@@ -3,6 +3,7 @@ import type { Binding } from '../binding/schema.ts';
 import { isSecretReference, type SecretReference } from '../binding/secrets.ts';
 import type { Plan, SecretGrant } from '../model/plan.ts';
 import type { AnyPlan } from '../model/site.ts';
+import { serverStoreOf, type WithServer } from '../model/traits.ts';
 
 const COMMAND_TIMEOUT_MS = 15_000;
 
@@ -50,9 +51,8 @@ export function boundSecrets(binding: Binding): readonly SecretGrant[] {
   const origins = [binding.source, ...binding.source.submodule];
   const credentials = origins.flatMap(({ deploy_key: key, token }) => (key ?? token)?.secret ?? []);
   const given = [...binding.external_capability, ...(binding.credential ?? [])].flatMap(({ secret }) => secret ?? []);
-  const server = binding.state?.postgres === undefined ? [] : [binding.state.postgres.secret];
   return compileSecrets(binding, {}, [
-    ...new Set([...Object.keys(binding.secret), ...referred, ...credentials, ...given, ...server]),
+    ...new Set([...Object.keys(binding.secret), ...referred, ...credentials, ...given, ...serverSecret(binding.state)]),
   ]);
 }
 
@@ -70,9 +70,14 @@ export const plannedSecrets = ({
   state,
 }: Pick<AnyPlan, 'launch' | 'runners'> & Partial<Pick<Plan, 'state'>>): readonly SecretGrant[] => [
   ...(launch?.secrets ?? []),
-  ...(state?.postgres === undefined ? [] : [state.postgres.secret]),
+  ...serverSecret(state),
   ...Object.values(runners).flatMap(({ secrets = [] }) => secrets),
 ];
+
+function serverSecret<Secret>(state: WithServer<{ readonly secret: Secret }> | null | undefined): Secret[] {
+  const server = serverStoreOf(state);
+  return server === undefined ? [] : [server.secret];
+}
 
 /** These secrets, and those that their commands need. */
 export const withCommandSecrets = (secrets: readonly SecretGrant[]): readonly SecretGrant[] =>

@@ -1,5 +1,6 @@
 import type { Binding } from '../binding/schema.ts';
 import type { StateContract } from '../model/plan.ts';
+import { isServerKind } from '../model/traits.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { compilePostgres } from './postgres.ts';
 
@@ -7,7 +8,7 @@ export function compileState(recipe: Recipe, binding: Binding): StateContract | 
   const { state: asked, health, process = [] } = recipe;
   const { state: granted, target } = binding;
   if (asked === undefined || granted === undefined) return null;
-  const stores = asked.store.filter(({ kind }) => kind !== 'postgres');
+  const stores = asked.store.filter(({ kind }) => !isServerKind(kind));
   const hasRows = health?.kind === 'idunn' && stores.some(({ kind }) => kind === 'sqlite');
   // A companion does not check the lease row, even if the main program does.
   const epochFences = hasRows && process.length === 0 && stores.every(({ kind }) => kind === 'sqlite');

@@ -5,6 +5,7 @@ import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { PlannedMigration } from '../model/migration.ts';
 import type { Plan } from '../model/plan.ts';
+import { serverStoreOf } from '../model/traits.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { migrationProgram, migrationsAsked, programsAsked, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
@@ -63,8 +64,8 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   if (state === undefined || service === undefined || binding.state === undefined) return {};
   const { transition: kind, irreversible_cut: cut, backup_on_deploy: backsUp = false } = binding.state;
   const asked: Recipe['migration'] = [...migrationsAsked(recipe)];
-  // Any program may change its PostgreSQL schema when it starts. This step has the rehearsal look for that.
-  const needsStep = backsUp || binding.state.postgres !== undefined;
+  // Any program may change the schema in its server when it starts. This step has the rehearsal look for that.
+  const needsStep = backsUp || serverStoreOf(binding.state) !== undefined;
   if (needsStep && asked.every(({ from }) => from !== undefined)) asked.push(BACKUP_ONLY);
   if (kind === 'none' && asked.length === 0) return {};
   const migrations = asked.map((one): PlannedMigration => {

@@ -10,6 +10,7 @@ import { type Fleet, fleetOn } from '../fleet/fleet.ts';
 import type { SecretGrant } from '../model/plan.ts';
 import { type Plan, programsOf } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
+import { SERVER_NAMES, serverStoreOf } from '../model/traits.ts';
 import { stillGrantsCredential, stillGrantsDependency } from './graph.ts';
 import type { HostFacts } from './host-facts.ts';
 import { checkIdentity, compileIdentity } from './identity.ts';
@@ -42,7 +43,7 @@ export function withdrawnGrants(
           ...launchGrants(plan, fleet, binding, host),
           ...graphGrants(plan, fleet, binding),
           ...placeGrants(plan, fleet, binding),
-          ...postgresGrants(plan, binding),
+          ...serverGrants(plan, binding),
           ...processControls(plan, binding),
         ]),
     ...routeGrants(plan, bound),
@@ -111,12 +112,13 @@ const graphGrants = ({ graph }: Plan, fleet: Fleet, binding: Binding): readonly 
 const sourceIn = (secret: SecretGrant): string =>
   'file' in secret ? secret.file : 'command' in secret ? secret.command.join(' ') : 'the stored secrets';
 
-function postgresGrants({ state }: Plan, binding: Binding): readonly Grant[] {
-  const [used, bound] = [state?.postgres, binding.state?.postgres];
-  if (used === undefined) return [[['state', 'postgres'], bound === undefined, 'has no PostgreSQL store']];
-  const isSame = bound !== undefined && isEqual(sourceOf(binding, bound.secret), used.secret);
+function serverGrants({ state }: Plan, binding: Binding): readonly Grant[] {
+  const [used, bound] = [serverStoreOf(state), serverStoreOf(binding.state)];
+  if (used === undefined)
+    return bound ? [[['state', bound.kind], false, `has no ${SERVER_NAMES[bound.kind]} store`]] : [];
+  const isSame = bound?.kind === used.kind && isEqual(sourceOf(binding, bound.secret), used.secret);
   return [
-    [['state', 'postgres'], isSame, `reaches its server with the secret ${used.secret.name}`],
+    [['state', used.kind], isSame, `reaches its server with the secret ${used.secret.name}`],
     [['state', 'overlap'], binding.state?.overlap === true || !used.overlap, 'may write beside another build'],
   ];
 }

@@ -6,6 +6,7 @@ import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
+import { traitsOf } from '../model/traits.ts';
 import { podContractOf } from '../plan/managers/kubernetes.ts';
 import type { PolicyDocument } from './policy.ts';
 
@@ -32,7 +33,7 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1):
   if (byProxy !== null) return not('route-cannot-share', `${route.proxy?.driver} carries its route`, byProxy);
   const cell = refusedCell('rollout', placesOfPlan(plan));
   if (cell !== null) return not('rollout-unsupported', `it is a service of a ${PLACES[cell.place]}`, cell);
-  const hasOneWriter = state !== null && state.postgres?.overlap !== true;
+  const hasOneWriter = state !== null && !traitsOf(state).mayOverlap;
   if (hasOneWriter && state.fence === 'sessions-ended') {
     const reason = `${plan.target} cannot have stages: only one build at a time may use its database.`;
     return refused(refusal('rollout-one-writer', reason, { remedy: 'Set overlap = true in [state] of the binding.' }));

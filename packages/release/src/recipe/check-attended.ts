@@ -1,6 +1,7 @@
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
+import { isServerKind } from '../model/traits.ts';
 import type { Recipe, RecipeShape } from './schema.ts';
 
 type AttendedHealth = Exclude<NonNullable<Recipe['health']>, { kind: 'idunn' }>;
@@ -92,7 +93,7 @@ function checkCommand(
  * writing. PostgreSQL locks it out with the program, because both have one role.
  */
 function checkCommandBesideState(document: Document, { state }: Sections<RecipeShape>): readonly ConfigFault[] {
-  if (!Object.hasOwn(document.value, 'state') || state?.store.every(({ kind }) => kind === 'postgres')) return [];
+  if (!Object.hasOwn(document.value, 'state') || state?.store.every(({ kind }) => isServerKind(kind))) return [];
   const message = 'command probes of a program with state: not yet supported';
   return [faultAt(document, ['health', 'kind'], 'feature-not-yet-supported', message, document.place(['state']))];
 }

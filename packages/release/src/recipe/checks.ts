@@ -4,6 +4,7 @@ import { fieldName, type Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
 import { slotsOf, type TemplatePart } from '../configuration/slots.ts';
 import { isLoginSlot } from '../model/login.ts';
+import { isServerKind } from '../model/traits.ts';
 import { checkAttended } from './check-attended.ts';
 import { checkDocuments } from './check-documents.ts';
 import { checkImage } from './check-image.ts';
@@ -215,14 +216,15 @@ export function slotNeeds(
   const [kind = '', name = ''] = slot.split(':');
   const lacks = (names: readonly string[] | 'unreadable'): boolean => names !== 'unreadable' && !names.includes(name);
   const store = declared.state === 'unreadable' ? null : declared.state.find(({ id }) => id === name);
-  if (isLoginSlot(slot) && store !== null && store?.kind !== 'postgres') {
+  const isInServer = store && isServerKind(store.kind);
+  if (isLoginSlot(slot) && store !== null && !isInServer) {
     return `a [[state.store]] with the id "${name}" and kind = "postgres"`;
   }
   switch (kind) {
     case 'state-root':
       return declared.state.length === 0 ? 'a [state] table in the recipe' : null;
     case 'state-path':
-      if (store?.kind === 'postgres') return `a store with files: use the slot "state-url:${name}"`;
+      if (isInServer) return `a store with files: use the slot "state-url:${name}"`;
       return store === undefined ? `a [[state.store]] with the id "${name}"` : null;
     case 'artifact':
       return lacks(declared.artifacts) ? `an [[artifact]] with the id "${name}"` : null;

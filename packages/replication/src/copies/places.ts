@@ -1,6 +1,7 @@
 import { constants, lstat, open, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { OWN_FILES } from '@idunn/kernel/state-files';
+import { isServerKind } from '@idunn/release/traits';
 import { must } from './attempt.ts';
 import { makePrivate } from './notes.ts';
 import type { CopiesOptions } from './options.ts';
@@ -44,9 +45,8 @@ export async function placesOf(options: CopiesOptions, service: string): Promise
   const shared = { service, root, filesEvery, requireState, mayThin, isArriving, ...(owner && { owner }) };
   const found: CopiedStore[] = [];
   for (const { id, kind, path } of stores.toSorted((a, b) => a.path.length - b.path.length)) {
-    // A Postgres store lives on its server, not on this machine.
-    if (kind === 'postgres') continue;
-    const inside = stores.filter((other) => other.kind !== 'postgres' && other.path.startsWith(`${path}/`));
+    if (isServerKind(kind)) continue;
+    const inside = stores.filter((other) => !isServerKind(other.kind) && other.path.startsWith(`${path}/`));
     const inner = inside.map((other) => other.path.slice(path.length + 1));
     found.push({ ...shared, id, kind, path, inner, work: join(work, 'stores', id) });
     await makePrivate(join(work, 'stores', id));

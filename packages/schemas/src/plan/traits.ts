@@ -1,4 +1,4 @@
-import type { StateContract, StateStore } from './types.ts';
+import type { StateContract } from './types.ts';
 
 /** What a decision may ask about a state. It is derived on use, and never stored. */
 export interface StateTraits {
@@ -31,19 +31,20 @@ export function traitsOf(state: MaybeState): StateTraits {
   };
 }
 
-/** What every store in a database server has, whoever makes the server. */
-export interface ServerStore
-  extends Pick<NonNullable<StateContract['postgres']>, 'id' | 'secret' | 'pooler' | 'variables'> {
-  readonly kind: ServerKind;
-}
-
 /** The kinds of store that are in a server, each with its name for messages. */
 export const SERVER_NAMES = { postgres: 'PostgreSQL' } as const;
 export type ServerKind = keyof typeof SERVER_NAMES;
 
 /** A store of any other kind has a path in the state root. */
-export const isServerKind = (kind: StateStore['kind']): kind is ServerKind => Object.hasOwn(SERVER_NAMES, kind);
+export const isServerKind = (kind: string): kind is ServerKind => Object.hasOwn(SERVER_NAMES, kind);
 
-/** A state has at most one. */
-export const serverStoreOf = (state: MaybeState): ServerStore | undefined =>
-  state?.postgres && { ...state.postgres, kind: 'postgres' };
+/** A plan's state, a binding's state and a status each have one field for each kind, named after it. */
+export type WithServer<Fields> = { readonly [Kind in ServerKind]?: Fields | undefined };
+
+/** The store in a server, of which there is at most one. */
+export const serverStoreOf = <Fields extends object>(
+  state: WithServer<Fields> | null | undefined,
+): (Fields & { readonly kind: ServerKind }) | undefined => state?.postgres && { ...state.postgres, kind: 'postgres' };
+
+/** The part of a state that lies in its root. */
+export const withoutServer = ({ postgres: _server, ...state }: StateContract): StateContract => state;

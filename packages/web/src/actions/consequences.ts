@@ -1,6 +1,7 @@
 import type { AnyPlanAnswer, PlanAnswer } from '@idunn/client';
 import { backupText } from '@idunn/client/database-words';
 import { namespaceOf } from '@idunn/client/words';
+import { traitsOf } from '@idunn/schemas/traits';
 
 /** Describes how the handover affects clients. */
 export function handoverOf(plan: AnyPlanAnswer): string {
@@ -10,7 +11,7 @@ export function handoverOf(plan: AnyPlanAnswer): string {
     return `An outage: the old process stops before the new one starts (${plan.rollout.reason}).`;
   }
   if (plan.state === null) return 'Old and new run side by side until the route moves. There is no gap.';
-  if (plan.state.postgres?.overlap) {
+  if (traitsOf(plan.state).mayOverlap) {
     return 'Old and new both write until the old one has drained. If the migration would break it, it stops first.';
   }
   if (namespaceOf(plan) !== null) return 'An outage: requests fail from the old pod’s end until the new one is ready.';

@@ -1,4 +1,5 @@
 import type { AnyPlanAnswer, BatchPlan, History, PlannedPolicy, TransactionResultAnswer } from '@idunn/client';
+import { traitsOf } from '@idunn/schemas/traits';
 import { useAnswer } from '../api.ts';
 import { Ago, Digest, Duration, durationText, Refusal } from '../components/index.ts';
 import { handoverOf, stateChanges } from './consequences.ts';
@@ -23,7 +24,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
   const changes = service === null ? [] : stateChanges(service);
   const refusal = service?.stateChange?.refusal ?? null;
   const isServing = difference !== undefined && !difference.down;
-  const stopsFirst = changes.length > 0 && isServing && !service?.state?.postgres?.overlap;
+  const stopsFirst = changes.length > 0 && isServing && !traitsOf(service?.state).mayOverlap;
   const rollout = service?.policy?.rollout;
   const providers = batch?.targets.filter((one) => one.target !== target) ?? [];
   return (

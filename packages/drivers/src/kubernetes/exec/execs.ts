@@ -1,5 +1,5 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { loginVariables } from '@idunn/release';
+import { loginVariables, serverStoreOf } from '@idunn/release';
 import { holderLogin } from '../../runtime/activations/logins.ts';
 import type { ExecCause, ExecEnd, ExecOrders, RunningExec } from '../../runtime/supervisor/executing.ts';
 import type { KubePod } from '../objects.ts';
@@ -35,7 +35,8 @@ export class PodExecs {
     // With overlap, the pod's own login outlasts the lease (P1).
     const login = await holderLogin({ ...orders, requestId: orders.run }, this.#context.options);
     if (!login.ok) return login;
-    const variables = state?.postgres && login.value && loginVariables(state.postgres, login.value.url);
+    const server = serverStoreOf(state);
+    const variables = server && login.value && loginVariables(server, login.value.url);
     const command = await startKept(this.#context, pod.metadata.name, orders, variables);
     if (typeof command !== 'string') return ok(this.#follow(command, pod, orders));
     return refused(refusal('exec-not-started', `The command did not start in ${pod.metadata.name}: ${command}.`));

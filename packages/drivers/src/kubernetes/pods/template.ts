@@ -1,4 +1,4 @@
-import { type LaunchContract, podContractOf } from '@idunn/release';
+import { type LaunchContract, podContractOf, serverStoreOf } from '@idunn/release';
 import { SCRATCH } from '../../runtime/containers/images.ts';
 import { type ContainerImage, IMAGE_GROUP } from '../../runtime/containers/model.ts';
 import type { StartRequest } from '../../runtime/supervisor/start-request.ts';
@@ -52,7 +52,7 @@ export const literal = (word: string): string => word.split('$').join('$$');
 const secretVariablesOf = ({ launch, state }: PodProgram): ReadonlySet<string> =>
   new Set([
     ...launch.secrets.flatMap(({ variables = [] }) => variables),
-    ...Object.keys(state?.postgres?.variables ?? {}),
+    ...Object.keys(serverStoreOf(state)?.variables ?? {}),
   ]);
 
 /** The Secret that `podTemplate` refers to. `kept` has the values of the launch's secrets. */

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { MintRequest } from '@idunn/authority';
 import { type Header, type JsonObject, publicKeyOf, type SigningKey } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
+import { traitsOf } from '@idunn/release';
 import type { ProbeWords } from './probe-command.ts';
 import { loginSecretNames } from './secrets.ts';
 
@@ -52,7 +53,7 @@ export function launchDocument(minted: Minted): JsonObject {
     expected: request.expected as unknown as JsonObject,
     // A further replica uses the database, but never holds the lease.
     state:
-      state === null || (state.postgres !== undefined && request.expected.state === null)
+      state === null || (traitsOf(state).isFencedByLogin && request.expected.state === null)
         ? null
         : {
             stateId: state.stateId,
@@ -79,7 +80,7 @@ function attended({ health, launch, state }: MintRequest, probe: ProbeWords | nu
   const withheld = 'socket' in probe ? { argv: [] } : {};
   const { manager } = launch;
   const relay = manager && 'port' in manager && manager.port !== undefined ? { hasPortRelay: true } : {};
-  const early = state?.postgres?.overlap === true ? { runsBeforeGrant: true } : {};
+  const early = traitsOf(state).mayOverlap ? { runsBeforeGrant: true } : {};
   return {
     attended: {
       probe: { ...probe, ...named, ...withheld },

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
 import { digestBytes, type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
-import { loginVariables, type StateContract } from '@idunn/release';
+import { loginVariables, type StateContract, serverStoreOf, traitsOf } from '@idunn/release';
 import { placePrivate, readOwnIfThere } from '../../system/files.ts';
 import type { SecretValue } from '../../system/secrets/records.ts';
 import type { StartRequest } from '../supervisor/start-request.ts';
@@ -9,7 +9,7 @@ import { activationFiles } from './activation-directory.ts';
 import type { WorkloadDriverOptions } from './options.ts';
 import { loginSecretNames, rememberSecrets } from './secrets.ts';
 
-// A PostgreSQL login joins Idunn's private copy of the activation's secrets. There the redaction of logs and the
+// A login to a server joins Idunn's private copy of the activation's secrets. There the redaction of logs and the
 // attendant find it. The program gets no file, because a plain `exec` could read that.
 
 const LOGIN = 'idunn.login';
@@ -30,8 +30,9 @@ export function withLogin<Request extends Pick<StartRequest, 'state' | 'command'
   login: StartRequest['login'],
 ): Request {
   const { state, command } = request;
-  if (login === undefined || state?.postgres === undefined) return request;
-  const environment = { ...command.environment, ...loginVariables(state.postgres, login.url) };
+  const server = serverStoreOf(state);
+  if (login === undefined || server === undefined) return request;
+  const environment = { ...command.environment, ...loginVariables(server, login.url) };
   return { ...request, login, command: { ...command, environment } };
 }
 
@@ -41,10 +42,11 @@ export async function withServiceLogin(
   options: WorkloadDriverOptions,
 ): Promise<Outcome<StartRequest>> {
   const { state } = request;
-  if (state?.postgres === undefined) return ok(request);
+  const server = serverStoreOf(state);
+  if (!state || server === undefined) return ok(request);
   const url = await urlOf(state, 'service', request.activation.activation, options);
   if (!url.ok) return url;
-  const filled = loginVariables(state.postgres, url.value);
+  const filled = loginVariables(server, url.value);
   const values = Object.entries(loginSecretNames(state)).map(([key, name]) => secretOf(name, filled[key] ?? ''));
   const kept = await keep(request, [loginSecret(url.value), ...values], options);
   return kept.ok ? ok(withLogin(request, { url: url.value })) : kept;
@@ -59,13 +61,13 @@ export async function withHolderLogin(
   return login.ok ? ok(withLogin(request, login.value)) : login;
 }
 
-/** The lease's login, which the activation's logs hide from now on. There is none without PostgreSQL. */
+/** The lease's login, which the activation's logs hide from now on. There is none without a server. */
 export async function holderLogin(
   request: Omit<LaunchRequest, 'start'>,
   options: WorkloadDriverOptions,
 ): Promise<Outcome<StartRequest['login']>> {
   const { state, requestId } = request;
-  if (state?.postgres === undefined) return ok(undefined);
+  if (!state || !traitsOf(state).hasServer) return ok(undefined);
   const { activation } = request.activation;
   const url = await urlOf(state, 'holder', activation, options);
   if (!url.ok) {
@@ -83,7 +85,7 @@ export async function loginChanged(
   state: StateContract | undefined,
   options: WorkloadDriverOptions,
 ): Promise<boolean> {
-  if (state?.postgres === undefined) return false;
+  if (!state || !traitsOf(state).hasServer) return false;
   const given = readOwnIfThere(keptFile(options, activation, LOGIN));
   const url = await urlOf(state, 'service', activation, options);
   return !url.ok || (given !== null && given !== url.value);

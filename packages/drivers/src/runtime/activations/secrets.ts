@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import { pin } from '@idunn/kernel/ownership';
-import type { LaunchContract, SecretGrant, StateContract } from '@idunn/release';
+import { type LaunchContract, type SecretGrant, type StateContract, serverStoreOf } from '@idunn/release';
 import { DRAFT, makeDirectory, namesIn, placePrivate } from '../../system/files.ts';
 import { gatherSecrets, hurried, readSecret, type SecretSources, variablesOf } from '../../system/secrets/gather.ts';
 import type { SecretValue } from '../../system/secrets/records.ts';
@@ -15,7 +15,7 @@ export const LOGIN_VARIABLE = 'idunn.login-variable.';
 /** For each variable of a login, the name of the secret from which the attendant fills it for a probe command. */
 export const loginSecretNames = (state: StateContract | null): Record<string, string> =>
   Object.fromEntries(
-    Object.keys(state?.postgres?.variables ?? {})
+    Object.keys(serverStoreOf(state)?.variables ?? {})
       .toSorted()
       .map((variable, at) => [variable, `${LOGIN_VARIABLE}${at}`]),
   );

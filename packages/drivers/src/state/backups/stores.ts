@@ -1,5 +1,6 @@
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import { type Plan, type ServerKind, type StateContract, type StateStore, serverStoreOf } from '@idunn/release';
+import type { Plan, ServerKind, StateContract, StateStore } from '@idunn/release';
+import { serverStoreOf } from '@idunn/release/traits';
 
 export function stateOf({ state, target }: Plan): StateContract {
   if (state === null) throw new TypeError(`${target} keeps no state`);

@@ -15,6 +15,7 @@ import {
   unknown,
 } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
+import { isServerKind } from '@idunn/release/traits';
 import { leaseCarriers } from '../../system/user/lease-carriers.ts';
 import { dropOwnerClaim, readClaimFile, syncDirectory } from './claim-file.ts';
 import { isRestoring } from './exchange.ts';
@@ -61,7 +62,7 @@ function printOf({ root, stores }: StateContract): string | null {
   const top = statSync(root, { bigint: true, throwIfNoEntry: false });
   if (top?.isDirectory() !== true) return null;
   const parts = [{ kind: 'marker', path: MARKER_FILE }, ...stores].map(({ kind, path }) => {
-    const status = kind === 'postgres' ? undefined : statusOf(join(root, path));
+    const status = statusOf(join(root, path));
     return [
       path,
       status?.dev,
@@ -84,7 +85,7 @@ function survey({ root, stores: declared }: StateContract): Survey {
   const top = statSync(root, { bigint: true });
   const [marker, claim] = [readMarker(root), readClaimFile(root)];
   if (claim.kind === 'unknown' && marker === null) throw new Error(claim.because);
-  const local = declared.filter(({ kind }) => kind !== 'postgres');
+  const local = declared.filter(({ kind }) => !isServerKind(kind));
   const epoch = claim.kind === 'seen' ? claim.value.highestEpoch : null;
   const run = `${identityOf(top, top)}@${epoch}`;
   const surveyed = { root, status: top, isInUse: marker?.run === run };

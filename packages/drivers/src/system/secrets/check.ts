@@ -1,5 +1,5 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type SecretGrant, type StateContract, withCommandSecrets } from '@idunn/release';
+import { type SecretGrant, type StateContract, serverStoreOf, withCommandSecrets } from '@idunn/release';
 import { gatherSecrets, type SecretSources } from './gather.ts';
 import { notSet } from './store.ts';
 
@@ -15,7 +15,7 @@ export async function checkReadable(
   );
   const stored = asked.length === 0 ? [] : ((await sources.secretStore?.list(target)) ?? []);
   const missing = [...new Set(asked)].filter((name) => !stored.some((one) => one.name === name));
-  const server = state?.postgres?.secret.name;
+  const server = serverStoreOf(state)?.secret.name;
   if (server !== undefined && missing.includes(server)) return noServer(target, server);
   if (missing.length > 0) return notSet(target, missing);
   const gathered = await gatherSecrets(secrets, sources);

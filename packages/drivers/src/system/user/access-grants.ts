@@ -1,6 +1,6 @@
 import type { LeasePort } from '@idunn/authority';
 import { type Evidence, type Outcome, ok, Turns } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
+import { type StateContract, withoutServer } from '@idunn/release';
 import type { RunsAs } from './setpriv.ts';
 import { closeState, letRead, openState } from './state-access.ts';
 
@@ -54,9 +54,9 @@ export class StateAccess {
     });
   }
 
-  /** Reads the root's copy of a PostgreSQL row, so that an absent server never closes the holder's files. */
-  async #holder({ postgres: _server, ...state }: StateContract): Promise<NamedWriter> {
-    const rows = await this.#lease.read(state);
+  /** Reads the root's copy of a server's row, so that an absent server never closes the holder's files. */
+  async #holder(state: StateContract): Promise<NamedWriter> {
+    const rows = await this.#lease.read(withoutServer(state));
     if (rows.kind !== 'seen') return rows;
     const names = new Set(Object.values(rows.value).map(({ activation }) => activation));
     const [first = null] = names;

@@ -1,6 +1,7 @@
 import type { BatchAnswer, TargetStatus } from '@idunn/client';
 import { writersText } from '@idunn/client/database-words';
 import { podsText } from '@idunn/client/words';
+import { SERVER_NAMES, serverStoreOf } from '@idunn/schemas/traits';
 import { Link } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
@@ -15,7 +16,8 @@ const State = ({ is, good }: { readonly is: string; readonly good: string }) => 
 
 /** The parts that only some targets have. */
 export function Details({ status }: { readonly status: TargetStatus }) {
-  const { target, queued, replicas, pods, admitted, jobs, dependencies, route, postgres } = status;
+  const { target, queued, replicas, pods, admitted, jobs, dependencies, route } = status;
+  const server = serverStoreOf(status);
   return (
     <>
       <Table
@@ -51,8 +53,8 @@ export function Details({ status }: { readonly status: TargetStatus }) {
         }}
       />
       <Table
-        title="PostgreSQL"
-        rows={postgres && [postgres]}
+        title={server ? SERVER_NAMES[server.kind] : ''}
+        rows={server && [server]}
         columns={{ Database: (one) => <code>{one.database}</code>, Writers: writersText }}
       />
       <Table

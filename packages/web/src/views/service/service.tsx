@@ -1,3 +1,4 @@
+import { serverStoreOf } from '@idunn/schemas/traits';
 import './service.css';
 import type { History as Entries, TargetStatus } from '@idunn/client';
 import { useState } from 'react';
@@ -96,9 +97,9 @@ function Actions({ status }: { readonly status: TargetStatus }) {
       <ActionButton action={{ kind: 'up', target }} primary />
       {(isUp || down || status.incidents.length > 0) && <ActionButton action={{ kind: 'rollback', target }} />}
       {admitted && <ActionButton action={{ kind: 'restart', target }} />}
-      {admitted && (lease === null || status.postgres?.overlap) && (!status.machine || status.machine.cluster) && (
-        <ActionButton action={{ kind: 'scale', target }} />
-      )}
+      {admitted &&
+        (lease === null || serverStoreOf(status)?.overlap) &&
+        (!status.machine || status.machine.cluster) && <ActionButton action={{ kind: 'scale', target }} />}
       {!isEngaged('freeze') && <ActionButton action={{ kind: 'freeze', verb: 'engage', target }} />}
       {admitted && !isEngaged('hold') && <ActionButton action={{ kind: 'hold', verb: 'engage', target }} />}
       {(isUp || status.desired === 'up') && <ActionButton action={{ kind: 'down', target }} />}
