@@ -28,7 +28,7 @@ export const STEPS = {
   failed: hasRun("'locked', 'ended'"),
   staged: null,
   swapped: hasSide('replaced'),
-  returned: `${hasSide('undo')} AND EXISTS (SELECT FROM idunn.lease WHERE activation IS NOT NULL)`,
+  returned: 'EXISTS (SELECT FROM idunn.lease WHERE activation IS NOT NULL)',
 } as const;
 export type Step = keyof typeof STEPS;
 
@@ -121,6 +121,7 @@ export class Shop {
 
   /** False if the deployment ended before the step was seen. */
   async #reaches(step: Step, isOver: () => boolean): Promise<boolean> {
+    if (step === 'returned') await this.#reaches('fenced', isOver);
     const watcher = await this.#connect('idunn');
     const condition = STEPS[step];
     const look = async (): Promise<boolean> =>

@@ -1,4 +1,4 @@
-import { findPrograms, inSession, majorOf, orRefusal, type PostgresServers } from '@idunn/drivers';
+import { findPrograms, inSession, majorOf, orRefusal, type PostgresServers, strandedSlots } from '@idunn/drivers';
 import { ok, type Refusal } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import type { HostCheck } from './checks.ts';
@@ -41,9 +41,21 @@ export async function checkPostgres(
     detail: `before version ${CONFINED_VERSION}, Idunn’s role can change every role of the server but superusers`,
     remedy: `Use version ${CONFINED_VERSION} or newer if others share this server.`,
   };
+  const slots = await inSession(url.value, (session) => strandedSlots(session, state), {
+    answerLimitMs: ANSWER_LIMIT_MS,
+  }).catch(() => []);
+  const stranded = slots.map(
+    (slot): HostCheck => ({
+      check,
+      verdict: 'bad',
+      detail: `the replication slot ${slot} belongs to a database that a restore replaced, and will fill the server’s disk`,
+      remedy: `As a superuser, run SELECT pg_drop_replication_slot('${slot}').`,
+    }),
+  );
   return [
     good(`version ${major.value} at ${host}; ${username} logs in, and may create roles and databases`),
     programs.ok ? good(`backups and rehearsals use ${programs.value.directory}`) : bad(programs.refusal),
+    ...stranded,
     ...(major.value < CONFINED_VERSION ? [wide] : []),
   ];
 }

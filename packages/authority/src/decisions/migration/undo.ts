@@ -99,7 +99,14 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
   if (answered.outcome.ok) {
     const row = { epoch, activation: null };
     const state = { ...h.state, passage: { ...handover, move: { from: row, to: row } } };
-    return persist(state, { migration: { ...migration, step: 'restored' }, cut: earlier });
+    // A file is deleted with the other backups. Nothing deletes a database.
+    const left = answered.outcome.value.keptIn.filter((place) => place.startsWith('the database '));
+    const warnings = left.map((place) => `The failed migration's data is still in ${place}.`);
+    return persist(state, {
+      migration: { ...migration, step: 'restored' },
+      cut: earlier,
+      ...(left.length > 0 && { warnings }),
+    });
   }
   const { code, reason, remedy } = answered.outcome.refusal;
   // Wait for the disk or the server, unless another command is queued. One that is lost for good must not block the

@@ -111,8 +111,16 @@ export class RestoreStaging {
   /** Sessions are checked first, so that a restore that waits for one does not unpack the backup at each attempt. */
   async #verifyLate(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<unknown>> {
     const keepsDatabase = restoresOnly('files', request);
-    const sessions = keepsDatabase ? undefined : await databaseRestoreOf(this.#deps, request)?.checkSessions();
-    return sessions?.ok === false ? sessions : this.verify({ ...request, keepsDatabase }, signal);
+    const { id, plan, digest } = request;
+    const database = keepsDatabase ? null : databaseRestoreOf(this.#deps, request);
+    const sessions = await database?.checkSessions();
+    if (sessions?.ok === false) return sessions;
+    const cloned = stateOf(plan).stores.length === 0 ? await database?.hasClone() : undefined;
+    if (cloned?.ok === false) return cloned;
+    if (cloned?.value !== true) return this.verify({ ...request, keepsDatabase }, signal);
+    // The clone is the whole state. So this undo works even on a disk that the migration has filled.
+    await this.#deps.scratch.begin(id);
+    return ok(this.#waiting.set(id, { plan, digest }));
   }
 
   async #clear(id: string, plan: Plan): Promise<void> {

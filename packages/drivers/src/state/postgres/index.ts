@@ -7,4 +7,5 @@ export type * from './port.ts';
 export { findPrograms, majorOf } from './programs.ts';
 export type { DatabaseDeps } from './rehearsal/source.ts';
 export { TemporaryServers } from './rehearsal/temporary-server.ts';
+export { strandedSlots } from './side-databases.ts';
 export { createPostgresStore } from './store.ts';

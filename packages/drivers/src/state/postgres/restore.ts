@@ -59,6 +59,10 @@ export class DatabaseRestore {
     });
   }
 
+  hasClone(): Promise<Outcome<boolean>> {
+    return onServer(this.#servers, this.#state, (session) => hasDatabase(session, this.#clone).then(ok));
+  }
+
   /** The schema of a database that the server still has from an earlier start, or else `null`. */
   async survivingSchema(): Promise<Outcome<string | null>> {
     const known = await this.#servers.ensureRow(this.#state);

@@ -87,6 +87,12 @@ export async function lostBySwap(session: Session, database: string): Promise<re
   return (await session.query<{ name: string }>(query, [database])).map(({ name }) => name);
 }
 
+/** The replication slots of the databases that restores have left. Nobody reads them, so the server keeps all WAL. */
+export async function strandedSlots(session: Session, state: StateContract): Promise<readonly string[]> {
+  const query = 'SELECT slot_name AS name FROM pg_replication_slots WHERE database = ANY ($1)';
+  return (await session.query<{ name: string }>(query, [await sideDatabases(session, state)])).map(({ name }) => name);
+}
+
 export const hasDatabase = async (session: Session, name: string): Promise<boolean> =>
   (await session.query('SELECT FROM pg_database WHERE datname = $1', [name])).length > 0;
 

@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { makeDirectory } from '../../system/files.ts';
 import { dumpNameOf } from '../backups/stores.ts';
 import { RESERVE_BYTES } from '../copy/stores.ts';
@@ -9,7 +9,7 @@ import { identifier, inSession } from './connection.ts';
 import { countedDump } from './count-rows.ts';
 import { dumpDatabase } from './dump.ts';
 import { databaseOf } from './names.ts';
-import type { PostgresServers } from './port.ts';
+import type { PostgresServers, Session } from './port.ts';
 import { findPrograms, majorOf } from './programs.ts';
 
 /** How long a dump waits for a table that another session has locked against reading. */
@@ -19,6 +19,15 @@ const TABLE_BYTES = `SET search_path = pg_catalog; SET lock_timeout = ${LOCK_WAI
   SELECT sum(pg_table_size(oid))::float8 AS bytes FROM pg_class WHERE relkind = 'r'`;
 const HIDDEN_ROWS = `SELECT oid::regclass::text AS name, current_user AS role FROM pg_class
   WHERE relkind = 'r' AND relrowsecurity AND row_security_active(oid) LIMIT 1`;
+
+export async function whyRowsHidden(session: Session): Promise<Refusal | null> {
+  const [hidden] = await session.query<{ name: string; role: string }>(HIDDEN_ROWS);
+  if (hidden === undefined) return null;
+  const reason = `Row-level security hides rows of ${hidden.name} from Idunn, so a backup would lack them.`;
+  return refusal('postgres-unfit', reason, {
+    remedy: `As a superuser, run: ALTER ROLE ${identifier(hidden.role)} BYPASSRLS`,
+  });
+}
 
 /** Dumps the state's database into a new private directory, and counts its rows. Throws if the server fails. */
 export async function dumpState(
@@ -32,13 +41,9 @@ export async function dumpState(
   const { major, bytes, hidden } = await inSession(url.value, async (session) => ({
     major: await majorOf(session),
     bytes: (await session.query<{ bytes: number }>(TABLE_BYTES))[0]?.bytes ?? 0,
-    hidden: await session.query<{ name: string; role: string }>(HIDDEN_ROWS),
+    hidden: await whyRowsHidden(session),
   }));
-  if (hidden[0] !== undefined) {
-    const reason = `Row-level security hides rows of ${hidden[0].name} from Idunn, so a backup would lack them.`;
-    const remedy = `As a superuser, run: ALTER ROLE ${identifier(hidden[0].role)} BYPASSRLS`;
-    return refused(refusal('postgres-unfit', reason, { remedy }));
-  }
+  if (hidden !== null) return refused(hidden);
   const programs = await findPrograms(major, 'client');
   if (!programs.ok) return programs;
   await makeDirectory(directory);

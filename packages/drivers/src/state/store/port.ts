@@ -68,6 +68,8 @@ export interface LoadOrder extends RestoreRequest {
 export interface ServerRestore {
   /** Refuses while somebody's session would block the swap. */
   checkSessions(): Promise<Outcome<unknown>>;
+  /** Whether the restore undoes a migration for which the server has kept a clone. It then needs no `load`. */
+  hasClone(): Promise<Outcome<boolean>>;
   /** Puts the loaded data in place and raises the epoch, all or nothing. Every login must be locked out. */
   swap(row: Pick<LeaseRow, 'epoch' | 'stateSchema'>): Promise<Outcome<unknown>>;
   /** In the place of `swap`, for a restore of only the files. */

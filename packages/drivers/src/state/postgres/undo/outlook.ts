@@ -5,6 +5,7 @@ import { identifier } from '../connection.ts';
 import { databaseOf } from '../names.ts';
 import type { Session } from '../port.ts';
 import { foreignRolesIn, lostBySwap, lostSettings } from '../side-databases.ts';
+import { whyRowsHidden } from '../snapshot.ts';
 import { freeBytesOfServer } from './free-space.ts';
 
 const MIB = 1024 * 1024;
@@ -31,7 +32,9 @@ export async function surveyUndo(session: Session, state: StateContract, timers:
   const bytes = size?.bytes ?? 0;
   const needed = bytes + Math.min(bytes, WAL_BYTES) + SPARE_BYTES;
   const free = await freeBytesOfServer(session);
+  const hidden = await whyRowsHidden(session);
   const obstacles = [
+    ...(hidden === null ? [] : [hidden]),
     ...(free !== null && free < needed
       ? [noRoom(`A second copy of ${own} needs ${mib(needed)}, and the server has ${mib(free)} free.`)]
       : []),

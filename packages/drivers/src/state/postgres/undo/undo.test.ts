@@ -5,6 +5,7 @@ import { must } from '@idunn/authority/testing';
 import { systemTimers } from '@idunn/kernel';
 import { connect, inSession } from '../connection.ts';
 import { DatabaseRestore } from '../restore.ts';
+import { strandedSlots } from '../side-databases.ts';
 import { noPostgres, startPostgres, type TestPostgres } from '../testing/server.ts';
 import { postgresSite } from '../testing/site.ts';
 import { DatabaseUndo } from './database-undo.ts';
@@ -89,6 +90,7 @@ for (const version of [14, 18]) {
       assert.match(must(await restore.load('/never/read', t.signal)).join(), /lacks the replication slot feed/);
       must(await restore.swap({ epoch: 1, stateSchema: state.schema }));
       assert.match(must(await restore.finish(true)).join(), /slot feed .*keeps all WAL/);
+      assert.deepEqual(await inSession(server.url, (session) => strandedSlots(session, state)), ['feed']);
       must(await restore.finish(false));
       const found =
         "SELECT count(*)::int, current_setting('timezone'), to_regproc('dblink_get_connections')::text FROM sale";
