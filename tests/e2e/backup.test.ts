@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import type { BackupAnswer } from '@idunn/client';
 import * as schemas from '@idunn/schemas';
 import { addAttended } from './lib/attended.ts';
@@ -91,7 +92,9 @@ test('backups and restores of real services', async (t) => {
     assert.equal(database.prepare('SELECT activation FROM idunn_lease').get()?.['activation'], null);
     const again = await fleet.idunn('backup', 'ghostlight', '--to', file);
     assert.deepEqual([again.code, /replaces nothing/.test(again.err)], [3, true]);
-    assert.match((await fleet.idunn('backup', 'ghostlight', '--verify', file)).out, /verified/);
+    assert.match((await fleet.idunn('backup', 'ghostlight', '--verify', file)).out, /intact:.*Only its digests/s);
+    const { code, out } = await fleet.idunn('backup', 'ghostlight', '--try', file);
+    assert.deepEqual([code, /^loaded, but not verified:.*embeds Idunn/s.test(out)], [3, true], out);
   });
 
   const ids = async (): Promise<readonly string[]> => (await journal(fleet.url)).map(({ id }) => id);
@@ -156,6 +159,44 @@ test('backups and restores of real services', async (t) => {
     assert.deepEqual(await json(otherUrl, '/two', {}), { rows: ['one', 'two'], files: ['one', 'two'] });
     await restore(other, 'notes', taken.file);
     assert.deepEqual(await json(otherUrl, '/three', {}), { rows: ['one', 'three'], files: ['one', 'three'] });
+  });
+
+  await t.test('a backup is verified only if its rows and files are there, and the app starts on them', async () => {
+    const tried = async (...words: string[]) => {
+      const { code, out } = await fleet.idunn('backup', 'notes', '--json', '--try', ...words);
+      return { code, ...schemas.backupTrial.parse(JSON.parse(out)) };
+    };
+    const { file: good } = await backUp(fleet, 'notes');
+    const { code, outcome, counts } = await tried();
+    assert.deepEqual([code, outcome, counts], [0, 'verified', { tables: 1, rows: 1, files: 1 }]);
+    assert.match((await fleet.idunn('status', 'notes')).out, /restore last tried .*: verified/);
+
+    // The digest does not cover the manifest.
+    async function withRows(rows?: object): Promise<string> {
+      const tar = gunzipSync(await readFile(good));
+      const text = tar.toString('utf8', 512, tar.indexOf(0, 512));
+      tar.write(JSON.stringify({ ...JSON.parse(text), rows }).padEnd(text.length), 512);
+      await writeFile(join(fleet.work, 'edited.tar.gz'), gzipSync(tar));
+      return join(fleet.work, 'edited.tar.gz');
+    }
+    const short = await tried(await withRows({ 'db/notes': 2 }));
+    assert.deepEqual([short.code, short.reason?.endsWith('db/notes has 1 of 2 rows.')], [1, true]);
+    assert.match((await tried(await withRows())).notes.join(), /records no counts/);
+
+    using database = new DatabaseSync(join(fleet.work, 'notes/notes.db'));
+    database.exec('ALTER TABLE notes RENAME id TO lost');
+    await backUp(fleet, 'notes');
+    database.exec('ALTER TABLE notes RENAME lost TO id');
+    assert.match((await tried()).reason ?? '', /^The app does not start on it/);
+
+    const open = [fleet.command, '--fleet', fleet.directory, 'backup', 'notes', '--open', good];
+    const shell = { input: 'pwd; cat uploads/one; rm -r uploads', encoding: 'utf8', stdio: 'pipe' } as const;
+    const [copy = '', upload] = execFileSync(process.execPath, open, shell).split('\n');
+    assert.deepEqual([upload, await readdir(join(fleet.work, 'notes/uploads'))], ['an upload', ['one']]);
+    await until(
+      async () => existsSync(copy),
+      (isThere) => !isThere,
+    );
   });
 
   await t.test('a running server’s files are not called verified, and a link out of a store is named', async () => {

@@ -144,6 +144,8 @@ test('the bucket brings a database back, but never over one that survived', { sk
   const recover = () => idunn('offsite', 'restore', ...access, '--yes', '--no-setup');
   await idunn('up', 'orders');
   await idunn('offsite', 'init', ...access);
+  await idunn('offsite', 'backup');
+  assert.match(await idunn('backup', 'orders', '--try'), /verified:.*off-site +fetched, decrypted, and identical/s);
   await loseMachine();
   await recover();
   assert.equal(await count(), 1);
@@ -204,6 +206,8 @@ test('an agent backs up a database, and restores it after it was dropped', { ski
   await order();
   const file = await backUp();
   await idunn('backup', 'orders', '--verify', file);
+  assert.match(await idunn('backup', 'orders', '--try'), /verified:.*rows? in \d+ tables?/s);
+  assert.match((await fleet.idunn('backup', 'orders', '--open')).err, /only on the daemon’s own machine/);
   await sqlAt(server.superuserUrl, 'DROP DATABASE orders WITH (FORCE)');
   await idunn('restore', 'orders', '--from', file);
   assert.equal(await count(), 1);

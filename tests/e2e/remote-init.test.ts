@@ -98,7 +98,7 @@ test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
     await says('backup ghostlight --to kept', /my laptop\/kept\/.*\.tar\.gz/);
     const file = `kept/${readdirSync(join(sshd.laptop, 'kept')).join()}`;
     await says(`backup ghostlight --to ${file}`, /exists/, 1);
-    await says(`backup ghostlight --verify ${file}`, /verified/);
+    await says(`backup ghostlight --verify ${file}`, /intact/);
     await says(`restore ghostlight --from ${file}`, /serves again/);
     writeFileSync(join(sshd.laptop, file), readFileSync(join(sshd.laptop, file)).subarray(0, 200));
     await says(`restore ghostlight --from ${file}`, /backup-/, 3);

@@ -183,6 +183,7 @@ async function useEverything(stage: Stage): Promise<void> {
     await idunn('up', 'notes');
     await idunn('exec', 'notes', '--', '/bin/true');
     await idunn('backup', 'notes');
+    await idunn('backup', 'notes', '--try');
     await crash(urls.notes);
   };
   await Promise.all([ghostlight(), notes()]);

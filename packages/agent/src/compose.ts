@@ -30,6 +30,7 @@ const LOGGED: ReadonlySet<string> = new Set([
   'upkeep.removeState',
   'exec.start',
   'backups.read',
+  'backups.tryOut',
   'site.flip',
   'restore.replace',
   'migration.run',

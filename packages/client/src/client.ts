@@ -159,12 +159,16 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** Submits a signed release authorization, a DSSE envelope. */
     authorize: (target: string, envelope: CallRequest<'authorize'>['envelope']) =>
       ask('authorize', { body: { target, envelope } }),
-    /** Takes a backup. Resolves once the file is verified. */
+    /** Takes a backup. Resolves once the file has been read back. */
     backup: call('backUp'),
     /** Runs one action of `idunn adopt` to its end. */
     adopt: call('adopt') as <R extends AdoptionRequest>(request: R) => Promise<Answer<AdoptionResults[R['action']]>>,
     backups: call('listBackups'),
-    /** Checks a file as a restore of the target would. */
+    /** Loads a backup into a throwaway store, and starts the service on it. May be slow. */
+    tryBackup: call('tryBackup'),
+    /** Loads a backup. The one line says where; the copy is deleted when `signal` aborts. */
+    openBackup: (body: CallRequest<'openBackup'>, signal: AbortSignal) => stream('openBackup', { body, signal }),
+    /** Checks a file's digests, and that it fits the target. Loads nothing. */
     verifyBackup: (target: string, file: string) => ask('verifyBackup', { body: { target, file } }),
     /** The backups in the bucket, read now. */
     offsite: call('getOffsite'),

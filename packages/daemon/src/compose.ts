@@ -191,6 +191,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       // Open the region first. The engine restarts dead services, so it must know which ones belong to this machine.
       await region.inTurn(() => region.open());
       await drivers.hosts.local.resumeTraffic();
+      await backups.trials.load();
       await engine.start();
       const tookMs = context.machine.clock.monotonicMs() - begunMs;
       context.log.info({ part: 'engine', tookMs }, 'took up what runs');
@@ -224,6 +225,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       self.stop();
       const backupsEnded = Promise.all([
         backups.scheduler.stop(),
+        backups.trials.stop(),
         backups.uploader.stop(),
         drivers.hosts.local.endBackups(),
       ]);

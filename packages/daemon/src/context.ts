@@ -28,6 +28,7 @@ import { PathTrust } from '@idunn/kernel/ownership';
 import { REGION_RECORD_KINDS } from '@idunn/region/records';
 import { AUTHORIZATION_KIND, type Directories, type DirectoryOwner } from '@idunn/release';
 import type { Logger } from 'pino';
+import { TRIAL_KIND } from './backups/trial-record.ts';
 import { withCachedRecords } from './cached-store.ts';
 import { EXEC_KINDS } from './exec/record.ts';
 import { type FleetSource, openFleet } from './fleet/fleet-source.ts';
@@ -50,6 +51,7 @@ export const DAEMON_KINDS = [
   ...EXEC_KINDS,
   ...PAGE_KINDS,
   POLL_KIND,
+  TRIAL_KIND,
   ...SECRET_KINDS,
   ...REGION_RECORD_KINDS,
 ] as const;

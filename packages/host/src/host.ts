@@ -1,6 +1,7 @@
 import type { MachinePorts, MigrationPort, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
 import type {
   AttendantDriver,
+  BackupTrialRunner,
   FileServer,
   LiveTasks,
   LogReader,
@@ -40,6 +41,7 @@ export interface LocalHost extends Host {
   readonly release: ReleaseService;
   readonly workload: WorkloadPort & { readonly capabilities: WorkloadCapabilities };
   readonly backups: HostBackups;
+  readonly openBackup?: BackupTrialRunner['open'];
   readonly migration?: MigrationPort & { runningBy(tasks: LiveTasks): MigrationPort };
   /** What planning needs to know about this machine. */
   readonly facts: HostPort;

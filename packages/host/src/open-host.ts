@@ -79,16 +79,20 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
   const { backups, restore, assemble, driver: backup } = openBackups(options, lease, servers);
   const databases = openDatabases(options, postgres);
+  const migration = linux && openMigration(options, linux, { backup, lease, release, databases });
   const drivers = { ...runtime, lease, channel, attendant, traffic };
   return {
     ...programPorts(drivers),
     workload: { ...workload, rehearse: (request, ...rest) => workload.rehearse(inLocalContainer(request), ...rest) },
     release,
     ...(tools && { contracts: tools.contracts }),
+    ...(migration && {
+      backups: { ...backups, tryOut: migration.trials.tryOut },
+      openBackup: migration.trials.open,
+      migration,
+    }),
     ...(linux && {
-      backups,
       restore,
-      migration: openMigration(options, linux, { backup, lease, release, databases }),
       exec: { start: (...asked) => linux.workload.startExec(...asked) },
       route: traffic.routes,
       site: traffic.site,

@@ -8,6 +8,8 @@ const path = z.string().startsWith('/').max(4_096);
 /** `to` is a new file, or a directory for one. Without it the backup goes to the target's backup directory. */
 export const backupRequest = z.strictObject({ target: name, to: z.exactOptional(path), ...reasonShape });
 export const checkBackupRequest = z.strictObject({ target: name, file: path });
+/** Without a file, the newest backup. */
+export const chosenBackupRequest = checkBackupRequest.partial({ file: true });
 
 /** One backup file and the contents of its manifest. */
 export const backup = z.object({
@@ -51,6 +53,37 @@ export const backups = z.object({
   unreadable: z.array(z.object({ file: z.string(), because: z.string() })),
 });
 
+/** What came of loading a backup into a throwaway store, and starting a release on it. */
+export const backupTrial = z.object({
+  schema: z.literal('idunn.backup-trial/v1'),
+  target: z.string(),
+  file: z.string(),
+  takenAt: instant.nullable(),
+  triedAt: instant,
+  /** `loaded`: the data came back whole, but the program was not started. `not-tried` says nothing of the backup. */
+  outcome: z.enum(['verified', 'loaded', 'failed', 'not-tried']),
+  /** Why it is not verified. */
+  reason: z.string().nullable(),
+  /** The commit of the release that it was tried with. */
+  commit: z.string(),
+  counts: z.object({ tables: z.int(), rows: z.number(), files: z.int() }).nullable(),
+  notes: z.array(z.string()),
+  /** The bucket's copy, decrypted and compared with a backup that has loaded. */
+  offsite: z.exactOptional(
+    z.object({ outcome: z.enum(['identical', 'failed', 'not-tried']), reason: z.string().nullable() }),
+  ),
+});
+
+/** A throwaway copy of a backup, on the daemon's machine. `variables` lead a client to its database. */
+export const openedBackup = backupTrial.pick({ target: true, file: true, notes: true }).extend({
+  schema: z.literal('idunn.opened-backup/v1'),
+  takenAt: instant,
+  directory: z.string(),
+  variables: z.record(z.string(), z.string()),
+});
+
+export type BackupTrial = z.infer<typeof backupTrial>;
+export type OpenedBackup = z.infer<typeof openedBackup>;
 export type BackupRequest = z.infer<typeof backupRequest>;
 export type BackupAnswer = z.infer<typeof backup>;
 export type Backups = z.infer<typeof backups>;

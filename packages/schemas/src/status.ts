@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { backupTrial } from './backup.ts';
 import { batchAnswer } from './batch.ts';
 import { fault, incarnationKey, instant, refusal, rollout, waitNote } from './common.ts';
 import { dependencyStatus } from './graph.ts';
@@ -156,6 +157,8 @@ export const targetStatus = z.object({
   ),
   /** Set while the target's route responds to every request with 503. */
   maintenance: z.exactOptional(inMaintenance),
+  /** The last trial of the newest backup. */
+  backupTrial: z.exactOptional(backupTrial),
   /** Set if the binding has `source.poll`. */
   poll: z.exactOptional(
     z.object({

@@ -6,6 +6,7 @@ import type { Environment } from '../edge/environment.ts';
 import { discard, download, forDaemon, temporaryDirectory } from '../remote/files.ts';
 import type { SshTunnel } from '../remote/tunnel.ts';
 import { renderBackup, renderBackups } from './render.ts';
+import { openBackup, tryBackup } from './try.ts';
 
 export interface TakeOptions {
   /** A new file, or a directory for one. */
@@ -16,32 +17,38 @@ export interface TakeOptions {
 export interface BackupOptions extends CommonOptions, TakeOptions {
   readonly list?: boolean;
   readonly verify?: string;
+  readonly try?: string | true;
+  readonly open?: string | true;
 }
 
-/** `idunn backup TARGET`: takes a backup, lists the backups, or verifies one. */
+/** `idunn backup TARGET`: takes a backup, lists the backups, or checks, tries or opens one. */
 export async function backup(environment: Environment, target: string, options: BackupOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
   const { client, style } = context;
   if (options.list === true) return show(context, client.backups(target), (value) => renderBackups(value, style));
+  if ((options.try ?? options.open) !== undefined) announce(context, `Loading a backup of ${target} beside it…`);
+  if (options.try !== undefined) return tryBackup(context, target, options.try);
+  if (options.open !== undefined) return openBackup(context, target, options.open);
   if (options.verify === undefined) return takeBackup(context, target, options);
   const file = resolve(environment.directory, options.verify);
-  announce(context, `Verifying ${file}…`);
+  announce(context, `Checking ${file}…`);
   const readable = await forDaemon(context, file);
   if (!readable.ok) return refuse(environment, context.json, readable.refusal);
   const verified = await client.verifyBackup(target, readable.value.path);
   await readable.value.discard?.();
-  return show(context, Promise.resolve(verified.ok ? answered({ ...verified.value, file }) : verified), (value) =>
-    renderBackup('verified', value, style),
-  );
+  return show(context, Promise.resolve(verified.ok ? answered({ ...verified.value, file }) : verified), (value) => [
+    ...renderBackup('intact', value, style),
+    `Only its digests were checked. To load it and start the app on it: idunn backup ${target} --try FILE`,
+  ]);
 }
 
 /** Takes a backup and prints it or the refusal. Returns the exit code. */
 export function takeBackup(context: Context, target: string, { to, reason }: TakeOptions): Promise<number> {
   const { environment, client, style, server } = context;
   const place = to === undefined ? {} : { to: `${resolve(environment.directory, to)}${to.endsWith('/') ? '/' : ''}` };
-  announce(context, `Copying, packing and verifying the state of ${target}…`);
+  announce(context, `Copying and packing the state of ${target}…`);
   const request = { target, ...place, ...(reason === undefined ? {} : { reason }) };
   const taken =
     server === undefined || request.to === undefined

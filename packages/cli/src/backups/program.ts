@@ -35,7 +35,7 @@ function isOfFleet(
 export function backupCommands(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('backup')
-    .description('write a verified copy of a service’s data, or with --fleet of Idunn’s own records and keys')
+    .description('write a copy of a service’s data, or with --fleet of Idunn’s own records and keys')
     .argument('[target]', WHAT, targetName)
     .addOption(new Option('--whole-fleet').hideHelp())
     .option(
@@ -45,15 +45,25 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
     )
     .addOption(new Option('--list', 'list the backups in the service’s backup directory').conflicts(['to', 'reason']))
     .addOption(
-      new Option('--verify <file>', 'check a backup as a restore would, and change nothing').conflicts([
+      new Option('--verify <file>', 'check only a backup’s digests, and load nothing').conflicts([
         'to',
         'list',
         'reason',
       ]),
     )
+    .addOption(
+      new Option('--try [file]', 'load a backup (default: the newest) into a throwaway store, and start the app on it')
+        .argParser(backupPath)
+        .conflicts(['to', 'list', 'verify', 'reason']),
+    )
+    .addOption(
+      new Option('--open [file]', 'open a shell in a throwaway copy of a backup (default: the newest)')
+        .argParser(backupPath)
+        .conflicts(['to', 'list', 'verify', 'reason', 'try']),
+    )
     .addOption(reason)
     .action(async (target: string | undefined, _options, command: Command) => {
-      if (isOfFleet(environment, command, target, ['list'])) {
+      if (isOfFleet(environment, command, target, ['list', 'try', 'open'])) {
         const { backUpFleet } = await import('../fleet/fleet-backup.ts');
         return finish(await backUpFleet(environment, command.optsWithGlobals()));
       }

@@ -5,10 +5,10 @@ import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
-export function renderBackup(what: 'backed up' | 'verified', backup: BackupAnswer, style: Style): string[] {
+export function renderBackup(what: 'backed up' | 'intact', backup: BackupAnswer, style: Style): string[] {
   const { target, takenAt, file, stores, stateSchema, flaws, warnings = [] } = backup;
   const names = stores.map(({ kind, path }) => (isServerKind(kind) ? `the ${SERVER_NAMES[kind]} database` : path));
-  const doubt = what === 'verified' ? 'unchanged, but may not be consistent:' : 'copied, but may not be consistent:';
+  const doubt = what === 'intact' ? 'unchanged, but may not be consistent:' : 'copied, but may not be consistent:';
   const head = backup.unverified === true ? style.note(doubt) : style.good(`${signsOf(style).yes} ${what}:`);
   return [
     `${head} the state of ${style.bold(printable(target))} as of ${dateTimeOf(takenAt)}`,

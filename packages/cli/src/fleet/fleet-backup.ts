@@ -40,8 +40,7 @@ async function verifyFile(environment: Environment, directory: string, file: str
   const verified = await maintain(directory, 'verify', { file: resolve(environment.directory, file) });
   if (!verified.ok) return refuse(environment, json, verified.refusal);
   if (json) printJson(environment, verified.value);
-  else
-    printLines(environment.out, renderFleetBackup('verified', verified.value, styleOf(environment, environment.out)));
+  else printLines(environment.out, renderFleetBackup('intact', verified.value, styleOf(environment, environment.out)));
   return EXIT.done;
 }
 

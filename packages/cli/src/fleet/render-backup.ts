@@ -8,7 +8,7 @@ import { table } from '../render/table.ts';
 const head = (what: string, { fleet, takenAt }: FleetBackup, style: Style): string =>
   `${style.good(`${signsOf(style).yes} ${what}:`)} fleet ${style.bold(printable(fleet))} as of ${dateTimeOf(takenAt)}`;
 
-export function renderFleetBackup(what: 'backed up' | 'verified', backup: FleetBackup, style: Style): string[] {
+export function renderFleetBackup(what: 'backed up' | 'intact', backup: FleetBackup, style: Style): string[] {
   return [
     head(what, backup, style),
     ...table([

@@ -22,7 +22,7 @@ export function socketOption(idunn: Command, environment: Environment, finish: F
     }
     const given = givenOptions(action);
     // Only the bridge carries a backup's file. Otherwise, what works through --host needs none of the daemon's files.
-    const namesFile = command === 'backup' && given.some((option) => option === 'to' || option === 'verify');
+    const namesFile = command === 'backup' && given.some((option) => ['to', 'verify', 'try'].includes(option));
     if (TENANT_COMMANDS.has(command) && worksRemotely(command, given) && !namesFile) {
       return useSocket(environment, { directory: resolve(environment.directory, path), by });
     }

@@ -16,7 +16,14 @@ import { table, widthOf } from '../render/table.ts';
 import { isWindowWait, stageLines } from '../rollouts/render.ts';
 import { podLines } from './render-pods.ts';
 import { siteHead, siteLines } from './render-site.ts';
-import { hasPollProblem, maintenanceLines, pollLines, serverLines } from './target-notes.ts';
+import {
+  hasPollProblem,
+  hasTrialProblem,
+  maintenanceLines,
+  pollLines,
+  serverLines,
+  trialLines,
+} from './target-notes.ts';
 
 /**
  * The human-readable fleet status: a heading, then each target with Expected, Present and Ready of each incarnation
@@ -143,6 +150,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
     ...downLines(target, nowMs),
     ...maintenanceLines(target, nowMs, style),
     ...detail(pollLines(target, nowMs, style), hasPollProblem(target)),
+    ...detail(trialLines(target, nowMs, style), hasTrialProblem(target)),
     ...detail(askedLines(target, nowMs)),
     ...detail(transactionLines(target, style)),
     ...stagedLines(target, style),

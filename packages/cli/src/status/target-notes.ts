@@ -36,3 +36,15 @@ export function pollLines(target: TargetStatus, nowMs: number, style: Style): st
   const remedy = `push another commit, or run idunn up ${target.target}`;
   return [`${what}${checked}; ${short(head ?? '')} does not serve, and is not tried again: ${remedy}`];
 }
+
+export const hasTrialProblem = ({ backupTrial: last }: TargetStatus): boolean =>
+  last?.outcome === 'not-tried' || last?.outcome === 'failed' || last?.offsite?.outcome === 'failed';
+
+export function trialLines({ backupTrial: last }: TargetStatus, nowMs: number, style: Style): string[] {
+  if (last === undefined) return [];
+  const words = { verified: 'verified', loaded: 'loaded', failed: style.bad('failed'), 'not-tried': 'not possible' };
+  const why = (reason: string | null): string => (reason === null ? '' : ` (${printable(reason).replace(/\.$/, '')})`);
+  const { outcome, reason, triedAt, offsite } = last;
+  const copy = offsite ? `; off-site copy ${offsite.outcome.replace('-', ' ')}${why(offsite.reason)}` : '';
+  return [`backup  restore last tried ${ago(triedAt, nowMs)}: ${words[outcome]}${why(reason)}${copy}`];
+}

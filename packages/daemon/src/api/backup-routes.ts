@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { API_HEADER, API_VERSION } from '@idunn/client';
 import type { FastifyInstance } from 'fastify';
 import { NOT_CONFIGURED } from '../offsite/settings.ts';
 import type { ApiParts } from './deps.ts';
@@ -14,6 +16,17 @@ export function backupRoutes(
   const serve = serving(server, parts);
   serve('backUp', { knows: knowsAtHome }, async ({ body, by, signal }) => backups.take(body, await by(), signal));
   serve('verifyBackup', { knows }, ({ body, signal }) => backups.check(body.target, body.file, signal));
+  serve('tryBackup', { knows }, async ({ body, by, signal }) => backups.try({ ...body, by: await by() }, signal));
+  serve('openBackup', { knows }, async ({ body, by, signal, reply }) => {
+    const ended = await backups.open({ ...body, by: await by() }, signal, async (opened, ending) => {
+      reply.hijack();
+      const headers = { 'content-type': 'application/x-ndjson', connection: 'close', [API_HEADER]: API_VERSION };
+      reply.raw.writeHead(200, headers).write(`${JSON.stringify(opened)}\n`);
+      if (!ending.aborted) await once(ending, 'abort');
+      reply.raw.end();
+    });
+    return ended.ok || reply.sent ? null : ended;
+  });
   serve('listBackups', { knows }, ({ params }) => backups.list(params.target));
   serve('getOffsite', {}, async () => offsite?.list() ?? NOT_CONFIGURED);
   serve('initOffsite', {}, async ({ body }) => offsite?.init(body) ?? NOT_CONFIGURED);

@@ -8,6 +8,7 @@ import type {
   BackupAnswer,
   BackupRequest,
   Backups,
+  BackupTrial,
   BuildAnswer,
   ChangeVariablesRequest,
   DeepReadonly,
@@ -21,6 +22,7 @@ import type {
   LadderAnswer,
   Offsite,
   OffsiteInitRequest,
+  OpenedBackup,
   PlanAnswer,
   PlannedPolicy,
   PostgresCheck,
@@ -39,6 +41,7 @@ import type { AccessChoice, AccessRecord, LogReader } from '@idunn/drivers';
 import type { Clock, HistoryEntry, Outcome, Timers } from '@idunn/kernel';
 import type { AnyPlan, BuildChoices, Plan, SealedRelease, StaticPlan, UploadedArtifact } from '@idunn/release';
 import type { OpenAdoptions } from '../adopt/open.ts';
+import type { TrialOrder } from '../backups/trials.ts';
 import type { CertificateParts } from '../certificates/compose.ts';
 import type { ExecService } from '../exec/service.ts';
 import type { GraphViews } from '../graph/view.ts';
@@ -55,7 +58,15 @@ import type { ApiReply } from './serve.ts';
 
 export interface BackupParts {
   take(request: BackupRequest, by: Requester, signal: AbortSignal): Promise<Outcome<BackupAnswer>>;
-  /** Checks a file as a restore of the target would. */
+  try(order: TrialOrder, signal: AbortSignal): Promise<Outcome<BackupTrial>>;
+  /** Keeps a loaded copy until `use` has ended. */
+  open(
+    order: TrialOrder,
+    signal: AbortSignal,
+    use: (opened: OpenedBackup, signal: AbortSignal) => Promise<void>,
+  ): Promise<Outcome<unknown>>;
+  trialOf(target: string): BackupTrial | undefined;
+  /** Checks a file's digests, and that it fits the target. */
   check(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupAnswer>>;
   list(target: string): Promise<Outcome<Backups>>;
 }

@@ -65,7 +65,9 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
       const commitSubject = commit === null ? undefined : parts.subjectOf?.(view.target, commit);
       const maintenance = parts.routes.maintenanceOf(view.target);
       const poll = parts.polling?.statusOf(view.target);
+      const backupTrial = parts.backups.trialOf(view.target);
       const more = {
+        ...(backupTrial && { backupTrial }),
         ...(maintenance && { maintenance }),
         ...(poll && { poll }),
         ...(adoption && { adoption }),

@@ -1,19 +1,21 @@
+import { rm } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { EngineApi } from '@idunn/authority';
 import type { BackupAnswer } from '@idunn/client';
 import type { BackupFile } from '@idunn/drivers';
-import { type Outcome, ok } from '@idunn/kernel';
+import { type Digest, type Outcome, ok } from '@idunn/kernel';
 import { nextTime } from '@idunn/release';
 import type { BackupParts, OffsiteParts } from '../api/deps.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { composeOffsite } from '../offsite/compose.ts';
 import { localBackup } from '../offsite/local.ts';
-import { isCovered } from '../offsite/settings.ts';
+import { fileKeyPath, isCovered } from '../offsite/settings.ts';
 import type { OffsiteUploader } from '../offsite/uploader.ts';
 import { BackupKeeper } from './manager.ts';
 import { BackupScheduler } from './scheduler.ts';
 import { scheduledSettings } from './settings.ts';
+import { BackupTrials } from './trials.ts';
 
 /** The backups of a fleet: the API's parts, and the scheduler, which starts at its first `look`. */
 export function composeBackups(
@@ -23,6 +25,7 @@ export function composeBackups(
 ): {
   readonly parts: BackupParts;
   readonly scheduler: BackupScheduler;
+  readonly trials: BackupTrials;
   readonly offsite: OffsiteParts;
   readonly uploader: OffsiteUploader;
   /** Call it when a transaction has ended. If the machine is silent, its agent cleans up at its next start. */
@@ -42,7 +45,23 @@ export function composeBackups(
     await keeper.prune(target, settings, newest, 'scheduled', awaited);
   };
   const { parts: offsite, uploader } = composeOffsite(context, { ...drivers, keeper, look, prune }, engine);
+  const log = (text: string): void => context.log.warn({ part: 'backups' }, text);
+  const trialContext = {
+    context,
+    hosts: drivers.hosts,
+    keeper,
+    permit: (build: Digest) => engine.releases.permit(build),
+  };
+  const trials = new BackupTrials({
+    store: context.store,
+    run: async (...asked) => (await import('./trial-runs.ts')).runTrial(trialContext, ...asked),
+    isBusy: () => uploader.isWorking,
+    changed: look,
+    timers: machine.timers,
+    log,
+  });
   const scheduler: BackupScheduler = new BackupScheduler({
+    trials,
     keeper: {
       settingsOf,
       isSilent: (machine) => keeper.isSilent(machine),
@@ -56,7 +75,7 @@ export function composeBackups(
     report: (...said) => engine.reportBackups(...said),
     clock: machine.clock,
     timers: machine.timers,
-    log: (text) => context.log.warn({ part: 'backups' }, text),
+    log,
   });
   const parts: BackupParts = {
     async take({ target, to }, by, signal) {
@@ -69,6 +88,9 @@ export function composeBackups(
       return answered(taken);
     },
     check: async (target, file, signal) => answered(await keeper.check(target, file, signal)),
+    try: (...asked) => trials.try(...asked),
+    open: async (...asked) => (await import('./trial-runs.ts')).runOpening(trialContext, ...asked),
+    trialOf: (target) => trials.statusOf(target),
     async list(target) {
       const bound = await fleet.readFor(target);
       if (!bound.ok) return bound;
@@ -92,12 +114,15 @@ export function composeBackups(
       });
     },
   };
-  const discard = (target: string, transaction: string): void =>
-    void drivers.hosts
-      .on(engine.machineOf(target))
-      .backups?.discard(transaction)
-      .catch(() => {});
-  return { parts, scheduler, offsite, uploader, discard };
+  async function forgetIfGone(target: string): Promise<void> {
+    if ((await keeper.servedPlan(target)) !== null) return;
+    await Promise.all([trials.forget(target), rm(fileKeyPath(context.directories.state, target), { force: true })]);
+  }
+  const discard = (target: string, transaction: string): void => {
+    const { backups } = drivers.hosts.on(engine.machineOf(target));
+    void Promise.allSettled([backups?.discard(transaction), forgetIfGone(target)]);
+  };
+  return { parts, scheduler, trials, offsite, uploader, discard };
 }
 
 function answerOf({ manifest: whole, ...file }: BackupFile): BackupAnswer {

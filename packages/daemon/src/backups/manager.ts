@@ -74,7 +74,7 @@ export class BackupKeeper {
   async #take(order: BackupOrder, signal: AbortSignal, { location }: BackupSettings): Promise<Outcome<BackupFile>> {
     const { target, kind, by, to } = order;
     const { clock, ids } = this.#context.machine;
-    const plan = await this.#planOf(target, signal);
+    const plan = await this.planOf(target, signal);
     if (!plan.ok) return plan;
     const { fleet, machine, source, state, launch } = plan.value;
     const backups = this.#backupsOn(machine, target);
@@ -106,7 +106,7 @@ export class BackupKeeper {
   }
 
   async check(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupFile>> {
-    const plan = await this.#planOf(target, signal);
+    const plan = await this.planOf(target, signal);
     if (!plan.ok) return plan;
     const backups = this.#backupsOn(plan.value.machine, target);
     const request = { id: this.#context.machine.ids.fresh('check'), file, state: plan.value.state };
@@ -185,7 +185,7 @@ export class BackupKeeper {
   }
 
   /** A target that never served here has the state that its next deployment would have. */
-  async #planOf(target: string, signal: AbortSignal): Promise<Outcome<StatefulPlan>> {
+  async planOf(target: string, signal: AbortSignal): Promise<Outcome<StatefulPlan>> {
     const served = await this.servedPlan(target);
     const planned = served === null ? await this.#drivers.release.plan({ target }, signal) : ok({ plan: served });
     if (!planned.ok) return planned;

@@ -4,6 +4,7 @@ import type { Clock, Timers } from '@idunn/kernel';
 import { nextTime, type Schedule } from '@idunn/release';
 import { type BackupKeeper, IDUNN } from './manager.ts';
 import type { BackupSettings } from './settings.ts';
+import type { BackupTrials } from './trials.ts';
 
 /** Timers are monotonic, so the wall clock is read again after this time at the latest. */
 const LOOK_AGAIN_MS = 60_000;
@@ -17,6 +18,7 @@ export interface SchedulerDeps {
   /** Targets that have a binding file, and whether it is free of faults. The same map means the same settings. */
   readonly targets: () => ReadonlyMap<string, boolean>;
   readonly report: EngineApi['reportBackups'];
+  readonly trials?: Pick<BackupTrials, 'consider' | 'withdraw' | 'failureOf'>;
   /** Called when all due backups are done. */
   readonly settled?: () => void;
   readonly clock: Pick<Clock, 'wallMs'>;
@@ -29,6 +31,8 @@ interface Watched {
   readonly settings: BackupSettings & { readonly schedule: Schedule };
   /** When the next backup is due, by the wall clock; `unread` until the directory was read. */
   dueMs: number | 'unread';
+  /** When the newest scheduled backup was taken. */
+  lastMs?: number;
   failure: { readonly because: string; readonly retryMs: number } | null;
   /** Problems that would block restoring the last backup. Not stored, so unknown until the next backup. */
   obstacles?: readonly string[];
@@ -79,6 +83,7 @@ export class BackupScheduler {
       if (this.#faulty.delete(target) && !this.#watched.has(target)) this.#deps.report(target, new Map());
       const { schedule, ...rest } = this.#deps.keeper.settingsOf(target);
       if (schedule === null) {
+        this.#deps.trials?.withdraw(target);
         if (this.#watched.delete(target)) this.#deps.report(target, new Map());
       } else if (JSON.stringify({ ...rest, schedule }) !== JSON.stringify(this.#watched.get(target)?.settings)) {
         this.#watched.set(target, { settings: { ...rest, schedule }, dueMs: 'unread', failure: null });
@@ -108,6 +113,8 @@ export class BackupScheduler {
         }
         if (watched.dueMs === 'unread') await this.#read(target, watched);
         if (attemptMs(watched) <= this.#deps.clock.wallMs()) await this.#take(target, watched);
+        const { lastMs, settings } = watched;
+        if (lastMs !== undefined) this.#deps.trials?.consider(target, lastMs, settings.tryDays ?? 0);
       } catch (fault) {
         this.#failed(target, watched, String(fault));
       }
@@ -122,7 +129,9 @@ export class BackupScheduler {
     watched.dueMs = nowMs;
     const backups = await keeper.scheduled(target, watched.settings);
     const lastMs = backups.map(({ manifest }) => Date.parse(manifest.takenAt)).find((atMs) => atMs <= nowMs);
-    if (lastMs !== undefined) watched.dueMs = after(watched, lastMs);
+    if (lastMs === undefined) return;
+    watched.lastMs = lastMs;
+    watched.dueMs = after(watched, lastMs);
   }
 
   async #take(target: string, watched: Watched): Promise<void> {
@@ -136,7 +145,9 @@ export class BackupScheduler {
     watched.dueMs = after(watched, clock.wallMs());
     watched.failure = null;
     watched.obstacles = (taken.ok ? taken.value.manifest.warnings : undefined)?.filter(isObstacle) ?? [];
-    if (taken.ok) await keeper.prune(target, watched.settings, taken.value.file);
+    if (!taken.ok) return;
+    watched.lastMs = Date.parse(taken.value.manifest.takenAt);
+    await keeper.prune(target, watched.settings, taken.value.file);
   }
 
   #failed(target: string, watched: Watched, because: string): void {
@@ -153,9 +164,13 @@ export class BackupScheduler {
     let wakeMs = nowMs + LOOK_AGAIN_MS;
     for (const target of this.#faulty) if (!this.#watched.has(target)) report(target, new Map([faultOf(target)]));
     for (const [target, watched] of this.#watched) {
+      const failedTrial = this.#deps.trials?.failureOf(target) ?? null;
+      // That explains an incident of an earlier daemon, so the next good trial may close it.
+      if (failedTrial !== null) watched.obstacles ??= [];
       const { dueMs, failure, obstacles } = watched;
       const causes = new Map(this.#faulty.has(target) ? [faultOf(target)] : []);
-      if (obstacles?.[0] !== undefined) causes.set('backup-unrestorable', obstacles[0]);
+      const unrestorable = failedTrial ?? obstacles?.[0];
+      if (unrestorable !== undefined) causes.set('backup-unrestorable', unrestorable);
       if (failure !== null) causes.set('backup-failed', failure.because);
       if (dueMs !== 'unread' && nowMs > dueMs + OVERDUE_MS) {
         causes.set('backup-overdue', `The backup of ${target} was due at ${new Date(dueMs).toISOString()}.`);

@@ -7,11 +7,15 @@ const KEEP = 7;
 /** The default for a target that is backed up only because of `[offsite]`. The bucket keeps the older backups. */
 const KEEP_WITH_BUCKET = 2;
 
+const TRY_DAYS = 7;
+
 /** Where and when a target is backed up. This is no part of a plan, so a change needs no deployment. */
 export interface BackupSettings {
   readonly location: BackupLocation;
   readonly schedule: Schedule | null;
   readonly keep: number;
+  /** Days between trials of a scheduled backup; 0 for none. */
+  readonly tryDays?: number;
   /** The schedule is that of `[offsite]`. */
   readonly isImplied?: true;
 }
@@ -22,6 +26,7 @@ export function backupSettings(target: string, binding?: Binding): BackupSetting
     location: { target, ...(root !== undefined && { backupRoot: root }) },
     schedule: cron === undefined ? null : { cron, timeZone: zone ?? 'UTC' },
     keep: keep ?? KEEP,
+    tryDays: binding?.state?.backup_try_days ?? TRY_DAYS,
   };
 }
 

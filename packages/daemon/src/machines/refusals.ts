@@ -29,6 +29,7 @@ export function asRefused(fault: unknown): Outcome<never> {
 const COMMANDS = {
   adopt: ['adopt', 'idunn adopt works'],
   backup: ['backup', 'backups and restores work'],
+  'backup --open': ['open-backup', 'a backup can be opened'],
   restore: ['backup', 'restores work'],
   scale: ['replicas', 'replicas work'],
   exec: ['exec', 'idunn exec works'],

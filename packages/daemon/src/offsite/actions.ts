@@ -1,7 +1,8 @@
 // The actions that need the S3 client and age. A fleet without `[offsite]` never loads them.
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Offsite, OffsiteInitRequest } from '@idunn/client';
-import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
+import type { BackupTrial, Offsite, OffsiteInitRequest } from '@idunn/client';
+import { messageOf, type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
 import { nextTime, type OffsiteSettings } from '@idunn/release';
 import { credentialsText, parseBucketUrl, parseCredentials } from '@idunn/replication/s3';
 import type { DaemonContext } from '../context.ts';
@@ -9,12 +10,12 @@ import { changeFleetFile } from '../region/fleet-file.ts';
 import { withSection } from '../region/section.ts';
 import { bucketSettings, metadataOf } from '../region/settings.ts';
 import { encrypterFor } from './age.ts';
-import { OffsiteBucket } from './bucket.ts';
+import { digestOfStream, OffsiteBucket } from './bucket.ts';
 import { ownFolders } from './folders.ts';
-import { toUpload } from './layout.ts';
-import type { LocalBackups } from './local.ts';
+import { isOfFleet, toUpload } from './layout.ts';
+import type { LocalBackup, LocalBackups } from './local.ts';
 import { type UploadRound, uploadRound } from './round.ts';
-import { lacksOf, NOT_CONFIGURED } from './settings.ts';
+import { fileKeyPath, lacksOf, NOT_CONFIGURED } from './settings.ts';
 
 export async function upload(
   context: DaemonContext,
@@ -22,8 +23,34 @@ export async function upload(
   round: Pick<UploadRound, 'local' | 'nowMs' | 'saw' | 'signal'>,
 ): Promise<Outcome<unknown>> {
   const folders = await ownFolders(context.directories.state, context.fleet.last.fleet.id);
-  const work = (bucket: OffsiteBucket) => uploadRound({ ...round, bucket, settings, folders });
+  const uploaded: UploadRound['uploaded'] = async (backup, object, fileKey) =>
+    isOfFleet(backup) || replaceFile(fileKeyPath(context.directories.state, backup.subject), `${object} ${fileKey}`);
+  const work = (bucket: OffsiteBucket) => uploadRound({ ...round, bucket, settings, folders, uploaded });
   return OffsiteBucket.use(bucketSettings(context, settings), work, round.signal);
+}
+
+/** Fetches and decrypts the bucket's copy of a backup, and compares it with the file that was tried. */
+export async function compare(
+  context: DaemonContext,
+  { target, name, read }: Pick<LocalBackup, 'name' | 'read'> & { readonly target: string },
+  signal: AbortSignal,
+): Promise<NonNullable<BackupTrial['offsite']>> {
+  const { offsite } = context.fleet.last.fleet;
+  const kept = await readFile(fileKeyPath(context.directories.state, target), 'utf8').catch(() => '');
+  const [object = '', fileKey = ''] = kept.split(' ');
+  if (offsite === undefined || !object.endsWith(`/${name}.age`)) {
+    return { outcome: 'not-tried', reason: 'This backup is not the newest upload. Run idunn offsite backup first.' };
+  }
+  try {
+    const fetch = (bucket: OffsiteBucket) => bucket.digestOf(object, fileKey);
+    const digest = await OffsiteBucket.use(bucketSettings(context, offsite), fetch, signal);
+    if (digest.ok && digest.value === (await digestOfStream(read()))) return { outcome: 'identical', reason: null };
+    if (digest.ok) return { outcome: 'failed', reason: `${object} differs from the backup on this machine.` };
+    const isBad = ['offsite-failed', 'offsite-backup-missing'].includes(digest.refusal.code);
+    return { outcome: isBad ? 'failed' : 'not-tried', reason: digest.refusal.reason };
+  } catch (error) {
+    return { outcome: 'not-tried', reason: `${messageOf(error)}.` };
+  }
 }
 
 export async function list(context: DaemonContext, local: LocalBackups): Promise<Outcome<Offsite>> {

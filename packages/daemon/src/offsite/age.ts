@@ -1,5 +1,5 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { Decrypter, Encrypter } from 'age-encryption';
+import { Decrypter, Encrypter, type Identity } from 'age-encryption';
 
 export function encrypterFor(recipients: readonly string[]): Outcome<Encrypter> {
   const encrypter = new Encrypter();
@@ -15,16 +15,25 @@ export function encrypterFor(recipients: readonly string[]): Outcome<Encrypter> 
   return ok(encrypter);
 }
 
-/** Encrypts a stream. `size` gives the encrypted size for so many plain bytes. */
-export const encrypted = (
+/** Encrypts a stream. `size` gives the encrypted size for so many plain bytes, and `fileKey` opens only this stream. */
+export async function encrypted(
   encrypter: Encrypter,
   content: AsyncIterable<Uint8Array>,
-): Promise<AsyncIterable<Uint8Array> & { size(bytes: number): number }> =>
-  encrypter.encrypt(ReadableStream.from(content));
+): Promise<AsyncIterable<Uint8Array> & { size(bytes: number): number; readonly fileKey: string }> {
+  let fileKey = '';
+  // This recipient adds nothing to the header.
+  encrypter.addRecipient({
+    wrapFileKey(key) {
+      fileKey = Buffer.from(key).toString('hex');
+      return [];
+    },
+  });
+  return Object.assign(await encrypter.encrypt(ReadableStream.from(content)), { fileKey });
+}
 
 /** Throws if no key fits. The stream throws if the content was changed or truncated. */
 export function decrypted(
-  keys: readonly string[],
+  keys: readonly (string | Identity)[],
   content: AsyncIterable<Uint8Array>,
 ): Promise<AsyncIterable<Uint8Array>> {
   const decrypter = new Decrypter();

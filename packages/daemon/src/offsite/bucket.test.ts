@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { type Outcome, ok } from '@idunn/kernel';
 import { NO_MINIO, s3Error, startMinio, startProxy } from '@idunn/replication/testing';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { OffsiteBucket } from './bucket.ts';
+import { digestOfStream, OffsiteBucket } from './bucket.ts';
 
 const OBJECT = 'main-1/web-1/shop_2027-01-01T00-00-00.000Z_manual.tar.gz.age';
 const codeOf = (outcome: Outcome<unknown>): string => (outcome.ok ? 'ok' : outcome.refusal.code);
@@ -45,7 +45,10 @@ test('a store without conditional writes takes a backup, which comes back whole 
     assert.equal(codeOf(await upload(join(work, 'missing'), 1)), 'bucket-upload-failed');
     assert.equal(codeOf(await upload(file, content.length + 1)), 'offsite-failed');
     assert.deepEqual(await bucket.list(), ok([]));
-    assert.equal(codeOf(await upload(file, content.length)), 'ok');
+    const uploaded = await upload(file, content.length);
+    const fileKey = uploaded.ok ? uploaded.value : assert.fail(uploaded.refusal.reason);
+    assert.deepEqual(await bucket.digestOf(OBJECT, fileKey), ok(await digestOfStream(createReadStream(file))));
+    assert.equal(codeOf(await bucket.digestOf(`${OBJECT}.gone`, fileKey)), 'offsite-backup-missing');
     const listed = await bucket.list('main-1');
     const stored = (listed.ok && listed.value[0]) || assert.fail();
 
@@ -53,6 +56,7 @@ test('a store without conditional writes takes a backup, which comes back whole 
     // Exactly the last chunk of the format.
     cutBytes = 65_536 + 16;
     assert.equal(codeOf(await bucket.download(stored, [key], back)), 'offsite-failed');
+    assert.equal(codeOf(await bucket.digestOf(OBJECT, fileKey)), 'offsite-failed');
     assert.deepEqual(await readdir(work), ['file']);
     cutBytes = 0;
     return bucket.download(stored, [otherKey, key], back);

@@ -1,5 +1,5 @@
 // Backups in an S3 bucket. No write is conditional, so every store will do.
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type { StoredBackup } from '@idunn/client';
-import { type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Evidence, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type BucketSettings, createBucket, type S3Bucket } from '@idunn/replication/s3';
 import { decrypted, encrypted, encrypterFor, isWrongKey } from './age.ts';
 import { newestFirst, storedAs } from './layout.ts';
@@ -63,13 +63,13 @@ export class OffsiteBucket {
     return ok(newestFirst(listed.value.flatMap((one) => storedAs(one.key, one.bytes, one.modifiedMs) ?? [])));
   }
 
-  /** Encrypts as it uploads. The object exists only once it is whole; it counts once the store shows its size. */
+  /** Encrypts as it uploads, and returns the object's file key. The object counts once the store shows its size. */
   async upload(
     { read, bytes }: Pick<LocalBackup, 'read' | 'bytes'>,
     object: string,
     recipients: readonly string[],
     signal: AbortSignal,
-  ): Promise<Outcome<unknown>> {
+  ): Promise<Outcome<string>> {
     const encrypter = encrypterFor(recipients);
     if (!encrypter.ok) return encrypter;
     const plain = read();
@@ -79,7 +79,7 @@ export class OffsiteBucket {
     const listed = stored.ok ? await this.#bucket.objects(object) : stored;
     if (!listed.ok) return listed;
     const [found, wanted] = [listed.value.find(({ key }) => key === object)?.bytes ?? 0, content.size(bytes)];
-    if (found === wanted) return listed;
+    if (found === wanted) return ok(content.fileKey);
     // Delete the object, so that it is not mistaken for a valid backup.
     await this.#bucket.remove([object]);
     return failed(`The store shows ${found} of the ${wanted} bytes of ${object}.`);
@@ -110,9 +110,37 @@ export class OffsiteBucket {
     }
   }
 
+  /** Fetches and decrypts an object, and keeps only the digest. `offsite-failed` says that the object is damaged. */
+  async digestOf(object: string, fileKey: string): Promise<Outcome<string>> {
+    const content = known(await this.#bucket.download(object), object);
+    if (!content.ok) return content;
+    const [bytes, transfer] = [content.value, { isBroken: false }];
+    async function* watched(): AsyncGenerator<Uint8Array> {
+      try {
+        yield* bytes;
+      } catch (error) {
+        transfer.isBroken = true;
+        throw error;
+      }
+    }
+    const identity = { unwrapFileKey: () => Buffer.from(fileKey, 'hex') };
+    try {
+      return ok(await digestOfStream(await decrypted([identity], watched())));
+    } catch (error) {
+      if (transfer.isBroken) return refused(refusal('bucket-unreachable', `${object} broke off: ${messageOf(error)}.`));
+      return failed(`${object} does not decrypt: ${messageOf(error)}.`);
+    }
+  }
+
   remove(backups: readonly StoredBackup[]): Promise<Outcome<unknown>> {
     return this.#bucket.remove(backups.map(({ object }) => object));
   }
+}
+
+export async function digestOfStream(chunks: AsyncIterable<Uint8Array>): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of chunks) hash.update(chunk);
+  return hash.digest('hex');
 }
 
 const failed = (reason: string): Outcome<never> => refused(refusal('offsite-failed', reason));

@@ -16,6 +16,7 @@ export interface UploadRound {
   readonly nowMs: number;
   /** Called with each listing of the bucket. */
   readonly saw: (stored: readonly StoredBackup[]) => void;
+  readonly uploaded?: (backup: LocalBackup, object: string, fileKey: string) => Promise<unknown>;
   readonly signal: AbortSignal;
 }
 
@@ -26,6 +27,7 @@ export async function uploadRound({
   local,
   nowMs,
   saw,
+  uploaded: keep,
   signal,
 }: UploadRound): Promise<Outcome<unknown>> {
   const { recipients, keepDays } = settings;
@@ -35,8 +37,12 @@ export async function uploadRound({
   const waiting = toUpload(local, before.value, folders.source, keepDays, nowMs);
   let fault: Refusal | null = null;
   for (const backup of waiting) {
-    const uploaded = await bucket.upload(backup, objectOf(folders.source, backup.name), recipients, signal);
-    if (uploaded.ok) continue;
+    const object = objectOf(folders.source, backup.name);
+    const uploaded = await bucket.upload(backup, object, recipients, signal);
+    if (uploaded.ok) {
+      await keep?.(backup, object, uploaded.value);
+      continue;
+    }
     if (signal.aborted) return uploaded;
     // One failed upload does not block the others, unless the bucket has stopped answering.
     fault ??= { ...uploaded.refusal, reason: `${backup.name} is not uploaded. ${uploaded.refusal.reason}` };

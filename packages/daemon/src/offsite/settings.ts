@@ -30,6 +30,12 @@ export function localOrigin({ source: { origin, ref } }: Binding): { path: strin
 export const sourcesIn = (state: string): string => join(state, 'sources');
 export const bundleOf = (state: string, target: string): string => join(sourcesIn(state), `${target}.bundle`);
 
+/**
+ * Holds the key of one object: the target's newest upload, whose content is on this machine anyway. So a trial can
+ * decrypt that copy, and the daemon still opens no other. A fleet's backup leaves out names that begin with a dot.
+ */
+export const fileKeyPath = (state: string, target: string): string => join(state, `.offsite-key-${target}`);
+
 /** Lists what a recovery would need that is not in the bucket, apart from installed programs. */
 export function lacksOf(fleet: Fleet): string[] {
   return [...fleet.bindings].flatMap(([target, { binding }]) => {

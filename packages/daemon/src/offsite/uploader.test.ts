@@ -46,7 +46,7 @@ function bench() {
     async upload(_file, object) {
       if (world.store === 'hangs') await new Promise(() => {});
       const stored = storedAs(object, 1) ?? assert.fail();
-      return stored.subject === world.refuses ? AWAY : ok(world.stored.push(stored));
+      return stored.subject === world.refuses ? AWAY : ok(`key ${world.stored.push(stored)}`);
     },
     async remove(old) {
       world.stored = world.stored.filter((one) => !old.includes(one));

@@ -69,6 +69,10 @@ export class OffsiteUploader {
     this.#rest();
   }
 
+  get isWorking(): boolean {
+    return this.#working !== null;
+  }
+
   /** A backup was taken. The next `look` uploads it. */
   taken(): void {
     this.#dueMs = 0;

@@ -84,6 +84,11 @@ const GAUGES: Readonly<Record<string, TargetGauge>> = {
     help: 'Restarts in a row after which the target did not stay up.',
     of: ({ continuity }) => (continuity.streak === 0 ? [] : [[{}, continuity.streak]]),
   },
+  idunn_backup_tried_seconds: {
+    help: 'When the newest backup was last tried, in seconds of the Unix epoch.',
+    labels: ['outcome'],
+    of: ({ backupTrial: last }) => (last ? [[{ outcome: last.outcome }, Date.parse(last.triedAt) / 1_000]] : []),
+  },
   idunn_route_certificate_expires_seconds: {
     help: 'When the certificate that a route serves expires, in seconds of the Unix epoch.',
     labels: ['file'],

@@ -297,6 +297,9 @@ export function fakeParts(engine: EngineApi): ApiParts {
     },
     backups: {
       take: ({ target }) => Promise.resolve(refused(refusal('nothing-to-back-up', `${target} keeps no state`))),
+      try: async () => refused(refusal('backup-unreadable', 'no backup here')),
+      open: async () => refused(refusal('backup-unreadable', 'no backup here')),
+      trialOf: () => undefined,
       check: (_target, file) => Promise.resolve(refused(refusal('backup-unreadable', `${file} does not exist`))),
       list: () => Promise.resolve(refused(refusal('backup-unreadable', 'no directory here'))),
     },

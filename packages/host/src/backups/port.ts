@@ -1,4 +1,11 @@
-import type { AssembleRequest, BackupFile, BackupListing, TakeRequest, VerifyRequest } from '@idunn/drivers';
+import type {
+  AssembleRequest,
+  BackupFile,
+  BackupListing,
+  BackupTrialRunner,
+  TakeRequest,
+  VerifyRequest,
+} from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
 
 /** Says where the backups of a target are. */
@@ -25,6 +32,8 @@ export interface HostBackups {
   take(request: HostBackupRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   /** Checks a file as a restore would, and keeps nothing of it. */
   check(target: string, request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  /** Absent on an older agent. */
+  readonly tryOut?: BackupTrialRunner['tryOut'] | undefined;
   list(location: BackupLocation): Promise<Outcome<LocatedBackups>>;
   /** The bytes of a backup. Reading throws if the file is not a backup of this target, or is in parts. */
   read(target: string, file: string): AsyncGenerator<Uint8Array>;

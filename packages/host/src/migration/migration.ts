@@ -9,7 +9,6 @@ import {
 } from '@idunn/drivers';
 import type { ReleasePort } from '@idunn/release';
 import { directoryFinder } from '../backups/backups.ts';
-import type { LocalHost } from '../host.ts';
 import type { HostOptions } from '../options.ts';
 import type { LinuxDrivers } from '../runtime/port.ts';
 
@@ -38,7 +37,7 @@ export function openMigration(
   { directories, hidden }: HostOptions,
   { workload, rehearsalSandbox }: LinuxDrivers,
   { backup, lease, release, databases }: MigrationDrivers,
-): NonNullable<LocalHost['migration']> {
+): ReturnType<typeof createMigrationDriver> {
   return createMigrationDriver({
     ...workload.context,
     backup,

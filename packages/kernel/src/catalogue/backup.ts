@@ -22,8 +22,8 @@ export const backupErrors = entries({
     remedy: 'Remove the cause and run idunn backup. A scheduled backup is tried again within five minutes.',
   }),
   'backup-unrestorable': systemRetryable({
-    reason: 'A scheduled backup was taken, but this machine could not restore it now.',
-    remedy: 'Remove the cause that is named. The next scheduled backup checks it again.',
+    reason: 'A backup failed its trial, or this machine could not restore it now.',
+    remedy: 'Remove the cause, take a backup, and run idunn backup SERVICE --try. The schedule also checks again.',
   }),
   'backup-overdue': systemRetryable({
     reason: 'A scheduled backup is more than an hour late.',

@@ -9,7 +9,7 @@ import {
   undoOutlookSchema,
 } from '@idunn/authority';
 import type { HostBackups, LocatedBackups } from '@idunn/host';
-import { backup as shownBackup } from '@idunn/schemas/backup';
+import { backupTrial, backup as shownBackup } from '@idunn/schemas/backup';
 import { z } from 'zod';
 import {
   count,
@@ -158,6 +158,17 @@ export const backups: CallRows<CarriedBackups> = {
     about: (target, asked) => ({ target, state: asked.state, backups: [asked.file] }),
     long: 'own',
   },
+  tryOut: {
+    args: z.tuple([object({ file: text, plan: stateful, release: digest.exactOptional() })]),
+    answer: outcome(
+      backupTrial
+        .pick({ outcome: true, reason: true, takenAt: true, counts: true, notes: true })
+        .extend({ revision: text.nullable(), isUnfit: flag }),
+    ),
+    about: (asked) => ({ ...ofState(asked), plan: asked.plan, launch: asked.plan.launch, backups: [asked.file] }),
+    long: 'own',
+    optional: true,
+  },
   list: {
     args: z.tuple([object(location)]),
     answer: outcome(
@@ -178,6 +189,10 @@ export const serveBackups = (port: HostBackups, streams: ServedStreams): Pick<Ca
 /** The daemon's end. */
 export const remoteBackups = (calls: CarriedBackups, streams: RemoteStreams): HostBackups => ({
   ...calls,
+  // The agent's greeting, which says whether it has this call, comes later and may change.
+  get tryOut() {
+    return calls.tryOut;
+  },
   async *read(target, file) {
     if (calls.read === undefined) throw new Error('its agent is too old to send a backup');
     yield* streams.read(await calls.read(target, file));

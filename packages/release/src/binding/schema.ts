@@ -182,6 +182,7 @@ const state = z.strictObject({
   backup_schedule: cronExpression.optional(),
   backup_time_zone: timeZone.unwrap().optional(),
   backup_keep: z.int().min(1).max(1_000).optional(),
+  backup_try_days: z.int().min(0).max(365).optional(),
   /** A group for the state, in addition to the workload's own users. `gid` must match the name. */
   group: z.strictObject({ name: accountName, gid: groupId }).optional(),
 });

@@ -21,6 +21,7 @@ export const FEATURES = {
   'release-command': 'a release command',
   backup: 'backups and restores',
   offsite: 'off-site backups',
+  'open-backup': 'idunn backup --open',
   gated: 'an unmodified program with state',
   postgres: 'a PostgreSQL store',
   'stored-secret': 'stored secrets',

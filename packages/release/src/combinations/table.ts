@@ -36,6 +36,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     // What belongs to the daemon's own machine
     'loopback-provider': 'Bind the provider to an address that the daemon can reach.',
     adopt: OWN_MACHINE,
+    'open-backup': 'Unpack the backup there with tar, or restore it into another service.',
     tenant: OWN_MACHINE,
     steward: OWN_MACHINE,
     region: 'Run a daemon on that machine, and let it join the region.',

@@ -92,6 +92,7 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   'release-command': withState({ transition: 'migrate' }, { release_command: PROGRAM }, ['migration']),
   backup: withState({ backup_schedule: '0 3 * * *' }),
   offsite: null,
+  'open-backup': null,
   gated: withState({}, { health: { kind: 'http' } }),
   postgres: {
     recipe: {

@@ -114,7 +114,11 @@ const processes = {
 const backups = {
   listBackups: get('/v1/targets/:target/backups', 'Kept backups', 'backups'),
   backUp: post('/v1/backups', 'Take a backup', 'backupRequest', 'backup'),
-  verifyBackup: post('/v1/backups/verify', 'Check a file as a restore would', 'checkBackupRequest', 'backup'),
+  verifyBackup: post('/v1/backups/verify', 'Check a file’s digests', 'checkBackupRequest', 'backup'),
+  tryBackup: post('/v1/backups/try', 'Load a backup, and start the app on it', 'chosenBackupRequest', 'backupTrial'),
+  openBackup: post('/v1/backups/open', 'Keep a loaded copy while connected', 'chosenBackupRequest', 'openedBackup', {
+    as: 'application/x-ndjson',
+  }),
   getOffsite: get('/v1/offsite', 'The backups in the bucket, read now', 'offsite'),
   initOffsite: post('/v1/offsite', 'Test a bucket, and send backups there', 'offsiteInitRequest', 'offsite'),
   backUpOffsite: post('/v1/offsite/backups', 'Back up and upload everything', 'offsiteBackupRequest', 'offsite'),

@@ -1,6 +1,7 @@
 import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
+import { countUnpacked } from './counts.ts';
 import { findChanges, packChanges } from './parts/changes.ts';
 import { packPart, planPart } from './parts/new-part.ts';
 import { NOWHERE, readArchive } from './read-archive.ts';
@@ -19,6 +20,8 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
     case 'rows':
       writeNewRows(orders.copy, orders.state, orders.row);
       return ok('written');
+    case 'count':
+      return ok(countUnpacked(orders.copy, orders.state));
     case 'plan-part':
       return ok(await planPart(orders));
     case 'pack-part':

@@ -8,7 +8,7 @@ import { type RestoreDeps, Restorer, stateOf } from './restore.ts';
 import { Scratch } from './scratch.ts';
 import { RestoreStaging } from './staging.ts';
 import { type TakeRequest, takeBackup } from './take.ts';
-import { type VerifyRequest, verifyBackup } from './verify.ts';
+import { unpackedIn, type VerifyRequest, verifyBackup } from './verify.ts';
 import { obstaclesTo } from './warnings.ts';
 
 export interface BackupDriverOptions extends Pick<RestoreDeps, 'directoryOf' | 'checkSecrets' | 'servers'> {
@@ -33,6 +33,12 @@ export interface BackupDriver extends RestorePort {
   prepare(request: PrepareRequest, signal: AbortSignal): Promise<Outcome<unknown>>;
   /** Checks a file as a restore would, and keeps nothing of it. */
   check(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  /** Like `check`, but `work` first gets the unpacked files, and a signal that `close` aborts too. */
+  withUnpacked<T>(
+    request: VerifyRequest,
+    signal: AbortSignal,
+    work: (backup: BackupFile, directory: string, signal: AbortSignal) => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>>;
   /** Like `verify`, for a rehearsal, which needs no room beside the state. */
   readonly unpack: RestorePort['verify'];
   /** Deletes what a restore unpacked, after its transaction has ended. */
@@ -61,6 +67,22 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
     return turn;
   }
 
+  // Under its own name, the turn waits for no backup.
+  const withUnpacked: BackupDriver['withUnpacked'] = (request, outer, work) =>
+    inTurn(request.id, async () => {
+      const signal = orClosed(outer);
+      const verified = await verifyBackup(scratch, request, signal);
+      try {
+        if (!verified.ok) return verified;
+        const { manifest } = verified.value;
+        const obstacles = await obstaclesTo({ scratch, ...deps }, request, manifest);
+        const backup = { ...verified.value, manifest: withWarnings(manifest, obstacles) };
+        return await work(backup, unpackedIn(scratch, request.id), signal);
+      } finally {
+        await scratch.end(request.id);
+      }
+    });
+
   return {
     scratch,
     inTurn,
@@ -70,18 +92,8 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
         return takeBackup({ scratch, ...deps }, { ...request, file: await request.file }, orClosed(signal));
       }),
     prepare: (request, signal) => inTurn(request.state.root, () => prepareParts(scratch, request, orClosed(signal))),
-    async check(request, signal) {
-      await swept;
-      const verified = await verifyBackup(scratch, request, orClosed(signal));
-      try {
-        if (!verified.ok) return verified;
-        const { manifest } = verified.value;
-        const obstacles = await obstaclesTo({ scratch, ...deps }, request, manifest);
-        return ok({ ...verified.value, manifest: withWarnings(manifest, obstacles) });
-      } finally {
-        await scratch.end(request.id);
-      }
-    },
+    check: (request, signal) => withUnpacked(request, signal, async (backup) => ok(backup)),
+    withUnpacked,
     // `close` waits for these three but does not abort them. Only their caller's signal does.
     unpack: (request, signal) => inTurn(stateOf(request.plan).root, () => staging.unpack(request, signal)),
     verify: (request, signal) => inTurn(stateOf(request.plan).root, () => staging.verify(request, signal)),

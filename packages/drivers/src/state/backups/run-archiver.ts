@@ -1,6 +1,7 @@
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
 import type { StateContract } from '@idunn/release';
+import type { BackupCounts } from './counts.ts';
 import type { BackupFacts, BackupManifest } from './manifest.ts';
 import type { PartsOrders } from './parts/changes.ts';
 import type { NewRow } from './unpack.ts';
@@ -12,6 +13,7 @@ export type ArchiverOrders =
   | { readonly kind: 'pack'; readonly file: string; readonly copy: string; readonly facts: BackupFacts }
   | { readonly kind: 'unpack'; readonly file: string; readonly to: string; readonly state: StateContract }
   | { readonly kind: 'rows'; readonly copy: string; readonly state: StateContract; readonly row: NewRow }
+  | { readonly kind: 'count'; readonly copy: string; readonly state: StateContract }
   | ({ readonly kind: 'plan-part' } & PartsOrders)
   | ({ readonly kind: 'pack-part'; readonly copy: string; readonly name: string } & PartsOrders)
   | ({ readonly kind: 'find-changes' } & PartsOrders)
@@ -28,6 +30,7 @@ export type ArchiverResult<Orders extends ArchiverOrders> = {
   pack: BackupManifest;
   unpack: BackupManifest;
   rows: 'written';
+  count: BackupCounts;
   'plan-part': 'changed' | 'unchanged' | 'none';
   'pack-part': 'written';
   'find-changes': 'changed' | 'none';
@@ -40,6 +43,7 @@ const FAILURES = {
   pack: ['backup-failed', 'The backup could not be packed'],
   unpack: ['backup-unreadable', 'The backup could not be unpacked'],
   rows: ['restore-failed', 'The lease rows could not be written into the backup’s databases'],
+  count: ['backup-unreadable', 'The backup could not be counted'],
   'plan-part': ['backup-failed', 'The files could not be compared with the last backup'],
   'pack-part': ['backup-failed', 'The backup could not be packed'],
   'find-changes': ['backup-failed', 'The files could not be compared with the last backup'],

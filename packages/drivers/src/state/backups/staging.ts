@@ -90,7 +90,7 @@ export class RestoreStaging {
     const verified = this.#waiting.has(id) ? null : await this.#verifyLate(request, signal);
     if (verified?.ok === false) return verified;
     if (this.#waiting.get(id)?.digest !== digest) {
-      return refused(refusal('restore-failed', `${file} has changed since it was verified.`));
+      return refused(refusal('restore-failed', `${file} has changed since it was checked.`));
     }
     const { scratch } = this.#deps;
     return writeRows(request.plan, unpackedIn(scratch, id), request, scratch.contextOf(id, signal));

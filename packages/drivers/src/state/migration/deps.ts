@@ -5,6 +5,8 @@ import type { DatabaseDeps } from '../postgres/rehearsal/source.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { MigrationTasks } from './tasks.ts';
 
+export { type LoadedDump, withLoadedDump } from '../postgres/rehearsal/from-backup.ts';
+
 /** The dependencies shared by rehearsing and running a migration. */
 export interface MigrationDeps extends Pick<WorkloadPort, 'rehearse'> {
   readonly programs: MigrationTasks;
@@ -17,7 +19,7 @@ export interface MigrationDeps extends Pick<WorkloadPort, 'rehearse'> {
   readonly databases?: DatabaseDeps;
 }
 
-export function databasesOf({ databases }: MigrationDeps): DatabaseDeps {
+export function databasesOf({ databases }: Pick<MigrationDeps, 'databases'>): DatabaseDeps {
   if (databases === undefined) throw new TypeError('this driver was made without PostgreSQL');
   return databases;
 }

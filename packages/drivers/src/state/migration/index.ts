@@ -1,2 +1,3 @@
 export { grantFile } from './grant-store.ts';
 export type { LiveTasks } from './tasks.ts';
+export type { BackupFindings, BackupTrialRequest, BackupTrialRunner } from './try-backup.ts';

@@ -48,7 +48,7 @@ export async function countedDump(
   dump: (argv: readonly string[]) => Promise<void>,
 ): Promise<RowCounts> {
   const session = await connect(url).catch(() => null);
-  const close = async (): Promise<void> => session?.close();
+  const close = (): void => void session?.close();
   signal.addEventListener('abort', close);
   try {
     const snapshot = session && (await exportSnapshot(session, state).catch(() => null));
@@ -56,7 +56,7 @@ export async function countedDump(
     return session && snapshot ? await count(session, state, isPaused).catch(() => ({})) : {};
   } finally {
     signal.removeEventListener('abort', close);
-    await close();
+    await session?.close();
   }
 }
 

@@ -1,12 +1,14 @@
 import { join } from 'node:path';
 import type { MigrationPort } from '@idunn/authority';
 import { type MigrationDriverOptions, Migrations } from '../../../state/migration/driver.ts';
+import { type BackupTrialRunner, backupTrialRunner } from '../../../state/migration/try-backup.ts';
 import { MigrationPrograms, type ProgramDeps } from './migration-programs.ts';
 
 /** Creates the migration port, with this runtime to run its programs. */
 export function createMigrationDriver(
   options: ProgramDeps & Omit<MigrationDriverOptions, 'programs' | 'clock'>,
-): MigrationPort & Pick<Migrations, 'runningBy'> {
+): MigrationPort & Pick<Migrations, 'runningBy'> & { readonly trials: BackupTrialRunner } {
   const programs = new MigrationPrograms({ ...options, directory: join(options.directory, 'runs') });
-  return new Migrations({ ...options, programs, clock: options.options.clock });
+  const deps = { ...options, programs, clock: options.options.clock };
+  return Object.assign(new Migrations(deps), { trials: backupTrialRunner(deps) });
 }

@@ -1,0 +1,104 @@
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { answered, type BackupTrial } from '@idunn/client';
+import { refusal } from '@idunn/kernel';
+import { type Context, refuse, show, withSuggestion } from '../context.ts';
+import { EXIT } from '../exit.ts';
+import { forDaemon } from '../remote/files.ts';
+import { dateTimeOf, plural, short } from '../render/format.ts';
+import { printable, printJson, printLines } from '../render/print.ts';
+import { type Style, signsOf } from '../render/style.ts';
+import { table } from '../render/table.ts';
+
+/** `idunn backup TARGET --try [FILE]`: exits with 0 only if the backup is verified. */
+export async function tryBackup(context: Context, target: string, given: string | true): Promise<number> {
+  const { environment, client, json, style } = context;
+  const file = given === true ? undefined : resolve(environment.directory, given);
+  const readable = file === undefined ? null : await forDaemon(context, file);
+  if (readable?.ok === false) return refuse(environment, json, readable.refusal);
+  const tried = await client.tryBackup({ target, ...(readable && { file: readable.value.path }) });
+  await readable?.value.discard?.();
+  const shown = tried.ok ? answered({ ...tried.value, ...(file && { file }) }) : tried;
+  const code = await show(context, Promise.resolve(shown), (trial) => renderTrial(trial, style));
+  if (!tried.ok) return code;
+  const { outcome, offsite } = tried.value;
+  if (outcome === 'failed' || offsite?.outcome === 'failed') return EXIT.failed;
+  return outcome === 'verified' ? EXIT.done : EXIT.refused;
+}
+
+export function renderTrial(trial: BackupTrial, style: Style): string[] {
+  const { target, takenAt, file, outcome, reason, counts, commit, notes, offsite } = trial;
+  const head = {
+    verified: style.good(`${signsOf(style).yes} verified:`),
+    loaded: style.note('loaded, but not verified:'),
+    failed: style.bad(`${signsOf(style).no} failed:`),
+    'not-tried': style.note('not tried:'),
+  }[outcome];
+  const rows = counts?.tables ? [`${plural(counts.rows, 'row')} in ${plural(counts.tables, 'table')}`] : [];
+  const files = counts?.files || rows.length === 0 ? [plural(counts?.files ?? 0, 'file')] : [];
+  const copy = offsite && { identical: '', failed: style.bad('failed: '), 'not-tried': style.note('not tried: ') };
+  return [
+    `${head} the backup of ${style.bold(printable(target))}${takenAt === null ? '' : ` as of ${dateTimeOf(takenAt)}`}`,
+    ...table([
+      ['  file', printable(file)],
+      ...(counts === null ? [] : [['  loaded', [...rows, ...files].join(', and ')]]),
+      reason === null
+        ? ['  started', `commit ${short(commit)} passed its health check on this data`]
+        : ['  why', printable(reason)],
+      ...(offsite && copy
+        ? [
+            [
+              '  off-site',
+              `${copy[offsite.outcome]}${printable(offsite.reason ?? 'fetched, decrypted, and identical')}`,
+            ],
+          ]
+        : []),
+      ...notes.map((note) => [`  ${style.note('note')}`, printable(note)]),
+    ]),
+  ];
+}
+
+/** `idunn backup TARGET --open [FILE]`: runs the user's shell in a copy, and exits as the shell does. */
+export async function openBackup(context: Context, target: string, given: string | true): Promise<number> {
+  const { environment, client, json } = context;
+  const file = given !== true && { file: resolve(environment.directory, given) };
+  const closed = new AbortController();
+  try {
+    const stream = await client.openBackup({ target, ...file }, closed.signal);
+    if (!stream.ok) return refuse(environment, json, withSuggestion(stream.refusal));
+    const lines = stream.value[Symbol.asyncIterator]();
+    const first = await lines.next();
+    if (first.done === true || !existsSync(first.value.directory)) {
+      const remedy = `Run this on the machine that serves ${target}.`;
+      return refuse(environment, json, refusal('files-unusable', 'The copy is not on this machine.', { remedy }));
+    }
+    const { directory, variables, takenAt, notes } = first.value;
+    const psql = 'DATABASE_URL' in variables ? '; psql opens its database' : '';
+    if (json) printJson(environment, first.value);
+    else {
+      const where = `This shell is in a copy of ${target} as of ${dateTimeOf(takenAt)}${psql}.`;
+      printLines(environment.err, [...notes.map(printable), `${where} Leaving the shell deletes the copy.`]);
+    }
+    const gone = (): void => {
+      if (!closed.signal.aborted) environment.err.write('\nThe copy is gone: room ran short, or the daemon stopped.\n');
+    };
+    void lines.next().then(gone, gone);
+    return await runShell(context, directory, variables);
+  } finally {
+    closed.abort();
+  }
+}
+
+function runShell({ environment }: Context, cwd: string, variables: Record<string, string>): Promise<number> {
+  // An inherited PGHOSTADDR or PGSERVICE would lead a client to another server.
+  const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('PG'));
+  const env = { ...Object.fromEntries(inherited), ...variables };
+  const shell = spawn(environment.variable('SHELL') || '/bin/sh', { cwd, env, stdio: 'inherit' });
+  // Ctrl-C is for the shell.
+  const stopIgnoring = environment.onInterrupt(() => {});
+  return new Promise<number>((done) => {
+    shell.on('error', (error) => environment.err.write(`${error.message}\n`));
+    shell.on('close', (code) => done(code !== null && code >= 0 ? code : EXIT.failed));
+  }).finally(stopIgnoring);
+}

@@ -1,0 +1,51 @@
+import { basename } from 'node:path';
+import type { RecordKey, RecordKind } from '@idunn/kernel';
+import { backupTrial } from '@idunn/schemas';
+import { z } from 'zod';
+
+const trialSchema = z.strictObject({
+  schema: z.literal('idunn.backup-trial-record/v1'),
+  target: z.string(),
+  /** The last trial of the target's newest backup. */
+  last: backupTrial,
+  /** Each stays until a trial of that copy passes. One that was not tried proves nothing (I10). */
+  failures: z.strictObject({ local: z.string().nullable(), offsite: z.string().nullable() }),
+});
+export type TrialRecord = z.infer<typeof trialSchema>;
+
+export const TRIAL_KIND: RecordKind = {
+  space: 'journal',
+  kind: 'backup-trial',
+  versions: { 'idunn.backup-trial-record/v1': trialSchema },
+};
+
+export const keyOfTrial = (id: string): RecordKey => ({ space: TRIAL_KIND.space, kind: TRIAL_KIND.kind, id });
+
+const HOUR_MS = 3_600_000;
+/** A trial follows its backup by a while, and the backup a week later must still count. */
+const SLACK_MS = 2 * HOUR_MS;
+export const TRY_AGAIN_MS = 6 * HOUR_MS;
+
+const hasPassed = ({ outcome }: TrialRecord['last']): boolean => outcome === 'verified' || outcome === 'loaded';
+
+export function recordAfter(before: TrialRecord | undefined, last: TrialRecord['last']): TrialRecord {
+  const { target, file, outcome, reason, offsite } = last;
+  const { local = null, offsite: remote = null } = before?.failures ?? {};
+  const failure = (what: string, because?: string | null): string => `${what} failed its trial. ${because}`;
+  // Only a backup that has passed is compared with the bucket, if there still is one.
+  const copy = offsite?.outcome ?? (hasPassed(last) ? 'identical' : 'not-tried');
+  const failures = {
+    local: { verified: null, loaded: null, failed: failure(basename(file), reason), 'not-tried': local }[outcome],
+    offsite: { identical: null, failed: failure('The off-site copy', offsite?.reason), 'not-tried': remote }[copy],
+  };
+  return { schema: 'idunn.backup-trial-record/v1', target, last, failures };
+}
+
+/** Whether a scheduled backup of this time is to be tried. So trials run at the hour that was chosen for backups. */
+export function isTrialOwed(record: TrialRecord | undefined, takenMs: number, everyDays: number): boolean {
+  if (everyDays === 0 || record === undefined) return everyDays > 0;
+  const { last } = record;
+  const isWhole = hasPassed(last) && (last.offsite?.outcome ?? 'identical') === 'identical';
+  const sinceMs = takenMs - Date.parse(last.triedAt);
+  return sinceMs >= (isWhole ? everyDays * 24 * HOUR_MS - SLACK_MS : TRY_AGAIN_MS);
+}

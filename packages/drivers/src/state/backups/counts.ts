@@ -1,0 +1,55 @@
+import { pinDirectory } from '@idunn/kernel/state-files';
+import type { StateContract } from '@idunn/release';
+import type { RowCounts } from '../copy/copy-orders.ts';
+import { countRowsIn } from '../copy/count-rows.ts';
+import { walk } from '../copy/walk.ts';
+import type { BackupManifest } from './manifest.ts';
+import { backedUpStores } from './stores.ts';
+
+const NAMED_TABLES = 5;
+
+export interface BackupCounts {
+  /** Files, directories and links, as a manifest counts them. */
+  readonly entries: number;
+  /** Without the databases. */
+  readonly files: number;
+  readonly rows: RowCounts;
+}
+
+/** Counts what an unpacked backup holds, apart from the rows of a dump. */
+export function countUnpacked(copy: string, state: StateContract): BackupCounts {
+  const stores = new Set(backedUpStores(state).map(({ path }) => path));
+  let [entries, files] = [0, 0];
+  using top = pinDirectory(copy, '.');
+  for (const { path, status } of top === null ? [] : walk(top)) {
+    if (path !== '.') entries += 1;
+    if (status.isFile() && !stores.has(path)) files += 1;
+  }
+  return { entries, files, rows: countRowsIn(copy, state.stores) };
+}
+
+/** How the loaded data differs from what the backup recorded; `null` if it does not. */
+export function whyCountsDiffer(
+  recorded: Pick<BackupManifest, 'entries' | 'rows'>,
+  found: BackupCounts,
+): string | null {
+  // A table that was truncated or rewritten right after its dump looks empty even in the dump's snapshot.
+  const tables = Object.entries(recorded.rows ?? {})
+    .filter(([table, rows]) => rows > 0 && rows !== found.rows[table])
+    .map(([table, rows]) => `${table} has ${found.rows[table] ?? 'none'} of ${rows} rows`);
+  const differences = [
+    ...(found.entries === recorded.entries ? [] : [`it has ${found.entries} of ${recorded.entries} files and folders`]),
+    ...tables.slice(0, NAMED_TABLES),
+    ...(tables.length > NAMED_TABLES ? [`${tables.length - NAMED_TABLES} more tables differ`] : []),
+  ];
+  return differences.length === 0 ? null : `The loaded data is not what was backed up: ${differences.join('; ')}.`;
+}
+
+/** Says which rows could not be compared. */
+export function uncompared({ rows }: Pick<BackupManifest, 'rows'>, found: BackupCounts): readonly string[] {
+  const tables = Object.keys(found.rows).filter((table) => rows?.[table] === undefined);
+  if (tables.length === 0) return [];
+  if (rows === undefined) return ['This backup records no counts of rows, so only its files were compared.'];
+  const named = `${tables.slice(0, NAMED_TABLES).join(', ')}${tables.length > NAMED_TABLES ? ' and others' : ''}`;
+  return [`The backup records no count for ${named}, so those rows were loaded but not compared.`];
+}

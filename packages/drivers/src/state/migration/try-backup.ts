@@ -1,0 +1,181 @@
+import { randomUUID } from 'node:crypto';
+import { dirname, join } from 'node:path';
+import { type Digest, type Outcome, ok, type Refusal } from '@idunn/kernel';
+import { inLocalContainer, isServerKind, type Plan, traitsOf } from '@idunn/release';
+import { unlinkIfThere } from '../../system/files.ts';
+import { withOwnerFirst } from '../../system/user/choose.ts';
+import { letPass } from '../../system/user/give.ts';
+import { type BackupCounts, uncompared, whyCountsDiffer } from '../backups/counts.ts';
+import { backupAt } from '../backups/directory.ts';
+import type { BackupManifest } from '../backups/manifest.ts';
+import { runArchiver } from '../backups/run-archiver.ts';
+import { stateOf } from '../backups/stores.ts';
+import { isObstacle } from '../backups/warnings.ts';
+import { databasesOf, type LoadedDump, type MigrationDeps, withLoadedDump } from './deps.ts';
+import type { MigrationTasks } from './tasks.ts';
+import { freeRoomAt, whileRoom } from './while-room.ts';
+
+export interface BackupTrialDeps extends Pick<MigrationDeps, 'backup' | 'rehearse' | 'databases'> {
+  readonly programs: Pick<MigrationTasks, 'confinementOf'>;
+}
+
+export interface BackupTrialRequest {
+  readonly file: string;
+  readonly plan: Plan;
+  /** The release to start. Without one, the data is only loaded. */
+  readonly release?: Digest;
+}
+
+export interface BackupFindings {
+  /** `loaded`: the data came back whole, but the program was not started. `not-tried` says nothing of the backup. */
+  readonly outcome: 'verified' | 'loaded' | 'failed' | 'not-tried';
+  /** Why it is not verified. */
+  readonly reason: string | null;
+  /** These two are `null` if the manifest cannot be read. */
+  readonly takenAt: string | null;
+  readonly revision: string | null;
+  readonly counts: { readonly tables: number; readonly rows: number; readonly files: number } | null;
+  readonly notes: readonly string[];
+  /** It was the release that did not take the data, and another may. */
+  readonly isUnfit?: true;
+}
+
+/** A backup's data, for a person to look at. */
+export interface OpenedCopy extends Pick<BackupFindings, 'notes'> {
+  readonly takenAt: string;
+  readonly directory: string;
+  readonly variables: Readonly<Record<string, string>>;
+}
+
+type UseCopy = (copy: OpenedCopy, signal: AbortSignal) => Promise<void>;
+
+export interface BackupTrialRunner {
+  /** A rehearsal whose data comes from a backup. It refuses only a file that is missing or another service's. */
+  readonly tryOut: (request: BackupTrialRequest, signal: AbortSignal) => Promise<Outcome<BackupFindings>>;
+  /** Keeps a loaded backup until `use` has ended. Its signal asks it to. */
+  readonly open: (request: BackupTrialRequest, signal: AbortSignal, use: UseCopy) => Promise<Outcome<unknown>>;
+}
+
+interface Loaded {
+  readonly id: string;
+  readonly manifest: BackupManifest;
+  readonly directory: string;
+  readonly counts: BackupCounts;
+  readonly notes: readonly string[];
+  readonly database: LoadedDump | null;
+  readonly signal: AbortSignal;
+}
+
+type Verdict = Pick<BackupFindings, 'outcome' | 'reason' | 'isUnfit'>;
+
+export const backupTrialRunner = (deps: BackupTrialDeps): BackupTrialRunner => ({
+  tryOut: (...asked) => tryBackup(deps, ...asked),
+  open: (...asked) => openBackup(deps, ...asked),
+});
+
+async function tryBackup(
+  deps: BackupTrialDeps,
+  request: BackupTrialRequest,
+  signal: AbortSignal,
+): Promise<Outcome<BackupFindings>> {
+  const manifest = (await backupAt(request.file).catch(() => null))?.manifest;
+  const about = { takenAt: manifest?.takenAt ?? null, revision: manifest?.revision ?? null };
+  const tried = await withLoadedBackup(deps, request, signal, async (loaded) => {
+    const rows = Object.values(loaded.counts.rows);
+    const counts = { tables: rows.length, rows: rows.reduce((sum, one) => sum + one, 0), files: loaded.counts.files };
+    const notes = [...loaded.notes, ...uncompared(loaded.manifest, loaded.counts)];
+    return ok({ ...about, counts, notes, ...(await judge(deps, request, loaded)) });
+  });
+  if (tried.ok || ['backup-foreign', 'backup-unreadable'].includes(tried.refusal.code)) return tried;
+  const { code } = tried.refusal;
+  const outcome = code === 'backup-damaged' ? 'failed' : 'not-tried';
+  const unfit = code === 'backup-not-accepted' && ({ isUnfit: true } as const);
+  const hasRemedy = outcome === 'not-tried' && code !== 'rehearsal-failed';
+  const reason = hasRemedy ? inWords(tried.refusal) : tried.refusal.reason.replace(`${request.file} is`, 'It is');
+  return ok({ ...about, counts: null, notes: [], outcome, reason, ...unfit });
+}
+
+const openBackup = (
+  deps: BackupTrialDeps,
+  request: BackupTrialRequest,
+  outer: AbortSignal,
+  use: UseCopy,
+): Promise<Outcome<unknown>> =>
+  withLoadedBackup(deps, request, outer, async ({ manifest, counts, directory, database, notes, signal }) => {
+    const found = [...notes, whyCountsDiffer(manifest, counts) ?? []].flat();
+    const variables = (await database?.open()) ?? {};
+    return ok(await use({ takenAt: manifest.takenAt, directory, variables, notes: found }, signal));
+  });
+
+const inWords = ({ reason, remedy }: Refusal): string => `${reason} ${remedy}`;
+
+function withLoadedBackup<T>(
+  deps: BackupTrialDeps,
+  { file, plan }: BackupTrialRequest,
+  outer: AbortSignal,
+  work: (loaded: Loaded) => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
+  const { backup } = deps;
+  const [id, state] = [`trial-${randomUUID()}`, stateOf(plan)];
+  return backup.withUnpacked({ id, file, state }, outer, ({ manifest }, directory, open) => {
+    const room = { timers: backup.scratch.contextOf(id, open).timers, measure: () => freeRoomAt(directory) };
+    return whileRoom(room, open, async (signal) => {
+      const context = backup.scratch.contextOf(id, signal);
+      const counted = await runArchiver({ kind: 'count', copy: directory, state }, context);
+      if (!counted.ok) return counted;
+      const workWith = (database: LoadedDump | null): Promise<Outcome<T>> => {
+        const counts = { ...counted.value, rows: { ...counted.value.rows, ...database?.rows } };
+        const warnings = (manifest.warnings ?? []).filter((one) => !isObstacle(one));
+        const notes = [...manifest.flaws, ...warnings, ...(database?.warnings ?? [])];
+        return work({ id, manifest, directory, counts, notes, database, signal });
+      };
+      if (!traitsOf(state).hasServer) return workWith(null);
+      const name = manifest.stores.find(({ kind }) => isServerKind(kind))?.path;
+      const dump = name === undefined ? null : join(directory, name);
+      return withLoadedDump(databasesOf(deps), { state, file: dump }, signal, async (database) => {
+        if (dump !== null) await unlinkIfThere(dump);
+        return workWith(database);
+      });
+    });
+  });
+}
+
+async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded: Loaded): Promise<Verdict> {
+  const { id, manifest, directory, counts, database, signal } = loaded;
+  const plan = inLocalContainer(request.plan);
+  const { target, health, rehearsal } = plan;
+  const { release } = request;
+  const state = stateOf(plan);
+  // A restore does the same, and so creates the stores that the backup lacks.
+  const row = { epoch: manifest.epoch, stateSchema: manifest.stateSchema };
+  const context = deps.backup.scratch.contextOf(id, signal);
+  const written = await runArchiver({ kind: 'rows', copy: directory, state, row }, context);
+  const wrong = whyCountsDiffer(manifest, counts) ?? manifest.warnings?.find(isObstacle);
+  if (wrong !== undefined) return { outcome: 'failed', reason: wrong };
+  if (!written.ok) return { outcome: 'failed', reason: written.refusal.reason };
+  const unstarted = (because: string): Verdict => ({
+    outcome: 'loaded',
+    reason: `The app was not started. ${because}`,
+  });
+  if (release === undefined) return unstarted(`${target} has no release here that may run.`);
+  if (rehearsal === null) return unstarted('A program that embeds Idunn starts only with the live lease.');
+  // On old data, a program may send its mail again, or charge a card. So no binding can give it the network.
+  if ((await deps.programs.confinementOf(plan)) === 'nothing') {
+    return unstarted('Nothing here can keep it from the network: install bubblewrap, and run idunn doctor.');
+  }
+  const { network, ...offline } = rehearsal;
+  await letPass(dirname(directory));
+  const build = { requestId: id, target, release, launch: withOwnerFirst(plan.launch, state), health, state };
+  const data = {
+    migrated: { path: directory, live: state.root, overlays: [] },
+    ...(database && { database: database.access }),
+  };
+  const started = await deps.rehearse({ ...build, ...data, rehearsal: offline }, signal);
+  if (started.ok) return { outcome: 'verified', reason: null };
+  if (started.refusal.code !== 'rehearsal-failed') return unstarted(inWords(started.refusal));
+  const because = started.refusal.reason.replace(/^The rehearsal of \S+ failed: /, '');
+  if (network === true) return unstarted(`It needs the network, which a trial never gets: ${because}`);
+  const { lastLines } = Object(started.refusal.detail) as { lastLines?: readonly string[] };
+  const output = lastLines?.length ? ` Its last output: ${lastLines.slice(-3).join(' | ').slice(-500)}` : '';
+  return { outcome: 'failed', reason: `The app does not start on it: ${because}${output}`, isUnfit: true };
+}

@@ -1,0 +1,66 @@
+import { stat } from 'node:fs/promises';
+import type { DatabaseAccess } from '@idunn/authority';
+import { messageOf, type Outcome, refusal, refused } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import type { RowCounts } from '../../copy/copy-orders.ts';
+import { identifier, inSession, orRefusal } from '../connection.ts';
+import { countRows } from '../count-rows.ts';
+import { libpqVariables } from '../dump.ts';
+import { loadDatabase } from '../load.ts';
+import { createDatabase } from './empty-database.ts';
+import { type DatabaseDeps, sourceOf } from './source.ts';
+
+/** Rows take about the room of their dump, and indexes as much again. */
+const DISK_FACTOR = 2;
+
+/** A backup's database on a temporary server. */
+export interface LoadedDump {
+  readonly access: DatabaseAccess;
+  readonly rows: RowCounts;
+  readonly warnings: readonly string[];
+  /** The variables that lead a person's client there. Row-level security hides nothing from it. */
+  open(): Promise<Record<string, string>>;
+}
+
+/**
+ * Loads a dump as a restore does, on a temporary server with the live one's version and roles. Only `backup-damaged`
+ * blames the dump. That server creates any extension, so the caller must ask the live one whether it would.
+ */
+export async function withLoadedDump<T>(
+  deps: DatabaseDeps,
+  { state, file }: { readonly state: StateContract; readonly file: string | null },
+  signal: AbortSignal,
+  work: (loaded: LoadedDump) => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
+  const source = await orRefusal(() => sourceOf(deps, state));
+  if (!source.ok) return source;
+  const [neededBytes, freeBytes] = [file ? (await stat(file)).size * DISK_FACTOR : 0, await deps.temporary.freeBytes()];
+  if (neededBytes > freeBytes) {
+    return refused(refusal('backup-no-space', `Its database needs about ${neededBytes} bytes; ${freeBytes} are free.`));
+  }
+  const { database, programs, serverSettings } = source.value;
+  await using server = await deps.temporary.start(programs, serverSettings, signal);
+  const empty = await createDatabase(server, { ...source.value, extensions: [] });
+  if (!empty.ok) return empty;
+  const [admin, name, own] = [server.urlOf('postgres'), `${database}_incoming`, identifier(database)];
+  const loaded = await loadDatabase(admin, { state, name, file, signal }).catch((error: unknown) => {
+    const because = messageOf(error).replace(/^PostgreSQL at \S+: /, '');
+    const code = /No space left|out of (?:shared )?memory/.test(because) ? 'backup-no-space' : 'backup-damaged';
+    return refused(refusal(code, `Its database does not load: ${because}.`));
+  });
+  if (!loaded.ok) return loaded;
+  await inSession(admin, async (session) => {
+    await session.query(`DROP DATABASE ${own}`);
+    await session.query(`ALTER DATABASE ${identifier(name)} RENAME TO ${own}`);
+  });
+  const { url, warnings } = empty.value;
+  return await work({
+    access: { url: url.replace(/host=[^&]*&/, ''), socket: server.socket },
+    rows: await countRows(server.urlOf(database), state),
+    warnings: [...warnings, ...loaded.value],
+    async open() {
+      await inSession(admin, (session) => session.query(`ALTER ROLE ${own} BYPASSRLS`));
+      return { ...libpqVariables(url), DATABASE_URL: url };
+    },
+  });
+}
