@@ -24,7 +24,7 @@ export { propose, proposeAny } from './propose.ts';
 export { freePort, isFreePort, readMachine, stateRootOf } from './read-machine.ts';
 export { readSources } from './read-sources.ts';
 export { findWorkspace } from './workspace.ts';
-export { type BindingResources, bindingText } from './write/binding.ts';
+export { type BindingResources, bindingText, DAILY_BACKUPS } from './write/binding.ts';
 export { fleetText } from './write/fleet.ts';
 export { DJANGO_MIGRATION, RECIPE, recipeText, withoutMigrations } from './write/recipe.ts';
 export { comment, listOf, paragraphs, quoted } from './write/toml.ts';

@@ -217,6 +217,15 @@ test('a framework with migrations gets a backup in each deployment, where it kee
   );
 });
 
+test('a service with state gets daily backups', () => {
+  const isScheduled = (text: string): boolean => {
+    const facts = factsOf({ 'package.json': '{}', 'web.js': text });
+    const binding = bindingText(proposed(facts, 'node', 'web.js'), facts, { stateRoot: '/srv/state', port: 8080 });
+    return binding.text.includes('\nbackup_schedule = "0 3 * * *"\n');
+  };
+  assert.deepEqual([isScheduled("import Database from 'better-sqlite3';"), isScheduled('')], [true, false]);
+});
+
 test('Django, which does not migrate by itself, gets its command as a migration', () => {
   const facts = factsOf({ 'manage.py': '', 'site/settings.py': "ENGINE = 'django.db.backends.sqlite3'\n" });
   const proposal = proposed(facts);

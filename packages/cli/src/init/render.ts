@@ -1,4 +1,4 @@
-import { type AnyProposal, type Doubt, type Guess, RECIPE } from '@idunn/init';
+import { type AnyProposal, DAILY_BACKUPS, type Doubt, type Guess, RECIPE } from '@idunn/init';
 import type { CheckAnswer } from '../edge/check-files.ts';
 import { plural } from '../render/format.ts';
 import { renderFault } from '../render/refusal.ts';
@@ -60,6 +60,7 @@ export function renderInit(report: InitReport, style: Style): string[] {
       : [`${style.bad(signs.no)} ${plural(faults.length, 'mistake')} to correct before the first plan`]),
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(state === null ? [] : [`  its data is kept in ${report.stores?.join(', ') ?? state}`]),
+    ...(state === null && report.postgres === undefined ? [] : [`  its data is backed up ${DAILY_BACKUPS}`]),
     '',
     style.bold('Next'),
     ...next.map((words) => `  ${words}`),

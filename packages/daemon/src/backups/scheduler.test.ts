@@ -81,6 +81,15 @@ test('a failure is an incident and deletes nothing; it is retried until a backup
   assert.deepEqual([seen.attempts, seen.causes], [3, []]);
 });
 
+test('a new service that has written nothing yet has no incident until its next backup is due', async () => {
+  const { seen, world, pass } = bench(null);
+  world.answer = async () => refused(refusal('nothing-to-back-up', 'No store is there.'));
+  await pass(2 * RETRY_MS);
+  assert.deepEqual([seen.attempts, seen.causes], [1, []]);
+  await pass(DAY_MS);
+  assert.deepEqual(seen.causes, ['backup-failed']);
+});
+
 test('I10: a backup that hangs closes no incident, and becomes overdue', async () => {
   const { seen, world, pass } = bench(null);
   world.answer = () => new Promise(() => {});

@@ -38,6 +38,8 @@ interface Watched {
   obstacles?: readonly string[];
   /** The target's machine is silent. The backup waits instead of failing, and eventually becomes overdue. */
   isWaiting?: boolean;
+  /** No scheduled backup exists yet, and none has been tried. */
+  isFirst?: boolean;
 }
 
 /** Takes scheduled backups, one at a time in the fleet. Missed times are made up for by one backup. */
@@ -129,6 +131,7 @@ export class BackupScheduler {
     watched.dueMs = nowMs;
     const backups = await keeper.scheduled(target, watched.settings);
     const lastMs = backups.map(({ manifest }) => Date.parse(manifest.takenAt)).find((atMs) => atMs <= nowMs);
+    watched.isFirst = lastMs === undefined;
     if (lastMs === undefined) return;
     watched.lastMs = lastMs;
     watched.dueMs = after(watched, lastMs);
@@ -139,8 +142,10 @@ export class BackupScheduler {
     const { signal } = this.#stop;
     if (signal.aborted) return;
     const taken = await keeper.take({ target, kind: 'scheduled', by: IDUNN }, signal, watched.settings);
-    // The backup is only on by default, and the program may not have written anything yet.
-    const isIdle = !taken.ok && taken.refusal.code === 'nothing-to-back-up' && watched.settings.isImplied === true;
+    // The program may not have written anything yet: it has just started, or the backup is only on by default.
+    const mayBeEmpty = watched.isFirst === true || watched.settings.isImplied === true;
+    const isIdle = !taken.ok && taken.refusal.code === 'nothing-to-back-up' && mayBeEmpty;
+    watched.isFirst = false;
     if (!taken.ok && !isIdle) return this.#failed(target, watched, taken.refusal.reason);
     watched.dueMs = after(watched, clock.wallMs());
     watched.failure = null;

@@ -3,6 +3,7 @@ import { type Answer, answered, type DeepReadonly, type ServiceDraft, type Servi
 import {
   type AnyProposal,
   bindingText,
+  DAILY_BACKUPS,
   type Facts,
   namesServer,
   proposeAny,
@@ -69,6 +70,7 @@ export function examine(asked: Examination): Answer<Examined> {
           ? `${users.join(' and ')}, created for it`
           : `${user.name}, as the daemon`,
     State: kept.map((one) => `keeps ${one}`).join(', ') || 'none',
+    Backups: kept.length === 0 ? '' : DAILY_BACKUPS,
     Address: `127.0.0.1:${port}, on the daemon’s machine only`,
   };
   const unset = open.map(({ name, where }) => ({

@@ -94,7 +94,7 @@ export function bindingText(
     stores.length === 0 && service?.postgres === undefined
       ? null
       : `${comment('The data directory. Deployments keep it.')}\n` +
-        `[state]\nroot = ${quoted(place.stateRoot)}${postgresText(service) ?? migrationsText(proposal)}`,
+        `[state]\nroot = ${quoted(place.stateRoot)}${postgresText(service) ?? migrationsText(proposal)}\n${BACKUPS}`,
     variables.length + open.length === 0
       ? null
       : [
@@ -139,6 +139,15 @@ export function bindingText(
   ]);
   return { text, missing: [...missing] };
 }
+
+/** What the schedule below means. Its time is that of `[offsite]`, so that one backup serves both. */
+export const DAILY_BACKUPS = 'every day at 03:00 UTC, keeping the last 7';
+
+const BACKUPS = [
+  `# Backups: ${DAILY_BACKUPS}. idunn offsite init sends them off this machine.`,
+  'backup_schedule = "0 3 * * *"',
+  'backup_keep = 7',
+].join('\n');
 
 const GENERATED = '# The first plan stores a random value, unless idunn secret set stored one before.';
 
