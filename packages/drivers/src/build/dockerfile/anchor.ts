@@ -1,14 +1,12 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DockerfileGrant } from '@idunn/release';
 import { type ContainerEngine, confined } from '../../runtime/containers/index.ts';
-import { ownNode } from '../../runtime/containers/own-node.ts';
+import { emptyImage, ownNode } from '../../runtime/containers/own-node.ts';
 import type { Egress } from '../bubblewrap/egress/proxy.ts';
 import { STEP_USER } from '../bubblewrap/places.ts';
 import { createLimited } from '../container-runner/create.ts';
 import { forwarderIn } from '../container-runner/spec.ts';
-import { tarOf } from './context.ts';
 
-const EMPTY_IMAGE = 'localhost/idunn-empty:1';
 /** The helper container's minimum memory limit. Node needs this much, even if the build's limit is lower. */
 const LEAST_BYTES = 134_217_728;
 
@@ -28,8 +26,7 @@ export interface AnchorContext {
  */
 export async function startAnchor(engine: ContainerEngine, context: AnchorContext): Promise<Outcome<number>> {
   const { name, labels, uid, limits, egress, timeoutMs } = context;
-  const empty = () => tarOf(async (tar) => void tar.entry({ name: 'tmp', type: 'directory' }));
-  const image = await engine.ensureImported(EMPTY_IMAGE, empty);
+  const image = await emptyImage(engine);
   if (!image.ok) return image;
   const user = await engine.userOf(uid === 0 ? STEP_USER : { uid, gid: process.getgid?.() ?? uid });
   if (!user.ok) return user;

@@ -9,15 +9,19 @@ import {
   type ContainerImage,
   type ContainerSpec,
   containerSchema,
+  type EngineSecurity,
   imageListSchema,
   imageSchema,
   listSchema,
   securitySchema,
+  stacksApparmor,
 } from './model.ts';
 
 /** Podman or Docker behind its Unix socket. It keeps no connection. A container is named by its name or its id. */
 export class ContainerEngine {
   readonly #socket: () => string;
+  /** By socket. Podman takes long to answer `/info`, and a restart should not wait for it. */
+  readonly #stacksApparmor = new Map<string, boolean>();
 
   /** A function is evaluated for each call. */
   constructor(socket: string | (() => string)) {
@@ -36,7 +40,7 @@ export class ContainerEngine {
     });
   }
 
-  security(): Promise<Outcome<z.infer<typeof securitySchema>>> {
+  security(): Promise<Outcome<EngineSecurity>> {
     return this.#read({ method: 'GET', path: '/info' }, securitySchema);
   }
 
@@ -102,9 +106,21 @@ export class ContainerEngine {
   }
 
   /** Creates the container without starting it, and returns its id. */
-  async create(name: string, body: ContainerSpec): Promise<Outcome<string>> {
-    const path = misreadPath(body);
+  async create(name: string, spec: ContainerSpec): Promise<Outcome<string>> {
+    const path = misreadPath(spec);
     if (path !== undefined) return refused(refusal('container-path-unusable', `A container cannot be given ${path}.`));
+    const { socket } = this;
+    if (!this.#stacksApparmor.has(socket)) {
+      const security = await this.security();
+      if (!security.ok) return security;
+      this.#stacksApparmor.set(socket, stacksApparmor(security.value));
+    }
+    // Of the two, `no-new-privileges` matters more: an image may have setuid programs.
+    const SecurityOpt = [
+      ...spec.HostConfig.SecurityOpt,
+      ...(this.#stacksApparmor.get(socket) ? ['apparmor=unconfined'] : []),
+    ];
+    const body = { ...spec, HostConfig: { ...spec.HostConfig, SecurityOpt } };
     const asked: Call = { method: 'POST', path: '/containers/create', query: { name }, body };
     const made = await this.#read(asked, z.object({ Id: z.string() }));
     return made.ok ? ok(made.value.Id) : made;

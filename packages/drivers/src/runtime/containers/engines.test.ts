@@ -15,7 +15,16 @@ import { ContainerEngine, confined, engineSocket, tryContainers } from './index.
 async function startDocker(t: TestContext, least: string, most: string) {
   const directory = await mkdtemp('/tmp/iengine ');
   const socket = join(directory, 'docker.sock');
-  const docker = { directory, socket, least, most, SecurityOptions: ['name=seccomp'], served: [] as string[] };
+  const docker = {
+    directory,
+    socket,
+    least,
+    most,
+    SecurityOptions: ['name=seccomp'],
+    served: [] as string[],
+    info: {},
+    exit: 0,
+  };
   const serve = async (request: IncomingMessage, answer: ServerResponse): Promise<void> => {
     const [, version = docker.most, path] = /^(?:\/v([\d.]+))?([^?]*)/.exec(request.url ?? '') ?? [];
     const body = await text(request);
@@ -25,8 +34,14 @@ async function startDocker(t: TestContext, least: string, most: string) {
       return void answer.writeHead(400).end(JSON.stringify({ message }));
     }
     if (path !== '/_ping') docker.served.push(`${version} ${path} ${body}`.trim());
-    const answers = { '/info': { SecurityOptions: docker.SecurityOptions }, '/build': { aux: { ID: 'sha256:1' } } };
-    answer.end(JSON.stringify(answers[path as keyof typeof answers] ?? []));
+    const answers: Record<string, unknown> = {
+      info: { SecurityOptions: docker.SecurityOptions, ...docker.info },
+      build: { aux: { ID: 'sha256:1' } },
+      create: { Id: 'one' },
+      wait: { StatusCode: docker.exit },
+      ...(path?.startsWith('/images/') && { json: { Id: 'empty', Config: {}, RootFS: {} } }),
+    };
+    answer.end(JSON.stringify(answers[path?.split('/').at(-1) ?? ''] ?? []));
   };
   const server = createServer((request, answer) => void serve(request, answer)).listen(socket);
   await once(server, 'listening');
@@ -63,6 +78,31 @@ test('SELinux: a container with files of the machine has no label, and the trial
   assert.doesNotMatch(JSON.stringify(await tryContainers(docker.socket)), /SELinux/);
   docker.SecurityOptions.push('name=selinux');
   assert.match(JSON.stringify(await tryContainers(docker.socket)), /"usable".*SELinux is on, but does not confine/);
+});
+
+test('AppArmor: only Podman as root with crun runs containers unconfined, and the trial starts one', async (t) => {
+  const docker = await startDocker(t, '1.24', '1.41');
+  docker.SecurityOptions.push('name=apparmor');
+  const podman = { BuildahVersion: '1.33.7', DefaultRuntime: 'crun', Rootless: false };
+  for (const [info, ...more] of [
+    [podman, 'apparmor=unconfined'],
+    [{ ...podman, Rootless: true }],
+    [{ ...podman, DefaultRuntime: 'runc' }],
+    [{ ...podman, SecurityOptions: [] }],
+    [{ DefaultRuntime: 'runc' }],
+  ] as const) {
+    Object.assign(docker, { info, served: [] });
+    const trial = JSON.stringify(await tryContainers(docker.socket));
+    assert.equal(/"usable".*does not confine/.test(trial), more.length > 0, trial);
+    const options = /"SecurityOpt":(\[.*?\])/.exec(docker.served.join())?.[1];
+    assert.equal(
+      options,
+      'SecurityOptions' in info ? undefined : JSON.stringify(['no-new-privileges', 'label=disable', ...more]),
+    );
+  }
+  docker.exit = 71;
+  assert.match(JSON.stringify(await tryContainers(docker.socket)), /unusable.*could not signal its own child/);
+  assert.match(docker.served.at(-1) ?? '', /containers\/idunn-probe-[\w-]+$/, 'the container is removed');
 });
 
 const hasEngine = ['/run/podman/podman.sock', '/run/docker.sock'].some((socket) => existsSync(socket));

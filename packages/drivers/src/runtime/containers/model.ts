@@ -13,6 +13,7 @@ export interface ContainerSpec {
   readonly Labels: Readonly<Record<string, string>>;
   readonly Healthcheck: { readonly Test: readonly ['NONE'] };
   readonly HostConfig: Readonly<Record<string, unknown>> & {
+    readonly SecurityOpt: readonly string[];
     readonly Mounts: readonly { readonly Source: string; readonly Target: string }[];
     readonly Tmpfs: Readonly<Record<string, string>>;
     readonly Devices: readonly { readonly PathOnHost: string }[];
@@ -63,11 +64,28 @@ export type Container = z.infer<typeof containerSchema>;
 
 /** Podman 4.3 reports rootless mode only in its own field. */
 export const securitySchema = z
-  .object({ SecurityOptions: words, Rootless: z.boolean().optional() })
-  .transform(({ SecurityOptions, Rootless }) => ({
+  .object({
+    SecurityOptions: words,
+    Rootless: z.boolean().optional(),
+    BuildahVersion: z.string().optional(),
+    DefaultRuntime: z.string().optional(),
+  })
+  .transform(({ SecurityOptions, Rootless, BuildahVersion, DefaultRuntime = '' }) => ({
     isRootless: Rootless === true || SecurityOptions?.includes('name=rootless') === true,
     hasSelinux: SecurityOptions?.includes('name=selinux') === true,
+    hasApparmor: SecurityOptions?.includes('name=apparmor') === true,
+    isPodmanWithCrun: BuildahVersion !== undefined && !DefaultRuntime.endsWith('runc'),
   }));
+
+export type EngineSecurity = z.infer<typeof securitySchema>;
+
+/**
+ * With `no-new-privileges`, crun 1.14 and later stacks its own AppArmor profile on the container's. The processes then
+ * may not signal each other (containers/container-libs, issue 805), and on Ubuntu 24.04 they get no network. Rootless
+ * Podman applies no profile.
+ */
+export const stacksApparmor = ({ hasApparmor, isPodmanWithCrun, isRootless }: EngineSecurity): boolean =>
+  hasApparmor && isPodmanWithCrun && !isRootless;
 
 export const listSchema = z.array(
   z.object({ Id: z.string(), State: z.string(), Labels: z.record(z.string(), z.string()) }),

@@ -1,19 +1,69 @@
-import type { Refusal } from '@idunn/kernel';
+import { randomUUID } from 'node:crypto';
+import type { Outcome, Refusal } from '@idunn/kernel';
 import type { DriverTrial } from '../../system/trial.ts';
+import { confined } from './confined.ts';
 import { ContainerEngine } from './engine.ts';
+import { stacksApparmor } from './model.ts';
+import { emptyImage, ownNode } from './own-node.ts';
 
 const PROVES = 'the image by its digest, and the end of every process of a container';
 const UNLABELLED = 'SELinux is on, but does not confine Idunn’s containers: they run with label=disable';
+const UNCONFINED = 'AppArmor is on, but does not confine Idunn’s containers: they run with apparmor=unconfined';
 
-/** Checks that the engine responds, without starting anything. */
+const PROBE_LIMIT_MS = 30_000;
+/** What a container was denied, by the probe's exit code. */
+const DENIED: Readonly<Record<number, string>> = { 70: 'open a socket', 71: 'signal its own child' };
+/** Its arguments start another Node. */
+const PROBE = `require('net').createServer().on('error', () => process.exit(70)).listen(0, '127.0.0.1', () => {
+  const child = require('child_process').spawn(process.argv[1], [...process.argv.slice(2), '-e', 'setTimeout(() => {}, 20000)']);
+  child.on('error', () => process.exit(child.pid ? 71 : 1)).on('spawn', () => child.kill('SIGTERM'));
+  child.on('exit', () => process.exit(child.signalCode === 'SIGTERM' ? 0 : 1));
+})`;
+
+/** Checks that the engine responds. Under AppArmor, whose profiles differ between systems, it also starts a container. */
 export async function tryContainers(socket: string): Promise<DriverTrial> {
   const engine = new ContainerEngine(socket);
   const described = await engine.describe();
   if (!described.ok) return failed(described.refusal);
   const security = await engine.security();
   if (!security.ok) return failed(security.refusal);
-  const limit = security.value.hasSelinux ? { limit: UNLABELLED } : {};
+  const limits = [
+    ...(security.value.hasSelinux ? [UNLABELLED] : []),
+    ...(stacksApparmor(security.value) ? [UNCONFINED] : []),
+  ];
+  if (security.value.hasApparmor) {
+    const exit = await runProbe(engine);
+    const denied = exit.ok ? DENIED[exit.value] : undefined;
+    if (denied !== undefined) {
+      const remedy = 'journalctl -k --grep DENIED names the AppArmor profile. Allow it there, or use another engine.';
+      return { kind: 'unusable', because: `a test container could not ${denied}`, remedy };
+    }
+    if (!exit.ok) limits.push(`a test container did not run: ${exit.refusal.reason}`);
+    else if (exit.value !== 0) limits.push(`a test container exited with ${exit.value}`);
+  }
+  const limit = limits.length === 0 ? {} : { limit: limits.join('; ') };
   return { kind: 'usable', version: described.value, proves: PROVES, ...limit };
+}
+
+/** Returns the exit code of a container that is confined as a service's is. */
+async function runProbe(engine: ContainerEngine): Promise<Outcome<number>> {
+  const image = await emptyImage(engine);
+  if (!image.ok) return image;
+  const [name, { words, mounts }] = [`idunn-probe-${randomUUID()}`, ownNode()];
+  const made = await engine.create(name, {
+    Image: image.value.Id,
+    Entrypoint: [...words, '-e', PROBE, '--', ...words],
+    Env: [],
+    // The only user that every engine maps. It has no capabilities.
+    User: '0:0',
+    Labels: {},
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: confined({ network: 'none', mounts, devices: [], limits: {} }),
+  });
+  const started = made.ok ? await engine.start(name) : made;
+  const exit = started.ok ? await engine.wait(name, AbortSignal.timeout(PROBE_LIMIT_MS)) : started;
+  await engine.remove(name);
+  return exit;
 }
 
 const failed = ({ reason, remedy }: Refusal): DriverTrial => ({
