@@ -63,6 +63,8 @@ export interface StateSight {
   readonly lacks: readonly string[];
   /** One of them is in PostgreSQL. */
   readonly lacksDatabase?: true;
+  /** That database is there, but as it was at an earlier time, when `release` held its lease. */
+  readonly earlierCopy?: { readonly release: string | null };
   /**
    * The directory identity of the root and of each file store, by path. Comparable only during one run of a program.
    */

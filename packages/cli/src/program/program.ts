@@ -129,7 +129,10 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
       .option('--no-cache', 'run cached steps again, and replace their results')
       .addOption(allowBreakingOption().conflicts('at'))
       .addOption(
-        new Option('--new-state', 'give up data that is gone: start empty, or on what is there now').conflicts('at'),
+        new Option(
+          '--new-state',
+          'if data is gone or was recovered to an earlier time: accept what is there now',
+        ).conflicts('at'),
       )
       .addOption(new Option('--without-undo', 'migrate although a failure could not be undone').conflicts('at'))
       .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref')

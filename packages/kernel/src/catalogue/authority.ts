@@ -129,7 +129,7 @@ export const authorityErrors = entries({
     reason: 'The service’s data, or one of its stores, is missing or was replaced.',
     remedy:
       'If a disk or files are missing, put them back; the service then comes back by itself. Otherwise run idunn ' +
-      'restore. Or give that data up with idunn up SERVICE --new-state.',
+      'restore. Or run idunn up, which says how --new-state accepts what is there now.',
   }),
   'claim-unreadable': systemRetryable({
     reason: 'Idunn cannot read the file that says which fleet owns the data.',

@@ -27,6 +27,7 @@ const sight = object({
   hasStores: z.boolean(),
   lacks: list(text),
   lacksDatabase: z.literal(true).exactOptional(),
+  earlierCopy: object({ release: text.nullable() }).exactOptional(),
   places: byName(text),
   isOutdated: z.boolean(),
   isInUse: z.boolean(),

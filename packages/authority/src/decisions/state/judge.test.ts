@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StateSight } from '../../ports/lease-port.ts';
 import { TARGET } from '../../testing/samples.ts';
+import { admissionsOf } from '../checks/retention.ts';
 import { type StateFacts, whyStateGone } from './judge.ts';
 
 const OWN: StateSight = {
@@ -41,6 +42,23 @@ test('the remedy for a database on a server names no disk', () => {
   const sight: StateSight = { ...OWN, lacks: ['the database was dropped'], lacksDatabase: true };
   const gone = whyStateGone({ target: KNOWN, home: undefined, root: '/srv', sight, readsMarker: true });
   assert.match(gone?.remedy ?? '', /^Choose a backup .*, and run idunn restore/);
+});
+
+test('a database that went back in time can be accepted, with the commit that served then', () => {
+  const admissions = admissionsOf(KNOWN);
+  const remedy = (release: string | null, ...more: string[]) => {
+    const sight: StateSight = {
+      ...OWN,
+      lacks: [...more, 'it is a copy'],
+      lacksDatabase: true,
+      earlierCopy: { release },
+    };
+    return whyStateGone({ target: KNOWN, home: undefined, root: '/srv', sight, readsMarker: true })?.remedy ?? '';
+  };
+  const { release = '', revision = '' } = admissions[0] ?? {};
+  assert.match(remedy(release), RegExp(`idunn down .* --new-state --ref ${revision} ;`));
+  assert.match(remedy(null), /--ref COMMIT/);
+  assert.doesNotMatch(remedy(release, 'a store is missing'), /on purpose/);
 });
 
 test('another directory counts only beneath a running program', () => {

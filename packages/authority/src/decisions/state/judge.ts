@@ -2,6 +2,7 @@ import { type Refusal, refusal } from '@idunn/kernel';
 import type { HomeStanding } from '../../ports/home-port.ts';
 import type { Marking, StateSight } from '../../ports/lease-port.ts';
 import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
+import { admissionsOf } from '../checks/retention.ts';
 import { firstEpochOf, leastEpoch } from '../region/home.ts';
 
 export interface StateFacts {
@@ -38,7 +39,9 @@ export function whyStateGone(facts: StateFacts): Refusal | null {
   if (!hadState(target) || (sight?.hasStores === true && isDelivered(facts))) return null;
   const other = whyOtherState(facts);
   if (other !== null || sight === null) return other;
-  if (sight.lacks.length > 0) return gone(target, sight.lacks.join(', and '), sight.lacksDatabase);
+  const { earlierCopy, lacks } = sight;
+  if (earlierCopy !== undefined && lacks.length === 1) return wentBack(target, lacks.join(), earlierCopy.release);
+  if (lacks.length > 0) return gone(target, lacks.join(', and '), sight.lacksDatabase);
   const moved = Object.keys(heldAt).find((path) => (sight.places[path] ?? heldAt[path]) !== heldAt[path]);
   return moved === undefined ? null : replaced(target.target, moved === '.' ? root : `${root}/${moved}`);
 }
@@ -51,7 +54,7 @@ export function whyOtherState(facts: RootFacts): Refusal | null {
   const other = whatElse(facts, sight);
   if (other !== null) return gone(target, `${root} ${other}`);
   if (sight.epoch === null || sight.epoch >= (target.state?.epoch ?? 0)) return null;
-  return gone(target, `${root} holds an earlier copy of it, from before ${target.target} last started`);
+  return wentBack(target, `${root} holds an earlier copy of it, from before ${target.target} last started`, null);
 }
 
 /**
@@ -94,6 +97,17 @@ const gone = ({ target }: TargetRecord, because: string, isDatabase = false): Re
       ` run idunn restore ${target} --from BACKUP. ` +
       `Or give that data up with idunn up ${target} --new-state.`,
   });
+
+/** `release` used the earlier data. Without the `down`, the newer release would restart on it before the `up` ends. */
+function wentBack(record: TargetRecord, because: string, release: string | null): Refusal {
+  const { target } = record;
+  const commit = admissionsOf(record).find((one) => one.release === release)?.revision;
+  const remedy =
+    'If it was taken back on purpose, accept it as it is, with the commit that served then: ' +
+    `idunn down ${target} && idunn up ${target} --new-state --ref ${commit ?? 'COMMIT'} ; that deletes nothing. ` +
+    `Otherwise put the newer data back, or choose a backup with idunn restore ${target}.`;
+  return { ...gone(record, because), remedy };
+}
 
 const replaced = (target: string, path: string): Refusal =>
   refusal('state-gone', `${path} is another directory than the one in which ${target} runs and writes.`, {

@@ -8,7 +8,7 @@ import { claimServer, readClaim } from './claim.ts';
 import { literal } from './connection.ts';
 import { dropOldRoles } from './drop.ts';
 import { lockOut } from './fence.ts';
-import { lackOf, readMarker } from './marker.ts';
+import { isEarlierCopy, lackOf, readMarker } from './marker.ts';
 import type { PostgresServers } from './port.ts';
 import { acceptDatabase, adopt, prepare } from './prepare.ts';
 import { openRole, serviceRole, writersOf } from './roles.ts';
@@ -82,7 +82,7 @@ const serverLease = (files: SqliteLease, access: ServerAccess): ServerLease => (
   async mark(state, marking) {
     const id = await files.mark(state, marking);
     if (!id.ok || (marking !== 'accept' && marking !== 'anew')) return id;
-    const accepted = await access.inTurn(state, acceptDatabase);
+    const accepted = await access.inTurn(state, (db) => acceptDatabase(db, files));
     return accepted.ok ? id : accepted;
   },
   async sync(state) {
@@ -111,8 +111,11 @@ async function look(files: SqliteLease, access: ServerAccess, state: StateContra
   const marker = read.value;
   if (marker === null) return sight;
   return observe(access, state, async (db) => {
-    const lack = lackOf(db, marker, await readRow(db));
-    return lack === null ? sight : seen({ ...sight.value, lacks: [...sight.value.lacks, lack], lacksDatabase: true });
+    const row = await readRow(db);
+    const lack = lackOf(db, marker, row);
+    if (lack === null) return sight;
+    const earlier = row !== null && isEarlierCopy(marker, row) && { earlierCopy: { release: row.lease.release } };
+    return seen({ ...sight.value, lacks: [...sight.value.lacks, lack], lacksDatabase: true, ...earlier });
   });
 }
 

@@ -71,5 +71,9 @@ export function lackOf(db: StateDatabase, marker: DatabaseMarker, row: ServerRow
   }
   if (row.database === 'missing') return `${database} was dropped`;
   if (row.database === 'replaced') return `${database} was replaced by one that Idunn did not create`;
-  return (row.claim?.highestEpoch ?? 0) < marker.epoch ? `${database} is a copy from before the last start` : null;
+  return isEarlierCopy(marker, row) ? `${database} is a copy from before the last start` : null;
 }
+
+/** Whether the server has gone back in time, as after a point-in-time recovery. */
+export const isEarlierCopy = (marker: DatabaseMarker, row: ServerRow): boolean =>
+  row.identity === marker.identity && row.database === 'present' && (row.claim?.highestEpoch ?? 0) < marker.epoch;

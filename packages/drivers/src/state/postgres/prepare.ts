@@ -3,7 +3,7 @@ import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { StateDatabase } from './access.ts';
 import { disown } from './fence.ts';
 import { tryLogin } from './fitness.ts';
-import { lackOf, readMarker, writeMarker } from './marker.ts';
+import { isEarlierCopy, lackOf, readMarker, writeMarker } from './marker.ts';
 import { provision } from './provision.ts';
 import { isForeign, readRow, stopIf, underRow } from './row.ts';
 import { requireRows, setRow } from './swap.ts';
@@ -41,12 +41,18 @@ async function catchUp(db: StateDatabase, inFile: LeaseRows): Promise<Outcome<Le
 }
 
 /** Whatever the server holds now becomes the state's database. A missing one is created empty. */
-export async function acceptDatabase(db: StateDatabase): Promise<Outcome<'written'>> {
+export async function acceptDatabase(db: StateDatabase, files: LeasePort): Promise<Outcome<'written'>> {
   const row = await provision(db);
   if (!row.ok) return row;
   const marker = await readMarker(db.state);
-  const tried = marker.ok && marker.value?.identity === row.value.identity ? marker.value.tried : null;
-  return writeMarker(db.state, row.value, tried);
+  const known = marker.ok && marker.value?.identity === row.value.identity ? marker.value : null;
+  if (known === null || !isEarlierCopy(known, row.value)) return writeMarker(db.state, row.value, known?.tried ?? null);
+  // The roles that were open then are open again (P2). Once it has the lease file's epoch, the row also keeps the
+  // schema of its data, which `catchUp` would replace.
+  const inFile = await files.prepare(db.state);
+  if (!inFile.ok) return inFile;
+  const disowned = await disown(db, Math.max(known.epoch, ...Object.values(inFile.value).map(({ epoch }) => epoch)));
+  return disowned.ok ? writeMarker(db.state, { ...row.value, claim: null }, known.tried) : disowned;
 }
 
 /** The database stays where it is, and the roles that the other machine has opened are locked out. */
