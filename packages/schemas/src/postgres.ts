@@ -12,6 +12,8 @@ export const postgresCheck = z.object({
   secret: z.string(),
   /** `external`: the binding takes it from a file or a command. */
   url: z.enum(['missing', 'stored', 'external']),
+  /** Set if the URL is one that `idunn postgres setup` stores: the port of that server on loopback. */
+  localPort: z.exactOptional(z.int()),
   checks: z.array(doctorCheck),
 });
 export type PostgresCheck = z.infer<typeof postgresCheck>;

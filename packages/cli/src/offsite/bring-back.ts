@@ -9,14 +9,22 @@ import { run } from '../follow/submit.ts';
 import { ago, dateTimeOf } from '../render/format.ts';
 
 type Result = OffsiteRestore['targets'][number];
-type Fetch = (backup: StoredBackup) => Promise<Answer<string>>;
+
+interface RecoverySteps {
+  fetch(backup: StoredBackup): Promise<Answer<string>>;
+  prepareServer(target: string): Promise<Answer<unknown>>;
+}
 
 /** A target that fails does not block the others. */
-export async function bringBack(context: Context, targets: readonly TargetRecovery[], fetch: Fetch): Promise<Result[]> {
+export async function bringBack(
+  context: Context,
+  targets: readonly TargetRecovery[],
+  steps: RecoverySteps,
+): Promise<Result[]> {
   const results = new Map<string, Result>();
   let waiting: TargetRecovery[] = [];
   for (const one of targets) {
-    const { isReady, ...result } = await prepare(context, one, targets, fetch);
+    const { isReady, ...result } = await prepare(context, one, targets, steps);
     results.set(one.target, { target: one.target, ...result });
     if (isReady) waiting.push(one);
   }
@@ -55,7 +63,7 @@ async function prepare(
   context: Context,
   recovery: TargetRecovery,
   all: readonly TargetRecovery[],
-  fetch: Fetch,
+  steps: RecoverySteps,
 ): Promise<Prepared> {
   const { environment, client, json } = context;
   const { target, fault, wasUp, machine, isInRegion, state, repository } = recovery;
@@ -83,6 +91,8 @@ async function prepare(
     isReady: wasUp,
   };
   if (state === null) return ready;
+  const server = recovery.hasDatabase && (await steps.prepareServer(target));
+  if (server?.ok === false) return failed(server);
   // A disk that survived the machine is newer than any backup. An old snapshot of it looks the same.
   if (state.isClaimed) {
     const skipped = state.backup === null ? [] : skippedNote(state.backup, environment.nowMs());
@@ -91,7 +101,7 @@ async function prepare(
   }
   if (state.backup === null) return left('not-started', 'The bucket holds no backup of its data.');
   const made = await makeStateRoot(state.root);
-  const file = made.ok ? await fetch(state.backup) : made;
+  const file = made.ok ? await steps.fetch(state.backup) : made;
   if (!file.ok) return failed(file);
   // A database that survived the machine has writes that the backup lacks (P6).
   const keeping = recovery.hasDatabase && ({ keepsDatabase: true } as const);
@@ -103,7 +113,7 @@ async function prepare(
   );
   return code === EXIT.done
     ? { ...ready, note, dataAsOf: state.backup.uploadedAt ?? state.backup.takenAt }
-    : left('failed', `Its data is not restored. If the backup is damaged, add --skip ${state.backup.name}.`);
+    : left('failed', `Its data is not restored; see above. --skip ${state.backup.name} tries the backup before.`);
 }
 
 const skippedNote = ({ name, takenAt, uploadedAt: at = takenAt }: StoredBackup, nowMs: number): string =>

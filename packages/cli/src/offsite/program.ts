@@ -59,6 +59,7 @@ export function offsiteCommands(idunn: Command, environment: Environment, finish
     .option('--skip <backup>', 'take the backup before this one, as when it is damaged; may be repeated', collect)
     .option('--yes', 'do not ask whether the old machine has stopped')
     .option('--confirm <name>', 'the fleet’s id, to replace records and keys that are here')
+    .option('--socket-directory <directory>', 'where a new PostgreSQL server has its socket (default: /run/postgresql)')
     .option('--no-setup', 'start the daemon in the background, without the users and the unit of idunn setup')
     .action(async (url: string, _options, command: Command) => {
       const { offsiteRestore } = await import('./restore.ts');

@@ -7,6 +7,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { fleetDirectory } from '../fleet/fleet-backup.ts';
 import { renderFleetRestore } from '../fleet/render-backup.ts';
+import { setUpAgain } from '../postgres/setup.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { setup } from '../setup/setup.ts';
@@ -21,6 +22,7 @@ export interface OffsiteRestoreOptions extends CommonOptions, CredentialOptions 
   readonly source?: string;
   readonly skip?: readonly string[];
   readonly confirm?: string;
+  readonly socketDirectory?: string;
   readonly yes?: boolean;
   /** `false` with `--no-setup`. */
   readonly setup: boolean;
@@ -45,7 +47,7 @@ export async function offsiteRestore(
   url: string,
   options: OffsiteRestoreOptions,
 ): Promise<number> {
-  const { json = false, source = null, skip = [], confirm = null } = options;
+  const { json = false, source = null, skip = [], confirm = null, socketDirectory } = options;
   const keyFile = resolve(environment.directory, options.key);
   const keys = await readKeyFile(keyFile);
   if (!keys.ok) return refuse(environment, json, keys.refusal);
@@ -88,9 +90,11 @@ export async function offsiteRestore(
   using interrupts = new DisposableStack();
   interrupts.defer(environment.onInterrupt(() => environment.endInterrupted()));
   await resumeUploads(opened.value, bucket.value, keys.value);
-  const results = await bringBack(opened.value, targets, (backup) =>
-    maintain(directory, 'fetchForRecovery', { ...access, backup }),
-  );
+  const results = await bringBack(opened.value, targets, {
+    fetch: (backup) => maintain(directory, 'fetchForRecovery', { ...access, backup }),
+    prepareServer: (target) =>
+      setUpAgain(opened.value, target, socketDirectory === undefined ? {} : { socketDirectory }),
+  });
   const answer: OffsiteRestore = {
     schema: 'idunn.offsite-restore/v1',
     source: recovered.value.source,

@@ -64,7 +64,45 @@ async function setUp(context: Context, target: string, options: PostgresSetupOpt
     const remedy = url === 'stored' ? 'Add --replace to replace it.' : `Remove [secret.${secret}] from its binding.`;
     return declined('secret-exists', `${target} has the URL of a server already, in its secret ${secret}.`, remedy);
   }
-  const admin = await createAdmin(context, before.value, options);
+  return storeNewAdmin(context, before.value, options);
+}
+
+/**
+ * Makes the server of a recovered service usable. A server that `idunn postgres setup` had prepared on the lost machine
+ * is prepared again here. Any other URL stays, because its server may still have the data.
+ */
+export async function setUpAgain(
+  context: Context,
+  target: string,
+  options: Pick<PostgresSetupOptions, 'socketDirectory'>,
+): Promise<Answer<unknown>> {
+  const before = await context.client.postgres(target);
+  if (!before.ok) return before;
+  const { localPort: port, secret } = before.value;
+  let problem = before.value.checks.find(({ verdict }) => verdict === 'bad');
+  const isLoginBad = problem !== undefined && problem === before.value.checks[0];
+  const otherServer = `To use another server, run idunn postgres setup ${target} --replace, or give its URL to idunn secret set ${target} ${secret}.`;
+  if (isLoginBad && port !== undefined) {
+    const made = await storeNewAdmin(context, before.value, { ...options, port });
+    // The remedy may name an option of `postgres setup`.
+    const isForSetup = !made.ok && /--(?:port|replace)/.test(made.refusal.remedy);
+    if (!made.ok) return isForSetup ? declined(made.refusal.code, made.refusal.reason, otherServer) : made;
+    if (!context.json)
+      printLines(context.environment.err, [`Set up the PostgreSQL server on port ${port} for ${target}.`]);
+    problem = made.value.checks.find(({ verdict }) => verdict === 'bad');
+  }
+  if (problem === undefined) return answered(null);
+  return declined('postgres-unavailable', problem.detail, `${problem.remedy ?? ''} ${otherServer}`);
+}
+
+async function storeNewAdmin(
+  context: Context,
+  bound: PostgresCheck,
+  options: PostgresSetupOptions,
+): Promise<Answer<SetupReport>> {
+  const { client } = context;
+  const { target, secret } = bound;
+  const admin = await createAdmin(context, bound, options);
   if (!admin.ok) return admin;
   const { role, script } = admin.value;
   const secrets = [{ name: secret, value: Buffer.from(admin.value.url).toString('base64') }];

@@ -8,6 +8,8 @@ import { refusalOfAgent } from '../machines/refusals.ts';
 type Context = Pick<DaemonContext, 'fleet' | 'secrets'>;
 type State = NonNullable<ReturnType<typeof boundPostgres>>;
 
+const SET_UP = /^postgresql:\/\/([\w-]+):\w+@127\.0\.0\.1:(\d+)\/\1$/;
+
 /** Checks the server that a binding names. That needs no plan, so it works before the first deployment. */
 export async function checkBoundServer(
   context: Context,
@@ -22,6 +24,7 @@ export async function checkBoundServer(
   const { secret } = state.postgres;
   const stored = 'storedFor' in secret ? await context.secrets.read(target, secret.name) : null;
   const isMissing = stored?.ok === false && stored.refusal.code === 'secret-not-set';
+  const [, role, port] = (stored?.ok && SET_UP.exec(stored.value.toString())) || [];
   return ok({
     schema: 'idunn.postgres-check/v1',
     target,
@@ -29,6 +32,7 @@ export async function checkBoundServer(
     database: state.stateId,
     secret: secret.name,
     url: stored === null ? 'external' : isMissing ? 'missing' : 'stored',
+    ...(role === `idunn_${state.stateId}` && { localPort: Number(port) }),
     checks: await checksOf(hosts, binding.node, target, state),
   });
 }
