@@ -45,19 +45,19 @@ process.on('SIGTERM', () => process.exit(0));
 `;
 
 /** Binds that program in a fleet, with an empty state root; answers its address. */
-async function addNotes(fleet: Fleet): Promise<string> {
-  const port = Number(new URL(fleet.url).port) + 18;
-  const root = join(fleet.work, 'notes');
+async function addNotes(fleet: Fleet, target = 'notes'): Promise<string> {
+  const port = Number(new URL(fleet.url).port) + (target === 'notes' ? 18 : 17);
+  const root = join(fleet.work, target);
   await mkdir(root);
   const store = (id: string, kind: string, path: string): string =>
     `[[state.store]]\nid = "${id}"\nkind = "${kind}"\npath = "${path}"\n`;
   const args = '[{ slot = "endpoint-port" }, { slot = "state-path:db" }, { slot = "state-path:uploads" }]';
   await addAttended(fleet, {
-    target: 'notes',
+    target,
     files: { 'notes.mjs': NOTES },
     service: `path = "notes.mjs"\ninterpreter = "node"\nargs = ${args}\nprotocol = "http"\nrouted = true`,
     health: 'kind = "http"\npath = "/"\ninterval_ms = 200\ntimeout_ms = 1000\nfreshness_ms = 5000',
-    recipe: `[state]\nschema = "notes/1"\n${store('db', 'sqlite', 'notes.db')}${store('uploads', 'files', 'uploads')}`,
+    recipe: `[state]\nschema = "${target}/1"\n${store('db', 'sqlite', 'notes.db')}${store('uploads', 'files', 'uploads')}`,
     interpreter: { name: 'node', path: realpathSync(process.execPath) },
     port,
     binding: `\n[state]\nroot = "${root}"\n`,
@@ -197,6 +197,17 @@ test('backups and restores of real services', async (t) => {
       async () => existsSync(copy),
       (isThere) => !isThere,
     );
+  });
+
+  await t.test('another service takes a backup only on request', async () => {
+    const url = await addNotes(fleet, 'staging');
+    const { file } = await backUp(fleet, 'notes');
+    const refused = await fleet.idunn('restore', 'staging', '--from', file);
+    assert.deepEqual([refused.code, /backup-foreign.*--from-service notes/s.test(refused.out)], [3, true]);
+    assert.equal((await fleet.idunn('restore', 'staging', '--from', file, '--from-service', 'shop')).code, 3);
+    assert.equal((await fleet.idunn('restore', 'staging', '--from-service', 'notes', '--latest')).code, 0);
+    assert.equal((await fleet.up('staging')).code, 0);
+    assert.deepEqual(await json(url, '/two', {}), { rows: ['one', 'two'], files: ['one', 'two'] });
   });
 
   await t.test('a running server’s files are not called verified, and a link out of a store is named', async () => {

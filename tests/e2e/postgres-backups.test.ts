@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { noPostgres, sqlAt, startPostgres, type TestPostgres } from '@idunn/drivers/testing';
@@ -128,7 +128,9 @@ test('a PostgreSQL app is backed up, restored, copied down a ladder and removed'
 });
 
 test('the bucket brings a database back, but never over one that survived', { skip: skip || NO_MINIO }, async (t) => {
-  await using server = await startPostgres();
+  const rules = 'local all all trust\nhost all all 127.0.0.1/32 scram-sha-256\n';
+  await using server = await startPostgres({ files: { 'pg_hba.conf': rules } });
+  const local = ['--socket-directory', server.directory];
   const minio = await startMinio(t);
   const safe = await mkdtemp('/tmp/idunn-key-');
   t.after(() => rm(safe, { recursive: true }));
@@ -141,7 +143,8 @@ test('the bucket brings a database back, but never over one that survived', { sk
     execFileSync('chmod', ['-R', 'u+w', fleet.work]);
     for (const name of await readdir(fleet.work)) await rm(join(fleet.work, name), { recursive: true });
   }
-  const recover = () => idunn('offsite', 'restore', ...access, '--yes', '--no-setup');
+  const recover = () => idunn('offsite', 'restore', ...access, '--yes', '--no-setup', ...local);
+  await idunn('postgres', 'setup', 'orders', '--replace', ...local);
   await idunn('up', 'orders');
   await idunn('offsite', 'init', ...access);
   await idunn('offsite', 'backup');
@@ -151,11 +154,49 @@ test('the bucket brings a database back, but never over one that survived', { sk
   assert.equal(await count(), 1);
 
   await loseMachine();
-  await sqlAt(server.superuserUrl, 'DROP DATABASE orders WITH (FORCE)');
-  const roles = await sqlAt(server.url, "SELECT rolname FROM pg_roles WHERE rolname ~ '^orders'");
-  await sqlAt(server.url, `DROP SCHEMA idunn CASCADE; DROP ROLE ${roles.join()}`);
+  // A new server knows neither the data nor Idunn's role.
+  for (const name of ['orders', 'idunn_orders']) await sqlAt(server.superuserUrl, `DROP DATABASE ${name} WITH (FORCE)`);
+  const roles = await sqlAt(server.url, "SELECT rolname FROM pg_roles WHERE rolname ~ 'orders' ORDER BY 1 DESC");
+  await sqlAt(server.superuserUrl, `DROP ROLE ${roles.join()}`);
   await recover();
   assert.equal(await count(), 1);
+});
+
+test('code and data go back together, by a backup or by a recovery of the server', { skip }, async (t) => {
+  await using server = await startPostgres();
+  const { fleet, idunn, order, count, migrate, url } = await newOrders(t, server);
+  const migrations = async () => ((await (await fetch(url)).json()) as { migrations: number }).migrations;
+  const [data, earlier] = [join(server.directory, 'data'), join(server.directory, 'earlier')];
+  await idunn('up', 'orders');
+  await order();
+  const before = await migrations();
+  await sqlAt(server.superuserUrl, 'CHECKPOINT');
+  const base = ['-d', server.superuserUrl, '-D', earlier, '-c', 'fast', '-N'];
+  execFileSync(join(server.bin, 'pg_basebackup'), base);
+  execFileSync('chown', ['-R', `--reference=${data}`, earlier]);
+  await migrate(COMPATIBLE);
+  await idunn('up', 'orders');
+  await order();
+
+  await t.test('--with-code takes the commit of the backup', async () => {
+    await idunn('restore', 'orders', '--latest', '--with-code');
+    assert.deepEqual([await count(), await migrations()], [1, before]);
+    await idunn('up', 'orders');
+    await order();
+  });
+
+  await t.test('the remedy accepts the recovered rows, and leaves one writer (P2)', async () => {
+    await server.restart(() => rm(data, { recursive: true }).then(() => rename(earlier, data)));
+    const { out } = await until(
+      () => fleet.idunn('restart', 'orders', '--timeout', '5'),
+      ({ out }) => out.includes('state-gone'),
+    );
+    const remedy = /idunn (down .*) && idunn (up .*) ;/.exec(out)?.slice(1) ?? [out];
+    for (const command of remedy) await idunn(...command.split(' '));
+    assert.deepEqual([await count(), await migrations()], [1, before]);
+    const writers = await sqlAt(server.url, "SELECT DISTINCT activation FROM idunn.role WHERE status = 'open'");
+    assert.equal(writers.length, 1);
+  });
 });
 
 for (const files of ['', '[[state.store]]\nid = "media"\nkind = "files"\npath = "media"\n']) {

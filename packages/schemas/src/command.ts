@@ -74,6 +74,8 @@ export const commandRequest = z.discriminatedUnion('kind', [
     file: z.string().startsWith('/').max(4_096),
     /** If the PostgreSQL server still has the state's database, it stays, and only the files are restored. */
     keepsDatabase: z.exactOptional(z.literal(true)),
+    /** The backup may be of this other service. */
+    fromService: z.exactOptional(name),
   }),
   z.strictObject({ ...asked, kind: z.literal('scale'), replicas: z.int().min(1).max(1_000) }),
   z.strictObject({ ...asked, kind: z.literal('down') }),

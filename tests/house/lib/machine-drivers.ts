@@ -15,6 +15,7 @@ const PURE: ReadonlySet<string> = new Set([
   'fileNameOf',
   'hasOwnName',
   'hasSoundDatabases',
+  'otherDatabases',
   'isFailureLog',
   'isObstacle',
   'outermost',

@@ -13,6 +13,8 @@ export interface RestoreRequest {
   readonly restarts?: boolean;
   /** If the PostgreSQL server still has the state's database, it stays, and only the files are restored. */
   readonly keepsDatabase?: boolean;
+  /** The backup may be of this other service. */
+  readonly fromService?: string;
 }
 
 /** The metadata of a backup that passed every check. */

@@ -5,6 +5,7 @@ export const restoreRequestSchema = z.strictObject({
   kind: z.literal('restore'),
   file: z.string().min(1).max(4_096),
   keepsDatabase: z.literal(true).exactOptional(),
+  fromService: nameSchema.exactOptional(),
 });
 
 /** The intent of a restore, durable before any process stops (I6). */

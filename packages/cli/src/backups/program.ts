@@ -73,7 +73,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
   withCommandOptions(
     idunn
       .command('restore')
-      .description('stop a service, replace its data by a backup, and start it again; the old data is kept')
+      .description('replace a service’s data by a backup that you choose, and restart it; the old data is kept')
       .argument('[target]', WHAT, targetName)
       .addOption(new Option('--whole-fleet').hideHelp())
       .option('--confirm <name>', 'with --fleet: the fleet’s id, to replace records and keys that are here')
@@ -85,13 +85,28 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       .addOption(
         new Option('--at <time>', 'in a region: the bucket’s copy as of then, such as 10m (ago) or 2027-01-31T14:05')
           .argParser(momentName)
-          .conflicts('from'),
+          .conflicts(['from', 'fromService']),
+      )
+      .addOption(
+        new Option('--latest', 'the newest backup, except those that a restore made of the data it replaced').conflicts(
+          ['from', 'at'],
+        ),
+      )
+      .addOption(
+        new Option('--with-code', 'also deploy the commit that served when the backup was taken').conflicts([
+          'at',
+          'detach',
+        ]),
+      )
+      .option(
+        '--from-service <name>',
+        'take a backup of that other service, as from production into staging',
+        targetName,
       ),
-  ).action(async (target: string | undefined, { from, at }: { from?: string; at?: string }, command: Command) => {
-    if (from === undefined && at === undefined) {
-      command.error("error: required option '--from <file>' not specified, or in a region '--at <time>'");
-    }
-    if (isOfFleet(environment, command, target, ['operationId', 'detach', 'timeout', 'at'])) {
+  ).action(async (target: string | undefined, { from }: { from?: string }, command: Command) => {
+    const onlyOfTargets = ['operationId', 'detach', 'timeout', 'at', 'latest', 'withCode', 'fromService'];
+    if (isOfFleet(environment, command, target, onlyOfTargets)) {
+      if (from === undefined) command.error("error: required option '--from <file>' not specified");
       noPreconditions(command, 'the whole fleet');
       const { restoreFleet } = await import('../fleet/fleet-backup.ts');
       return finish(await restoreFleet(environment, command.optsWithGlobals()));

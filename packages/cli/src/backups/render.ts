@@ -48,6 +48,9 @@ export function renderBackups({ target, directory, schedule, backups, unreadable
     ...backups
       .filter(({ unverified }) => unverified === true)
       .map(({ file }) => `${style.note('may not be consistent:')} ${printable(file)} holds a running server’s files`),
+    ...(backups.find(({ kind }) => kind === 'manual' || kind === 'scheduled')?.flaws ?? []).map(
+      (flaw) => `${style.note('note:')} ${printable(flaw)}`,
+    ),
     ...unreadable.map(({ file, because }) => `${style.bad('unreadable:')} ${printable(`${file}: ${because}`)}`),
     schedule === null
       ? 'No backups are scheduled; state.backup_schedule in the binding does that.'

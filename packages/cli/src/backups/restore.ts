@@ -1,36 +1,69 @@
 import { resolve } from 'node:path';
-import { type Answer, answered, type TargetStatus } from '@idunn/client';
-import { type Context, openContext, refuse } from '../context.ts';
+import { type Answer, answered, type RefusalAnswer, type TargetStatus } from '@idunn/client';
+import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { OperationOptions } from '../deploy/restart.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import type { FollowOptions } from '../follow/follow.ts';
 import { run } from '../follow/submit.ts';
 import { pastInstantMs } from '../program/when.ts';
 import { reasonIn } from '../region/members.ts';
 import { type DaemonFile, forDaemon } from '../remote/files.ts';
 import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
+import { chooseBackup, latestBackup } from './choose.ts';
+import { restoreWithCode } from './with-code.ts';
 
-export type RestoreOptions = OperationOptions & ({ readonly from: string } | { readonly at: string });
+export interface RestoreOptions extends OperationOptions {
+  readonly from?: string;
+  readonly at?: string;
+  readonly latest?: true;
+  readonly withCode?: true;
+  readonly fromService?: string;
+}
 
 /** Default time to wait for the restarted service, in seconds. */
 const RETURN_SECONDS = 120;
 const LOOK_AGAIN_MS = 100;
 
-/** `idunn restore TARGET --from FILE | --at TIME`: follows the transaction, then waits until the service is back. */
+/** `idunn restore TARGET`: follows the transaction, then waits until the service is back. */
 export async function restore(environment: Environment, target: string, options: RestoreOptions): Promise<number> {
+  const { fromService, json = false } = options;
+  const giveUp = (why: RefusalAnswer): number => {
+    const code = refuse(environment, json, withSuggestion(why));
+    // A command that names no backup is a usage error, whatever else is wrong.
+    return (options.from ?? options.at ?? options.latest) === undefined ? EXIT.usage : code;
+  };
   const opened = await openContext(environment, options);
-  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  if (!opened.ok) return giveUp(opened.refusal);
+  const context = opened.value;
+  const file = await findBackup(context, target, options);
+  if (!file.ok) return giveUp(file.refusal);
   const operationId = options.operationId ?? environment.freshId('op');
-  const file =
-    'at' in options
-      ? await fetchMoment(opened.value, target, options)
-      : await forDaemon(opened.value, resolve(environment.directory, options.from));
-  if (!file.ok) return refuse(environment, opened.value.json, file.refusal);
-  const code = await run(opened.value, { kind: 'restore', operationId, target, file: file.value.path }, options);
-  // A restore that goes on may not have read the file yet.
-  if (code !== EXIT.going && options.detach !== true) await file.value.discard?.();
-  return code === EXIT.done ? awaitReturn(opened.value, target, options.timeout ?? RETURN_SECONDS) : code;
+  const request = {
+    kind: 'restore',
+    operationId,
+    target,
+    file: file.value.path,
+    ...(fromService && { fromService }),
+  } as const;
+  let isRead = true;
+  const replace = async (follow: FollowOptions): Promise<number> => {
+    const code = await run(context, request, follow);
+    // A restore that goes on may not have read the file yet.
+    isRead = code !== EXIT.going && options.detach !== true;
+    return code === EXIT.done ? awaitReturn(context, target, options.timeout ?? RETURN_SECONDS) : code;
+  };
+  const code = await (options.withCode ? restoreWithCode(context, request, options, replace) : replace(options));
+  if (isRead) await file.value.discard?.();
+  return code;
+}
+
+function findBackup(context: Context, target: string, options: RestoreOptions): Promise<Answer<DaemonFile>> {
+  const { from, at, latest, fromService = target } = options;
+  if (from !== undefined) return forDaemon(context, resolve(context.environment.directory, from));
+  if (at !== undefined) return fetchMoment(context, target, { ...options, at });
+  return latest ? latestBackup(context, fromService) : chooseBackup(context, fromService, target);
 }
 
 /** Asks the daemon to write the bucket's copy into a backup file. The service keeps running meanwhile. */

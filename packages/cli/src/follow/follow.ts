@@ -135,7 +135,9 @@ function choiceOf(request: CommandRequest): string {
     ].join('');
   }
   if (request.kind === 'scale') return ` ${request.replicas}`;
-  if (request.kind === 'restore') return ` --from ${shellQuoted(request.file)}`;
+  if (request.kind === 'restore') {
+    return ` --from ${shellQuoted(request.file)}${request.fromService ? ` --from-service ${request.fromService}` : ''}`;
+  }
   if (request.kind === 'remove') {
     return ` --confirm ${request.target} --no-backup${request.deleteState ? ' --delete-state' : ''}`;
   }

@@ -7,7 +7,7 @@ import {
   onDuty,
   type Requester,
 } from '@idunn/authority';
-import { type BackupFile, hasOwnName, hasSoundDatabases } from '@idunn/drivers';
+import { type BackupFile, hasOwnName, hasSoundDatabases, otherDatabases } from '@idunn/drivers';
 import type { HostBackups, LocatedBackups } from '@idunn/host';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
@@ -191,9 +191,9 @@ export class BackupKeeper {
     if (!planned.ok) return planned;
     const { plan } = planned.value;
     const { state } = plan;
-    return state === null
-      ? refused(refusal('nothing-to-back-up', `${target} keeps no state.`))
-      : ok({ ...plan, state });
+    if (state !== null) return ok({ ...plan, state });
+    const notes = (await otherDatabases(plan.launch)).map((note) => ` ${note}.`);
+    return refused(refusal('nothing-to-back-up', `${target} keeps no state.${notes.join('')}`));
   }
 
   async record(by: Requester, kind: string, subject: string, body: { readonly [name: string]: Json }): Promise<void> {

@@ -10,6 +10,7 @@ import {
   createBackupDriver,
   fileNameOf,
   listBackups,
+  otherDatabases,
   removeBackup,
   type ServerStores,
   type SqliteLease,
@@ -43,7 +44,8 @@ export function openBackups(
   }
 
   const backups: HostBackups = {
-    take: (request, signal) => driver.take({ ...request, file: fileFor(request) }, signal),
+    take: (request, signal) =>
+      driver.take({ ...request, file: fileFor(request), lacks: otherDatabases(request.launch, secrets) }, signal),
     check: (_target, request, signal) => driver.check(request, signal),
     async list(location) {
       const directory = backupDirectory(directories, location);

@@ -16,7 +16,7 @@ export interface BackupLocation {
 }
 
 export interface HostBackupRequest
-  extends Omit<TakeRequest, 'file' | 'mayBeEmpty' | 'shared' | 'isRehearsed'>,
+  extends Omit<TakeRequest, 'file' | 'mayBeEmpty' | 'shared' | 'isRehearsed' | 'lacks'>,
     BackupLocation {
   /** A new file, or a directory for one. Without it, the backup goes to the target's location. */
   readonly to?: string;

@@ -40,7 +40,8 @@ export const backupErrors = entries({
   }),
   'backup-foreign': userFinal({
     reason: 'The backup holds the state of another service.',
-    remedy: 'Use a backup of this service. A service that was renamed keeps its old name as state.id in its binding.',
+    remedy:
+      'Add --from-service NAME to idunn restore. A renamed service keeps its old name as state.id in its binding.',
   }),
   'backup-not-accepted': userFinal({
     reason: 'The build does not accept the schema or the stores of the backup.',

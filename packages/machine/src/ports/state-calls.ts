@@ -106,6 +106,7 @@ const restoring = {
   file: text,
   restarts: z.boolean().exactOptional(),
   keepsDatabase: z.boolean().exactOptional(),
+  fromService: name.exactOptional(),
 };
 const backup = { digest: text, stateSchema: text, epoch: count };
 

@@ -49,6 +49,7 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
     file,
     ...(current?.plan === digest ? ({ restarts: true } as const) : {}),
     ...('keepsDatabase' in tx.request && ({ keepsDatabase: true } as const)),
+    ...sourceOf(tx),
   };
   const verified = yield* outcomeOf(e, { kind: 'verify-backup', ...asked, ...undoing(e, plan) }, verifying);
   if (!verified.ok) {
@@ -73,16 +74,20 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   };
 }
 
+const sourceOf = ({ request }: TransactionRecord): { readonly fromService?: string } =>
+  request.kind === 'restore' && request.fromService !== undefined ? { fromService: request.fromService } : {};
+
 /** A target that is down is restored on the machine of its binding, because its old machine may be lost. */
 const isMoving = ({ boundTo, target }: DeployEvidence): boolean => boundTo !== undefined && mayMove(target);
 
 /**
- * Schemas from before a migration, which the plan need not accept. No build starts on them, because the target is down
- * or its failed candidate is removed. The next deployment finds the schema in the rows.
+ * Schemas on either side of a migration, which the plan need not accept. No build starts on them, because the target is
+ * down or its failed candidate is removed. The next deployment finds the schema in the rows.
  */
 function undoing({ target }: DeployEvidence, { transition }: Plan): { readonly undoes?: readonly string[] } {
-  const earlier = [...(target.migrated?.left ?? []), ...(transition?.migrations.flatMap(({ from }) => from) ?? [])];
-  const undoes = [...(target.cut?.plan === null ? [target.cut.from] : []), ...(onDuty(target) === null ? earlier : [])];
+  const known = target.migrated === undefined ? [] : [...target.migrated.left, target.migrated.to];
+  const others = [...known, ...(transition?.migrations.flatMap(({ from }) => from) ?? [])];
+  const undoes = [...(target.cut?.plan === null ? [target.cut.from] : []), ...(onDuty(target) === null ? others : [])];
   return undoes.length === 0 ? {} : { undoes };
 }
 
@@ -158,7 +163,7 @@ export function* replaceState(
   const { plan, restore } = state;
   if (plan === undefined || restore === undefined) throw new Error('a restore stops nothing without its intent');
   const asked = { id: tx.id, file, actor: tx.actor, askedAtMs: tx.intakeAt.wallMs };
-  const request = { ...asked, ...restore };
+  const request = { ...asked, ...restore, ...sourceOf(tx) };
   const effect: EffectOf<'replace-state'> = { kind: 'replace-state', plan, request, ...undoing(e, planOf(e, plan)) };
   if (isRunning(e, effect)) yield wait('the copy of the old state, and its replacement', 'it ends by itself');
   const answered = yield* ask(e, effect);

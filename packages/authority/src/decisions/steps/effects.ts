@@ -182,6 +182,7 @@ export interface EffectShapes extends SiteEffectShapes {
       undoes?: readonly string[];
       restarts?: true;
       keepsDatabase?: true;
+      fromService?: string;
     };
     answers: VerifiedBackup;
   };

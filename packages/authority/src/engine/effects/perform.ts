@@ -325,6 +325,7 @@ async function restore(
     file: effect.file,
     restarts: effect.restarts === true,
     ...(effect.keepsDatabase && { keepsDatabase: true }),
+    ...(effect.fromService !== undefined && { fromService: effect.fromService }),
   };
   const verified = await machine.restore.verify(request, signal);
   // On a new machine the state root does not exist yet. Only an operator's restore may create it, because that state

@@ -236,7 +236,12 @@ function requestOf(
     case 'takeover':
       return { kind: 'takeover', confirm: command.confirm };
     case 'restore':
-      return { kind: 'restore', file: command.file, ...(command.keepsDatabase && { keepsDatabase: true }) };
+      return {
+        kind: 'restore',
+        file: command.file,
+        ...(command.keepsDatabase && { keepsDatabase: true }),
+        ...(command.fromService !== undefined && { fromService: command.fromService }),
+      };
     case 'restart':
       return { kind: 'restart' };
     case 'scale':

@@ -16,7 +16,7 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
       await writeArchive(orders.copy, orders.file, orders.facts);
       return ok(await readArchive(orders.file, NOWHERE));
     case 'unpack':
-      return unpack(orders.file, orders.to, orders.state);
+      return unpack(orders.file, orders.to, orders.state, orders.fromService);
     case 'rows':
       writeNewRows(orders.copy, orders.state, orders.row);
       return ok('written');

@@ -26,7 +26,10 @@ export interface BackupDriver extends RestorePort {
   inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T>;
   /** Queues behind other work on the state at once, even if the file's name is not known yet. */
   take(
-    request: Omit<TakeRequest, 'file'> & { readonly file: string | Promise<string> },
+    request: Omit<TakeRequest, 'file' | 'lacks'> & {
+      readonly file: string | Promise<string>;
+      readonly lacks?: Promise<readonly string[]>;
+    },
     signal: AbortSignal,
   ): Promise<Outcome<BackupFile>>;
   /** Does ahead of a backup with `shared` parts all that can be done while the program runs. */
@@ -89,7 +92,11 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
     take: (request, signal) =>
       inTurn(request.state.root, async () => {
         await staging.sweep(request.state);
-        return takeBackup({ scratch, ...deps }, { ...request, file: await request.file }, orClosed(signal));
+        return takeBackup(
+          { scratch, ...deps },
+          { ...request, file: await request.file, lacks: (await request.lacks) ?? [] },
+          orClosed(signal),
+        );
       }),
     prepare: (request, signal) => inTurn(request.state.root, () => prepareParts(scratch, request, orClosed(signal))),
     check: (request, signal) => withUnpacked(request, signal, async (backup) => ok(backup)),

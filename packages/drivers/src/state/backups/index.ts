@@ -13,6 +13,7 @@ export {
 } from './directory.ts';
 export { type BackupDriver, createBackupDriver } from './driver.ts';
 export { type BackupFacts, type BackupManifest, hasSoundDatabases } from './manifest.ts';
+export { otherDatabases } from './other-databases.ts';
 export { runArchiver } from './run-archiver.ts';
 export type { TakeRequest } from './take.ts';
 export type { VerifyRequest } from './verify.ts';

@@ -11,7 +11,13 @@ const ARCHIVER = new URL(import.meta.url.endsWith('.ts') ? './archiver.ts' : './
 export type ArchiverOrders =
   /** Writes the empty `file`, then reads it back. */
   | { readonly kind: 'pack'; readonly file: string; readonly copy: string; readonly facts: BackupFacts }
-  | { readonly kind: 'unpack'; readonly file: string; readonly to: string; readonly state: StateContract }
+  | {
+      readonly kind: 'unpack';
+      readonly file: string;
+      readonly to: string;
+      readonly state: StateContract;
+      readonly fromService?: string | undefined;
+    }
   | { readonly kind: 'rows'; readonly copy: string; readonly state: StateContract; readonly row: NewRow }
   | { readonly kind: 'count'; readonly copy: string; readonly state: StateContract }
   | ({ readonly kind: 'plan-part' } & PartsOrders)

@@ -55,7 +55,7 @@ export class RestoreStaging {
     return loaded;
   }
 
-  async unpack({ id, plan, file }: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
+  async unpack({ id, plan, file, fromService }: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>> {
     const { scratch } = this.#deps;
     const state = stateOf(plan);
     const server = serverFor(this.#deps.servers, state);
@@ -68,7 +68,7 @@ export class RestoreStaging {
     // A missing root is created after the backup has been verified.
     const immovable = isThere(state.root) ? whyImmovable(state) : null;
     if (immovable !== null) return refused(immovable);
-    const verified = await verifyBackup(scratch, { id, file, state }, signal);
+    const verified = await verifyBackup(scratch, { id, file, state, fromService }, signal);
     if (!verified.ok) return verified;
     const { manifest } = verified.value;
     const { digest, takenAt, stateSchema, epoch, unverified, warnings } = manifest;

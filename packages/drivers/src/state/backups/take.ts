@@ -31,6 +31,8 @@ export interface TakeRequest extends Omit<SnapshotOrder, 'work' | 'copy'> {
   readonly file: string;
   /** Back up the state even if none of its stores exists yet. */
   readonly mayBeEmpty?: boolean;
+  /** Notes about data of the program that is outside its state. */
+  readonly lacks?: readonly string[];
   readonly about: Pick<BackupFacts, 'fleet' | 'target' | 'kind' | 'takenAt' | 'actor' | 'reason' | 'revision'>;
 }
 
@@ -117,7 +119,7 @@ async function copyWithFacts(
   for (const { dump } of snapshots) if (dump !== undefined) await addDump(dump, copy);
   const position = await positionOf(lease, state);
   if (position.stateSchema !== before.stateSchema) return failed(request, 'a deployment changed its schema meanwhile');
-  const flaws = snapshots.flatMap((one) => one.flaws ?? []);
+  const flaws = [...snapshots.flatMap((one) => one.flaws ?? []), ...(request.lacks ?? [])];
   const facts: BackupFacts = {
     schema: 'idunn.backup-manifest/v1',
     ...about,

@@ -28,14 +28,19 @@ import { readArchive } from './read-archive.ts';
 import { backedUpStores } from './stores.ts';
 
 /** Unpacks a backup into a new private directory, and checks its digest, its databases and that it fits the state. */
-export async function unpack(file: string, to: string, state: StateContract): Promise<Outcome<BackupManifest>> {
+export async function unpack(
+  file: string,
+  to: string,
+  state: StateContract,
+  fromService?: string,
+): Promise<Outcome<BackupManifest>> {
   const directories: (readonly [path: string, details: EntryDetails])[] = [];
   const found: { unfit: Refusal | null } = { unfit: null };
   mkdirSync(to, { mode: 0o700 });
   try {
     const manifest = await readArchive(file, {
       begin(read) {
-        found.unfit = whyUnfit(read, state) ?? whyNoRoom(read, to);
+        found.unfit = whyUnfit(read, state, fromService) ?? whyNoRoom(read, to);
         return found.unfit === null;
       },
       async entry(entry, details, chunks) {
@@ -54,7 +59,7 @@ export async function unpack(file: string, to: string, state: StateContract): Pr
       chmodSync(join(to, path), isOnTheWay ? mode | 0o700 : mode);
       lutimesSync(join(to, path), mtime, mtime);
     }
-    return ok(withWarnings(manifest, warnings.texts));
+    return ok(withWarnings({ ...manifest, stateSchema: schemaIn(state, manifest) }, warnings.texts));
   } catch (error) {
     if (isErrno(error, 'ENOSPC', 'EDQUOT')) return refused(refusal('backup-no-space', `${dirname(to)} is full.`));
     return refused(refusal('backup-damaged', `${file} is not an intact backup: ${messageOf(error)}.`));
@@ -110,14 +115,23 @@ function oddStore(to: string, state: StateContract): string | null {
   return null;
 }
 
+/** A schema is by default named after its service, so another service's `shop/1` is this one's `staging/1`. */
+function schemaIn({ stateId, schema, accepts }: StateContract, backup: BackupManifest): string {
+  const { stateSchema, target } = backup;
+  if (backup.stateId === stateId || accepts.includes(stateSchema) || !stateSchema.startsWith(`${target}/`))
+    return stateSchema;
+  return schema.split('/', 1).join() + stateSchema.slice(target.length);
+}
+
 /** Why a backup cannot become this state; `null` if it can. Its fleet and its machine do not matter. */
-function whyUnfit(backup: BackupManifest, state: StateContract): Refusal | null {
-  if (backup.stateId !== state.stateId) {
+function whyUnfit(backup: BackupManifest, state: StateContract, fromService: string | undefined): Refusal | null {
+  if (backup.stateId !== state.stateId && backup.target !== fromService) {
     const whose = `the state ${backup.stateId} of ${backup.fleet}/${backup.target}`;
-    return refusal('backup-foreign', `The backup holds ${whose}, not the state ${state.stateId}.`);
+    const remedy = `To copy that data into this service, run idunn restore with --from-service ${backup.target}.`;
+    return refusal('backup-foreign', `The backup holds ${whose}, not the state ${state.stateId}.`, { remedy });
   }
   const remedy = `Deploy a build that opens it first. The backup was taken under commit ${backup.revision}.`;
-  if (!state.accepts.includes(backup.stateSchema)) {
+  if (!state.accepts.includes(schemaIn(state, backup))) {
     const reason = `The backup has the schema ${backup.stateSchema}; the build accepts ${state.accepts.join(', ')}.`;
     const migrated = ' If a migration lies between, run idunn down, restore, and then idunn up.';
     return refusal('backup-not-accepted', reason, { remedy: remedy + migrated });

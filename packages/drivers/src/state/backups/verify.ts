@@ -10,6 +10,8 @@ export interface VerifyRequest {
   readonly id: string;
   readonly file: string;
   readonly state: StateContract;
+  /** The backup may be of this other service. */
+  readonly fromService?: string | undefined;
 }
 
 /** Where a verified backup is unpacked, until its scratch directory is removed. */
@@ -18,13 +20,13 @@ export const unpackedIn = (scratch: Scratch, id: string): string => join(scratch
 /** Unpacks a backup away from the state and checks all of it. A refusal leaves nothing behind. */
 export async function verifyBackup(
   scratch: Scratch,
-  { id, file, state }: VerifyRequest,
+  { id, file, state, fromService }: VerifyRequest,
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
   const bytes = await sizeOf(file);
   if (!bytes.ok) return bytes;
   await scratch.begin(id);
-  const orders = { kind: 'unpack', file, to: unpackedIn(scratch, id), state } as const;
+  const orders = { kind: 'unpack', file, to: unpackedIn(scratch, id), state, fromService } as const;
   const unpacked = await runArchiver(orders, scratch.contextOf(id, signal));
   if (unpacked.ok) return ok({ file, bytes: bytes.value, manifest: unpacked.value });
   await scratch.end(id);

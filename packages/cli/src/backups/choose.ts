@@ -1,0 +1,84 @@
+import { type Answer, answered, type BackupAnswer, type Backups, declined } from '@idunn/client';
+import type { Context } from '../context.ts';
+import type { DaemonFile } from '../remote/files.ts';
+import { ago, bytes, dateTimeOf, short } from '../render/format.ts';
+import { printable, printLines } from '../render/print.ts';
+import { table } from '../render/table.ts';
+
+const MOST_OFFERED = 20;
+
+const KINDS: Readonly<Record<BackupAnswer['kind'], string>> = {
+  manual: 'manual',
+  scheduled: 'scheduled',
+  replaced: 'before a restore',
+  migration: 'before a migration',
+  deployment: 'before a deployment',
+};
+
+/** `--latest`. A restore's own backup does not count, or repeating the command would undo it. */
+export async function latestBackup(context: Context, service: string): Promise<Answer<DaemonFile>> {
+  const { client, environment, json } = context;
+  const [listed, daemon] = [await listBackups(context, service), await client.version()];
+  if (!listed.ok) return listed;
+  if (!daemon.ok) return daemon;
+  // Fleets may share a backup directory, as staging and production might.
+  const newest = listed.value.backups.find(({ kind, fleet }) => kind !== 'replaced' && fleet === daemon.value.fleet);
+  if (newest === undefined) {
+    const reason = `Each backup of ${service} was made by a restore, or by another fleet.`;
+    return declined('backup-unreadable', reason, 'Leave out --latest to choose one.');
+  }
+  const { takenAt, kind, revision, file } = newest;
+  const when = `${dateTimeOf(takenAt)}, ${ago(takenAt, environment.nowMs())}`;
+  if (!json)
+    printLines(environment.err, [`The latest backup is of ${when} (${KINDS[kind]}, commit ${short(revision)}).`]);
+  return answered({ path: file });
+}
+
+/** Lists the backups of `service`, and at a terminal asks which of them to restore into `target`. */
+export async function chooseBackup(context: Context, service: string, target: string): Promise<Answer<DaemonFile>> {
+  const { environment, json } = context;
+  const listed = await listBackups(context, service);
+  if (!listed.ok) return listed;
+  const offered = listed.value.backups.slice(0, MOST_OFFERED);
+  if (!json) printLines(environment.err, renderOffer(context, listed.value, offered));
+  let question = `Which one replaces the data of ${target}? [1-${offered.length}, or Enter for none] `;
+  while (!json) {
+    const typed = (await environment.ask(question))?.trim() ?? '';
+    if (typed === '') break;
+    const chosen = /^\d+$/.test(typed) ? offered[Number(typed) - 1] : undefined;
+    if (chosen !== undefined) return answered({ path: chosen.file });
+    question = `Type a number from 1 to ${offered.length}, or Enter for none: `;
+  }
+  const remedy = `Choose one at a terminal, or add --latest or --from FILE; idunn backup ${service} --list has the files.`;
+  return declined('words-invalid', 'no backup was chosen, so nothing changed', remedy);
+}
+
+/** Refuses an empty list, and reports the files that it lacks, since one of them may be the newest. */
+async function listBackups({ client, environment }: Context, service: string): Promise<Answer<Backups>> {
+  const listed = await client.backups(service);
+  if (!listed.ok) return listed;
+  const { backups, unreadable, directory } = listed.value;
+  for (const { file, because } of unreadable) printLines(environment.err, [printable(`Skipped ${file}: ${because}.`)]);
+  if (backups.length > 0) return listed;
+  const remedy =
+    'Name a file with --from. idunn offsite list shows the backups in a bucket; in a region, use --at TIME.';
+  return declined('backup-unreadable', `${service} has no backup in ${directory}.`, remedy);
+}
+
+function renderOffer({ environment, style }: Context, all: Backups, offered: Backups['backups']): string[] {
+  const isMixed = offered.some(({ fleet }) => fleet !== offered[0]?.fleet);
+  const rows = offered.map((one, at) =>
+    [
+      String(at + 1),
+      dateTimeOf(one.takenAt),
+      ago(one.takenAt, environment.nowMs()),
+      KINDS[one.kind] + (isMixed ? `, in fleet ${one.fleet}` : ''),
+      short(one.revision),
+      bytes(one.bytes),
+      one.kind === 'manual' ? (one.reason ?? '') : '',
+    ].map(printable),
+  );
+  const head = ['', 'taken', '', 'kind', 'commit', 'size', ''].map((word) => style.dim(word));
+  const older = all.backups.length - offered.length;
+  return [...table([head, ...rows]), ...(older > 0 ? [`idunn backup ${all.target} --list shows ${older} more.`] : [])];
+}

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { run } from '../run.ts';
+import { type CannedAnswers, refuseWith, stage } from '../testing/stage.ts';
+
+const backup = (kind: string, day: number, fleet = 'test') => ({
+  file: `/backups/${day}.tar.gz`,
+  takenAt: `2026-11-${day}T03:00:00.000Z`,
+  revision: String(day).repeat(20),
+  bytes: 2_048,
+  reason: null,
+  kind,
+  fleet,
+});
+
+/** Runs the command against a daemon that refuses every transaction, and returns the first that was requested. */
+async function restore(t: TestContext, words: string, typed: string[] = [], more: CannedAnswers = {}) {
+  const backups = [
+    backup('replaced', 29),
+    backup('manual', 28, 'other'),
+    backup('scheduled', 27),
+    backup('migration', 26),
+  ];
+  const { environment, err, asked } = await stage(t, {
+    'GET /v1/version': { fleet: 'test' },
+    'GET /v1/targets/ghostlight/backups': { target: 'ghostlight', backups, unreadable: [] },
+    ...more,
+  });
+  const code = await run(environment(['restore', ...words.split(' ')], { ask: async () => typed.shift() ?? null }));
+  return { code, err: err.join(''), command: asked.find(({ what }) => what === 'POST /v1/commands')?.body };
+}
+
+test('without a terminal, the backups are listed and nothing is restored', async (t) => {
+  const { code, err, command } = await restore(t, 'ghostlight');
+  assert.deepEqual([code, command], [2, undefined]);
+  assert.match(err, /^4 +2026-11-26 03:00:00 UTC .* before a migration.* 262626262626 /m);
+  assert.match(err, /--latest or --from FILE/);
+});
+
+test('at a terminal, only an offered number chooses', async (t) => {
+  const { command } = await restore(t, 'ghostlight', ['y', '0', '5', ' 4 ']);
+  assert.partialDeepStrictEqual(command, { file: '/backups/26.tar.gz' });
+  assert.equal((await restore(t, 'ghostlight', ['', '1'])).command, undefined);
+});
+
+test('--latest skips what a restore or another fleet made', async (t) => {
+  const { command } = await restore(t, 'staging --latest --from-service ghostlight');
+  assert.partialDeepStrictEqual(command, { target: 'staging', file: '/backups/27.tar.gz', fromService: 'ghostlight' });
+});
+
+test('I7: --with-code takes nothing down for a damaged backup, a missing commit or a freeze', async (t) => {
+  const no = (code: string) => refuseWith({ code, reason: code, remedy: '' });
+  const status = (...freezes: object[]) => ({
+    targets: [{ target: 'ghostlight', admitted: { revision: 'new' }, freezes }],
+  });
+  const fit = {
+    'POST /v1/backups/verify': backup('scheduled', 27),
+    'GET /v1/status?target=ghostlight': status(),
+    'POST /v1/plan': {},
+  };
+  const first = async (change: CannedAnswers) =>
+    (await restore(t, 'ghostlight --latest --with-code', [], { ...fit, ...change })).command;
+  assert.partialDeepStrictEqual(await first({}), { kind: 'down' });
+  assert.partialDeepStrictEqual(await first({ 'POST /v1/backups/verify': no('backup-not-accepted') }), {
+    kind: 'down',
+  });
+  assert.equal(await first({ 'POST /v1/backups/verify': no('backup-damaged') }), undefined);
+  assert.equal(await first({ 'POST /v1/plan': no('ref-unknown') }), undefined);
+  assert.equal(await first({ 'GET /v1/status?target=ghostlight': status({}) }), undefined);
+});

@@ -1,0 +1,64 @@
+import type { LaunchContract, LaunchValue, SecretGrant } from '@idunn/release';
+import { readSecret, type SecretSources } from '../../system/secrets/gather.ts';
+
+/** By the scheme of a URL, or by a word in a variable's name. */
+const KINDS: readonly (readonly [string, RegExp])[] = [
+  ['PostgreSQL', /^(?:postgres(?:ql)?|postgis|pg(?:sql)?|psql)$/i],
+  ['MySQL', /^(?:mysql2?|mariadb|trilogy)$/i],
+  ['MongoDB', /^mongo(?:db)?$/i],
+  ['Redis', /^(?:rediss?|valkeys?)$/i],
+  ['SQL Server', /^(?:sqlserver|mssql)$/i],
+  ['ClickHouse', /^clickhouse$/i],
+  ['Neo4j', /^(?:neo4j|bolt)$/i],
+  ['libSQL', /^(?:libsql|turso)$/i],
+  ['', /^(?:db|database|datasource|ecto|oracle|cockroach(?:db)?|couchdb|cassandra|influx(?:db)?)$/i],
+];
+
+const SCHEME = /^(?:jdbc:|r2dbc:)?([a-z]\w*)(?:\+\w+)?:/i;
+/** The forms of libpq, of ADO.NET and of Go's MySQL driver. */
+const CONNECTION_STRING = /(?:^|[ ;])(?:host|server)=.*[ ;](?:dbname|database|initial catalog)=|@tcp\(/i;
+const NAMES_ADDRESS = /(?:^PG|_)(?:UR[LI]|DSN|HOST(?:NAME)?|SERVER|ADDR(?:ESS)?|CONNECTION_STRING)$/i;
+const FILE = /^(?:$|[./:]|file:|(?:jdbc:)?(?:sqlite|h2))/i;
+
+/** The kind of database that a setting points to, or `undefined`. `value` is `null` if it is not known. */
+function kindOf(name: string, value: string | null): string | undefined {
+  const among = (words: readonly string[]) => KINDS.find(([, names]) => words.some((word) => names.test(word)))?.[0];
+  const byScheme = among([SCHEME.exec(value ?? '')?.[1] ?? '']);
+  if (byScheme !== undefined) return byScheme;
+  const byName = among(name.replace(/^PG(?=HOST)/, 'PG_').split(/[_-]/));
+  if (CONNECTION_STRING.test(value ?? '')) return byName ?? '';
+  return NAMES_ADDRESS.test(name.replaceAll('-', '_')) && !FILE.test(value ?? '?') ? byName : undefined;
+}
+
+/** `undefined` if the value names one of the program's own stores. */
+function textOf(value: LaunchValue): string | undefined {
+  const parts = 'parts' in value ? value.parts : [value];
+  if (parts.some((part) => 'slot' in part && part.slot.startsWith('state-'))) return undefined;
+  return parts.map((part) => ('literal' in part ? part.literal : '?')).join('');
+}
+
+/** A secret's command is not run for this, so only the name of such a secret counts. */
+async function settingsOf(secret: SecretGrant, sources?: SecretSources): Promise<(readonly [string, string | null])[]> {
+  const read =
+    sources === undefined || 'command' in secret ? null : await readSecret(secret, sources).catch(() => null);
+  const text = read?.ok === true ? read.value.toString().trim() : null;
+  const names = secret.variables?.length ? secret.variables : [secret.name];
+  return names.map((name) => [name, secret.around?.[name]?.before || text]);
+}
+
+/**
+ * A note for each database that a program's variables or secrets point to, and that is none of its stores. A note has
+ * the name of the setting, and never any part of its value.
+ */
+export async function otherDatabases(
+  { environment, secrets }: Pick<LaunchContract, 'environment' | 'secrets'>,
+  sources?: SecretSources,
+): Promise<readonly string[]> {
+  const plain = Object.entries(environment).map(([name, value]) => [name, textOf(value)] as const);
+  const secret = (await Promise.all(secrets.map((one) => settingsOf(one, sources)))).flat();
+  return [...new Map([...plain, ...secret])].flatMap(([name, value]) => {
+    const kind = value === undefined ? undefined : kindOf(name, value);
+    if (kind === undefined) return [];
+    return `${name} names a ${kind && `${kind} `}database that Idunn does not back up`;
+  });
+}
