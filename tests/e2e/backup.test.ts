@@ -51,13 +51,14 @@ async function addNotes(fleet: Fleet, target = 'notes'): Promise<string> {
   await mkdir(root);
   const store = (id: string, kind: string, path: string): string =>
     `[[state.store]]\nid = "${id}"\nkind = "${kind}"\npath = "${path}"\n`;
+  const stores = store('db', 'sqlite', 'notes.db') + store('uploads', 'files', 'uploads');
   const args = '[{ slot = "endpoint-port" }, { slot = "state-path:db" }, { slot = "state-path:uploads" }]';
   await addAttended(fleet, {
     target,
     files: { 'notes.mjs': NOTES },
     service: `path = "notes.mjs"\ninterpreter = "node"\nargs = ${args}\nprotocol = "http"\nrouted = true`,
     health: 'kind = "http"\npath = "/"\ninterval_ms = 200\ntimeout_ms = 1000\nfreshness_ms = 5000',
-    recipe: `[state]\nschema = "${target}/1"\n${store('db', 'sqlite', 'notes.db')}${store('uploads', 'files', 'uploads')}`,
+    recipe: `[state]\nschema = "${target}/1"\n${stores}`,
     interpreter: { name: 'node', path: realpathSync(process.execPath) },
     port,
     binding: `\n[state]\nroot = "${root}"\n`,

@@ -49,7 +49,7 @@ export async function chooseBackup(context: Context, service: string, target: st
     if (chosen !== undefined) return answered({ path: chosen.file });
     question = `Type a number from 1 to ${offered.length}, or Enter for none: `;
   }
-  const remedy = `Choose one at a terminal, or add --latest or --from FILE; idunn backup ${service} --list has the files.`;
+  const remedy = `Choose at a terminal, or add --latest or --from FILE; idunn backup ${service} --list has the files.`;
   return declined('words-invalid', 'no backup was chosen, so nothing changed', remedy);
 }
 

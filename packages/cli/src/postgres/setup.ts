@@ -81,7 +81,9 @@ export async function setUpAgain(
   const { localPort: port, secret } = before.value;
   let problem = before.value.checks.find(({ verdict }) => verdict === 'bad');
   const isLoginBad = problem !== undefined && problem === before.value.checks[0];
-  const otherServer = `To use another server, run idunn postgres setup ${target} --replace, or give its URL to idunn secret set ${target} ${secret}.`;
+  const otherServer =
+    `To use another server, run idunn postgres setup ${target} --replace, ` +
+    `or give its URL to idunn secret set ${target} ${secret}.`;
   if (isLoginBad && port !== undefined) {
     const made = await storeNewAdmin(context, before.value, { ...options, port });
     // The remedy may name an option of `postgres setup`.

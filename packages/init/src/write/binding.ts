@@ -94,7 +94,8 @@ export function bindingText(
     stores.length === 0 && service?.postgres === undefined
       ? null
       : `${comment('The data directory. Deployments keep it.')}\n` +
-        `[state]\nroot = ${quoted(place.stateRoot)}${postgresText(service) ?? migrationsText(proposal)}\n${BACKUPS}`,
+        `[state]\nroot = ${quoted(place.stateRoot)}${postgresText(service) ?? migrationsText(proposal)}` +
+        BACKUPS,
     variables.length + open.length === 0
       ? null
       : [
@@ -144,7 +145,7 @@ export function bindingText(
 export const DAILY_BACKUPS = 'every day at 03:00 UTC, keeping the last 7';
 
 const BACKUPS = [
-  `# Backups: ${DAILY_BACKUPS}. idunn offsite init sends them off this machine.`,
+  `\n# Backups: ${DAILY_BACKUPS}. idunn offsite init sends them off this machine.`,
   'backup_schedule = "0 3 * * *"',
   'backup_keep = 7',
 ].join('\n');

@@ -15,12 +15,13 @@ const PROBE_LIMIT_MS = 30_000;
 const DENIED: Readonly<Record<number, string>> = { 70: 'open a socket', 71: 'signal its own child' };
 /** Its arguments start another Node. */
 const PROBE = `require('net').createServer().on('error', () => process.exit(70)).listen(0, '127.0.0.1', () => {
-  const child = require('child_process').spawn(process.argv[1], [...process.argv.slice(2), '-e', 'setTimeout(() => {}, 20000)']);
+  const [, node, ...words] = process.argv;
+  const child = require('child_process').spawn(node, [...words, '-e', 'setTimeout(() => {}, 20000)']);
   child.on('error', () => process.exit(child.pid ? 71 : 1)).on('spawn', () => child.kill('SIGTERM'));
   child.on('exit', () => process.exit(child.signalCode === 'SIGTERM' ? 0 : 1));
 })`;
 
-/** Checks that the engine responds. Under AppArmor, whose profiles differ between systems, it also starts a container. */
+/** Checks that the engine responds. Under AppArmor, whose profiles vary by system, it also starts a container. */
 export async function tryContainers(socket: string): Promise<DriverTrial> {
   const engine = new ContainerEngine(socket);
   const described = await engine.describe();
