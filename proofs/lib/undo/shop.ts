@@ -91,7 +91,9 @@ export class Shop {
     }[fails];
     await fleet.commit({ 'orders/migrations.json': migrationsFile(...statements), 'orders/round': id });
     const ordered = await fetch(this.#url, { method: 'POST' }).then((answer) => answer.text());
-    const before = await this.#dump();
+    // A crash of the server empties an unlogged table.
+    const without = crash?.of === 'server' ? ['--exclude-table-data=public.cache'] : [];
+    const before = await this.#dump(without);
     const report = session && (await this.#connect('orders', 'reports:reports'));
     const words = ['orders', '--operation-id', id, ...(session === 'overridden' ? ['--without-undo'] : [])];
     let isOver = false;
@@ -109,14 +111,20 @@ export class Shop {
     const orders = () => fetch(`${this.#url}/orders`).then((answer) => answer.text(), String);
     const hasOrder = (text: string): boolean => text.includes(`${ordered.slice(0, -1)},"part":"web"`);
     const serves = await until(orders, hasOrder, { limitMs: 20_000 }).then(Boolean, () => false);
-    const after = await this.#dump();
+    const after = await this.#dump(without);
     const only = (one: readonly string[], other: readonly string[], sign: string) =>
       [...new Set(one).difference(new Set(other))].map((line) => `${sign} ${line}`);
-    const isEqual = before.join('\n') === after.join('\n');
+    const moved = after.find((line, index) => line !== before[index]);
     const lines = [...only(before, after, '-'), ...only(after, before, '+')];
     const sides = "SELECT datname FROM pg_database WHERE datname LIKE 'orders\\_%'";
     const leftovers = await sqlAt(this.#server.superuserUrl, sides);
-    return { outcome, hasCrashed, serves, difference: isEqual || lines.length > 0 ? lines : ['the order'], leftovers };
+    return {
+      outcome,
+      hasCrashed,
+      serves,
+      difference: moved === undefined || lines.length > 0 ? lines : [`moved: ${moved}`],
+      leftovers,
+    };
   }
 
   /** False if the deployment ended before the step was seen. */
@@ -132,8 +140,8 @@ export class Shop {
   }
 
   /** With owners, privileges and the database's settings. Each start of the app adds a row to `orders`. */
-  async #dump(): Promise<readonly string[]> {
-    const argv = ['--create', '--exclude-table-data=public.orders*', this.#urlOf('orders')];
+  async #dump(options: readonly string[]): Promise<readonly string[]> {
+    const argv = ['--create', ...options, '--exclude-table-data=public.orders*', this.#urlOf('orders')];
     const { stdout } = await promisify(execFile)(join(this.#server.bin, 'pg_dump'), argv, { maxBuffer: 2 ** 26 });
     return stdout.split('\n').filter((line) => !/^\\(?:un)?restrict /.test(line));
   }

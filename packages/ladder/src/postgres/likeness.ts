@@ -35,8 +35,9 @@ export const liken = (session: TextSession, database: string, like: string): Pro
     session,
     `WITH old AS (SELECT *, quote_ident(${literal(database)}) AS own, quote_ident(pg_get_userbyid(datdba)) AS owner
         FROM pg_database WHERE datname = ${literal(like)}),
-      setting AS (SELECT own, setrole, split_part(line, '=', 1) AS name, substr(line, strpos(line, '=') + 1) AS value
-        FROM old JOIN pg_db_role_setting ON setdatabase = old.oid, unnest(setconfig) AS line)
+      setting AS (SELECT own, setrole, nth,
+          split_part(line, '=', 1) AS name, substr(line, strpos(line, '=') + 1) AS value
+        FROM old JOIN pg_db_role_setting ON setdatabase = old.oid, unnest(setconfig) WITH ORDINALITY AS one (line, nth))
     SELECT 1 AS step, format('ALTER DATABASE %s CONNECTION LIMIT %s', own, datconnlimit) AS words FROM old
     UNION ALL SELECT 2, format('COMMENT ON DATABASE %s IS %L', own, shobj_description(oid, 'pg_database')) FROM old
     UNION ALL SELECT 3, format('REVOKE ALL ON DATABASE %s FROM PUBLIC, %s', own, owner) FROM old
@@ -45,7 +46,7 @@ export const liken = (session: TextSession, database: string, like: string): Pro
         CASE grantee WHEN 0 THEN 'PUBLIC' ELSE quote_ident(pg_get_userbyid(grantee)) END,
         CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)
       FROM old, aclexplode(datacl)
-    UNION ALL SELECT 5, format('ALTER %s SET %s TO %s',
+    UNION ALL SELECT 4 + nth, format('ALTER %s SET %s TO %s',
         CASE setrole WHEN 0 THEN '' ELSE format('ROLE %I IN ', pg_get_userbyid(setrole)) END || 'DATABASE ' || own,
         name,
         CASE WHEN name IN ('search_path', 'temp_tablespaces', 'local_preload_libraries', 'session_preload_libraries')
@@ -82,8 +83,9 @@ export const giveAll = (session: TextSession, like: string): Promise<void> =>
         AND (deptype = 'e' OR (what LIKE 'TABLE %' AND deptype IN ('a', 'i') AND refobjsubid > 0)))`,
   );
 
-/** Runs the statements that a query returns in `words`, ordered by `step`. */
+/** Runs the statements that a query returns in `words`, ordered by `step` and then as they come. */
 async function performAll(session: TextSession, query: string): Promise<void> {
-  const statements = await session.ask(`SELECT to_json(words)::text FROM (${query}) AS said ORDER BY step`);
+  const statements = await session.ask(`SELECT to_json(words)::text
+    FROM (SELECT *, row_number() OVER () AS place FROM (${query}) AS said) AS numbered ORDER BY step, place`);
   for (const statement of statements) await session.perform(JSON.parse(statement) as string);
 }
