@@ -1,15 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { literal } from '../postgres/likeness.ts';
 import {
   CONNECT,
   environmentOf,
+  literal,
   PostgresError,
   PROGRAM_DEADLINE_MS,
   type ProgramRun,
   STDERR_LIMIT,
-} from '../postgres/run.ts';
+} from '@idunn/kernel/postgres';
 
 /** One database, as PostgreSQL's own programs reach it. */
 export interface PostgresConnection {

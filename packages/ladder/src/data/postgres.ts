@@ -1,10 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { dump, giveAll, liken, literal, originOf, PostgresError } from '@idunn/kernel/postgres';
 import type { Slot } from '../ladder/model.ts';
-import { dump, load } from '../postgres/dump.ts';
-import { giveAll, liken, literal, originOf } from '../postgres/likeness.ts';
-import { PostgresError } from '../postgres/run.ts';
+import { load } from '../postgres/dump.ts';
 import { type AppControl, standing } from './app-control.ts';
 import type { AppData } from './app-data.ts';
 import { entitled } from './entitled.ts';

@@ -1,13 +1,7 @@
 import { mkdtemp, rmdir, unlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CONNECT, PostgresError, type ProgramRun, runProgram } from './run.ts';
-
-export interface DumpRun extends ProgramRun {
-  readonly file: string;
-  /** More arguments for the program. */
-  readonly argv?: readonly string[];
-}
+import { CONNECT, type DumpRun, PostgresError, runProgram } from '@idunn/kernel/postgres';
 
 export interface LoadRun extends DumpRun {
   /** Chooses among the entries of `contentsOf`. Without it, all are loaded. */
@@ -22,11 +16,6 @@ const NOT_THE_OWNERS = /^(?:COMMENT - EXTENSION |COMMENT - SCHEMA public |SCHEMA
 const PORTABLE = ['--no-owner', '--no-privileges', '--no-tablespaces', '--no-subscriptions'];
 /** `pg_restore` 17 and newer begin with this setting, which older servers lack. */
 const UNKNOWN_SETTING = 'SET transaction_timeout = 0;';
-
-/** Writes one snapshot of a database to a file in the custom format. Throws `PostgresError`. */
-export async function dump(pgDump: string, { file, argv = [], ...run }: DumpRun): Promise<void> {
-  await runProgram(pgDump, [...CONNECT, '--format=custom', `--file=${file}`, ...argv], run);
-}
 
 const linesOf = async (pgRestore: string, run: DumpRun): Promise<readonly string[]> =>
   (await runProgram(pgRestore, ['--list', run.file], run)).split('\n').filter((line) => IDS.test(line));

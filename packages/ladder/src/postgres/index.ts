@@ -1,3 +1,12 @@
-export { contentsOf, type DumpRun, dump, type LoadRun, load } from './dump.ts';
-export { liken, originOf, type TextSession } from './likeness.ts';
-export { CONNECT, PostgresError, type ProgramRun, runProgram } from './run.ts';
+export {
+  CONNECT,
+  type DumpRun,
+  dump,
+  liken,
+  originOf,
+  PostgresError,
+  type ProgramRun,
+  runProgram,
+  type TextSession,
+} from '@idunn/kernel/postgres';
+export { contentsOf, type LoadRun, load } from './dump.ts';

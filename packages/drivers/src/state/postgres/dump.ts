@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type DumpRun, dump } from '@idunn/ladder/postgres';
+import { type DumpRun, dump } from '@idunn/kernel/postgres';
 import type { Programs } from './programs.ts';
 import { parseUrl, sslModeOf } from './url.ts';
 

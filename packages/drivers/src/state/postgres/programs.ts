@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readdir, realpath } from 'node:fs/promises';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { runProgram } from '@idunn/ladder/postgres';
+import { runProgram } from '@idunn/kernel/postgres';
 import type { Session } from './port.ts';
 
 /** One installation of PostgreSQL. */

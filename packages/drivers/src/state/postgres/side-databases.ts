@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { liken, originOf, type TextSession } from '@idunn/ladder/postgres';
+import { liken, originOf, type TextSession } from '@idunn/kernel/postgres';
 import type { StateContract } from '@idunn/release';
 import { hasSqlState, identifier, NO_PRIVILEGE } from './connection.ts';
 import { databaseOf } from './names.ts';

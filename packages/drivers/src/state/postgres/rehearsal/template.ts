@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
-import { runProgram } from '@idunn/ladder/postgres';
+import { runProgram } from '@idunn/kernel/postgres';
 import { makeDirectory, namesIn, placePrivate } from '../../../system/files.ts';
 import { giveTo } from '../../../system/user/give.ts';
 import { type RunsAs, userWords } from '../../../system/user/setpriv.ts';

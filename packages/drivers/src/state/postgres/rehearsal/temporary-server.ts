@@ -4,7 +4,7 @@ import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { runProgram } from '@idunn/ladder/postgres';
+import { runProgram } from '@idunn/kernel/postgres';
 import { makeDirectory } from '../../../system/files.ts';
 import { giveTo, letPass } from '../../../system/user/give.ts';
 import { SETPRIV, userWords } from '../../../system/user/setpriv.ts';

@@ -40,3 +40,14 @@ export function runProgram(program: string, argv: readonly string[], run: Progra
     });
   });
 }
+
+export interface DumpRun extends ProgramRun {
+  readonly file: string;
+  /** More arguments for the program. */
+  readonly argv?: readonly string[];
+}
+
+/** Writes one snapshot of a database to a file in the custom format. Throws `PostgresError`. */
+export async function dump(pgDump: string, { file, argv = [], ...run }: DumpRun): Promise<void> {
+  await runProgram(pgDump, [...CONNECT, '--format=custom', `--file=${file}`, ...argv], run);
+}
