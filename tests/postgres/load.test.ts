@@ -76,7 +76,8 @@ for (const version of [undefined, 18]) {
       await site.asSuperuser(`CREATE ROLE "${stateId} part"; GRANT "${stateId} part" TO "${stateId}"`);
       await site.asSuperuser(`SET ROLE "${stateId}"; ${FEATURES};
         GRANT CREATE ON SCHEMA "My app" TO "${stateId} part"; CREATE TABLE "My app".theirs ();
-        ALTER TABLE "My app".theirs OWNER TO "${stateId} part"; ALTER DATABASE "${stateId}" SET timezone = 'Asia/Tokyo'`);
+        ALTER TABLE "My app".theirs OWNER TO "${stateId} part";
+        ALTER DATABASE "${stateId}" SET timezone = 'Asia/Tokyo'`);
       // From version 17 on, no such view can be made.
       if (version === undefined)
         await site.asSuperuser(`SET ROLE "${stateId}"; CREATE MATERIALIZED VIEW v AS SELECT rate()`);
@@ -160,8 +161,9 @@ for (const version of [undefined, 18]) {
           /^These settings were left out: default_transaction_read_only\.\n.*lacks these roles.*: gone\.$/,
           format,
         );
-        const facts = `CREATE TABLE later (); SELECT concat_ws(' ', buyer, current_setting('timezone'), getdatabaseencoding(),
-          convert_from(lo_get(7), 'UTF8'), has_function_privilege('reports', 'purge()', 'EXECUTE'),
+        const facts = `CREATE TABLE later (); SELECT concat_ws(' ', buyer, current_setting('timezone'),
+          getdatabaseencoding(), convert_from(lo_get(7), 'UTF8'),
+          has_function_privilege('reports', 'purge()', 'EXECUTE'),
           has_table_privilege('sale', 'DELETE'), has_table_privilege('reports', 'sale', 'SELECT'),
           has_table_privilege('reports', 'later', 'SELECT')) FROM sale`;
         assert.deepEqual(

@@ -13,7 +13,7 @@ export interface Dump {
 }
 
 /** A new database, and who fills it. */
-export interface Destination {
+export interface NewDatabase {
   readonly database: string;
   readonly owner: string;
   /** A login that acts as the owner, and has no other privilege. */
@@ -72,7 +72,7 @@ const UNCHECKED = 'Some rows fail these checks, which are now NOT VALID and hold
  * Runs a dump in a new database, as its owner. Every load of Idunn goes through here. Throws if a statement fails that
  * the data needs, and then leaves a part of the dump in the database.
  */
-export async function fillDatabase(dump: Dump, to: Destination): Promise<Outcome<Filled>> {
+export async function fillDatabase(dump: Dump, to: NewDatabase): Promise<Outcome<Filled>> {
   const losses = new Losses();
   const grantees = await applySettings(dump.outline, to, losses);
   // A new session, which has those settings.
@@ -96,7 +96,7 @@ export async function fillDatabase(dump: Dump, to: Destination): Promise<Outcome
 }
 
 /** The settings of an imported owner were those of the program, and so become the database's. */
-async function applySettings(outline: Outline, to: Destination, losses: Losses): Promise<Grantees> {
+async function applySettings(outline: Outline, to: NewDatabase, losses: Losses): Promise<Grantees> {
   using session = await openByteSession(to.loader, to.signal);
   const grantees = new Grantees(outline, to.owner, await session.ask('SELECT rolname FROM pg_roles'));
   // In a search path, `$user` meant the schema with the old owner's name.
@@ -140,7 +140,7 @@ class Losses {
 
 class Load {
   readonly #session: ByteSession;
-  readonly #to: Destination;
+  readonly #to: NewDatabase;
   readonly #grantees: Grantees;
   readonly #losses: Losses;
   /** These come last, so that the loader keeps its hold on every object until then. */
@@ -150,7 +150,7 @@ class Load {
   #checks: readonly LateCheck[] | null = null;
   #hasLeftOut = false;
 
-  constructor(session: ByteSession, to: Destination, grantees: Grantees, losses: Losses) {
+  constructor(session: ByteSession, to: NewDatabase, grantees: Grantees, losses: Losses) {
     this.#session = session;
     this.#to = to;
     this.#grantees = grantees;

@@ -35,7 +35,8 @@ const SEPARATOR = '\x01';
 const CHECKS = String.raw`SELECT concat_ws(chr(1), format('%I of %s', conname, conrelid::regclass),
     format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname),
     format('ALTER TABLE %s ADD CONSTRAINT %I %s', conrelid::regclass, conname, pg_get_constraintdef(k.oid)),
-    format('COMMENT ON CONSTRAINT %I ON %s IS %L', conname, conrelid::regclass, obj_description(k.oid, 'pg_constraint')))
+    format('COMMENT ON CONSTRAINT %I ON %s IS %L', conname, conrelid::regclass,
+      obj_description(k.oid, 'pg_constraint')))
   FROM pg_constraint k JOIN pg_class c ON c.oid = conrelid
   WHERE contype = 'c' AND coninhcount = 0 AND convalidated AND pg_has_role(relowner, 'USAGE')
     AND (relkind = 'p' OR NOT relhassubclass) AND (pg_get_constraintdef(k.oid) ~ 'now[(]|CURRENT_|LOCALTIME' OR EXISTS (

@@ -57,7 +57,7 @@ export class Grantees {
     return kept.length === 0 ? null : `${this.#withCreator(head, roles)}${kept.join(', ')}${tail}`;
   }
 
-  /** The defaults of a role that created nothing must not come to cover the owner's objects, unless they are stricter. */
+  /** The defaults of a role that created nothing come to cover the owner's objects only if they are stricter. */
   #withCreator(head: string, roles: string): string {
     const { owner, objectOwners } = this.#outline;
     return head.replace(DEFAULTS, (whole, name: string) => {

@@ -63,11 +63,9 @@ export const NO_CONTENTS: DatabaseContents = {
 /** Large objects count as one table. */
 export const LARGE_OBJECTS = 'pg_largeobject';
 
-const SETTINGS = `search_path|timezone|datestyle|intervalstyle|default_text_search_config|bytea_output|row_security|
-  standard_conforming_strings|default_transaction_isolation|(statement|lock|idle_in_transaction_session)_timeout`.replace(
-  /\s/g,
-  '',
-);
+const SETTINGS =
+  'search_path|timezone|datestyle|intervalstyle|default_text_search_config|bytea_output|row_security|' +
+  'standard_conforming_strings|default_transaction_isolation|(statement|lock|idle_in_transaction_session)_timeout';
 
 /** The copy's server runs outside the sandbox, so no role may reach its files or programs (P5). */
 const RIGHTS = `SELECT format('GRANT %s TO %s', roleid::regrole, member::regrole) || CASE
