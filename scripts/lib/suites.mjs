@@ -63,6 +63,7 @@ const DATABASE_COPIES = [
   'migration/rehearse-database',
   'migration/live-database',
   'postgres/rehearsal/temporary-server',
+  'store/contract',
 ].map((name) => `src/state/${name}`);
 const SIMULATOR = 'packages/simulator';
 /** These try every state or every pair of fault and point, and take more than half of the simulator's time. */

@@ -43,11 +43,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'daemon/new-service/examine.ts',
     'daemon/variables/own-database.ts',
   ],
-  rehearses: [
-    'drivers/state/migration/migrate-copy.ts',
-    'drivers/state/migration/rehearse-database.ts',
-    'drivers/state/migration/rehearse.ts',
-  ],
   'reads a format of a package that stands alone': [
     'ladder/places/data.ts',
     'ladder/places/parse.ts',
@@ -58,6 +53,19 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
 
 test('a trait or the store’s port decides, never the name of a database server', () => {
   assert.deepEqual(asking(readRepository()), Object.values(ALLOWED).flat().toSorted());
+});
+
+test('backups, migrations and the port itself import nothing from a vendor’s folder', () => {
+  const inVendor = new RegExp(`/${VENDOR}(?:/|$)`);
+  const reaching = [...readRepository().files.values()]
+    .filter(
+      ({ path, role }) => role === 'product' && path.startsWith('packages/drivers/src/state/') && !inVendor.test(path),
+    )
+    .filter(({ imports }) => imports.some(({ specifier }) => inVendor.test(specifier)));
+  assert.deepEqual(
+    reaching.map(({ path }) => path),
+    [],
+  );
 });
 
 test('the rule sees each way to ask for a vendor, and lets comments, lists and its own folder pass', () => {

@@ -120,7 +120,7 @@ test('restores of a PostgreSQL state', { skip: noPostgres() }, async (t) => {
         });
       const driver = site.open({
         lease: mortal(site.lease),
-        servers: { postgres: createPostgresStore(mortal(site.postgres)) },
+        servers: { postgres: createPostgresStore({ ...site.databases, servers: mortal(site.postgres) }) },
       });
       const request = await site.intend(file, driver);
       left = point;

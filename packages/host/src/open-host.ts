@@ -3,7 +3,6 @@ import { attendantBuild, attendantProgram } from '@idunn/attendant';
 import {
   attendWatched,
   connectPrograms,
-  createPostgresStore,
   createSqliteLease,
   loginsOf,
   logReader,
@@ -20,8 +19,9 @@ import { createDoctor } from './doctor/checks.ts';
 import { checkPostgres } from './doctor/postgres.ts';
 import type { LocalHost, PortableHost } from './host.ts';
 import { createKeys } from './keys/keys.ts';
-import { openDatabases, openMigration } from './migration/migration.ts';
+import { openMigration } from './migration/migration.ts';
 import type { HostOptions } from './options.ts';
+import { openPostgresStore } from './postgres/store.ts';
 import { createRegionHost } from './region/region.ts';
 import { createReleases } from './release/release.ts';
 import { openRoutes } from './routes/open-routes.ts';
@@ -38,7 +38,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const { fleet, machine, name, directories, key, keyring, secrets, hidden, log, clock, timers, ids } = options;
   const digests = createDigestMemo(clock);
   const { lease, postgres } = withPostgres(createSqliteLease(), { fleet, key: key.signingKey, secrets, clock });
-  const servers = { postgres: createPostgresStore(postgres) };
+  const servers = { postgres: openPostgresStore(options, postgres) };
   const logins = loginsOf(servers);
   const runtime = await openRuntime({
     host: options,
@@ -78,8 +78,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   });
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
   const { backups, restore, assemble, driver: backup } = openBackups(options, lease, servers);
-  const databases = openDatabases(options, postgres);
-  const migration = linux && openMigration(options, linux, { backup, lease, release, databases });
+  const migration = linux && openMigration(options, linux, { backup, lease, release, servers });
   const drivers = { ...runtime, lease, channel, attendant, traffic };
   return {
     ...programPorts(drivers),

@@ -34,7 +34,8 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
   if (count === 1) return null;
   if (count > REPLICA_LIMIT) return `a service has at most ${REPLICA_LIMIT} replicas`;
   if (state !== null && state.fence !== 'sessions-ended') {
-    return `it has ${traitsOf(state).hasServer ? 'files beside its database' : '[state]'}, which only one process may write`;
+    const what = traitsOf(state).hasServer ? 'files beside its database' : '[state]';
+    return `it has ${what}, which only one process may write`;
   }
   if (rollout.strategy === 'stop-then-start') return 'its rollout is stop-then-start, so two never run side by side';
   if (state !== null && !traitsOf(state).mayOverlap)

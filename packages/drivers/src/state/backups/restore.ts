@@ -10,7 +10,7 @@ import { hasOwnUser } from '@idunn/release';
 import { takeBack } from '../../system/user/give.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
-import { type ServerRestore } from '../store/port.ts';
+import type { ServerRestore } from '../store/server-port.ts';
 import { serverFor } from '../store/stores.ts';
 import { backupAt, fileNameOf } from './directory.ts';
 import { whyImmovable } from './obstacles.ts';

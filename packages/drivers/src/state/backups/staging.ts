@@ -2,8 +2,8 @@ import type { ReplaceRequest, RestoreRequest, VerifiedBackup } from '@idunn/auth
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
 import { type Plan, SERVER_NAMES, type ServerKind, type StateContract } from '@idunn/release';
-import { type ServerRestore } from '../store/port.ts';
 import { writeRows } from '../store/root.ts';
+import type { ServerRestore } from '../store/server-port.ts';
 import { serverFor, storesFor } from '../store/stores.ts';
 import type { BackupManifest } from './manifest.ts';
 import { whyImmovable } from './obstacles.ts';

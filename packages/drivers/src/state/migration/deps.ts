@@ -1,11 +1,9 @@
 import type { WorkloadPort } from '@idunn/authority';
 import type { Clock } from '@idunn/kernel';
 import type { BackupDriver } from '../backups/driver.ts';
-import type { DatabaseDeps } from '../postgres/rehearsal/source.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
+import type { ServerStores } from '../store/stores.ts';
 import type { MigrationTasks } from './tasks.ts';
-
-export { type LoadedDump, withLoadedDump } from '../postgres/rehearsal/from-backup.ts';
 
 /** The dependencies shared by rehearsing and running a migration. */
 export interface MigrationDeps extends Pick<WorkloadPort, 'rehearse'> {
@@ -15,11 +13,6 @@ export interface MigrationDeps extends Pick<WorkloadPort, 'rehearse'> {
   readonly clock: Clock;
   /** The directory for a target's backups. `backupRoot` is that of the request. */
   readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
-  /** Needed only for states in PostgreSQL. */
-  readonly databases?: DatabaseDeps;
-}
-
-export function databasesOf({ databases }: Pick<MigrationDeps, 'databases'>): DatabaseDeps {
-  if (databases === undefined) throw new TypeError('this driver was made without PostgreSQL');
-  return databases;
+  /** Needed only for a state with a server. */
+  readonly servers?: ServerStores;
 }

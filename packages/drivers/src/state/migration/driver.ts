@@ -16,9 +16,10 @@ import { closeState, openState } from '../../system/user/state-access.ts';
 import { backUpFor } from '../backups/before-migration.ts';
 import { type BackupFile, backupAt } from '../backups/directory.ts';
 import { stateOf } from '../backups/restore.ts';
-import { databasesOf, type MigrationDeps } from './deps.ts';
+import type { ServerMigration } from '../store/server-port.ts';
+import { serverFor } from '../store/stores.ts';
+import type { MigrationDeps } from './deps.ts';
 import { GrantStore } from './grant-store.ts';
-import { LiveDatabase } from './live-database.ts';
 import { rehearseChange } from './rehearse.ts';
 import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
 import { type LiveTasks, type PreparedTasks, programStepsOf, type TasksEnd } from './tasks.ts';
@@ -235,9 +236,9 @@ export class Migrations implements MigrationPort {
   }
 
   /** `null` unless the grant runs a program on a state with a server. */
-  #databaseOf(grant: MigrationGrant): LiveDatabase | null {
-    if (!traitsOf(grant.plan.state).hasServer || programStepsOf(grant).length === 0) return null;
-    return new LiveDatabase(databasesOf(this.#deps).servers, grant, this.#deps.directory);
+  #databaseOf(grant: MigrationGrant): ServerMigration | null {
+    if (programStepsOf(grant).length === 0) return null;
+    return serverFor(this.#deps.servers, stateOf(grant.plan))?.migrationOf(grant, this.#deps.directory) ?? null;
   }
 
   async #whyVoid(grant: MigrationGrant): Promise<string | null> {

@@ -4,8 +4,8 @@ import { type MigrationBackup, type MigrationEnd, type MigrationGrant, undoOutlo
 import { readPlainFileSync } from '@idunn/kernel';
 import { z } from 'zod';
 import { makeDirectory } from '../../system/files.ts';
-import { databaseFingerprintSchema } from '../postgres/undo/fingerprint.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
+import { databaseFingerprintSchema } from '../store/fingerprint.ts';
 
 const fingerprintSchema = z.object({
   files: z.string().nullable().exactOptional(),

@@ -5,9 +5,9 @@ import { after, before, describe, test } from 'node:test';
 import type { MigrationGrant } from '@idunn/authority';
 import { codeOf, must, RELEASE } from '../../runtime/process/testing/bench.ts';
 import { connect, inSession } from '../postgres/connection.ts';
+import { LiveDatabase } from '../postgres/live-database.ts';
 import { noPostgres, startPostgres, type TestPostgres } from '../postgres/testing/server.ts';
 import { GrantStore } from './grant-store.ts';
-import { LiveDatabase } from './live-database.ts';
 import { databaseBench, NO_SANDBOX, signal } from './testing/database-bench.ts';
 
 const SCHEMA = "CREATE TABLE orders (note text); INSERT INTO orders VALUES ('a'), ('a')";

@@ -1,9 +1,9 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { traitsOf } from '@idunn/release';
+import { traitsOf, withoutServer } from '@idunn/release';
 import { giveTo } from '../../system/user/give.ts';
 import { stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
-import { remedyForExtension } from '../postgres/extensions.ts';
+import { serverFor } from '../store/stores.ts';
 import type { OverlaidCopy } from '../trial/overlays.ts';
 import type { MigrationDeps } from './deps.ts';
 import { checkStores } from './stores.ts';
@@ -31,22 +31,23 @@ export interface CopyMigrated {
 
 /** Runs a change's programs on a copy and checks its stores. */
 export async function migrateCopy(
-  { programs, backup: { scratch }, lease, clock }: MigrationDeps,
+  { programs, backup: { scratch }, lease, clock, servers }: MigrationDeps,
   run: CopyRun,
   signal: AbortSignal,
 ): Promise<Outcome<CopyMigrated>> {
   const { id, change, wasSound } = run;
   const copy = run.copy.path;
   const { plan, from: stateSchema } = change;
-  // Without `postgres`, the lease port reads the copy's own row, and not the live server's.
-  const { postgres, ...state } = { ...stateOf(plan), root: copy };
+  // Without its server, the lease port reads the copy's own row, and not the live server's.
+  const state = { ...withoutServer(stateOf(plan)), root: copy };
+  const server = serverFor(servers, stateOf(plan));
   const context = scratch.contextOf(id, signal);
   const failed = async (because: string): Promise<Outcome<never>> => {
     const isCommand = plan.transition?.releaseCommand === true && change.migrations.length === 1;
-    const more = { ...(isCommand && { remedy: COMMAND_REMEDY }), ...(postgres && { remedy: DATABASE_REMEDY }) };
+    const more = { ...(isCommand && { remedy: COMMAND_REMEDY }), ...(server && { remedy: DATABASE_REMEDY }) };
     const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${plan.target}, ${because}`, more);
     const shown = signal.aborted ? why : await programs.withOutput(why, run);
-    const remedy = postgres && remedyForExtension(shown.reason, state);
+    const remedy = server?.remedyFor(shown.reason, state);
     return refused(remedy ? { ...shown, remedy: shown.remedy.replace(DATABASE_REMEDY, () => remedy) } : shown);
   };
   if (traitsOf(plan.state).hasFiles) {

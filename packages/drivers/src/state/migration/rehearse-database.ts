@@ -2,22 +2,12 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Plan, RehearsalContract } from '@idunn/release';
+import { type Plan, type RehearsalContract, traitsOf } from '@idunn/release';
 import { stateOf } from '../backups/restore.ts';
-import { inSession } from '../postgres/connection.ts';
-import { endCopySessions, watchActivity } from '../postgres/rehearsal/activity.ts';
-import { type Catalog, readCatalog } from '../postgres/rehearsal/catalog.ts';
-import { compareCatalogs } from '../postgres/rehearsal/compare.ts';
-import type { DatabaseCopy } from '../postgres/rehearsal/copy.ts';
-import { silentDifferences } from '../postgres/rehearsal/differences.ts';
-import { watchForeignTransactions } from '../postgres/rehearsal/foreign-transactions.ts';
-import { rememberCatalog } from '../postgres/rehearsal/release-catalogs.ts';
-import { bytesOf } from '../postgres/rehearsal/selection.ts';
-import { LIVE_SESSION } from '../postgres/rehearsal/source.ts';
-import { inStages, leftOutOf } from '../postgres/rehearsal/stages.ts';
+import type { ServerStorePort, TrialDatabase } from '../store/server-port.ts';
 import { orWithoutOverlays } from '../trial/fallback.ts';
 import type { TrialCopy } from '../trial/trial-copy.ts';
-import { databasesOf, type MigrationDeps } from './deps.ts';
+import type { MigrationDeps } from './deps.ts';
 import { fingerprintOf, onCopyOfFiles } from './files-copy.ts';
 import { bounded } from './findings.ts';
 import { migrateCopy } from './migrate-copy.ts';
@@ -33,16 +23,17 @@ interface Trial {
   readonly deps: MigrationDeps;
   readonly id: string;
   readonly change: StateChange;
-  readonly database: DatabaseCopy;
+  readonly database: TrialDatabase;
   readonly files: TrialCopy;
   readonly signal: AbortSignal;
   /** The time of the service's own programs, in all tries so far. */
   readonly spent: { programMs: number };
 }
 
-/** Migrates a copy of a PostgreSQL state, starts the new build on it, and finds out whether the old build survives. */
+/** Migrates a copy of database and files, starts the new build on it, and finds out whether the old build survives. */
 export function rehearseDatabase(
   deps: MigrationDeps,
+  server: ServerStorePort,
   change: StateChange,
   signal: AbortSignal,
 ): Promise<Outcome<MigrationRehearsal>> {
@@ -51,7 +42,7 @@ export function rehearseDatabase(
   const spent = { programMs: 0 };
   const copies = { state, rehearsal: rehearsalOf(change.plan) };
   return orWithoutOverlays(signal, (overlayUse) =>
-    inStages(databasesOf(deps), copies, signal, async (database, hasLarger) => {
+    server.onTrialCopy(copies, signal, async (database, hasLarger) => {
       const id = `rehearsal-${randomUUID()}`;
       try {
         // A turn begins after the scratch directory is swept. Under its own name it waits for no backup.
@@ -69,8 +60,6 @@ export function rehearseDatabase(
 /** Answers `null` as soon as the result is seen to depend on the rows, if a larger copy can be had. */
 async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<MigrationRehearsal | null>> {
   const { change, database, files, signal } = trial;
-  const whyBusy = await watchForeignTransactions(database.source);
-  const before = await inSession(database.url, readCatalog);
   const migrated = await migrate(trial);
   if (!migrated.ok) return migrated;
   const { migrationMs, changesDatabase, changesFiles } = migrated.value;
@@ -80,35 +69,35 @@ async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<Migr
   const started = await start(trial, change);
   if (!started.ok) return started;
   const hasMigrated = await endStart();
-  const after = await inSession(database.url, readCatalog);
-  const { changes, breaks, breaksRunning } = compareCatalogs(before, after);
+  const { changes, breaksOld: known, breaksSinceFirst } = await database.compare();
   const isChanged = changes.length > 0 || hasMigrated;
   if (isChanged && hasLarger) return ok(null);
 
   const changesState = changesDatabase || changesFiles || isChanged;
-  const known = [...breaks, ...breaksRunning];
   const breaksOld = changesState && known.length === 0 ? await tryIncumbent(trial) : known;
   signal.throwIfAborted();
-  const { schema, postgres } = stateOf(change.plan);
-  const stopsService = breaksOld.length > 0 || postgres?.overlap !== true || change.from !== schema;
-  const busy = changes.length > 0 && change.incumbent !== undefined && stopsService ? await whyBusy() : null;
+  const state = stateOf(change.plan);
+  const { mayOverlap, backsUpEveryRelease } = traitsOf(state);
+  const stopsService = breaksOld.length > 0 || !mayOverlap || change.from !== state.schema;
+  const busy = changes.length > 0 && change.incumbent !== undefined && stopsService ? await database.whyBusy() : null;
   if (busy !== null) return refused(busy);
-  const isBackedUp = changesState || postgres?.backupOnDeploy === true;
-  const backupMs = BACKUP.fixedMs + (bytesOf(database.source.tables) + files.bytes) / BACKUP.bytesPerMs;
-  const ofDatabase = [...(changesState ? database.warnings : []), ...(await silentDifferences(database))];
+  const isBackedUp = changesState || backsUpEveryRelease;
+  const backupMs = BACKUP.fixedMs + (database.liveBytes + files.bytes) / BACKUP.bytesPerMs;
+  const ofDatabase = [...(changesState ? database.warnings : []), ...(await database.differences())];
   const warnings = [...files.warnings, ...ofDatabase, ...started.value.warnings];
+  const breaksNew = await breaksSinceFirst(change.release);
   return ok({
     expectedGapMs: Math.ceil((isBackedUp ? backupMs : 0) + migrationMs + started.value.programMs),
     programMs: trial.spent.programMs,
     database: {
-      copiedBytes: database.selection.copiedBytes,
+      copiedBytes: database.copiedBytes,
       copyMs: database.copyMs,
-      leftOut: bounded(leftOutOf(database.selection)),
+      leftOut: bounded(database.leftOut),
       migrationMs,
       changesState,
       changes: bounded(changes),
       breaksOld: bounded(breaksOld),
-      breaksNew: bounded(await breaksSinceFirst(trial, after)),
+      breaksNew: change.release === change.incumbent?.release ? [] : bounded(breaksNew),
     },
     ...(warnings.length > 0 && { warnings }),
   });
@@ -122,7 +111,7 @@ interface Migrated {
 
 async function migrate({ deps, id, change, database, files, signal, spent }: Trial): Promise<Outcome<Migrated>> {
   if (programStepsOf(change).length === 0) return ok({ migrationMs: 0, changesDatabase: false, changesFiles: false });
-  const wasActive = await watchActivity(database, databasesOf(deps).timers);
+  const wasActive = await database.watch('writes-or-reads-left-out');
   const runs = await deps.programs.userOf(change.plan);
   if (!runs.ok) return runs;
   const how = { runs: runs.value, wasSound: false, isCopy: true };
@@ -151,11 +140,10 @@ async function migrate({ deps, id, change, database, files, signal, spent }: Tri
  * reads its large tables, and a migration tool records its work in a small one. The returned function also ends the
  * program's sessions.
  */
-async function watchStart({ deps, change, database }: Trial): Promise<() => Promise<boolean>> {
-  const { timers } = databasesOf(deps);
+async function watchStart({ change, database }: Trial): Promise<() => Promise<boolean>> {
   const { migrations = [], everyRelease = -1 } = change.plan.transition ?? {};
-  if (migrations[everyRelease]?.run) return () => endCopySessions(database, timers).then(() => false);
-  return watchActivity(database, timers, new Set());
+  if (migrations[everyRelease]?.run) return () => database.endSessions().then(() => false);
+  return database.watch('writes');
 }
 
 async function start(
@@ -173,21 +161,15 @@ async function start(
 /** Starts the old build on the migrated copy, if the two builds could overlap. Returns why it fails. */
 async function tryIncumbent(trial: Trial): Promise<readonly string[]> {
   const { plan, incumbent } = trial.change;
-  if (incumbent?.plan.state?.postgres === undefined || plan.state?.postgres?.overlap !== true) return [];
+  if (incumbent === undefined || !traitsOf(incumbent.plan.state).hasServer || !traitsOf(plan.state).mayOverlap)
+    return [];
   const started = await start(trial, incumbent);
   if (started.ok) return [];
   const because = started.refusal.reason.replace(/^The rehearsal of \S+ failed: |\.$/g, '');
   return [`the old build does not start on the migrated copy: ${because}`];
 }
 
-async function breaksSinceFirst({ change, database: { source } }: Trial, catalog: Catalog): Promise<readonly string[]> {
-  const { plan, release, incumbent } = change;
-  const current = { stateId: stateOf(plan).stateId, release, catalog, isFirst: !source.exists };
-  const first = await inSession(source.adminUrl, (session) => rememberCatalog(session, current), LIVE_SESSION);
-  return release === incumbent?.release ? [] : compareCatalogs(first, catalog).breaks;
-}
-
 function rehearsalOf({ rehearsal }: Plan): RehearsalContract {
-  if (rehearsal === null) throw new TypeError('a plan with PostgreSQL always has a rehearsal');
+  if (rehearsal === null) throw new TypeError('a plan with a server always has a rehearsal');
   return rehearsal;
 }

@@ -3,10 +3,12 @@ import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { traitsOf } from '@idunn/release';
 import { backUpFor, prepareFor } from '../backups/before-migration.ts';
 import { whyImmovable } from '../backups/obstacles.ts';
 import { stateOf } from '../backups/restore.ts';
 import { inspectRoot } from '../sqlite-lease/store-file.ts';
+import { serverFor } from '../store/stores.ts';
 import { orWithoutOverlays } from '../trial/fallback.ts';
 import type { TrialCopy } from '../trial/trial-copy.ts';
 import type { MigrationDeps } from './deps.ts';
@@ -34,10 +36,12 @@ export async function rehearseChange(
   const directory = await deps.directoryOf(target, change.backupRoot);
   const closed = await access(directory, constants.W_OK).then(() => null, messageOf);
   if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
-  if (state.postgres !== undefined) {
-    const rehearsed = await rehearseDatabase(deps, change, signal);
+  const server = serverFor(deps.servers, state);
+  if (server !== null) {
+    const rehearsed = await rehearseDatabase(deps, server, change, signal);
     if (!rehearsed.ok) return rehearsed;
-    const isBackedUp = rehearsed.value.database?.changesState || state.postgres.backupOnDeploy || from !== state.schema;
+    const { backsUpEveryRelease } = traitsOf(state);
+    const isBackedUp = rehearsed.value.database?.changesState || backsUpEveryRelease || from !== state.schema;
     if (!isBackedUp) return rehearsed;
     const prepared = await prepareFor(backup, plan, directory, signal);
     return prepared.ok ? withOutlook(deps, change, rehearsed.value) : prepared;

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { type Digest, type Outcome, ok, type Refusal } from '@idunn/kernel';
-import { inLocalContainer, isServerKind, type Plan, traitsOf } from '@idunn/release';
+import { inLocalContainer, isServerKind, type Plan } from '@idunn/release';
 import { unlinkIfThere } from '../../system/files.ts';
 import { withOwnerFirst } from '../../system/user/choose.ts';
 import { letPass } from '../../system/user/give.ts';
@@ -11,11 +11,13 @@ import type { BackupManifest } from '../backups/manifest.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
 import { stateOf } from '../backups/stores.ts';
 import { isObstacle } from '../backups/warnings.ts';
-import { databasesOf, type LoadedDump, type MigrationDeps, withLoadedDump } from './deps.ts';
+import type { LoadedDump } from '../store/server-port.ts';
+import { serverFor } from '../store/stores.ts';
+import type { MigrationDeps } from './deps.ts';
 import type { MigrationTasks } from './tasks.ts';
 import { freeRoomAt, whileRoom } from './while-room.ts';
 
-export interface BackupTrialDeps extends Pick<MigrationDeps, 'backup' | 'rehearse' | 'databases'> {
+export interface BackupTrialDeps extends Pick<MigrationDeps, 'backup' | 'rehearse' | 'servers'> {
   readonly programs: Pick<MigrationTasks, 'confinementOf'>;
 }
 
@@ -129,10 +131,11 @@ function withLoadedBackup<T>(
         const notes = [...manifest.flaws, ...warnings, ...(database?.warnings ?? [])];
         return work({ id, manifest, directory, counts, notes, database, signal });
       };
-      if (!traitsOf(state).hasServer) return workWith(null);
+      const server = serverFor(deps.servers, state);
+      if (server === null) return workWith(null);
       const name = manifest.stores.find(({ kind }) => isServerKind(kind))?.path;
       const dump = name === undefined ? null : join(directory, name);
-      return withLoadedDump(databasesOf(deps), { state, file: dump }, signal, async (database) => {
+      return server.onLoadedDump({ state, file: dump }, signal, async (database) => {
         if (dump !== null) await unlinkIfThere(dump);
         return workWith(database);
       });

@@ -4,17 +4,18 @@ import { type Plan, type StateContract, traitsOf } from '@idunn/release';
 import type { BackupManifest } from '../backups/manifest.ts';
 import { whyImmovable, whyNoRoomBeside } from '../backups/obstacles.ts';
 import { stateOf } from '../backups/stores.ts';
-import { DatabaseUndo } from '../postgres/undo/database-undo.ts';
-import { isSameDatabase } from '../postgres/undo/fingerprint.ts';
-import { databasesOf, type MigrationDeps } from './deps.ts';
+import { isSameDatabase } from '../store/fingerprint.ts';
+import type { ServerUndo } from '../store/server-port.ts';
+import { serverFor } from '../store/stores.ts';
+import type { MigrationDeps } from './deps.ts';
 import { fingerprintOf } from './files-copy.ts';
 import type { StateFingerprint } from './grant-store.ts';
 
 /** Requests wait while the files are listed. With more entries than this, Idunn always restores. */
 const ENTRY_LIMIT = 2_000;
 
-export const databaseUndoOf = (deps: MigrationDeps, state: StateContract): DatabaseUndo | null =>
-  traitsOf(state).hasServer ? new DatabaseUndo(databasesOf(deps), state) : null;
+export const databaseUndoOf = (deps: MigrationDeps, state: StateContract): ServerUndo | null =>
+  serverFor(deps.servers, state)?.undoOf(state) ?? null;
 
 /** Adds what would keep the files of a backup from coming back. */
 export function withFiles(
@@ -55,7 +56,8 @@ export async function fingerprintFiles({ state }: Plan): Promise<Pick<StateFinge
 /** True only if every store is known to be as it was (I10). It first locks out whoever could still write. */
 export async function isAsBefore(deps: MigrationDeps, plan: Plan, before: StateFingerprint): Promise<boolean> {
   const { hasServer, hasFiles } = traitsOf(plan.state);
-  if (hasServer && !(await databasesOf(deps).servers.lockOutAll(stateOf(plan))).ok) return false;
+  const locked = await serverFor(deps.servers, stateOf(plan))?.lockOutAll(stateOf(plan));
+  if (locked?.ok === false) return false;
   const now = await fingerprintState(deps, plan);
   if (hasFiles && (typeof now.files !== 'string' || now.files !== before.files)) return false;
   return !hasServer || (!!before.database && !!now.database && isSameDatabase(before.database, now.database));

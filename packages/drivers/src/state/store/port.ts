@@ -1,4 +1,4 @@
-import type { LeaseRow, RestoreRequest, VerifiedBackup } from '@idunn/authority';
+import type { RestoreRequest, VerifiedBackup } from '@idunn/authority';
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import type { LaunchContract, StateContract } from '@idunn/release';
@@ -17,18 +17,6 @@ export interface StorePort {
   load(order: LoadOrder, backup: VerifiedBackup, context: CopyContext): Promise<Outcome<VerifiedBackup>>;
   /** Deletes the data and Idunn's own marks. A repeat finishes an interrupted call. */
   drop(state: StateContract): Promise<Outcome<unknown>>;
-}
-
-/** A server also has logins, and swaps by itself. The files of a root are swapped with their lease, by its port. */
-export interface ServerStorePort extends StorePort, DatabaseLogins {
-  /** Describes a dump that the server's own tools wrote. `null` for any other file. */
-  readDump(file: string, state: StateContract): Promise<Outcome<VerifiedBackup> | null>;
-  /** The rest of the restore `id`, after `load`. */
-  restoreOf(state: StateContract, id: string): ServerRestore;
-  /** Drops what `load` made for restores that never ended. */
-  sweep(state: StateContract): Promise<Outcome<unknown>>;
-  /** Locks every login, and confirms that their sessions have ended. Refused for another fleet's state. */
-  lockOutAll(state: StateContract): Promise<Outcome<'locked-out'>>;
 }
 
 export type BackupSize = Pick<BackupManifest, 'entries' | 'contentBytes' | 'holeBytes'>;
@@ -62,23 +50,6 @@ export interface LoadOrder extends RestoreRequest {
   readonly unpacked: string;
   /** A bare dump has none. */
   readonly manifest: BackupManifest | undefined;
-}
-
-/** The server holds all progress of a restore, so each step can be repeated after a crash. */
-export interface ServerRestore {
-  /** Refuses while somebody's session would block the swap. */
-  checkSessions(): Promise<Outcome<unknown>>;
-  /** Whether the restore undoes a migration for which the server has kept a clone. It then needs no `load`. */
-  hasClone(): Promise<Outcome<boolean>>;
-  /** Puts the loaded data in place and raises the epoch, all or nothing. Every login must be locked out. */
-  swap(row: Pick<LeaseRow, 'epoch' | 'stateSchema'>): Promise<Outcome<unknown>>;
-  /** In the place of `swap`, for a restore of only the files. */
-  keep(row: Pick<LeaseRow, 'epoch' | 'stateSchema'>): Promise<Outcome<unknown>>;
-  isSwapped(): Promise<Outcome<boolean>>;
-  /** Drops the replaced data unless it is to be kept. Returns where it still is. */
-  finish(keepsOld: boolean): Promise<Outcome<readonly string[]>>;
-  /** Drops the loaded data, unless it was swapped in. */
-  discard(): Promise<Outcome<unknown>>;
 }
 
 /** Who logs in to a state's database. Each has a role of its own. */

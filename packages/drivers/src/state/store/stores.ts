@@ -1,6 +1,7 @@
 import { type ServerKind, type StateContract, serverStoreOf } from '@idunn/release';
-import type { DatabaseLogins, ServerStorePort, StorePort } from './port.ts';
+import type { DatabaseLogins, StorePort } from './port.ts';
 import { rootStore } from './root.ts';
+import type { ServerStorePort } from './server-port.ts';
 
 /** The servers that a host can use. */
 export type ServerStores = Readonly<Partial<Record<ServerKind, ServerStorePort>>>;

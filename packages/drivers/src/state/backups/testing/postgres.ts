@@ -18,7 +18,9 @@ export const sqlAt = async (url: string, text: string): Promise<readonly unknown
 /** The real backup driver over a state with a database and uploads. Nothing is prepared before `serve`. */
 export function postgresBackups(t: TestContext, server: TestPostgres) {
   const stores = [{ id: 'uploads', kind: 'files', path: 'uploads' }] as const;
-  const { lease, postgres, servers, state } = postgresSite(t, server, { state: { stores, fence: 'tree-empty' } });
+  const { lease, postgres, servers, databases, state } = postgresSite(t, server, {
+    state: { stores, fence: 'tree-empty' },
+  });
   const top = mkdtempSync(join(tmpdir(), 'idunn backup '));
   t.after(() => removeTree(top));
   const uploads = join(state.root, 'uploads');
@@ -67,6 +69,8 @@ export function postgresBackups(t: TestContext, server: TestPostgres) {
     state,
     lease,
     postgres,
+    servers,
+    databases,
     open,
     row,
     serve,

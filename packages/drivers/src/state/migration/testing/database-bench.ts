@@ -13,6 +13,7 @@ import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import { createBackupDriver } from '../../backups/driver.ts';
 import { identifier, inSession } from '../../postgres/connection.ts';
 import { TemporaryServers } from '../../postgres/rehearsal/temporary-server.ts';
+import { createPostgresStore } from '../../postgres/store.ts';
 import type { TestPostgres } from '../../postgres/testing/server.ts';
 import { postgresSite } from '../../postgres/testing/site.ts';
 
@@ -74,7 +75,7 @@ export async function databaseBench(
       lease,
       sandbox,
       directoryOf,
-      databases,
+      servers: { postgres: createPostgresStore(databases) },
       directory: join(bench.root, 'migrations'),
       hidden: () => [],
       installed: async () => ok({ target: 'game', artifacts: [{ id: 'app', files }] } as unknown as SealedRelease),

@@ -1,8 +1,7 @@
 import { stat } from 'node:fs/promises';
-import type { DatabaseAccess } from '@idunn/authority';
 import { messageOf, type Outcome, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import type { RowCounts } from '../../copy/copy-orders.ts';
+import type { LoadedDump } from '../../store/server-port.ts';
 import { identifier, inSession, orRefusal } from '../connection.ts';
 import { countRows } from '../count-rows.ts';
 import { libpqVariables } from '../dump.ts';
@@ -12,15 +11,6 @@ import { type DatabaseDeps, sourceOf } from './source.ts';
 
 /** Rows take about the room of their dump, and indexes as much again. */
 const DISK_FACTOR = 2;
-
-/** A backup's database on a temporary server. */
-export interface LoadedDump {
-  readonly access: DatabaseAccess;
-  readonly rows: RowCounts;
-  readonly warnings: readonly string[];
-  /** The variables that lead a person's client there. Row-level security hides nothing from it. */
-  open(): Promise<Record<string, string>>;
-}
 
 /**
  * Loads a dump as a restore does, on a temporary server with the live one's version and roles. Only `backup-damaged`

@@ -8,16 +8,19 @@ import { ok, systemClock, systemTimers } from '@idunn/kernel';
 import type { PostgresStore, StateContract } from '@idunn/release';
 import type { SqliteLease } from '../../sqlite-lease/driver.ts';
 import { LeaseStores } from '../../sqlite-lease/lease-stores.ts';
-import { type ServerStores } from '../../store/stores.ts';
+import type { ServerStores } from '../../store/stores.ts';
 import type { ServerAccessOptions } from '../access.ts';
 import { type HostLease, withPostgres } from '../lease.ts';
 import type { PostgresServers } from '../port.ts';
+import type { DatabaseDeps } from '../rehearsal/source.ts';
+import { TemporaryServers } from '../rehearsal/temporary-server.ts';
 import { createPostgresStore } from '../store.ts';
 
 export interface PostgresSite {
   readonly lease: HostLease;
   readonly postgres: PostgresServers;
   readonly servers: ServerStores;
+  readonly databases: DatabaseDeps;
   readonly state: StateContract;
   readonly options: ServerAccessOptions;
 }
@@ -30,7 +33,7 @@ export interface SiteOptions extends Partial<ServerAccessOptions> {
 /** A host of the fleet `f`, and a new state that is not prepared yet. Its secret is whatever `server.url` is. */
 export function postgresSite(
   t: { after(end: () => Promise<void>): void },
-  server: { readonly url: string },
+  server: { readonly url: string; readonly bin?: string },
   given: SiteOptions = {},
 ): PostgresSite {
   const root = mkdtempSync(join(tmpdir(), 'idunn-state-'));
@@ -40,7 +43,7 @@ export function postgresSite(
   const host = withPostgres(unthreadedLease(), options);
   t.after(async () => {
     await host.lease.close();
-    await rm(root, { recursive: true, force: true });
+    for (const end of ['', '.data', '.pg']) await rm(`${root}${end}`, { recursive: true, force: true });
   });
   const variables = { DATABASE_URL: '{state-url:db}' };
   const state: StateContract = {
@@ -54,7 +57,9 @@ export function postgresSite(
     fence: 'sessions-ended',
     ...given.state,
   };
-  return { ...host, servers: { postgres: createPostgresStore(host.postgres) }, state, options };
+  const temporary = new TemporaryServers({ data: `${root}.data`, sockets: `${root}.pg` });
+  const databases = { servers: host.postgres, temporary, path: server.bin, clock: options.clock, timers: systemTimers };
+  return { ...host, databases, servers: { postgres: createPostgresStore(databases) }, state, options };
 }
 
 /** A thread takes longer to start than most tests take to run. */

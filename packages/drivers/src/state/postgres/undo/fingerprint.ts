@@ -1,16 +1,9 @@
 import { createHash } from 'node:crypto';
-import { z } from 'zod';
+import type { DatabaseFingerprint } from '../../store/fingerprint.ts';
 import type { Session } from '../port.ts';
 
 /** A fingerprint is stored with its grant, in a file of limited size. */
 const SEQUENCE_LIMIT = 10_000;
-
-export const databaseFingerprintSchema = z.object({
-  digest: z.string(),
-  /** By oid: how far each sequence has counted in its own direction. */
-  sequences: z.record(z.string(), z.string()),
-});
-export type DatabaseFingerprint = z.infer<typeof databaseFingerprintSchema>;
 
 /**
  * A committed insert or update makes a row visible that has a newer `xmin`, and a delete lowers the count. A rollback
@@ -51,11 +44,3 @@ export async function fingerprintDatabase(session: Session): Promise<DatabaseFin
     sequences: Object.fromEntries(sequences.map(({ id, position }) => [id, position])),
   };
 }
-
-/** No rollback resets a sequence. One that has advanced is harmless, and one that was set back is not. */
-export const isSameDatabase = (before: DatabaseFingerprint, after: DatabaseFingerprint): boolean =>
-  before.digest === after.digest &&
-  Object.entries(before.sequences).every(([id, position]) => {
-    const now = after.sequences[id];
-    return now !== undefined && BigInt(now) >= BigInt(position);
-  });

@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import type { MigrationEnd, MigrationGrant } from '@idunn/authority';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import { makeDirectory, placePrivate, readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
-import { stateOf } from '../backups/restore.ts';
-import { inSession, orRefusal } from '../postgres/connection.ts';
-import { databaseOf } from '../postgres/names.ts';
-import type { PostgresServers, Session } from '../postgres/port.ts';
-import { catalogSchema, readCatalog } from '../postgres/rehearsal/catalog.ts';
-import { compareCatalogs } from '../postgres/rehearsal/compare.ts';
-import { LIVE_SESSION } from '../postgres/rehearsal/source.ts';
-import { bounded } from './findings.ts';
+import { stateOf } from '../backups/stores.ts';
+import { bounded } from '../migration/findings.ts';
+import { inSession, orRefusal } from './connection.ts';
+import { databaseOf } from './names.ts';
+import type { PostgresServers, Session } from './port.ts';
+import { catalogSchema, readCatalog } from './rehearsal/catalog.ts';
+import { compareCatalogs } from './rehearsal/compare.ts';
+import { LIVE_SESSION } from './rehearsal/source.ts';
 
 const INVALID_INDEXES = `SELECT indexrelid::regclass::text AS name FROM pg_index JOIN pg_class c ON c.oid = indexrelid
   WHERE NOT indisvalid AND relkind = 'i' ORDER BY 1`;

@@ -4,8 +4,8 @@ import { stat } from 'node:fs/promises';
 import type { VerifiedBackup } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { openDumpFile } from '../postgres/loading/formats.ts';
-import { restoringOnly } from './stores.ts';
+import { restoringOnly } from '../backups/stores.ts';
+import { openDumpFile } from './loading/formats.ts';
 
 /** Describes a database's dump that Idunn did not write. Returns `null` for any other file. */
 export async function readBareDump(file: string, state: StateContract): Promise<Outcome<VerifiedBackup> | null> {

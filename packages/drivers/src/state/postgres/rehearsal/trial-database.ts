@@ -1,0 +1,42 @@
+import type { Digest, Timers } from '@idunn/kernel';
+import type { TrialDatabase } from '../../store/server-port.ts';
+import { inSession } from '../connection.ts';
+import { endCopySessions, watchActivity } from './activity.ts';
+import { readCatalog } from './catalog.ts';
+import { compareCatalogs } from './compare.ts';
+import type { DatabaseCopy } from './copy.ts';
+import { silentDifferences } from './differences.ts';
+import { watchForeignTransactions } from './foreign-transactions.ts';
+import { rememberCatalog } from './release-catalogs.ts';
+import { bytesOf } from './selection.ts';
+import { LIVE_SESSION } from './source.ts';
+import { leftOutOf } from './stages.ts';
+
+/** Call it before any program has run on the copy. */
+export async function trialDatabaseOf(copy: DatabaseCopy, stateId: string, timers: Timers): Promise<TrialDatabase> {
+  const { source, selection, access, copyMs, warnings } = copy;
+  const whyBusy = await watchForeignTransactions(source);
+  const before = await inSession(copy.url, readCatalog);
+  return {
+    access,
+    warnings,
+    whyBusy,
+    copyMs,
+    copiedBytes: selection.copiedBytes,
+    liveBytes: bytesOf(source.tables),
+    leftOut: leftOutOf(selection),
+    watch: (what) => watchActivity(copy, timers, what === 'writes' ? new Set() : undefined),
+    endSessions: () => endCopySessions(copy, timers),
+    differences: () => silentDifferences(copy),
+    async compare() {
+      const catalog = await inSession(copy.url, readCatalog);
+      const { changes, breaks, breaksRunning } = compareCatalogs(before, catalog);
+      async function breaksSinceFirst(release: Digest): Promise<readonly string[]> {
+        const current = { stateId, release, catalog, isFirst: !source.exists };
+        const first = await inSession(source.adminUrl, (session) => rememberCatalog(session, current), LIVE_SESSION);
+        return compareCatalogs(first, catalog).breaks;
+      }
+      return { changes, breaksOld: [...breaks, ...breaksRunning], breaksSinceFirst };
+    },
+  };
+}

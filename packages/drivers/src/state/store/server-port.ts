@@ -1,0 +1,122 @@
+import type {
+  DatabaseAccess,
+  LeaseRow,
+  MigrationEnd,
+  MigrationGrant,
+  UndoOutlook,
+  VerifiedBackup,
+} from '@idunn/authority';
+import type { Digest, Outcome, Refusal } from '@idunn/kernel';
+import type { RehearsalContract, StateContract } from '@idunn/release';
+import type { RowCounts } from '../copy/copy-orders.ts';
+import type { DatabaseFingerprint } from './fingerprint.ts';
+import type { DatabaseLogins, StorePort } from './port.ts';
+
+/** A server also has logins, and swaps by itself. The files of a root are swapped with their lease, by its port. */
+export interface ServerStorePort extends StorePort, DatabaseLogins {
+  /** Describes a dump that the server's own tools wrote. `null` for any other file. */
+  readDump(file: string, state: StateContract): Promise<Outcome<VerifiedBackup> | null>;
+  /** The rest of the restore `id`, after `load`. */
+  restoreOf(state: StateContract, id: string): ServerRestore;
+  /** Drops what `load` made for restores that never ended. */
+  sweep(state: StateContract): Promise<Outcome<unknown>>;
+  /** Locks every login, and confirms that their sessions have ended. Refused for another fleet's state. */
+  lockOutAll(state: StateContract): Promise<Outcome<'locked-out'>>;
+  /**
+   * Tries something on a copy on a throwaway server (P5). The first copy may lack rows. If `hasLarger`, `attempt` may
+   * answer `null` to be called again with more.
+   */
+  onTrialCopy<T>(
+    order: { readonly state: StateContract; readonly rehearsal: RehearsalContract },
+    signal: AbortSignal,
+    attempt: (copy: TrialDatabase, hasLarger: boolean) => Promise<Outcome<T | null>>,
+  ): Promise<Outcome<T>>;
+  /** Loads a dump as a restore would, but on a throwaway server. Only `backup-damaged` blames the dump. */
+  onLoadedDump<T>(
+    order: { readonly state: StateContract; readonly file: string | null },
+    signal: AbortSignal,
+    work: (loaded: LoadedDump) => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>>;
+  /** The remedy for a migration whose output shows a known fault, or `null`. */
+  remedyFor(output: string, state: StateContract): string | null;
+  /** `directory` is private, and outlasts a crash. */
+  migrationOf(grant: MigrationGrant, directory: string): ServerMigration;
+  undoOf(state: StateContract): ServerUndo;
+}
+
+/** The server holds all progress of a restore, so each step can be repeated after a crash. */
+export interface ServerRestore {
+  /** Refuses while somebody's session would block the swap. */
+  checkSessions(): Promise<Outcome<unknown>>;
+  /** Whether the restore undoes a migration for which the server has kept a clone. It then needs no `load`. */
+  hasClone(): Promise<Outcome<boolean>>;
+  /** Puts the loaded data in place and raises the epoch, all or nothing. Every login must be locked out. */
+  swap(row: Pick<LeaseRow, 'epoch' | 'stateSchema'>): Promise<Outcome<unknown>>;
+  /** In the place of `swap`, for a restore of only the files. */
+  keep(row: Pick<LeaseRow, 'epoch' | 'stateSchema'>): Promise<Outcome<unknown>>;
+  isSwapped(): Promise<Outcome<boolean>>;
+  /** Drops the replaced data unless it is to be kept. Returns where it still is. */
+  finish(keepsOld: boolean): Promise<Outcome<readonly string[]>>;
+  /** Drops the loaded data, unless it was swapped in. */
+  discard(): Promise<Outcome<unknown>>;
+}
+
+/** A rehearsal's copy of a database. */
+export interface TrialDatabase {
+  readonly access: DatabaseAccess;
+  readonly copyMs: number;
+  readonly copiedBytes: number;
+  readonly liveBytes: number;
+  /** The tables that are empty only in the copy. */
+  readonly leftOut: readonly string[];
+  /** What the copy lacks, which matters only to a migration that changes something. */
+  readonly warnings: readonly string[];
+  /** What works on the copy, and would not on the live server. */
+  differences(): Promise<readonly string[]>;
+  /** Refuses if a transaction of the live database has been open since the copy was made. */
+  whyBusy(): Promise<Refusal | null>;
+  /** The returned function ends the programs' sessions, and tells whether they did `what` since this call. */
+  watch(what: 'writes' | 'writes-or-reads-left-out'): Promise<() => Promise<boolean>>;
+  endSessions(): Promise<void>;
+  /** Compares the schema with the one that was copied. */
+  compare(): Promise<{
+    readonly changes: readonly string[];
+    /** Why the running build may fail on the new schema. */
+    readonly breaksOld: readonly string[];
+    /** The same for `release`, since the schema on which it was first rehearsed. The server remembers that. */
+    breaksSinceFirst(release: Digest): Promise<readonly string[]>;
+  }>;
+}
+
+/** A backup's database on a temporary server. */
+export interface LoadedDump {
+  readonly access: DatabaseAccess;
+  readonly rows: RowCounts;
+  readonly warnings: readonly string[];
+  /** The variables that lead a person's client there. Row-level security hides nothing from it. */
+  open(): Promise<Record<string, string>>;
+}
+
+/** One grant's access to the live database. */
+export interface ServerMigration {
+  url(): Promise<Outcome<string>>;
+  open(): Promise<Outcome<'open'>>;
+  /** True from before `open` until `forget`, also after a crash. */
+  mayBeOpen(): boolean;
+  /** The server finishes a statement even after its program is gone, so only this ends a run (P2). */
+  lockOut(): Promise<Outcome<'locked-out'>>;
+  /** Adds to a failure what it left in the database. */
+  explain(end: MigrationEnd): Promise<MigrationEnd>;
+  forget(): Promise<void>;
+}
+
+/** The way back from a migration. The restore of the migration's backup takes it. */
+export interface ServerUndo {
+  /** What an undo would meet now, and how long `prepare` will take. It changes nothing. */
+  outlook(): Promise<Outcome<UndoOutlook & { readonly prepareMs: number }>>;
+  /** These two need every login to be locked out. */
+  prepare(grant: string): Promise<Outcome<UndoOutlook>>;
+  fingerprint(): Promise<Outcome<DatabaseFingerprint>>;
+  /** Drops what `prepare` made for a grant, or for every grant. */
+  discard(grant?: string): Promise<Outcome<unknown>>;
+}

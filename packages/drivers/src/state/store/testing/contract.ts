@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import type { DatabaseAccess } from '@idunn/authority';
+import { must, SAMPLE_BUILD } from '@idunn/authority/testing';
+import { ok, systemTimers } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import type { StateContract } from '@idunn/release';
+import { createBackupDriver } from '../../backups/driver.ts';
+import type { SqliteLease } from '../../sqlite-lease/driver.ts';
+import { onTrialCopy } from '../../trial/trial-copy.ts';
+import { type ServerStores, serverFor, storesFor } from '../stores.ts';
+
+/** Where a program finds its data: in a root, or with a login. */
+export interface DataAddress {
+  readonly root: string;
+  readonly url: string;
+}
+
+/** A new state with one store, and a program that keeps a list of names in it. */
+export interface StoreUnderTest {
+  readonly state: StateContract;
+  readonly lease: SqliteLease;
+  readonly servers: ServerStores;
+  /** The key of the names in a manifest's `rows`. `null` if the store has no tables. */
+  readonly table: string | null;
+  /** The URL by which this process reaches a trial copy. A program would get there through a relay. */
+  reach?(access: DatabaseAccess): string;
+  add(place: DataAddress, name: string): Promise<unknown>;
+  list(place: DataAddress): Promise<readonly unknown[]>;
+}
+
+/** What holds for every kind of store. The tests share one state, because each backup starts several processes. */
+export function storeContract(
+  kind: string,
+  open: (t: TestContext) => Promise<StoreUnderTest>,
+  skip: string | false = false,
+): void {
+  test(`store port: ${kind}`, { skip }, async (t) => {
+    const bench = await open(t);
+    const { state, lease, servers, add, list } = bench;
+    const { top, plan, newDriver, serve } = siteOf(t, bench);
+    const { fleet, target, launch } = plan;
+    const [stores, server] = [storesFor(servers, state), serverFor(servers, state)];
+    const file = join(top, 'backup.tar.gz');
+    const old = await serve();
+    await add(old, 'a');
+
+    await t.test('check finds no obstacle, and a snapshot counts what it holds', async () => {
+      assert.ok(stores.some((store) => store.exists(state)));
+      const taken = { kind: 'manual', takenAt: new Date(0).toISOString(), actor: 'ada', reason: null } as const;
+      const about = { fleet, target, revision: 'abc', ...taken };
+      const { manifest } = must(await newDriver().take({ id: 'take', state, launch, file, about }, t.signal));
+      for (const store of stores) assert.equal(await store.check(state, top, manifest), null);
+      assert.deepEqual([manifest.stores.map((one) => one.kind), manifest.flaws], [[kind], []]);
+      if (bench.table !== null) assert.equal(manifest.rows?.[bench.table], 1);
+    });
+
+    await t.test('a trial copy has the data, and a write to it stays there', async () => {
+      const attempt = async (place: DataAddress) => ok(await add(place, 'trial').then(() => list(place)));
+      const rehearsal = { timeoutMs: 60_000, copyLimitBytes: 1e9 };
+      const how = { confinement: 'nothing', overlayUse: { isAllowed: false, note() {} }, runs: null } as const;
+      const request = { target, state, launch, limitBytes: 1e9, directory: mkdtempSync(join(top, 'trial-')), ...how };
+      const context = { activation: 'trial', timers: systemTimers, signal: t.signal, limitMs: 120_000 };
+      const found = await onTrialCopy(request, context, async ({ path: root }) =>
+        server === null
+          ? attempt({ root, url: '' })
+          : server.onTrialCopy({ state, rehearsal }, t.signal, ({ access }) =>
+              attempt({ root, url: bench.reach?.(access) ?? access.url }),
+            ),
+      );
+      assert.deepEqual(must(found), ['a', 'trial']);
+      assert.deepEqual(await list(old), ['a']);
+    });
+
+    await t.test('a load leaves the live data alone, and the swap happens once', async () => {
+      await add(old, 'b');
+      const [driver, request] = [newDriver(), { id: 'restore', plan, file }];
+      const backup = must(await driver.verify(request, t.signal));
+      assert.deepEqual(await list(old), ['a', 'b']);
+      const intent = { ...request, ...backup, epoch: 2, over: null, actor: 'ada', askedAtMs: 1 };
+      assert.equal(must(await driver.replace(intent, t.signal)).keptIn.length, 1, 'the old data is kept');
+      if (server !== null) await assert.rejects(add(old, 'late'), 'P2: the old login is locked out');
+      const next = await serve();
+      await add(next, 'c');
+      must(await newDriver().replace(intent, t.signal));
+      assert.deepEqual(await list(next), ['a', 'c']);
+    });
+
+    await t.test('drop deletes the data and nothing else, and can be repeated', async () => {
+      writeFileSync(join(state.root, 'foreign'), '');
+      await lease.release(state);
+      for (const store of [...stores, ...stores]) must(await store.drop(state));
+      assert.deepEqual(readdirSync(state.root), ['foreign']);
+      const next = await serve();
+      await add(next, 'new');
+      assert.deepEqual(await list(next), ['new']);
+    });
+  });
+}
+
+function siteOf(t: TestContext, { state, lease, servers }: StoreUnderTest) {
+  const top = mkdtempSync(join(tmpdir(), 'idunn store '));
+  t.after(() => removeTree(top));
+  const plan = { ...SAMPLE_BUILD.plan, fleet: 'f', state };
+  const options = { scratch: join(top, 'scratch'), lease, servers, timers: systemTimers, directoryOf: async () => top };
+
+  /** Gives the lease to a new activation. */
+  async function serve(): Promise<DataAddress> {
+    must(await lease.prepare(state));
+    const rows = await lease.read(state);
+    const [from = { epoch: 0, activation: null }] = rows.kind === 'seen' ? Object.values(rows.value) : [];
+    const [epoch, activation] = [from.epoch + 1, `act-${from.epoch + 1}`];
+    const claim = { fleet: plan.fleet, target: plan.target, stateId: state.stateId, highestEpoch: epoch };
+    must(await lease.writeClaim(state, { schema: 'idunn.owner-claim/v1', ...claim }, null));
+    const to = { epoch, activation, release: null, stateSchema: state.schema };
+    await lease.swap(state, { from, to, deadlineMs: 20_000 });
+    const url = await serverFor(servers, state)?.urlOf(state, { kind: 'service', activation });
+    return { root: state.root, url: url === undefined ? '' : must(url) };
+  }
+
+  return { top, plan, serve, newDriver: () => createBackupDriver({ ...options, log: (text) => t.diagnostic(text) }) };
+}
