@@ -57,7 +57,7 @@ storeContract(
     return {
       ...site,
       table: 'db/public.notes',
-      reach: ({ url, socket }) => `${url}&host=${encodeURIComponent(dirname(socket))}`,
+      reach: ({ url, socket }) => `${url}&host=${encodeURIComponent(dirname(String(socket)))}`,
       add: ({ url }, name) => sqlAt(url, insert(name)),
       list: ({ url }) => sqlAt(url, SELECT),
     };

@@ -58,7 +58,7 @@ export function postgresSite(
     ...given.state,
   };
   const temporary = new TemporaryServers({ data: `${root}.data`, sockets: `${root}.pg` });
-  const databases = { servers: host.postgres, temporary, path: server.bin, clock: options.clock, timers: systemTimers };
+  const databases = { servers: host.postgres, temporary, path: server.bin, clock: systemClock(), timers: systemTimers };
   return { ...host, databases, servers: { postgres: createPostgresStore(databases) }, state, options };
 }
 

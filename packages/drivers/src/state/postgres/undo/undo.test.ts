@@ -3,13 +3,13 @@ import { after, before, describe, type TestContext, test } from 'node:test';
 import { grantIdOf } from '@idunn/authority';
 import { must } from '@idunn/authority/testing';
 import { systemTimers } from '@idunn/kernel';
+import { isSameDatabase } from '../../store/fingerprint.ts';
 import { connect, inSession } from '../connection.ts';
 import { DatabaseRestore } from '../restore.ts';
 import { strandedSlots } from '../side-databases.ts';
 import { noPostgres, startPostgres, type TestPostgres } from '../testing/server.ts';
 import { postgresSite } from '../testing/site.ts';
 import { DatabaseUndo } from './database-undo.ts';
-import { isSameDatabase } from './fingerprint.ts';
 
 const SCHEMA = `CREATE TABLE sale (id serial, cents int); INSERT INTO sale (cents) VALUES (1), (2), (3);
   CREATE MATERIALIZED VIEW total AS SELECT sum(cents) FROM sale; CREATE TYPE mood AS ENUM ('calm')`;
