@@ -6,6 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { ContainerEngine, tryContainers } from '@idunn/drivers/containers';
 import { containerSteps, type StepRun } from './lib/container-steps.ts';
 import { makeFleet } from './lib/fleet.ts';
 import { NO_PODMAN, startPodman } from './lib/podman.ts';
@@ -21,6 +22,13 @@ test('steps in containers', { skip: NO_PODMAN }, async (t) => {
     (await podman.podman('ps', '--quiet', ...words)).match(/\w+/g) ?? [];
   const [containers, running] = [() => list('--all'), () => list('--filter=status=running')];
   const { work, image, run } = await containerSteps(t, podman);
+
+  await t.test('the probe for AppArmor passes in a real container, and leaves none', async (its) => {
+    const reported = { isRootless: false, hasSelinux: false, hasApparmor: true, isPodmanWithCrun: true };
+    its.mock.method(ContainerEngine.prototype, 'security', async () => ({ ok: true, value: reported }));
+    assert.match(JSON.stringify(await tryContainers(podman.socket)), /"usable".*apparmor=unconfined"/);
+    assert.deepEqual(await containers(), []);
+  });
 
   await t.test('a step has what is admitted: its words, inputs, mounts, one place outside', async () => {
     const server = createServer((_, answer) => answer.end('from outside\n')).listen(0, '127.0.0.1');

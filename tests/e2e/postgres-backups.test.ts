@@ -130,6 +130,9 @@ test('a PostgreSQL app is backed up, restored, copied down a ladder and removed'
 test('the bucket brings a database back, but never over one that survived', { skip: skip || NO_MINIO }, async (t) => {
   const rules = 'local all all trust\nhost all all 127.0.0.1/32 scram-sha-256\n';
   await using server = await startPostgres({ files: { 'pg_hba.conf': rules } });
+  // `postgres setup` logs in as the server's user.
+  const owner = execFileSync('stat', ['-c', '%U', server.directory], { encoding: 'utf8' }).trim();
+  if (owner !== 'postgres') await sqlAt(server.superuserUrl, `CREATE ROLE "${owner}" LOGIN SUPERUSER`);
   const local = ['--socket-directory', server.directory];
   const minio = await startMinio(t);
   const safe = await mkdtemp('/tmp/idunn-key-');

@@ -88,7 +88,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
           .conflicts(['from', 'fromService']),
       )
       .addOption(
-        new Option('--latest', 'the newest backup, except those that a restore made of the data it replaced').conflicts(
+        new Option('--latest', 'the newest backup that no restore made').conflicts(
           ['from', 'at'],
         ),
       )
@@ -100,7 +100,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       )
       .option(
         '--from-service <name>',
-        'take a backup of that other service, as from production into staging',
+        'restore a backup of that other service',
         targetName,
       ),
   ).action(async (target: string | undefined, { from }: { from?: string }, command: Command) => {

@@ -24,6 +24,17 @@ export function swapTests(server: TestPostgres): void {
     assert.deepEqual(await lease.read(inFiles), seen({ lease: must(await lease.prepare(state))['db'] }));
   });
 
+  test('P2: an accepted earlier copy keeps its schema, and its holder is locked out', async (t) => {
+    const { lease, state, old } = await heldSite(t, server);
+    const { postgres: _, ...inFiles } = state;
+    assert.deepEqual(await lease.swap(inFiles, leaseMove(1, 'a', 'b')), SWAPPED);
+    const earlier = `state_schema = 'earlier', claim = claim || '{"highestEpoch": 0}'`;
+    await sql(server.url, `UPDATE idunn.lease SET ${earlier} WHERE state_id = '${state.stateId}'`);
+    must(await lease.mark(state, 'anew'));
+    await assertLockedOut(old);
+    assert.partialDeepStrictEqual(must(await lease.prepare(state))['db'], { activation: null, stateSchema: 'earlier' });
+  });
+
   test('P2: with overlap a service writes until its lock-out, and a late opening fails', async (t) => {
     const { lease, state, old, logIn } = await heldSite(t, server);
     assert.match(said(await lease.openRole(state, 'b', 0)), /^lease-row-unexpected/);
