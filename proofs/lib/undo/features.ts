@@ -44,15 +44,16 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     damage: 'ALTER TABLE note DISABLE ROW LEVEL SECURITY',
   },
   partitions: {
-    owner: `CREATE TABLE event (id int GENERATED ALWAYS AS IDENTITY, day date, twice int GENERATED ALWAYS AS (id * 2) STORED)
-        PARTITION BY RANGE (day);
+    owner: `CREATE TABLE event (id int GENERATED ALWAYS AS IDENTITY, day date,
+        twice int GENERATED ALWAYS AS (id * 2) STORED) PARTITION BY RANGE (day);
       CREATE TABLE event_2026 PARTITION OF event FOR VALUES FROM ('2026-01-01') TO ('2027-01-01');
       INSERT INTO event (day) VALUES ('2026-03-01'), ('2026-04-01'); CREATE INDEX ON event (day)`,
     damage: 'ALTER TABLE event DETACH PARTITION event_2026; ALTER TABLE event ALTER id RESTART',
   },
   types: {
     owner: `CREATE TYPE mood AS ENUM ('calm'); CREATE DOMAIN cents AS int CHECK (VALUE >= 0);
-      CREATE UNLOGGED TABLE cache (mood mood, cents cents, data jsonb); INSERT INTO cache VALUES ('calm', 1, '{"a": 1}')`,
+      CREATE UNLOGGED TABLE cache (mood mood, cents cents, data jsonb);
+      INSERT INTO cache VALUES ('calm', 1, '{"a": 1}')`,
     damage: "ALTER TYPE mood ADD VALUE 'cross'; UPDATE cache SET cents = 2",
   },
   'large objects': {

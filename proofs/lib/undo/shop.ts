@@ -113,9 +113,12 @@ export class Shop {
     const serves = await until(orders, hasOrder, { limitMs: 20_000 }).then(Boolean, () => false);
     const after = await this.#dump(without);
     const only = (one: readonly string[], other: readonly string[], sign: string) =>
-      [...new Set(one).difference(new Set(other))].map((line) => `${sign} ${line}`);
+      one.filter((line) => !other.includes(line)).map((line) => `${sign} ${line}`);
     const moved = after.find((line, index) => line !== before[index]);
-    const lines = [...only(before, after, '-'), ...only(after, before, '+')];
+    const lines =
+      moved === undefined && before.length === after.length
+        ? []
+        : [...only(before, after, '-'), ...only(after, before, '+')];
     const sides = "SELECT datname FROM pg_database WHERE datname LIKE 'orders\\_%'";
     const leftovers = await sqlAt(this.#server.superuserUrl, sides);
     return {

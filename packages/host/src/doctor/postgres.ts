@@ -48,7 +48,7 @@ export async function checkPostgres(
     (slot): HostCheck => ({
       check,
       verdict: 'bad',
-      detail: `the replication slot ${slot} belongs to a database that a restore replaced, and will fill the server’s disk`,
+      detail: `the replication slot ${slot} is on a database that a restore replaced, and will fill the disk`,
       remedy: `As a superuser, run SELECT pg_drop_replication_slot('${slot}').`,
     }),
   );

@@ -24,7 +24,7 @@ export interface SimulatedMigration {
 }
 
 /** What a machine's disk knows of a grant. */
-export interface GrantUse {
+export interface SimulatedGrant {
   isBackedUp?: true;
   isVoid?: true;
   bootId?: string;

@@ -6,7 +6,7 @@ import type { VirtualTime } from '../virtual-time.ts';
 import type { Behaviour } from './behaviour.ts';
 import { SimulatedDatabase } from './database.ts';
 import { type Deed, Ledger } from './ledger.ts';
-import type { GrantUse } from './migrations.ts';
+import type { SimulatedGrant } from './migrations.ts';
 import { Pace } from './pace.ts';
 import type { Process, SimulatedRun } from './process.ts';
 import { SharedTraffic } from './traffic.ts';
@@ -94,7 +94,7 @@ export class World {
   readonly states = new Map<string, StateRoot>();
   readonly databases = new Map<string, SimulatedDatabase>();
   /** The migration driver's records, by grant. `bootId` is the boot in which the grant was spent. */
-  readonly migrations = new Map<string, GrantUse>();
+  readonly migrations = new Map<string, SimulatedGrant>();
   readonly routes = new Map<string, Route>();
   /** For each route, the latest staged version that is not served yet. */
   readonly staged = new Map<string, StagedRoute>();

@@ -23,7 +23,7 @@ export async function freeBytesOfServer(session: Session): Promise<number | null
   }
 }
 
-/** Only root may follow `cwd`. Everybody can read the data directory from the arguments of the server's first process. */
+/** Only root may follow `cwd`. The arguments of the server's first process name its data directory too. */
 async function freeByParent(pid: number): Promise<number | null> {
   const parent = /^PPid:\s+(\d+)/m.exec(await readFile(`/proc/${pid}/status`, 'utf8'))?.[1];
   const directory = /\0-D\0(\/[^\0]*)/.exec(await readFile(`/proc/${parent}/cmdline`, 'utf8'))?.[1];

@@ -12,7 +12,7 @@ const MIB = 1024 * 1024;
 /** A second database needs room for WAL too. By default the server keeps about this much. */
 const WAL_BYTES = 1024 * MIB;
 const SPARE_BYTES = 64 * MIB;
-/** A clone that fills a disk can stop the server. So on a disk that Idunn cannot see, it clones only a small database. */
+/** A clone that fills a disk can stop the server. So a disk that Idunn cannot see gets only a small one. */
 const UNSEEN_LIMIT_BYTES = 512 * MIB;
 /** A health check's session ends within this time. A pool's does not. */
 const BRIEF_SESSION_MS = 1_000;
@@ -24,7 +24,7 @@ interface DatabaseOutlook extends UndoOutlook {
 
 const mib = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`;
 
-/** What an undo needs whether it uses a clone or the dump: both end in a rename. `session` is in the state's database. */
+/** What an undo needs, by a clone or by the dump: both end in a rename. `session` is in the state's database. */
 export async function surveyUndo(session: Session, state: StateContract, timers: Timers): Promise<DatabaseOutlook> {
   const own = databaseOf(state);
   await session.query('SET ROLE NONE; SET search_path = pg_catalog');

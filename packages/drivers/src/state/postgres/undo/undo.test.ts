@@ -79,7 +79,8 @@ for (const version of [14, 18]) {
     test('names what no undo brings back, and the clone brings back the rest', async (t) => {
       const { state, undo, restore, sql, asSuperuser, sides } = await shop(t);
       await asSuperuser(
-        "CREATE EXTENSION dblink; ALTER DATABASE @ SET log_statement = 'none'; ALTER DATABASE @ SET timezone = 'Asia/Tokyo'",
+        "CREATE EXTENSION dblink; ALTER DATABASE @ SET log_statement = 'none'",
+        "ALTER DATABASE @ SET timezone = 'Asia/Tokyo'",
         "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')",
       );
       const { obstacles, losses } = must(await undo.outlook());
