@@ -9,6 +9,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { asProgram, cipherText } from '@idunn/kernel/testing';
 import * as fc from 'fast-check';
 import { backUpFor, prepareFor } from '../before-migration.ts';
+import { countUnpacked, whyCountsDiffer } from '../counts.ts';
 import { hasOwnName, listBackups, removeBackup } from '../directory.ts';
 import { backupContext } from '../testing/site.ts';
 import { describe, plant, trees } from '../testing/trees.ts';
@@ -48,7 +49,8 @@ function deployed(t: TestContext) {
     now: () => describe(root, 'uploads'),
     async contentOf(file: string) {
       const to = join(top, `unpacked-${++count}`);
-      must(await unpack(file, to, plan.state));
+      const manifest = must(await unpack(file, to, plan.state));
+      assert.equal(whyCountsDiffer(manifest, countUnpacked(to, plan.state)), null);
       return describe(to, 'uploads');
     },
   };
