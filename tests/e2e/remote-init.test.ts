@@ -100,6 +100,8 @@ test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
     await says(`backup ghostlight --to ${file}`, /exists/, 1);
     await says(`backup ghostlight --verify ${file}`, /intact/);
     await says(`restore ghostlight --from ${file}`, /serves again/);
+    await says('backup ghostlight', /backed up/);
+    await says('restore ghostlight --latest --with-code --from-service ghostlight', /serves again/);
     writeFileSync(join(sshd.laptop, file), readFileSync(join(sshd.laptop, file)).subarray(0, 200));
     await says(`restore ghostlight --from ${file}`, /backup-/, 3);
     assert.equal(execFileSync('find', [fleet.directory, '-path', '*/transfers/*'], { encoding: 'utf8' }), '');
