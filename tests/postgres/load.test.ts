@@ -40,6 +40,13 @@ const OLD = `CREATE SCHEMA shop; CREATE TABLE shop.sale (buyer text); INSERT INT
   CREATE POLICY theirs ON shop.sale TO gone USING (true);
   ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO reports`;
 
+/** The view and the function have only the rights of `limited`. */
+const LENT = `${['a', 'b', 'c'].map((name) => `CREATE TABLE ${name} (); ALTER TABLE ${name} OWNER TO app;`).join('')}
+  CREATE VIEW public.few AS TABLE b; ALTER VIEW public.few OWNER TO limited;
+  CREATE FUNCTION public.peek() RETURNS void LANGUAGE sql SECURITY DEFINER AS '';
+  ALTER FUNCTION public.peek() OWNER TO limited;
+  GRANT SELECT ON TABLE public.few TO reports; GRANT SELECT ON TABLE a TO reports;`;
+
 for (const version of [undefined, 18]) {
   describe(`PostgreSQL ${version ?? 'from Debian'}`, { skip: noPostgres(version) }, () => {
     let server: TestPostgres;
@@ -176,6 +183,21 @@ for (const version of [undefined, 18]) {
       writeFileSync(file, 'CREATE SCHEMA app; CREATE TABLE app.mine AS SELECT 1; ALTER TABLE app.mine OWNER TO app;');
       await restore(t, site, file);
       assert.deepEqual(await sqlAt(await site.serve(), 'TABLE mine'), [1]);
+      // `grep -vi owner` leaves the banner, and removes every heading.
+      writeFileSync(
+        file,
+        dump()
+          .toString('latin1')
+          .replace(/^.*owner.*\n/gim, ''),
+        'latin1',
+      );
+      await restore(t, site, file);
+      assert.deepEqual(await sqlAt(await site.serve(), 'SELECT count(*)::int FROM shop.sale'), [1]);
+      writeFileSync(file, LENT);
+      assert.match(await restore(t, site, file), /no other role may use them: public.few, FUNCTION public.peek/);
+      const may = `SELECT concat(has_table_privilege('reports', 'few', 'SELECT'),
+        has_function_privilege('reports', 'peek()', 'EXECUTE'), has_table_privilege('reports', 'a', 'SELECT'))`;
+      assert.deepEqual(await sqlAt(await site.serve(), may), ['fft']);
       writeFileSync(file, dump('--clean'));
       assert.match(await restore(t, site, file), /records no locale, time zone or search path/);
       writeFileSync(file, dump('-C').toString('latin1').replace("LOCALE = 'C'", "LOCALE = 'xx_YY.utf8'"), 'latin1');

@@ -11,7 +11,7 @@ export const undoOutlookSchema = z.object({
   obstacles: z.array(refusalSchema).readonly(),
   /** What it would not bring back, such as `the replication slot debezium`. */
   losses: z.array(z.string()).readonly(),
-  /** What Idunn cannot find out. */
+  /** What it needs, and Idunn cannot check. */
   unchecked: z.string().exactOptional(),
 });
 export type UndoOutlook = z.infer<typeof undoOutlookSchema>;

@@ -42,7 +42,7 @@ export function* judgeUndo(
       ? []
       : [`${blocked} ${reasons} ${remedies}`]),
     ...(lost === '' ? [] : [`${IF_IT_FAILS} its undo cannot bring back: ${lost}.`]),
-    ...(unchecked === undefined ? [] : [`${IF_IT_FAILS} Idunn loads the backup. It cannot check ${unchecked}.`]),
+    ...(unchecked === undefined ? [] : [`${IF_IT_FAILS} its undo needs ${unchecked}. Idunn cannot check that.`]),
   ].filter((warning) => !known.includes(warning));
 }
 

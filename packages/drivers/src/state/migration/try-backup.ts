@@ -153,7 +153,10 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
   const row = { epoch: manifest.epoch, stateSchema: manifest.stateSchema };
   const context = deps.backup.scratch.contextOf(id, signal);
   const written = await runArchiver({ kind: 'rows', copy: directory, state, row }, context);
-  const wrong = whyCountsDiffer(manifest, counts) ?? manifest.warnings?.find(isObstacle);
+  // A file that changed during the copy is there, in one of its versions.
+  const loss = manifest.losses?.find(({ kind }) => kind !== 'changing');
+  const lacking = loss && `It lacks a part of the data: ${loss.text}.`;
+  const wrong = whyCountsDiffer(manifest, counts) ?? lacking ?? manifest.warnings?.find(isObstacle);
   if (wrong !== undefined) return { outcome: 'failed', reason: wrong };
   if (!written.ok) return { outcome: 'failed', reason: written.refusal.reason };
   const unstarted = (because: string): Verdict => ({
@@ -174,6 +177,8 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
     ...(database && { database: database.access }),
   };
   const started = await deps.rehearse({ ...build, ...data, rehearsal: offline }, signal);
+  if (started.ok && manifest.unverified)
+    return { outcome: 'loaded', reason: 'It has the files of a running database server, which may not fit together.' };
   if (started.ok) return { outcome: 'verified', reason: null };
   if (started.refusal.code !== 'rehearsal-failed') return unstarted(inWords(started.refusal));
   const because = started.refusal.reason.replace(/^The rehearsal of \S+ failed: /, '');

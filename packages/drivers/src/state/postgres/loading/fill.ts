@@ -1,11 +1,13 @@
 import { messageOf, type Outcome, ok, refused } from '@idunn/kernel';
-import { hasSqlState, identifier, inSession, NO_PRIVILEGE, SqlError } from '../connection.ts';
+import { hasSqlState, identifier, inSession, NO_PRIVILEGE, type SqlError } from '../connection.ts';
 import { OPTIONAL, withoutExtension } from '../extensions.ts';
-import { type ByteSession, NOT_REVOKED, openByteSession } from './byte-session.ts';
+import { type ByteSession, openByteSession } from './byte-session.ts';
 import { type LateCheck, liftChecks, runAsProgram, WIDE_PATH } from './functions.ts';
 import { Grantees } from './grantees.ts';
-import { connectsTo, EXTENSION, type Outline, OWNER_TO } from './outline.ts';
-import { NAME, readable, type Statement, unquoted } from './script.ts';
+import { ifAnswered, Losses, UNDEFINED } from './losses.ts';
+import { connectsTo, EXTENSION, type Outline } from './outline.ts';
+import { Rights } from './rights.ts';
+import { anyOf, NAME, readable, type Statement, unquoted } from './script.ts';
 
 export interface Dump {
   readonly outline: Outline;
@@ -40,10 +42,7 @@ const SESSION = `SET statement_timeout = '6h'; SET lock_timeout = 0; SET idle_in
   SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'transaction_timeout'`;
 /** A bare COMMIT would silently roll back a transaction in which a statement has failed. */
 const COMMIT = 'SELECT; COMMIT';
-const NAMED_LIMIT = 10;
 
-const anyOf = (...starts: readonly string[]): RegExp =>
-  new RegExp(`^(?:${starts.join('|').replaceAll(' ', '\\s+')})`, 'is');
 /** What concerns the old server or session. `DROP DATABASE` would even hit the live database. */
 const SKIPPED = anyOf(
   '\\\\',
@@ -52,16 +51,19 @@ const SKIPPED = anyOf(
   '(?:RE)?SET (?:SESSION AUTHORIZATION|ROLE\\b|\\w+_timeout|client_min_messages|default_tablespace|default_with_oids)',
   'SELECT \\* FROM pg_catalog.pg_restore_\\w+_stats',
 );
-const PRIVILEGE = anyOf('(?:GRANT|REVOKE) .*\\sON\\s', 'ALTER DEFAULT PRIVILEGES');
-const ON_DATABASE = new RegExp(`^((?:GRANT|REVOKE) [A-Z, ]+ ON DATABASE )(${NAME})`);
+/** The last one stands in for a view whose rule is dropped. */
+const CLEANING = anyOf(
+  'DROP ',
+  "ALTER (?:FOREIGN )?TABLE [^(']*\\sDROP ",
+  'SELECT pg_catalog.lo_unlink',
+  'CREATE OR REPLACE VIEW \\S+ AS SELECT NULL::',
+);
 /** These hold no rows of the program and guard none, so the data comes back without them. */
 const DISPENSABLE = anyOf(
   '(?:CREATE|ALTER) (?:EVENT TRIGGER|PUBLICATION|SERVER|FOREIGN|USER MAPPING|CAST|TRANSFORM|OPERATOR (?:CLASS|FAMILY))',
   'CREATE (?:OR REPLACE )?(?:TRUSTED )?(?:PROCEDURAL )?LANGUAGE',
   'COMMENT |SECURITY LABEL |SET session_replication_role',
 );
-/** The SQLSTATEs for a table, function, object or schema that does not exist. */
-const UNDEFINED = ['42P01', '42883', '42704', '3F000'];
 /** People set the first to stop the writes before they dump. */
 const NEVER_SET = /^"?(?:default_transaction_read_only|role|session_authorization)"?$/i;
 
@@ -113,39 +115,14 @@ async function applySettings(outline: Outline, to: NewDatabase, losses: Losses):
   return grantees;
 }
 
-/** Handles what the server has refused, but not a lost connection or a lack of disk or memory. */
-const ifAnswered =
-  (handle: (error: SqlError) => unknown) =>
-  async (error: unknown): Promise<void> => {
-    if (!(error instanceof SqlError) || /^(?:$|08|5[378]|XX)/.test(error.code ?? '')) throw error;
-    await handle(error);
-  };
-
 const causeOf = (error: unknown): string => messageOf(error).replace(/^PostgreSQL at \S+: /, '');
-
-class Losses {
-  readonly #names = new Map<string, Set<string>>();
-
-  add(what: string, name: string): void {
-    this.#names.set(what, (this.#names.get(what) ?? new Set<string>()).add(readable(name)));
-  }
-
-  warnings(): readonly string[] {
-    return [...this.#names].map(([what, names]) => {
-      const more = names.size > NAMED_LIMIT ? ` and ${names.size - NAMED_LIMIT} more` : '';
-      return `${what}: ${[...names].slice(0, NAMED_LIMIT).join(', ')}${more}.`;
-    });
-  }
-}
 
 class Load {
   readonly #session: ByteSession;
   readonly #to: NewDatabase;
   readonly #grantees: Grantees;
   readonly #losses: Losses;
-  /** These come last, so that the loader keeps its hold on every object until then. */
-  readonly #owners: string[] = [];
-  readonly #privileges: string[] = [];
+  readonly #rights: Rights;
   readonly #deniedRows: { readonly text: string; readonly rows: readonly string[] }[] = [];
   #checks: readonly LateCheck[] | null = null;
   #hasLeftOut = false;
@@ -155,23 +132,19 @@ class Load {
     this.#to = to;
     this.#grantees = grantees;
     this.#losses = losses;
+    this.#rights = new Rights(session, to, grantees, losses);
   }
 
   async take(statement: Statement, { name }: Outline): Promise<Outcome<unknown> | null> {
     const { text, entry, rows } = statement;
     // What `pg_dump --clean` puts before its first entry would drop what does not exist yet.
-    const isCleaning = entry === '' && !/^(?:SET |SELECT pg_catalog.set_config)/.test(text);
+    const isCleaning = entry === '' && CLEANING.test(text);
     if (isCleaning || SKIPPED.test(text) || this.#to.keeps?.(readable(entry ?? '')) === false) return null;
     if (EXTENSION.test(text)) return this.#addExtension(statement);
-    if (entry?.startsWith('TABLE DATA ')) this.#checks ??= await liftChecks(this.#session);
+    if (rows !== undefined || entry?.startsWith('TABLE DATA ')) this.#checks ??= await liftChecks(this.#session);
     if (entry?.startsWith('ROW SECURITY ')) await this.#addChecks();
-    const onDatabase = ON_DATABASE.exec(text);
-    if (onDatabase !== null) {
-      const isTaken = this.#to.takesAccess && !this.#grantees.isImport && unquoted(onDatabase[2] ?? '') === name;
-      if (isTaken) this.#privileges.push(text.replace(ON_DATABASE, `$1${identifier(this.#to.database)}`));
-    } else if (OWNER_TO.test(text)) this.#owners.push(text);
-    else if (PRIVILEGE.test(text)) this.#privileges.push(text);
-    else if (/^(?:CREATE|ALTER)\s+SUBSCRIPTION|^GRANT\s/i.test(text)) this.#leaveOut(statement);
+    if (this.#rights.defer(text, name)) return null;
+    if (/^(?:CREATE|ALTER)\s+SUBSCRIPTION|^GRANT\s/i.test(text)) this.#leaveOut(statement);
     else if (/^(?:COMMIT|END)\b/i.test(text)) await this.#session.run(COMMIT);
     else if (rows !== undefined) await this.#copy(text, rows);
     else await this.#run(statement);
@@ -183,37 +156,10 @@ class Load {
     await this.#addChecks();
     // A statistic that cannot be computed costs only speed.
     await this.#session.run('ANALYZE').catch(ifAnswered(() => this.#runAsProgram('ANALYZE').catch(() => {})));
-    const owners = this.#owners.filter((text) => {
-      const role = unquoted(OWNER_TO.exec(text)?.[2] ?? '');
-      return !this.#grantees.isOwner(role) && !this.#grantees.isLogin(role) && !this.#grantees.isImport;
-    });
-    const [version = ''] = await this.#session.ask("SELECT current_setting('server_version_num')");
-    const privileges = this.#privileges
-      .flatMap((text) => this.#grantees.translate(text) ?? [])
-      .map((text) => (Number(version) < 170_000 ? text.replace(/,MAINTAIN\b/, '') : text));
-    let isDenied = this.#deniedRows.length > 0;
-    // A new owner needs its privileges on the schema.
-    const rank = (text: string): number => (/^(?:ALTER|(?:GRANT|REVOKE) [A-Z, ]+ ON) SCHEMA /.test(text) ? 0 : 1);
-    const rights = [...owners, ...privileges].toSorted((a, b) => rank(a) - rank(b));
-    for (const text of rights) {
-      const deny = (error: SqlError): void => {
-        isDenied = true;
-        this.#nameDenied(text, error);
-      };
-      await this.#session.run(text).catch(ifAnswered(deny));
-    }
-    return isDenied ? [...this.#deniedRows, ...rights.map((text) => ({ text }))] : [];
-  }
-
-  #nameDenied(text: string, error: SqlError): void {
-    const [, object, role] = OWNER_TO.exec(text) ?? [];
-    // The template decides who owns the schema `public`, and `openPublicSchema` has let the owner in.
-    const isOwners = /^GRANT/.test(text) && text.endsWith(` TO ${identifier(this.#to.owner)}`);
-    if (object === 'SCHEMA public' || isOwners || (this.#hasLeftOut && hasSqlState(error, ...UNDEFINED))) return;
-    if (object !== undefined) this.#losses.add(`These now belong to ${this.#to.owner}`, `${object} (of ${role})`);
-    else if (!/^REVOKE/i.test(text)) this.#losses.add('Idunn could not repeat these statements', text);
-    else if (!hasSqlState(error, NO_PRIVILEGE, NOT_REVOKED, ...UNDEFINED)) throw error;
-    else this.#losses.add('Rights are wider than they were until a superuser repeats these', text);
+    const { isDenied, statements } = await this.#rights.apply(this.#hasLeftOut);
+    return isDenied || this.#deniedRows.length > 0
+      ? [...this.#deniedRows, ...statements.map((text) => ({ text }))]
+      : [];
   }
 
   async #run(statement: Statement): Promise<void> {
@@ -275,7 +221,11 @@ class Load {
         await this.#runAsProgram(`${add} NOT VALID`);
         this.#losses.add(UNCHECKED, name);
       };
-      await this.#runAsProgram(add).catch(ifAnswered(addUnchecked));
+      // `runAsProgram` alters every function, so it is only the second try.
+      await this.#session
+        .run(`${WIDE_PATH}; ${add}`)
+        .catch(ifAnswered(() => this.#runAsProgram(add)))
+        .catch(ifAnswered(addUnchecked));
       await this.#session.run(comment);
     }
     this.#checks = [];

@@ -14,6 +14,9 @@ export interface Statement {
 export const NAME = String.raw`(?:(?:"[^"]*")+|[\w$\x80-\xff]+)`;
 export const unquoted = (name: string): string =>
   name.startsWith('"') ? name.slice(1, -1).replaceAll('""', '"') : name.replace(/[A-Z]/g, (one) => one.toLowerCase());
+/** A pattern for the statements that begin in one of these ways. A space stands for any white space. */
+export const anyOf = (...starts: readonly string[]): RegExp =>
+  new RegExp(`^(?:${starts.join('|').replaceAll(' ', '\\s+')})`, 'is');
 export const readable = (bytes: string): string => Buffer.from(bytes, 'latin1').toString();
 
 const TOKEN = /--|\/\*|[eE]'|['"();\\]|\$(?:[A-Za-z_\x80-\xff][\w\x80-\xff]*)?\$|[\w\x80-\xff][\w$\x80-\xff]*/g;

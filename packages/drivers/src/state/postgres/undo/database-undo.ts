@@ -70,7 +70,7 @@ export class DatabaseUndo {
 
   /** Valid only while no role can write. */
   fingerprint(): Promise<Outcome<DatabaseFingerprint>> {
-    return this.#inDatabase(COPYING, fingerprintDatabase);
+    return this.#inDatabase(COPYING, (session) => fingerprintDatabase(session, databaseOf(this.#state)));
   }
 
   /** Drops what `prepare` made for a grant, or for every grant. */

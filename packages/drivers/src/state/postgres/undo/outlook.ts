@@ -40,14 +40,14 @@ export async function surveyUndo(session: Session, state: StateContract, timers:
       : []),
     ...(await lastingSessions(session, own, timers)),
   ];
-  const isUnchecked = free === null && bytes > UNSEEN_LIMIT_BYTES;
+  const isUnchecked = free === null && bytes > SPARE_BYTES;
   const losses = [...(await lostBySwap(session, own)), ...(await lostSettings(session, own))];
   return {
     obstacles,
     losses,
-    ...(isUnchecked && { unchecked: `whether the server's disk has ${mib(needed)} free for a second copy of ${own}` }),
+    ...(isUnchecked && { unchecked: `${mib(needed)} free on the server, for a second copy of ${own}` }),
     bytes,
-    mayClone: obstacles.length === 0 && !isUnchecked,
+    mayClone: obstacles.length === 0 && (free !== null || bytes <= UNSEEN_LIMIT_BYTES),
   };
 }
 

@@ -12,7 +12,10 @@ import { postgresSite } from '../testing/site.ts';
 import { DatabaseUndo } from './database-undo.ts';
 
 const SCHEMA = `CREATE TABLE sale (id serial, cents int); INSERT INTO sale (cents) VALUES (1), (2), (3);
-  CREATE MATERIALIZED VIEW total AS SELECT sum(cents) FROM sale; CREATE TYPE mood AS ENUM ('calm')`;
+  CREATE MATERIALIZED VIEW total AS SELECT sum(cents) FROM sale; CREATE TYPE mood AS ENUM ('calm');
+  CREATE FUNCTION as_owner() RETURNS bool IMMUTABLE LANGUAGE plpgsql
+    AS $$ BEGIN ASSERT current_user <> 'idunn'; RETURN true; END $$;
+  CREATE TABLE bait (n int); CREATE INDEX ON bait (n) WHERE public.as_owner()`;
 
 const HARMLESS = [
   'BEGIN; DELETE FROM sale; INSERT INTO sale (cents) VALUES (9); ALTER TABLE sale DROP id; DROP TYPE mood; ROLLBACK',
@@ -63,7 +66,7 @@ for (const version of [14, 18]) {
       return { state, undo, restore, sql, asSuperuser, sides, visit };
     }
 
-    test('the fingerprint sees every commit, and no rollback', async (t) => {
+    test('the fingerprint sees every commit, and no rollback, and runs no function as Idunn', async (t) => {
       const { undo, sql } = await shop(t);
       const seen: string[] = [];
       let known = must(await undo.fingerprint());
