@@ -56,10 +56,11 @@ function candidateOf({ state }: TransactionRecord): Deployable | null {
   return 'passage' in state && state.passage !== null ? state.passage.successor.subject : null;
 }
 
-/** Before a transaction ends, drops the clone that a database server has kept for its undo. No request waits then. */
+/** After the admission, or before another end, drops the clone that was kept for the undo. No request waits then. */
 export function* discardUndoFirst(tx: TransactionRecord, e: DeployEvidence, decision: Decision): Steps<Decision> {
   const { migration } = tx;
-  if (decision.kind !== 'persist' || decision.leaves !== 'end' || migration?.epoch === undefined) return decision;
+  const isOver = tx.state.phase === 'draining' || (decision.kind === 'persist' && decision.leaves === 'end');
+  if (!isOver || migration?.epoch === undefined) return decision;
   const subject = isUndone(migration) ? candidateOf(tx) : null;
   if (subject === null || !traitsOf(planOf(e, subject.plan).state).hasServer) return decision;
   const grant = grantFor(tx, subject, planOf(e, subject.plan), migration);

@@ -38,6 +38,8 @@ export async function rehearseChange(
   if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
   const server = serverFor(deps.servers, state);
   if (server !== null) {
+    // An earlier deployment may have failed to drop its clone.
+    if (change.incumbent !== undefined) await server.undoOf(state).discard();
     const rehearsed = await rehearseDatabase(deps, server, change, signal);
     if (!rehearsed.ok) return rehearsed;
     const { backsUpEveryRelease } = traitsOf(state);
@@ -84,8 +86,6 @@ async function withOutlook(
   const state = stateOf(plan);
   const database = databaseUndoOf(deps, state);
   if (incumbent === undefined || database === null) return ok(rehearsed);
-  // An earlier deployment may have failed to drop its clone, which would take the room.
-  await database.discard();
   const found = await database.outlook();
   if (!found.ok) return found;
   const { prepareMs, ...outlook } = found.value;

@@ -17,6 +17,9 @@ const UNSEEN_LIMIT_BYTES = 512 * MIB;
 /** A health check's session ends within this time. A pool's does not. */
 const BRIEF_SESSION_MS = 1_000;
 
+/** Before its first migration, a database has nothing that a dump would lose. */
+const OWN_OBJECTS = 'SELECT FROM pg_depend WHERE objid >= 16384 LIMIT 1';
+
 interface DatabaseOutlook extends UndoOutlook {
   readonly bytes: number;
   readonly mayClone: boolean;
@@ -30,6 +33,7 @@ export async function surveyUndo(session: Session, state: StateContract, timers:
   await session.query('SET ROLE NONE; SET search_path = pg_catalog');
   const [size] = await session.query<{ bytes: number }>('SELECT pg_database_size($1)::float8 AS bytes', [own]);
   const bytes = size?.bytes ?? 0;
+  const isEmpty = (await session.query(OWN_OBJECTS)).length === 0;
   const needed = bytes + Math.min(bytes, WAL_BYTES) + SPARE_BYTES;
   const free = await freeBytesOfServer(session);
   const hidden = await whyRowsHidden(session);
@@ -47,7 +51,7 @@ export async function surveyUndo(session: Session, state: StateContract, timers:
     losses,
     ...(isUnchecked && { unchecked: `${mib(needed)} free on the server, for a second copy of ${own}` }),
     bytes,
-    mayClone: obstacles.length === 0 && (free !== null || bytes <= UNSEEN_LIMIT_BYTES),
+    mayClone: !isEmpty && obstacles.length === 0 && (free !== null || bytes <= UNSEEN_LIMIT_BYTES),
   };
 }
 
