@@ -246,6 +246,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${cli}/edge/from-bundle.ts`, rule: 'write', because: 'makes a lost origin again' },
   { path: `${cli}/offsite/key-file.ts`, rule: 'write', because: 'writes a new age key' },
   { path: `${cli}/ladder/scratch.ts`, rule: 'write', because: 'makes the directory of a copy under way' },
+  { path: `${cli}/edge/shell.ts`, rule: 'environment', because: 'hands the user’s variables on to their shell' },
   { path: `${cli}/edge/environment.ts`, rule: 'environment', because: 'is the environment of the command' },
   { path: `${cli}/edge/environment.ts`, rule: 'timers', because: 'is the timers of the command' },
   { path: `${cli}/edge/environment.ts`, rule: 'wall-clock', because: 'is the clock of the command' },

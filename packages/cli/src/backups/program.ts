@@ -87,22 +87,14 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
           .argParser(momentName)
           .conflicts(['from', 'fromService']),
       )
-      .addOption(
-        new Option('--latest', 'the newest backup that no restore made').conflicts(
-          ['from', 'at'],
-        ),
-      )
+      .addOption(new Option('--latest', 'the newest backup that no restore made').conflicts(['from', 'at']))
       .addOption(
         new Option('--with-code', 'also deploy the commit that served when the backup was taken').conflicts([
           'at',
           'detach',
         ]),
       )
-      .option(
-        '--from-service <name>',
-        'restore a backup of that other service',
-        targetName,
-      ),
+      .option('--from-service <name>', 'restore a backup of that other service', targetName),
   ).action(async (target: string | undefined, { from }: { from?: string }, command: Command) => {
     const onlyOfTargets = ['operationId', 'detach', 'timeout', 'at', 'latest', 'withCode', 'fromService'];
     if (isOfFleet(environment, command, target, onlyOfTargets)) {

@@ -1,9 +1,9 @@
-import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { answered, type BackupTrial } from '@idunn/client';
 import { refusal } from '@idunn/kernel';
 import { type Context, refuse, show, withSuggestion } from '../context.ts';
+import { runShell } from '../edge/shell.ts';
 import { EXIT } from '../exit.ts';
 import { forDaemon } from '../remote/files.ts';
 import { dateTimeOf, plural, short } from '../render/format.ts';
@@ -84,21 +84,8 @@ export async function openBackup(context: Context, target: string, given: string
       if (!closed.signal.aborted) environment.err.write('\nThe copy is gone: room ran short, or the daemon stopped.\n');
     };
     void lines.next().then(gone, gone);
-    return await runShell(context, directory, variables);
+    return await runShell(environment, directory, variables);
   } finally {
     closed.abort();
   }
-}
-
-function runShell({ environment }: Context, cwd: string, variables: Record<string, string>): Promise<number> {
-  // An inherited PGHOSTADDR or PGSERVICE would lead a client to another server.
-  const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('PG'));
-  const env = { ...Object.fromEntries(inherited), ...variables };
-  const shell = spawn(environment.variable('SHELL') || '/bin/sh', { cwd, env, stdio: 'inherit' });
-  // Ctrl-C is for the shell.
-  const stopIgnoring = environment.onInterrupt(() => {});
-  return new Promise<number>((done) => {
-    shell.on('error', (error) => environment.err.write(`${error.message}\n`));
-    shell.on('close', (code) => done(code !== null && code >= 0 ? code : EXIT.failed));
-  }).finally(stopIgnoring);
 }

@@ -19,7 +19,8 @@ const SHOP: TargetRecovery = {
   repository: null,
 };
 const resultOf = async (recovery: TargetRecovery) =>
-  (await bringBack(context, [recovery], () => assert.fail()))[0] ?? assert.fail();
+  (await bringBack(context, [recovery], { fetch: () => assert.fail(), prepareServer: () => assert.fail() }))[0] ??
+  assert.fail();
 
 test('a target whose binding has a fault has failed', async () => {
   const { outcome, note } = await resultOf({ ...SHOP, fault: 'shop.toml:3: unknown key' });

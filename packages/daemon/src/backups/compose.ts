@@ -1,9 +1,9 @@
-import { rm } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { EngineApi } from '@idunn/authority';
 import type { BackupAnswer } from '@idunn/client';
 import type { BackupFile } from '@idunn/drivers';
 import { type Digest, type Outcome, ok } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import { nextTime } from '@idunn/release';
 import type { BackupParts, OffsiteParts } from '../api/deps.ts';
 import type { DaemonContext } from '../context.ts';
@@ -116,7 +116,7 @@ export function composeBackups(
   };
   async function forgetIfGone(target: string): Promise<void> {
     if ((await keeper.servedPlan(target)) !== null) return;
-    await Promise.all([trials.forget(target), rm(fileKeyPath(context.directories.state, target), { force: true })]);
+    await Promise.all([trials.forget(target), removeTree(fileKeyPath(context.directories.state, target))]);
   }
   const discard = (target: string, transaction: string): void => {
     const { backups } = drivers.hosts.on(engine.machineOf(target));

@@ -190,7 +190,8 @@ function migrationsText(proposal: AnyProposal): string {
   if (proposal.kind === 'static' || (proposal.migrations ?? proposal.releaseCommand) === undefined) return '';
   const line =
     proposal.migrations === 'own' ? 'backup_on_deploy = true\nbackup_in_parts = true' : 'transition = "migrate"';
-  return `\n# A new release starts after a backup, which comes back if it fails: docs/guides/migrations.md.\n${line}\n${REQUIRE_UNDO}`;
+  const comment = '# A new release starts after a backup, which comes back if it fails: docs/guides/migrations.md.';
+  return ['', comment, line, REQUIRE_UNDO].join('\n');
 }
 
 function workloadText(

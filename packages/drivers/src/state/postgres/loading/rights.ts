@@ -16,7 +16,7 @@ interface FilledDatabase {
   readonly takesAccess: boolean;
 }
 
-/** The owners and privileges of a dump. They come last, so that the loader keeps its hold on every object until then. */
+/** The owners and privileges of a dump. They come last, so that the loader owns every object until then. */
 export class Rights {
   readonly #session: ByteSession;
   readonly #to: FilledDatabase;
