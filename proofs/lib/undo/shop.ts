@@ -139,7 +139,9 @@ export class Shop {
       condition === null
         ? existsSync(join(this.#fleet.work, 'orders/.idunn-incoming'))
         : (await watcher.query(`SELECT WHERE ${condition}`)).rowCount === 1;
-    return until(look, (seen) => seen || isOver(), { againMs: 2, limitMs: 300_000 }).finally(() => watcher.end());
+    const isReached = await until(look, (seen) => seen || isOver(), { againMs: 2, limitMs: 300_000 });
+    await watcher.end();
+    return isReached;
   }
 
   /** With owners, privileges and the database's settings. Each start of the app adds a row to `orders`. */

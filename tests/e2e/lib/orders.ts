@@ -52,7 +52,7 @@ export interface Orders {
   /** `GET /` gives `{role, migrations, pid}`, `GET /orders` the rows, `GET /login` `{url}`, and `POST /` `{id}`. */
   readonly url: string;
   /** Commits a build with one more migration. */
-  migrate(sql: string): Promise<string>;
+  readonly migrate: (sql: string) => Promise<string>;
 }
 
 export function storeServerUrl({ command, directory }: Fleet, input: string): void {

@@ -1,9 +1,14 @@
 import { type Answer, answered, type BackupAnswer, type Backups, declined } from '@idunn/client';
 import type { Context } from '../context.ts';
-import type { DaemonFile } from '../remote/files.ts';
 import { ago, bytes, dateTimeOf, short } from '../render/format.ts';
 import { printable, printLines } from '../render/print.ts';
 import { table } from '../render/table.ts';
+
+export interface ChosenBackup {
+  readonly path: string;
+  /** The commit that served on its data. */
+  readonly revision: string;
+}
 
 const MOST_OFFERED = 20;
 
@@ -16,7 +21,7 @@ const KINDS: Readonly<Record<BackupAnswer['kind'], string>> = {
 };
 
 /** `--latest`. A restore's own backup does not count, or repeating the command would undo it. */
-export async function latestBackup(context: Context, service: string): Promise<Answer<DaemonFile>> {
+export async function latestBackup(context: Context, service: string): Promise<Answer<ChosenBackup>> {
   const { client, environment, json } = context;
   const [listed, daemon] = [await listBackups(context, service), await client.version()];
   if (!listed.ok) return listed;
@@ -30,27 +35,56 @@ export async function latestBackup(context: Context, service: string): Promise<A
   const { takenAt, kind, revision, file } = newest;
   const when = `${dateTimeOf(takenAt)}, ${ago(takenAt, environment.nowMs())}`;
   if (!json)
-    printLines(environment.err, [`The latest backup is of ${when} (${KINDS[kind]}, commit ${short(revision)}).`]);
-  return answered({ path: file });
+    printLines(environment.err, [
+      `The latest backup is of ${when} (${KINDS[kind]}), with the data of commit ${short(revision)}.`,
+    ]);
+  return answered({ path: file, revision });
 }
 
 /** Lists the backups of `service`, and at a terminal asks which of them to restore into `target`. */
-export async function chooseBackup(context: Context, service: string, target: string): Promise<Answer<DaemonFile>> {
+export async function chooseBackup(context: Context, service: string, target: string): Promise<Answer<ChosenBackup>> {
   const { environment, json } = context;
   const listed = await listBackups(context, service);
   if (!listed.ok) return listed;
   const offered = listed.value.backups.slice(0, MOST_OFFERED);
   if (!json) printLines(environment.err, renderOffer(context, listed.value, offered));
   let question = `Which one replaces the data of ${target}? [1-${offered.length}, or Enter for none] `;
-  while (!json) {
-    const typed = (await environment.ask(question))?.trim() ?? '';
+  for (;;) {
+    const typed = json ? '' : ((await environment.ask(question))?.trim() ?? '');
     if (typed === '') break;
     const chosen = /^\d+$/.test(typed) ? offered[Number(typed) - 1] : undefined;
-    if (chosen !== undefined) return answered({ path: chosen.file });
+    if (chosen !== undefined) return answered({ path: chosen.file, revision: chosen.revision });
     question = `Type a number from 1 to ${offered.length}, or Enter for none: `;
   }
   const remedy = `Choose at a terminal, or add --latest or --from FILE; idunn backup ${service} --list has the files.`;
   return declined('words-invalid', 'no backup was chosen, so nothing changed', remedy);
+}
+
+/** A restart runs no migration. So the live release must first start on a copy of another commit's data. */
+export async function checkLiveFits(
+  context: Context,
+  target: string,
+  backup: ChosenBackup,
+): Promise<Answer<ChosenBackup>> {
+  const { client, environment, json } = context;
+  const status = await client.status(target);
+  const live = status.ok ? status.value.targets.find((one) => one.target === target)?.admitted?.revision : undefined;
+  if (live === undefined || live === backup.revision) return answered(backup);
+  const say = (text: string): void => void (json || printLines(environment.err, [text]));
+  say(`Commit ${short(live)} serves now. Trying it on a copy of the backup…`);
+  const tried = await client.tryBackup({ target, file: backup.path });
+  const remedy = `Add --with-code, which also deploys commit ${short(backup.revision)}.`;
+  if (!tried.ok || (tried.value.outcome !== 'failed' && tried.value.commit === live)) {
+    say(`The restored data lacks any later migration. --with-code would deploy commit ${short(backup.revision)} too.`);
+    return answered(backup);
+  }
+  const { outcome, reason, commit } = tried.value;
+  const because = outcome === 'failed' && commit === live ? ` ${reason}` : '';
+  return declined(
+    'backup-not-accepted',
+    `Commit ${short(live)} does not run on this backup, so nothing changed.${because}`,
+    remedy,
+  );
 }
 
 /** Refuses an empty list, and reports the files that it lacks, since one of them may be the newest. */

@@ -11,7 +11,7 @@ import { reasonIn } from '../region/members.ts';
 import { type DaemonFile, forDaemon } from '../remote/files.ts';
 import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
-import { chooseBackup, latestBackup } from './choose.ts';
+import { checkLiveFits, chooseBackup, latestBackup } from './choose.ts';
 import { restoreWithCode } from './with-code.ts';
 
 export interface RestoreOptions extends OperationOptions {
@@ -59,11 +59,14 @@ export async function restore(environment: Environment, target: string, options:
   return code;
 }
 
-function findBackup(context: Context, target: string, options: RestoreOptions): Promise<Answer<DaemonFile>> {
+async function findBackup(context: Context, target: string, options: RestoreOptions): Promise<Answer<DaemonFile>> {
   const { from, at, latest, fromService = target } = options;
   if (from !== undefined) return forDaemon(context, resolve(context.environment.directory, from));
   if (at !== undefined) return fetchMoment(context, target, { ...options, at });
-  return latest ? latestBackup(context, fromService) : chooseBackup(context, fromService, target);
+  const chosen = await (latest ? latestBackup(context, fromService) : chooseBackup(context, fromService, target));
+  return chosen.ok && !options.withCode && fromService === target
+    ? checkLiveFits(context, target, chosen.value)
+    : chosen;
 }
 
 /** Asks the daemon to write the bucket's copy into a backup file. The service keeps running meanwhile. */
@@ -104,7 +107,8 @@ async function awaitReturn(
     if (view !== undefined && view.hold !== null) return notYet(`it is held until ${view.hold.clearedBy}`);
     await new Promise<void>((wake) => void environment.after(LOOK_AGAIN_MS, wake));
   }
-  return notYet(`Idunn keeps restarting it, and idunn logs ${target} may show why`);
+  const older = 'If the backup is from before a migration, restore it again with --with-code';
+  return notYet(`Idunn keeps restarting it, and idunn logs ${target} may show why. ${older}`);
 }
 
 /** The stopped process stays admitted until a restart has taken the lease and the route. */

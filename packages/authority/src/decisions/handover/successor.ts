@@ -5,7 +5,14 @@ import { echoOf } from '../candidate/echo.ts';
 import { advanceLaunch, exited, issuedBy } from '../candidate/launch.ts';
 import { runsBeside, unrecordedBlocker } from '../checks/lease-check.ts';
 import { checkFiles, recordWarning } from '../checks/release-files.ts';
-import { checksLeaseRow, handoverEndsFirst, handoverStandsAlone, isGated, standsAlone } from '../checks/strategy.ts';
+import {
+  checksLeaseRow,
+  handoverEndsFirst,
+  handoverStandsAlone,
+  isGated,
+  runsBeforeGrant,
+  standsAlone,
+} from '../checks/strategy.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { endProcess } from '../recovery/clearing.ts';
 import { leastEpoch } from '../region/home.ts';
@@ -107,7 +114,8 @@ export function* recover(h: HandoverContext, why: Refusal): Steps<Decision> {
   if (mayAbort(h)) return yield* abandon(h, why, false);
   const endsFirst = handoverEndsFirst(e, handover);
   // If a service exited during its own migration, do not run it on the partly migrated data.
-  const isTorn = handover.migrates === true && e.target.cut?.whole === false && mayBeGranted(handover);
+  const mayHaveWritten = mayBeGranted(handover) || runsBeforeGrant(h.plan);
+  const isTorn = handover.migrates === true && e.target.cut?.whole === false && mayHaveWritten;
   const isSpent = isTorn || (endsFirst && handover.relaunches + 1 >= EXITS_BEFORE_RETURN);
   const isHopeless = why.code !== 'candidate-exited' || isSpent;
   // The restart controller begins a new transaction for each launch.

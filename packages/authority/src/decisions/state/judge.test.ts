@@ -55,7 +55,7 @@ test('a database that went back in time can be accepted, with the commit that se
     };
     return whyStateGone({ target: KNOWN, home: undefined, root: '/srv', sight, readsMarker: true })?.remedy ?? '';
   };
-  const { release = '', revision = '' } = admissions[0] ?? {};
+  const { release, revision } = admissions[0] ?? assert.fail();
   assert.match(remedy(release), RegExp(`idunn down .* --new-state --ref ${revision} ;`));
   assert.match(remedy(null), /--ref COMMIT/);
   assert.doesNotMatch(remedy(release, 'a store is missing'), /on purpose/);

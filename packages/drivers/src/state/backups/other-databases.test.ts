@@ -42,7 +42,7 @@ test('the service’s own stores are not named', async () => {
 });
 
 test('F30: a secret is read, and no part of it is shown; without its value, its name counts', async () => {
-  const secrets = ['QUEUE', 'MONGO_URI'].map((name) => ({ name, storedFor: 'shop', variables: [name] }) as SecretGrant);
+  const secrets = ['QUEUE', 'MONGO_URI'].map((name): SecretGrant => ({ name, storedFor: 'shop', variables: [name] }));
   const read = async () => ok(Buffer.from('redis://:hunter2@cache\n'));
   const sources = { secretStore: { read } } as unknown as SecretSources;
   assert.deepEqual(await otherDatabases({ environment: {}, secrets: secrets.slice(0, 1) }, sources), [

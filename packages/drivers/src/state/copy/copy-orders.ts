@@ -20,6 +20,8 @@ export interface CopyOrders {
   readonly only?: NameListing;
   /** Copy nothing, and only check the databases in `from`, which must not be in use. */
   readonly checksOnly?: boolean;
+  /** That check also counts the rows. */
+  readonly countsRows?: boolean;
   /** Idunn keeps its lease row in the declared databases, so none of them can be encrypted. */
   readonly carriesLease?: boolean;
   /** The databases passed the check before, so rows that now clearly violate their schema count as damage. */

@@ -25,7 +25,9 @@ export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
   if (orders.checksOnly === true) {
     const warnings = new CopyFindings();
     const because = damageIn(orders.from, orders, warnings);
-    return because === null ? { kind: 'copied', bytes: 0, warnings: warnings.texts } : { kind: 'failed', because };
+    if (because !== null) return { kind: 'failed', because };
+    const rows = orders.countsRows === true && { rows: countRowsIn(orders.from, orders.stores) };
+    return { kind: 'copied', bytes: 0, warnings: warnings.texts, ...rows };
   }
   const { to, limitBytes, isKept = false } = orders;
   const stores = outermost(orders.stores);

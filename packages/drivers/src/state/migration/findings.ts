@@ -9,3 +9,11 @@ export function bounded(findings: readonly string[]): readonly string[] {
   const rest = findings.length > kept ? [`and ${findings.length - kept} more`] : [];
   return [...findings.slice(0, kept).map((text) => text.slice(0, FINDING_CHARACTERS).toWellFormed()), ...rest];
 }
+
+/** A migration may mean to empty a table. Often it does not, as when rebuilding a parent table deletes its children. */
+export function warnOfEmptied(tables: readonly string[]): readonly string[] {
+  const text =
+    `The migration deletes every row of ${bounded(tables).join(', ')}. ` +
+    'If that is a mistake, the backup of this deployment has the rows.';
+  return tables.length === 0 ? [] : [text];
+}

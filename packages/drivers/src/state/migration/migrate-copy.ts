@@ -3,6 +3,7 @@ import { traitsOf, withoutServer } from '@idunn/release';
 import { giveTo } from '../../system/user/give.ts';
 import { stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
+import type { RowCounts } from '../copy/copy-orders.ts';
 import { serverFor } from '../store/stores.ts';
 import type { OverlaidCopy } from '../trial/overlays.ts';
 import type { MigrationDeps } from './deps.ts';
@@ -17,6 +18,13 @@ const COMMAND_REMEDY =
   '[release_command] out and run the command by idunn exec.';
 const DATABASE_REMEDY = 'Fix the migration and deploy again. In a rehearsal it reaches only the copy of its database.';
 
+/** Prisma and golang-migrate record an unfinished migration in the database, and then refuse to go on. */
+const remedyForMark = (output: string, target: string): string | null =>
+  /\bP3009\b|Dirty database version/.test(output)
+    ? 'An earlier run has marked its migration as failed in the live database. Check what it left, and clear the mark: ' +
+      `idunn exec ${target} --with-lease -- COMMAND, such as npx prisma migrate resolve --rolled-back NAME.`
+    : null;
+
 export interface CopyRun extends TaskRun {
   readonly copy: OverlaidCopy;
   /** The check of the copy's SQLite databases gave no warning. */
@@ -27,6 +35,8 @@ export interface CopyMigrated {
   /** With the check of the stores. */
   readonly tookMs: number;
   readonly programMs: number;
+  /** Of the SQLite databases, after the programs have run. */
+  readonly rows?: RowCounts;
 }
 
 /** Runs a change's programs on a copy and checks its stores. */
@@ -47,7 +57,7 @@ export async function migrateCopy(
     const more = { ...(isCommand && { remedy: COMMAND_REMEDY }), ...(server && { remedy: DATABASE_REMEDY }) };
     const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${plan.target}, ${because}`, more);
     const shown = signal.aborted ? why : await programs.withOutput(why, run);
-    const remedy = server?.remedyFor(shown.reason, state);
+    const remedy = server && (server.remedyFor(shown.reason, state) ?? remedyForMark(shown.reason, plan.target));
     return refused(remedy ? { ...shown, remedy: shown.remedy.replace(DATABASE_REMEDY, () => remedy) } : shown);
   };
   if (traitsOf(plan.state).hasFiles) {
@@ -60,7 +70,8 @@ export async function migrateCopy(
   if (runs !== null) await giveTo(copy, runs);
   const beganMs = clock.monotonicMs();
   let programMs = 0;
-  const done = (): Outcome<CopyMigrated> => ok({ tookMs: clock.monotonicMs() - beganMs, programMs });
+  const done = (rows?: RowCounts): Outcome<CopyMigrated> =>
+    ok({ tookMs: clock.monotonicMs() - beganMs, programMs, ...(rows && { rows }) });
   try {
     const steps = await programs.prepare(run);
     if (!steps.ok || steps.value.count === 0) return steps.ok ? done() : steps;
@@ -70,7 +81,9 @@ export async function migrateCopy(
     if (outcome !== 'succeeded') return await failed(detail);
     if (!traitsOf(plan.state).hasFiles) return done();
     const found = await checkStores(lease, state, { epoch: EPOCH, runs, wasSound, isCopy: true }, context);
-    return 'broken' in found ? await failed(`the migration left the stores unusable: ${found.broken}.`) : done();
+    return 'broken' in found
+      ? await failed(`the migration left the stores unusable: ${found.broken}.`)
+      : done(found.rows);
   } finally {
     await lease.release(state);
     await programs.end(id);

@@ -9,7 +9,7 @@ import { orWithoutOverlays } from '../trial/fallback.ts';
 import type { TrialCopy } from '../trial/trial-copy.ts';
 import type { MigrationDeps } from './deps.ts';
 import { fingerprintOf, onCopyOfFiles } from './files-copy.ts';
-import { bounded } from './findings.ts';
+import { bounded, warnOfEmptied } from './findings.ts';
 import { migrateCopy } from './migrate-copy.ts';
 import { type StartOnCopy, startOnCopy } from './start-on-copy.ts';
 import { checkDatabases } from './stores.ts';
@@ -83,7 +83,8 @@ async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<Migr
   if (busy !== null) return refused(busy);
   const isBackedUp = changesState || backsUpEveryRelease;
   const backupMs = BACKUP.fixedMs + (database.liveBytes + files.bytes) / BACKUP.bytesPerMs;
-  const ofDatabase = [...(changesState ? database.warnings : []), ...(await database.differences())];
+  const ofChange = changesState ? [...database.warnings, ...warnOfEmptied(await database.emptiedTables())] : [];
+  const ofDatabase = [...ofChange, ...(await database.differences())];
   const warnings = [...files.warnings, ...ofDatabase, ...started.value.warnings];
   const breaksNew = await breaksSinceFirst(change.release);
   return ok({

@@ -7,12 +7,14 @@ import { traitsOf } from '@idunn/release';
 import { backUpFor, prepareFor } from '../backups/before-migration.ts';
 import { whyImmovable } from '../backups/obstacles.ts';
 import { stateOf } from '../backups/restore.ts';
+import type { RowCounts } from '../copy/copy-orders.ts';
 import { inspectRoot } from '../sqlite-lease/store-file.ts';
 import { serverFor } from '../store/stores.ts';
 import { orWithoutOverlays } from '../trial/fallback.ts';
 import type { TrialCopy } from '../trial/trial-copy.ts';
 import type { MigrationDeps } from './deps.ts';
 import { onCopyOfFiles } from './files-copy.ts';
+import { warnOfEmptied } from './findings.ts';
 import { type CopyRun, migrateCopy } from './migrate-copy.ts';
 import { rehearseDatabase } from './rehearse-database.ts';
 import { NO_START, startOnCopy } from './start-on-copy.ts';
@@ -66,7 +68,7 @@ export async function rehearseChange(
     const isFresh = change.migrations.length === 0;
     const tried = await orWithoutOverlays(signal, (overlayUse) =>
       onCopyOfFiles(deps, { id, change, overlayUse, isFresh }, signal, (copy, owned) =>
-        tryOnCopy(deps, { ...trial, change: owned, copy }, signal),
+        tryOnCopy(deps, { ...trial, change: owned, copy, rows: taken.value.manifest.rows ?? {} }, signal),
       ),
     );
     if (!tried.ok) return tried;
@@ -95,7 +97,7 @@ async function withOutlook(
 
 async function tryOnCopy(
   deps: MigrationDeps,
-  run: CopyRun & { readonly copy: TrialCopy },
+  run: CopyRun & { readonly copy: TrialCopy; readonly rows: RowCounts },
   signal: AbortSignal,
 ): Promise<Outcome<MigrationRehearsal>> {
   const { id, change, copy } = run;
@@ -106,7 +108,10 @@ async function tryOnCopy(
   const started =
     rehearsal === null ? ok(NO_START) : await startOnCopy(deps, { ...build, rehearsal, migrated: copy }, signal);
   if (!started.ok) return started;
-  const warnings = [...copy.warnings, ...started.value.warnings];
+  // A copy that warns may have had no rows to begin with.
+  const before = Object.entries(copy.warnings.length === 0 ? run.rows : {});
+  const emptied = before.flatMap(([table, rows]) => (rows > 0 && migrated.value.rows?.[table] === 0 ? [table] : []));
+  const warnings = [...copy.warnings, ...warnOfEmptied(emptied), ...started.value.warnings];
   const { programMs } = started.value;
   return ok({
     expectedGapMs: migrated.value.tookMs + programMs,

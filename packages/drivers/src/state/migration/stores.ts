@@ -14,7 +14,7 @@ import type { RunsAs } from '../../system/user/setpriv.ts';
 import { whyImmovable } from '../backups/obstacles.ts';
 import { carry, stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
-import type { CopyAnswer } from '../copy/copy-orders.ts';
+import type { CopyAnswer, RowCounts } from '../copy/copy-orders.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
@@ -49,10 +49,12 @@ export async function checkStores(
   state: StateContract,
   migrated: MigratedStores,
   context: CopyContext,
-): Promise<{ readonly broken: string } | { readonly warnings: readonly string[] }> {
+): Promise<{ readonly broken: string } | { readonly warnings: readonly string[]; readonly rows?: RowCounts }> {
   const checked = await checkDatabases(state, migrated, context);
   const broken = 'because' in checked ? checked.because : await whyUnusable(lease, state, migrated);
-  return broken === null ? { warnings: checked.kind === 'copied' ? (checked.warnings ?? []) : [] } : { broken };
+  if (broken !== null) return { broken };
+  const { warnings = [], rows } = checked.kind === 'copied' ? checked : {};
+  return { warnings, ...(rows && { rows }) };
 }
 
 /** Checks the declared databases of a state that no program uses. */
@@ -66,7 +68,13 @@ export async function checkDatabases(
     ({ kind, path }) => kind === 'sqlite' && !(isCopy && sizeOf(path) > DEFAULT_COPY_LIMIT_BYTES),
   );
   if (stores.length === 0) return { kind: 'copied', bytes: 0 };
-  const known = { stores, carriesLease: lease !== 'file', wasSound, ...(runs && { as: runs }) };
+  const known = {
+    stores,
+    carriesLease: lease !== 'file',
+    wasSound,
+    ...(isCopy && { countsRows: true }),
+    ...(runs && { as: runs }),
+  };
   return runCopier({ from: root, to: '', limitBytes: 0, checksOnly: true, ...known }, context);
 }
 

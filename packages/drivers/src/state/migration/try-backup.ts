@@ -163,6 +163,11 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
     outcome: 'loaded',
     reason: `The app was not started. ${because}`,
   });
+  if (counts.files === 0 && Object.keys(counts.rows).length === 0) {
+    // The flaws then name what the app has written beside its stores.
+    const beside = manifest.flaws.length > 0 ? ' The app keeps its data outside the declared stores.' : '';
+    return { outcome: beside === '' ? 'loaded' : 'failed', reason: `It holds no table and no file.${beside}` };
+  }
   if (release === undefined) return unstarted(`${target} has no release here that may run.`);
   if (rehearsal === null) return unstarted('A program that embeds Idunn starts only with the live lease.');
   // On old data, a program may send its mail again, or charge a card. So no binding can give it the network.

@@ -73,6 +73,8 @@ export interface TrialDatabase {
   readonly warnings: readonly string[];
   /** What works on the copy, and would not on the live server. */
   differences(): Promise<readonly string[]>;
+  /** The tables that had rows in the copy, and now have none. */
+  emptiedTables(): Promise<readonly string[]>;
   /** Refuses if a transaction of the live database has been open since the copy was made. */
   whyBusy(): Promise<Refusal | null>;
   /** The returned function ends the programs' sessions, and tells whether they did `what` since this call. */
@@ -84,7 +86,7 @@ export interface TrialDatabase {
     /** Why the running build may fail on the new schema. */
     readonly breaksOld: readonly string[];
     /** The same for `release`, since the schema on which it was first rehearsed. The server remembers that. */
-    breaksSinceFirst(release: Digest): Promise<readonly string[]>;
+    readonly breaksSinceFirst: (release: Digest) => Promise<readonly string[]>;
   }>;
 }
 

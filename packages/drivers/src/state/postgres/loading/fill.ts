@@ -85,7 +85,7 @@ export async function fillDatabase(dump: Dump, to: NewDatabase): Promise<Outcome
   for await (const statement of dump.statements()) {
     database = connectsTo(statement.text) ?? database;
     // Before its first `\connect`, a dump sets the encoding.
-    const isChosen = database === dump.outline.name || (database === null && /^SET /.test(statement.text));
+    const isChosen = database === dump.outline.name || (database === null && statement.text.startsWith('SET '));
     const taken = isChosen ? await load.take(statement, dump.outline) : null;
     if (taken?.ok === false) return taken;
   }
@@ -165,10 +165,10 @@ class Load {
   async #run(statement: Statement): Promise<void> {
     const text = /^CREATE POLICY/i.test(statement.text) ? this.#grantees.translate(statement.text) : statement.text;
     if (text === null) return;
-    const retry = async (error: SqlError): Promise<void> => {
-      if (!hasSqlState(error, NO_PRIVILEGE, ...UNDEFINED)) throw error;
+    const retry = async (first: SqlError): Promise<void> => {
+      if (!hasSqlState(first, NO_PRIVILEGE, ...UNDEFINED)) throw first;
       await this.#runAsProgram(text).catch((second: unknown) => {
-        throw hasSqlState(second, '25P02') ? error : second;
+        throw hasSqlState(second, '25P02') ? first : second;
       });
     };
     const giveUp = (error: SqlError): void => {
@@ -176,7 +176,8 @@ class Load {
       // A template brings schemas, and extensions with their sequences.
       if (hasSqlState(error, '42P06') || (isDenied && /^COMMENT ON SCHEMA |^SELECT pg_catalog.setval/.test(text)))
         return;
-      if (/^REFRESH /.test(text)) return this.#losses.add(UNFILLED, text.replace('REFRESH MATERIALIZED VIEW ', ''));
+      if (text.startsWith('REFRESH '))
+        return this.#losses.add(UNFILLED, text.replace('REFRESH MATERIALIZED VIEW ', ''));
       const isOrphan = this.#hasLeftOut && hasSqlState(error, ...UNDEFINED);
       if (isOrphan && /^(?:COMMENT|ALTER (?:EVENT|PUBLICATION|FOREIGN)) /.test(text)) return;
       const holdsNothing = /^CREATE (?:OR REPLACE )?(?:FUNCTION|VIEW) /.test(text) && (isDenied || isOrphan);

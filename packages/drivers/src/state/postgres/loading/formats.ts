@@ -42,6 +42,8 @@ export async function openDumpFile(file: string): Promise<DumpFile | null> {
     }
     if (/^-- (?:MySQL|MariaDB) dump/m.test(head))
       throw new Error('it is a dump of MySQL, which PostgreSQL cannot read');
+    if (/^(?:\xff\xfe|\xfe\xff)/.test(head))
+      throw new Error('it is in UTF-16, as PowerShell’s > writes it, which garbles a dump; use pg_dump -f FILE');
     if (ARCHIVE.test(head) || SQL.test(head)) return { isArchive: ARCHIVE.test(head), open };
     const [packed, unpack] = [open, PACKINGS.find(([start]) => head.startsWith(start))?.[1]];
     if (unpack === undefined) break;
@@ -64,7 +66,7 @@ function through(stream: NodeJS.ReadWriteStream, bytes: Bytes): Bytes {
 async function* filtered(bytes: Bytes, program: string, argv: readonly string[]): AsyncGenerator<Buffer> {
   const child = spawn(program, argv, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C.UTF-8' } });
   let [output, unread] = ['', ''];
-  child.stderr.on('data', (chunk: Buffer) => (output = `${output}${chunk}`.slice(0, STDERR_LIMIT)));
+  child.stderr.on('data', (chunk: Buffer) => (output = `${output}${chunk.toString()}`.slice(0, STDERR_LIMIT)));
   child.on('error', () => (output = `the program ${program} is not installed`));
   const closed = new Promise((resolve) => child.once('close', resolve));
   // A program may well end before its input does.

@@ -95,7 +95,7 @@ export class Rights {
   #nameDenied(text: string, error: SqlError, hasLeftOut: boolean): void {
     const [, object, role] = OWNER_TO.exec(text) ?? [];
     // The template decides who owns the schema `public`, and `openPublicSchema` has let the owner in.
-    const isOwners = /^GRANT/.test(text) && text.endsWith(` TO ${identifier(this.#to.owner)}`);
+    const isOwners = text.startsWith('GRANT') && text.endsWith(` TO ${identifier(this.#to.owner)}`);
     if (object === 'SCHEMA public' || isOwners || (hasLeftOut && hasSqlState(error, ...UNDEFINED))) return;
     if (object !== undefined) this.#losses.add(`These now belong to ${this.#to.owner}`, `${object} (of ${role})`);
     else if (!/^REVOKE/i.test(text)) this.#losses.add('Idunn could not repeat these statements', text);

@@ -12,11 +12,23 @@ import { bytesOf } from './selection.ts';
 import { LIVE_SESSION } from './source.ts';
 import { leftOutOf } from './stages.ts';
 
+const TABLES = `SELECT oid::regclass::text AS name,
+    query_to_xml(format('SELECT 1 FROM %s LIMIT 1', oid::regclass), false, true, '')::text <> '' AS "hasRows"
+  FROM pg_class WHERE relkind IN ('r', 'p') AND NOT relispartition AND relpersistence <> 't' AND oid >= 16384
+    AND has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(oid, 'SELECT') AND NOT relrowsecurity`;
+
+async function tablesWith(hasRows: boolean, { url }: DatabaseCopy): Promise<readonly string[]> {
+  const tables = await inSession(url, (session) => session.query<{ name: string; hasRows: boolean }>(TABLES));
+  return tables.flatMap((table) => (table.hasRows === hasRows ? [table.name] : []));
+}
+
 /** Call it before any program has run on the copy. */
 export async function trialDatabaseOf(copy: DatabaseCopy, stateId: string, timers: Timers): Promise<TrialDatabase> {
   const { source, selection, access, copyMs, warnings } = copy;
   const whyBusy = await watchForeignTransactions(source);
   const before = await inSession(copy.url, readCatalog);
+  // Only a warning depends on this.
+  const filled = new Set(await tablesWith(true, copy).catch(() => []));
   return {
     access,
     warnings,
@@ -28,6 +40,7 @@ export async function trialDatabaseOf(copy: DatabaseCopy, stateId: string, timer
     watch: (what) => watchActivity(copy, timers, what === 'writes' ? new Set() : undefined),
     endSessions: () => endCopySessions(copy, timers),
     differences: () => silentDifferences(copy),
+    emptiedTables: async () => (await tablesWith(false, copy).catch(() => [])).filter((name) => filled.has(name)),
     async compare() {
       const catalog = await inSession(copy.url, readCatalog);
       const { changes, breaks, breaksRunning } = compareCatalogs(before, catalog);

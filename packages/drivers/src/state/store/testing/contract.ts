@@ -28,8 +28,8 @@ export interface StoreUnderTest {
   readonly table: string | null;
   /** The URL by which this process reaches a trial copy. A program would get there through a relay. */
   reach?(access: DatabaseAccess): string;
-  add(place: DataAddress, name: string): Promise<unknown>;
-  list(place: DataAddress): Promise<readonly unknown[]>;
+  readonly add: (place: DataAddress, name: string) => Promise<unknown>;
+  readonly list: (place: DataAddress) => Promise<readonly unknown[]>;
 }
 
 /** What holds for every kind of store. The tests share one state, because each backup starts several processes. */
