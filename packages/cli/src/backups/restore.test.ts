@@ -68,3 +68,18 @@ test('I7: --with-code takes nothing down for a damaged backup, a missing commit 
   assert.equal(await first({ 'POST /v1/plan': no('ref-unknown') }), undefined);
   assert.equal(await first({ 'GET /v1/status?target=ghostlight': status({}) }), undefined);
 });
+
+test('another commit’s backup is restored only if the live release starts on it, or cannot be tried', async (t) => {
+  const withTrial = (trial: object) =>
+    restore(t, 'ghostlight --latest', [], {
+      'GET /v1/status?target=ghostlight': { targets: [{ target: 'ghostlight', admitted: { revision: 'new' } }] },
+      'POST /v1/backups/try': { commit: 'new', reason: null, ...trial },
+    });
+  for (const outcome of ['verified', 'not-tried'])
+    assert.partialDeepStrictEqual((await withTrial({ outcome })).command, { kind: 'restore' });
+  for (const trial of [{ outcome: 'failed' }, { outcome: 'verified', commit: 'old' }]) {
+    const { command, err } = await withTrial(trial);
+    assert.equal(command, undefined);
+    assert.match(err, /does not run on this backup.*Add --with-code/s);
+  }
+});

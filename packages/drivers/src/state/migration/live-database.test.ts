@@ -59,6 +59,12 @@ describe('a migration of the live database', { skip: noPostgres() || NO_SANDBOX 
     assert.match(must(await port.run(grant, signal)).detail, /committed.*adds orders.coupon.*IF EXISTS public.once/s);
   });
 
+  test('its rehearsal warns of a table that it empties', async (t) => {
+    const { port, grantOf } = await databaseBench(t, server, `${SCHEMA}; CREATE TABLE unused ()`);
+    const { warnings } = must(await port.rehearse(grantOf({ migrate: ['DELETE FROM orders'] }), signal));
+    assert.match(warnings?.join() ?? '', /deletes every row of orders\./);
+  });
+
   test('explains a lock timeout', async (t) => {
     const { port, grantOf, url } = await databaseBench(t, server, SCHEMA);
     await inSession(url, async (report) => {
