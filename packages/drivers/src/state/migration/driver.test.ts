@@ -51,7 +51,9 @@ async function fenced(t: TestContext, text: string, { sandbox = without, timeout
     highestEpoch: 0,
   } as const;
   must(await lease.writeClaim(state, claim, null));
-  new DatabaseSync(join(state.root, 'app.db')).exec('CREATE TABLE starts (n); INSERT INTO starts VALUES (1)');
+  // Closing takes a lock, so the garbage collector must not do it during a migration.
+  using database = new DatabaseSync(join(state.root, 'app.db'));
+  database.exec('CREATE TABLE starts (n); INSERT INTO starts VALUES (1)');
   writeFileSync(bench.file('up.mjs'), text);
   const launch = await bench.program('service', { secrets: [{ name: 'token', file: join(bench.root, 'token') }] });
   const { digest } = await bench.driver.context.digests.of(process.execPath);
