@@ -84,6 +84,9 @@ test('the template brings a schema and an extension, as at Cloud SQL', { skip: n
     server,
     "CREATE SCHEMA theirs; COMMENT ON SCHEMA theirs IS 'x'; CREATE EXTENSION bloom SCHEMA theirs",
   );
+  // No server lists this one as available, and only the usual template has it.
+  const own = "CREATE EXTENSION pg_prewarm; UPDATE pg_extension SET extname = 'own' WHERE extname = 'pg_prewarm'";
+  await sqlAt(server.superuserUrl.replace(/postgres$/, 'template1'), own);
   await goesBack(t, server);
 });
 

@@ -6,8 +6,9 @@ import type { PostgresServers } from './port.ts';
 import { SESSION_SETTINGS } from './shared-sessions.ts';
 import { formatUrl, parseUrl } from './url.ts';
 
-const UNTRUSTED = `${SESSION_SETTINGS}; SELECT name FROM pg_available_extension_versions
-  WHERE installed AND superuser AND NOT trusted`;
+/** A provider's own extension may not even be listed as available. */
+const UNTRUSTED = `${SESSION_SETTINGS}; SELECT extname AS name FROM pg_extension WHERE extname NOT IN (
+  SELECT name FROM pg_available_extension_versions WHERE installed AND (trusted OR NOT superuser))`;
 /** Hosted servers add this one to every database. It holds no data, so a load can go without it. */
 export const OPTIONAL = 'pg_stat_statements';
 
