@@ -21,7 +21,7 @@ const DATABASE_REMEDY = 'Fix the migration and deploy again. In a rehearsal it r
 /** Prisma and golang-migrate record an unfinished migration in the database, and then refuse to go on. */
 const remedyForMark = (output: string, target: string): string | null =>
   /\bP3009\b|Dirty database version/.test(output)
-    ? 'An earlier run has marked its migration as failed in the live database. Check what it left, and clear the mark: ' +
+    ? 'An earlier run marked its migration as failed in the live database. Check what it left, and clear the mark: ' +
       `idunn exec ${target} --with-lease -- COMMAND, such as npx prisma migrate resolve --rolled-back NAME.`
     : null;
 
