@@ -95,6 +95,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     life: (build: string, waitMs?: number) => ask('getLife', { of: build, query: { waitMs } }),
     changeLife: <V extends keyof LifeRequests>(build: string, verb: V, body: LifeRequests[V]): Answered<'getLife'> =>
       ask<`${keyof LifeRequests}Build`>(`${verb}Build`, { of: build, body }),
+    /** Builds and starts on throwaway data. The last event is the observation or a refusal, if the daemon lives. */
+    try: (body: CallRequest<'try'>, signal: AbortSignal) => stream('try', { body, signal }),
     command: call('command'),
     /** The target's newest rollout, ended or not. */
     rollout: call('getRollout'),

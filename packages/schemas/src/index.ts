@@ -36,6 +36,7 @@ export * from './session.ts';
 export * from './status.ts';
 export * from './stop.ts';
 export * from './transaction.ts';
+export * from './try.ts';
 export * from './usage.ts';
 export * from './variables.ts';
 export * from './watch.ts';

@@ -29,6 +29,9 @@ const status = {
 const deployments = {
   plan: post('/v1/plan', 'Plan a deployment', 'planRequest', 'anyPlan'),
   planRollback: post('/v1/plan/rollback', 'Plan a rollback', 'rollbackPlanRequest', 'anyPlan'),
+  try: post('/v1/try', 'Build, and start once on throwaway data', 'tryRequest', 'tryEvent', {
+    as: 'application/x-ndjson',
+  }),
   command: post('/v1/commands', 'Begin a transaction, or end one', 'commandRequest', 'operationReceipt'),
   getTransaction: get('/v1/transactions/:id', 'One transaction', 'transactionAnswer'),
   listReleases: get('/v1/targets/:target/releases', 'What a rollback can go to', 'releases'),
