@@ -1,6 +1,15 @@
 import type { ReadVariable } from './guess/environment.ts';
 import { placeOfState } from './guess/state.ts';
-import type { Doubt, Guess, Proposal, ProposedArgument, ProposedLaunch, Store, Variable } from './model.ts';
+import {
+  type Doubt,
+  type Guess,
+  type Proposal,
+  type ProposedArgument,
+  type ProposedLaunch,
+  type Store,
+  suspicion,
+  type Variable,
+} from './model.ts';
 
 interface Given {
   readonly variables: readonly Variable[];
@@ -32,10 +41,9 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
   const tell = (name: string, value: ProposedArgument, where: string): void => {
     const why = `read in ${where}`;
     given.push({ name, value, why });
-    guesses.push({
-      what: typeof value === 'string' ? `${name} is ${value}` : `${name} tells it ${meaningOf(value.slot)}`,
-      because: why,
-    });
+    guesses.push(
+      suspicion(typeof value === 'string' ? `${name} is ${value}` : `${name} tells it ${meaningOf(value.slot)}`, why),
+    );
   };
   for (const variable of variables) {
     const { name, where, fallback, purpose } = variable;

@@ -11,7 +11,9 @@ export { NO_START } from './guess/start.ts';
 export type { ProposedLaunch } from './model.ts';
 export {
   type AnyProposal,
+  type AskedVariable,
   type Doubt,
+  declaredFact,
   type Guess,
   type Proposal,
   type ProposedArgument,
@@ -27,4 +29,4 @@ export { findWorkspace } from './workspace.ts';
 export { type BindingResources, bindingText, DAILY_BACKUPS } from './write/binding.ts';
 export { fleetText } from './write/fleet.ts';
 export { DJANGO_MIGRATION, RECIPE, recipeText, withoutMigrations } from './write/recipe.ts';
-export { comment, listOf, paragraphs, quoted } from './write/toml.ts';
+export { comment, GUESS_MARK, listOf, paragraphs, quoted } from './write/toml.ts';

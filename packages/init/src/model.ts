@@ -3,16 +3,31 @@ export type Language = 'node' | 'python' | 'ruby' | 'java' | 'go' | 'rust';
 /** A literal argument, or a slot that Idunn fills. */
 export type ProposedArgument = string | { readonly slot: string };
 
-/** A decision, and the evidence for it. */
+/** A fact of a proposal, and its source. */
 export interface Guess {
+  /**
+   * `declared`: by a flag, a deployment file, a manifest or a framework's convention. `observed`: in a trial.
+   * `suspected`: from other text, and never ticked.
+   */
+  readonly kind: 'declared' | 'observed' | 'suspected';
   readonly what: string;
   readonly because: string;
 }
+
+export const declaredFact = (what: string, because: string): Guess => ({ kind: 'declared', what, because });
+export const suspicion = (what: string, because: string): Guess => ({ kind: 'suspected', what, because });
 
 /** Something that could not be determined, and what the user should do about it. */
 export interface Doubt {
   readonly what: string;
   readonly remedy: string;
+}
+
+/** A variable whose value only the operator knows. */
+export interface AskedVariable {
+  readonly name: string;
+  readonly why: string;
+  readonly isSecret: boolean;
 }
 
 export interface BuildStep {
@@ -145,6 +160,8 @@ export interface Proposal extends ProposedLaunch {
   readonly postgres?: { readonly id: string; readonly overlap: boolean };
   readonly schema: string;
   readonly capabilities: readonly ProposedCapability[];
+  /** All that the operator must give. The recipe requires each, so that a plan without one is refused. */
+  readonly asked: readonly AskedVariable[];
   /** Variables that the program reads and that got no value. Listed in a comment in the binding. */
   readonly open: readonly { readonly name: string; readonly where: string }[];
   /** The binding says that the program never starts another process. */

@@ -17,7 +17,17 @@ import { storeNamedBy } from './guess/state.ts';
 import { guessSite } from './guess/static.ts';
 import { withWholeWorkspace } from './guess/whole-workspace.ts';
 import { withWrittenDirectories } from './guess/written-directories.ts';
-import type { AnyProposal, Doubt, Guess, Proposal, ProposedHealth, ProposedLaunch, Variable, Wishes } from './model.ts';
+import {
+  type AnyProposal,
+  type Doubt,
+  declaredFact,
+  type Guess,
+  type Proposal,
+  type ProposedHealth,
+  type ProposedLaunch,
+  type Variable,
+  type Wishes,
+} from './model.ts';
 import { decidePostgres, isLoginOf, withDatabase } from './postgres/database.ts';
 import { stackOf } from './stacks/index.ts';
 import { storesOf } from './stores.ts';
@@ -106,7 +116,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   if (!facts.controlGroups) {
     const what = 'the end of a whole process tree cannot be proven on this machine (no delegated control group)';
     if (singleProcess)
-      guesses.push({ what: 'single_process: it never starts another process', because: `no source does; ${what}` });
+      guesses.push(declaredFact('single_process: it never starts another process', `no source does; ${what}`));
     else {
       doubts.push({
         what: `${what}, and ${several}`,
@@ -118,7 +128,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   }
   const mayMigrate = stores.length > 0 && postgres === null && wishes.asItIs !== true && releaseCommand === undefined;
   const migrates = !mayMigrate ? null : guessMigrations(facts, launch);
-  if (migrates !== null) guesses.push({ what: migrates.what, because: migrates.because });
+  if (migrates !== null) guesses.push(declaredFact(migrates.what, migrates.because));
   const proposal: Proposal = {
     ...launch,
     ...(scratch.length === 0 ? {} : { service: { ...launch.service, scratch } }),
@@ -131,6 +141,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
     schema: contract?.schema ?? `${target}/1`,
     capabilities: contract?.capabilities ?? [],
     variables: [...all, ...port],
+    asked: [],
     open: given.open,
     singleProcess,
     guesses,
@@ -188,30 +199,27 @@ function withHost(facts: Facts, { health: known }: MergedSettings, health: Healt
   const host = known?.host ?? found?.host;
   if (host === undefined || health.value.kind !== 'http') return health;
   const because = known?.host === undefined ? `${found?.where} allows no other host` : known.because;
-  const guess: Guess = { what: `probes use the host name ${host}`, because };
+  const guess = declaredFact(`probes use the host name ${host}`, because);
   return { ...health, value: { ...health.value, host }, guesses: [...health.guesses, guess] };
 }
 
 function healthOf(facts: Facts, { health: known, serves }: MergedSettings, wishes: Wishes): HealthGuess {
   if (wishes.tcp) {
-    const speaks = { what: 'it is healthy while it accepts connections, in any protocol', because: 'you said --tcp' };
+    const speaks = declaredFact('it is healthy while it accepts connections, in any protocol', 'you said --tcp');
     return { value: { kind: 'tcp' }, guesses: [speaks], doubts: [] };
   }
   const embedded = wishes.embedded ? 'you said --embedded' : embedsWorkload(facts);
   const kind = embedded === null ? 'http' : 'idunn';
   const speaks: Guess =
     embedded === null
-      ? { what: 'Idunn probes it over HTTP', because: 'it does not use Idunn’s SDK' }
-      : {
-          what: 'it reports its own health',
-          because: wishes.embedded ? embedded : `${embedded} imports @idunn/workload`,
-        };
+      ? declaredFact('Idunn probes it over HTTP', 'it does not use Idunn’s SDK')
+      : declaredFact('it reports its own health', wishes.embedded ? embedded : `${embedded} imports @idunn/workload`);
   if (wishes.health !== null) return { value: { kind, path: wishes.health }, guesses: [speaks], doubts: [] };
   const found = guessHealthPath(facts);
   const path = known?.path ?? found?.path;
   if (path !== undefined) {
     const because = known?.path === undefined ? `${found?.where} names it` : known.because;
-    const guess: Guess = { what: `${path} answers 200 while it is healthy`, because };
+    const guess = declaredFact(`${path} answers 200 while it is healthy`, because);
     return { value: { kind, path }, guesses: [speaks, guess], doubts: [] };
   }
   return {

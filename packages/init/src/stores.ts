@@ -3,6 +3,7 @@ import type { MergedSettings } from './frameworks/index.ts';
 import type { ReadVariable } from './guess/environment.ts';
 import { existingData, type GuessedState, guessStores } from './guess/state.ts';
 import { serverDoubt, serverSigns, uploadDoubts } from './guess/state-signs.ts';
+import { suspicion } from './model.ts';
 import { isLoginOf } from './postgres/database.ts';
 
 /** A framework defines its own stores. Environment variables may give the program additional directories. */
@@ -19,7 +20,7 @@ export function storesOf(
   const directories = guessStores(facts, others, target).stores.filter(
     ({ id, kind, path }) => kind === 'files' && stores.every((one) => one.id !== id && one.path !== path),
   );
-  const guesses = directories.map(({ path }) => ({ what: `${path}/ is state too`, because: 'a variable names it' }));
+  const guesses = directories.map(({ path }) => suspicion(`${path}/ is state too`, 'a variable names it'));
   const all = [...stores, ...directories];
   // An ORM knows only its database.
   const unknown = [

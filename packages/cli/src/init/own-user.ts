@@ -15,6 +15,7 @@ export async function ownUserFindings(
   if (users.length === 0 || proposal.kind === 'static') return { guesses: [], doubts: [] };
   const guesses: Guess[] = [
     {
+      kind: 'declared',
       what: `it runs as ${users.join(' and ')}${users.length > 1 ? ' in turns' : ''}, created for it`,
       because: 'the daemon runs as root, and no service should',
     },
@@ -22,7 +23,7 @@ export async function ownUserFindings(
   const name = proposal.service.becomes?.interpreter ?? proposal.service.interpreter ?? '';
   const [interpreter = null, passedOver] = [programs[name], closedPrograms[name]];
   if (passedOver !== undefined) {
-    guesses.push({ what: `${name} is ${interpreter}`, because: `only root can reach ${passedOver}` });
+    guesses.push({ kind: 'declared', what: `${name} is ${interpreter}`, because: `only root can reach ${passedOver}` });
   }
   const doubts = new Map<string, Doubt>();
   for (const path of [...directories, ...(interpreter === null ? [] : [interpreter])]) {

@@ -48,7 +48,10 @@ export function renderInit(report: InitReport, style: Style): string[] {
     ...renderDifferences(differences, style),
     '',
     style.bold('Guessed, and why'),
-    ...guesses.flatMap(({ what, because }) => [`  ${signs.yes} ${what}`, style.dim(`      ${because}`)]),
+    ...guesses.flatMap(({ kind, what, because }) => [
+      `  ${kind === 'suspected' ? signs.doubt : signs.yes} ${what}`,
+      style.dim(`      ${because}`),
+    ]),
     ...(doubts.length === 0 ? [] : ['', style.bold('Uncertain; check these')]),
     ...doubts.flatMap(({ what, remedy }) => [
       `  ${style.note(signs.doubt)} ${what}`,

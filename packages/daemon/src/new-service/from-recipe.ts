@@ -1,4 +1,12 @@
-import { type AnyProposal, type Facts, forks, give, type ProposedLaunch, readVariables } from '@idunn/init';
+import {
+  type AnyProposal,
+  declaredFact,
+  type Facts,
+  forks,
+  give,
+  type ProposedLaunch,
+  readVariables,
+} from '@idunn/init';
 import { isServerKind, type Recipe } from '@idunn/release';
 
 /** The store's id in the slot of a PostgreSQL login. */
@@ -16,7 +24,7 @@ export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | 
     argv: [first, ...rest] as const,
     timeoutMs,
   }));
-  const guesses = [{ what: `${target} is built and started as its recipe says`, because: 'the commit has one' }];
+  const guesses = [declaredFact(`${target} is built and started as its recipe says`, 'the commit has one')];
   const asked = Object.values(recipe.runner).flatMap(({ environment }) => environment);
   const buildVariables = Object.fromEntries(
     Object.entries(guessed?.buildVariables ?? {}).filter(([name]) => asked.includes(name)),
@@ -56,6 +64,7 @@ export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | 
     ...(isBuilt && known?.image !== undefined && { image: known.image }),
     target,
     variables,
+    asked: [],
     open: service.required_environment
       .filter((name) => !variables.some((one) => one.name === name))
       .map((name) => ({ name, where: 'its recipe requires it' })),

@@ -1,5 +1,5 @@
 import { placeOfState, storeNamedBy } from '../guess/state.ts';
-import type { Store, Variable } from '../model.ts';
+import { declaredFact, type Store, type Variable } from '../model.ts';
 import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
 
@@ -25,10 +25,12 @@ export function databasesOf({
   });
   return {
     value: { stores: databases.map(({ store }) => store), variables: databases.flatMap(({ variables }) => variables) },
-    guesses: databases.map(({ store, variables }) => ({
-      what: `its SQLite file ${store.path} is kept`,
-      because: `it takes the file's place from ${variables.map(({ name }) => name).join(' and ')}`,
-    })),
+    guesses: databases.map(({ store, variables }) =>
+      declaredFact(
+        `its SQLite file ${store.path} is kept`,
+        `it takes the file's place from ${variables.map(({ name }) => name).join(' and ')}`,
+      ),
+    ),
     doubts: [],
   };
 }

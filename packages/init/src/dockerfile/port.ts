@@ -1,6 +1,6 @@
 import type { Facts } from '../facts.ts';
 import { ANY_ANSWER, guessHealthPath, guessHost } from '../guess/health.ts';
-import type { Doubt, Guess, ProposedHealth, Wishes } from '../model.ts';
+import { type Doubt, declaredFact, type Guess, type ProposedHealth, type Wishes } from '../model.ts';
 import { type Described, type Stated, tcpPort } from './described.ts';
 import type { Findings } from './find.ts';
 import type { Known } from './known.ts';
@@ -53,7 +53,7 @@ export function portOf(found: Findings, image: Described): Reasoned<number> {
     return { value: FALLBACK_PORT, guesses: [], doubts: [{ what, remedy }] };
   }
   const { value } = chosen;
-  const guess = { what: `it listens on port ${value}, in a network of its own`, because: `${chosen.where} says so` };
+  const guess = declaredFact(`it listens on port ${value}, in a network of its own`, `${chosen.where} says so`);
   const doubt = {
     what: `it has the ports ${ports.join(', ')}, and only ${value} is served`,
     remedy: 'To serve another one, correct port in the recipe.',
@@ -68,11 +68,11 @@ export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings 
       ? null
       : {
           value: { kind: 'command', argv: check.argv, protocol: wishes.tcp ? 'tcp' : 'http' } as const,
-          guesses: [{ what: 'it is healthy while its health check passes', because: `${check.where} has one` }],
+          guesses: [declaredFact('it is healthy while its health check passes', `${check.where} has one`)],
           doubts: wishes.tcp ? [] : [{ what: 'it is served as HTTP', remedy: 'Use --tcp if it does not speak HTTP.' }],
         };
   if (wishes.tcp) {
-    const guess = { what: 'it is healthy while it accepts connections, in any protocol', because: 'you said --tcp' };
+    const guess = declaredFact('it is healthy while it accepts connections, in any protocol', 'you said --tcp');
     return byCommand ?? { value: { kind: 'tcp' }, guesses: [guess], doubts: [] };
   }
   const host = settings.health?.host ?? guessHost(facts)?.host;
@@ -88,7 +88,7 @@ export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings 
   if (typeof path === 'string') {
     // As for curl --fail, a redirect passes a health check.
     const status = url === null || wishes.health !== null ? {} : { status: ANY_ANSWER.filter((code) => code < 400) };
-    const guess = { what: `${path} answers while it is healthy`, because: because ?? '' };
+    const guess = declaredFact(`${path} answers while it is healthy`, because ?? '');
     return { value: { ...http, path, ...status }, guesses: [guess], doubts: [] };
   }
   if (byCommand !== null) return byCommand;

@@ -6,7 +6,7 @@ import { frameworksOf, settingsOf } from '../frameworks/index.ts';
 import { readVariables } from '../guess/environment.ts';
 import { serverDoubt, serverSigns } from '../guess/state-signs.ts';
 import { withWrittenDirectories } from '../guess/written-directories.ts';
-import type { AnyProposal, Doubt, Guess, Proposal, Wishes } from '../model.ts';
+import { type AnyProposal, type Doubt, declaredFact, type Guess, type Proposal, type Wishes } from '../model.ts';
 import { decidePostgres, withDatabase } from '../postgres/database.ts';
 import { storesOf } from '../stores.ts';
 import { databasesOf } from './databases.ts';
@@ -60,7 +60,7 @@ export function chooseBuilder(
     ] as const
   ).find(([holds]) => holds) ?? [false, null];
   if (against !== null && wishes.builder !== 'dockerfile') {
-    return stack([{ what: `${dockerfile.path} is not used`, because: `${against}; --builder dockerfile uses it` }]);
+    return stack([declaredFact(`${dockerfile.path} is not used`, `${against}; --builder dockerfile uses it`)]);
   }
   try {
     const proposal = proposeImage(facts, wishes, target, { ...found, dockerfile });
@@ -113,13 +113,14 @@ function proposeImage(
       : (image.command ?? { value: 'the command of its base image', where: `no CMD in ${dockerfile.path}` });
   const chosen = service === null ? 'Git tracks it' : `${composeFile} builds its service ${service.name} so`;
   const guesses: Guess[] = [
-    { what: `it is built from ${dockerfile.path}`, because: `${chosen}; --builder stack builds without it` },
-    { what: `it is started by ${start.value}`, because: start.where ?? '' },
+    declaredFact(`it is built from ${dockerfile.path}`, `${chosen}; --builder stack builds without it`),
+    declaredFact(`it is started by ${start.value}`, start.where ?? ''),
   ];
   const hasState = stores.length > 0 || postgres !== null;
   const tasks = tasksOf(facts, known, start.value, hasState);
   const parts = [port, health, databases, volumes, variables];
   const proposal: Proposal = {
+    asked: [],
     kind: 'dockerfile',
     name: target,
     target,

@@ -1,5 +1,5 @@
 import { purposeOf } from '../guess/environment.ts';
-import type { Doubt, Proposal, Variable } from '../model.ts';
+import { type Doubt, declaredFact, type Proposal, type Variable } from '../model.ts';
 import { isLoginOf } from '../postgres/database.ts';
 import type { Described } from './described.ts';
 import type { Findings } from './find.ts';
@@ -62,6 +62,6 @@ export function variablesOf(
     if (purpose !== 'known' && name !== 'PORT') leave(name, read, purpose === 'secret');
   }
   const names = variables.map(({ name }) => name).join(', ');
-  const guesses = names === '' ? [] : [{ what: `it is given ${names}`, because: 'the binding says why for each' }];
+  const guesses = names === '' ? [] : [declaredFact(`it is given ${names}`, 'the binding says why for each')];
   return { value: { variables, open }, guesses, doubts };
 }

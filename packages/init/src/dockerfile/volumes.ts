@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { Facts } from '../facts.ts';
 import { purposeOf } from '../guess/environment.ts';
-import type { Doubt, Store, Wishes } from '../model.ts';
+import { type Doubt, declaredFact, type Store, type Wishes } from '../model.ts';
 import type { Stated } from './described.ts';
 import type { Findings } from './find.ts';
 import type { Known } from './known.ts';
@@ -74,10 +74,9 @@ export function volumesOf(
     : [];
   return {
     value: { stores, scratch: all.map(({ value }) => value).filter((path) => TEMPORARY.test(path) && path !== '/tmp') },
-    guesses: kept.map(({ value, where }) => ({
-      what: `all that it writes to ${value} is kept`,
-      because: `${where} names it`,
-    })),
+    guesses: kept.map(({ value, where }) =>
+      declaredFact(`all that it writes to ${value} is kept`, `${where} names it`),
+    ),
     doubts: [...lost.map(lostDatabase), ...unplaced.map(unplacedDatabase), ...composed.doubts],
   };
 }

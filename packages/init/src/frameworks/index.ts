@@ -1,5 +1,5 @@
 import type { Facts } from '../facts.ts';
-import type { Wishes } from '../model.ts';
+import { declaredFact, type Wishes } from '../model.ts';
 import { findDatabase } from '../postgres/database.ts';
 import { alembic } from './alembic.ts';
 import { astro } from './astro.ts';
@@ -64,7 +64,7 @@ export function settingsOf(frameworks: readonly Framework[], facts: Facts, wishe
     knowsState: all.some((one) => one.knowsState === true),
     serves: frameworks.some((one) => one.starts !== undefined),
     guesses: [
-      ...frameworks.map(({ name, detect }) => ({ what: `it uses ${name}`, because: detect(facts) ?? '' })),
+      ...frameworks.map(({ name, detect }) => declaredFact(`it uses ${name}`, detect(facts) ?? '')),
       ...all.flatMap((one) => one.guesses ?? []),
     ],
     doubts: all.flatMap((one) => one.doubts ?? []),

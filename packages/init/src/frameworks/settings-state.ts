@@ -1,4 +1,4 @@
-import type { Doubt, Guess, Store, Variable } from '../model.ts';
+import { type Doubt, declaredFact, type Guess, type Store, type Variable } from '../model.ts';
 
 /** The state that a framework's settings name, and the variables that point the framework to it. */
 export interface SettingsState {
@@ -25,6 +25,6 @@ export function withStore(
   const added = { ...store, id, path };
   stores.push(added);
   const what = kind === 'sqlite' ? `the SQLite file ${mount ?? path}` : `the directory ${mount ?? path}/`;
-  guesses.push({ what: `${what} is state, and is kept across deployments`, because });
+  guesses.push(declaredFact(`${what} is state, and is kept across deployments`, because));
   return added;
 }

@@ -1,5 +1,5 @@
 import { evidence, type Facts, sources } from '../facts.ts';
-import type { BuildStep, Doubt, Language } from '../model.ts';
+import { type BuildStep, type Doubt, declaredFact, type Language } from '../model.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
 import { NO_STEPS, type StackBuild } from '../stacks/stack.ts';
 import { scriptOf } from './manifest.ts';
@@ -27,7 +27,7 @@ export function assetsOf(facts: Facts, language: Language | null): StackBuild & 
   return {
     ...built,
     steps: built.steps.map((step) => ({ ...step, id: `node-${step.id}` })),
-    guesses: [{ what: 'its assets are built first, with Node', because: 'package.json has scripts.build' }],
+    guesses: [declaredFact('its assets are built first, with Node', 'package.json has scripts.build')],
     lastSteps: evidence(code, /node_modules/) === null ? [PRUNE] : [],
   };
 }

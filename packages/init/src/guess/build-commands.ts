@@ -1,4 +1,4 @@
-import type { BuildStep, Guess } from '../model.ts';
+import { type BuildStep, declaredFact, type Guess } from '../model.ts';
 
 /** A command and the `&&` or `;` after it, if it has no other shell syntax. */
 const LEADING = /\s*([\w./:=@ -]+?)\s*(&&|;)\s*/gy;
@@ -42,6 +42,6 @@ export function stepsOfBuilds(
       }),
     );
   const because = 'it writes beside the code, and a release is read-only';
-  const guesses = builds.map(({ command }) => ({ what: `${command} belongs to the build, not the start`, because }));
+  const guesses = builds.map(({ command }) => declaredFact(`${command} belongs to the build, not the start`, because));
   return { steps, guesses };
 }

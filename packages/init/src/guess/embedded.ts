@@ -1,5 +1,5 @@
 import { evidence, type Facts, placeOf, sources } from '../facts.ts';
-import type { Guess, ProposedCapability, Store } from '../model.ts';
+import { declaredFact, type Guess, type ProposedCapability, type Store } from '../model.ts';
 
 /** What an embedded program declares in its sources through the workload package. */
 export interface Contract {
@@ -41,17 +41,18 @@ export function guessContract(facts: Facts): Contract {
     schema: schema?.match[1] ?? null,
     capabilities,
     guesses: [
-      ...[...opened.values()].map(({ store: { id, kind, path }, where }) => ({
-        what: `its store ${id} is ${kind === 'sqlite' ? 'a SQLite file' : 'a directory'}, ${path}`,
-        because: `${where} opens it`,
-      })),
+      ...[...opened.values()].map(({ store: { id, kind, path }, where }) =>
+        declaredFact(
+          `its store ${id} is ${kind === 'sqlite' ? 'a SQLite file' : 'a directory'}, ${path}`,
+          `${where} opens it`,
+        ),
+      ),
       ...(schema === null
         ? []
-        : [{ what: `its state has the schema ${schema.match[1]}`, because: `${schema.where} names it` }]),
-      ...capabilities.map(({ name, schema: of }) => ({
-        what: `it provides ${name} (${of})`,
-        because: `${claimed?.where ?? 'a source'} claims it`,
-      })),
+        : [declaredFact(`its state has the schema ${schema.match[1]}`, `${schema.where} names it`)]),
+      ...capabilities.map(({ name, schema: of }) =>
+        declaredFact(`it provides ${name} (${of})`, `${claimed?.where ?? 'a source'} claims it`),
+      ),
     ],
   };
 }

@@ -1,4 +1,4 @@
-import type { BuildStep, Guess } from '../model.ts';
+import { type BuildStep, declaredFact, type Guess } from '../model.ts';
 
 /** The cache of the "install" step, if that step is known to read nothing else of the source, and the reason. */
 export interface InstallCache {
@@ -8,10 +8,10 @@ export interface InstallCache {
 
 export const cached = (inputs: readonly string[], output: string, because: string): InstallCache => ({
   cache: { inputs, outputs: [output] },
-  guess: { what: `${output}/ is reused until the packages change`, because },
+  guess: declaredFact(`${output}/ is reused until the packages change`, because),
 });
 
 export const uncached = (because: string): InstallCache => ({
   cache: null,
-  guess: { what: 'the packages are installed anew in every build', because },
+  guess: declaredFact('the packages are installed anew in every build', because),
 });

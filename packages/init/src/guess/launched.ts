@@ -1,6 +1,6 @@
 import { type Facts, sources } from '../facts.ts';
 import type { MergedSettings } from '../frameworks/index.ts';
-import type { BuildStep, ProposedLaunch, ProposedService, Variable } from '../model.ts';
+import { type BuildStep, declaredFact, type ProposedLaunch, type ProposedService, type Variable } from '../model.ts';
 import { searchPath } from '../search-path.ts';
 import { stackOf } from '../stacks/index.ts';
 import { type BuildNeeds, NO_STEPS, type StackBuild } from '../stacks/stack.ts';
@@ -43,15 +43,14 @@ export function launched(
     several,
     brought: language === 'node' && sources(facts).length === 0 && !settings.serves ? brought : null,
     guesses: [
-      { what: said(service), because },
+      declaredFact(said(service), because),
       ...assets.guesses,
       ...built.guesses,
       ...moved.guesses,
       ...settings.guesses,
-      ...settings.generatedSecrets.map((name) => ({
-        what: `${name} gets a random value once, as a secret`,
-        because: 'its framework needs a secret key',
-      })),
+      ...settings.generatedSecrets.map((name) =>
+        declaredFact(`${name} gets a random value once, as a secret`, 'its framework needs a secret key'),
+      ),
     ],
     doubts: [...started.doubts, ...assets.doubts, ...built.doubts, ...settings.doubts],
   };

@@ -25,6 +25,16 @@ export function guessMigrations(
   const isWhole = artifacts.some(({ id, path }) => id === service.artifact && path === '.');
   const canRun = service.interpreter === 'python3' && isWhole && facts.controlGroups && facts.runsAsRoot !== true;
   return isTracked(facts, 'manage.py') && canRun
-    ? { migrations: 'django', what: 'manage.py migrate runs for each new release, after a backup', because }
-    : { migrations: 'own', what: 'it has migrations, so each new release gets a backup first', because };
+    ? {
+        kind: 'declared',
+        migrations: 'django',
+        what: 'manage.py migrate runs for each new release, after a backup',
+        because,
+      }
+    : {
+        kind: 'declared',
+        migrations: 'own',
+        what: 'it has migrations, so each new release gets a backup first',
+        because,
+      };
 }

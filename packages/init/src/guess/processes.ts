@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Facts } from '../facts.ts';
 import type { FrameworkSettings } from '../frameworks/framework.ts';
-import type { Doubt, Guess, Proposal, ProposedProcess } from '../model.ts';
+import { type Doubt, declaredFact, type Guess, type Proposal, type ProposedProcess } from '../model.ts';
 import { startedBy, startedByLine } from './follow.ts';
 import { said } from './launched.ts';
 import { wordFrom } from './placeholders.ts';
@@ -46,7 +46,7 @@ export function guessProcesses(
     } else if (facts.controlGroups) {
       commands.push(started);
       processes.push({ id, program: started.service, args: started.args.map(wordFrom) });
-      guesses.push({ what: `the process ${id} runs beside the service`, because });
+      guesses.push(declaredFact(`the process ${id} runs beside the service`, because));
       doubts.push(...started.doubts);
     } else doubts.push({ what: `${because}, and further processes need control groups`, remedy: DELEGATE });
   }
@@ -90,7 +90,7 @@ export function guessReleaseCommand(
   const command = program.artifact === '' ? args : [said(program), ...args];
   return {
     releaseCommand: { program, args: args.map(wordFrom) },
-    guesses: [{ what: `in every deployment, first on a copy, ${command.join(' ')}`, because }],
+    guesses: [declaredFact(`in every deployment, first on a copy, ${command.join(' ')}`, because)],
     doubts: [],
   };
 }

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { type Facts, firstTracked, isTracked, textOf } from '../facts.ts';
-import type { BuildStep, Doubt, Guess } from '../model.ts';
+import { type BuildStep, type Doubt, declaredFact, type Guess } from '../model.ts';
 import { manifestOf } from './manifest.ts';
 
 /** A site generator that the repository uses. */
@@ -83,12 +83,7 @@ export function siteBuilder(facts: Facts, stripped: readonly string[]): SiteBuil
     guesses:
       named === undefined
         ? []
-        : [
-            {
-              what: `the build writes to ${output}/`,
-              because: `${flagged === undefined ? file : 'scripts.build'} says so`,
-            },
-          ],
+        : [declaredFact(`the build writes to ${output}/`, `${flagged === undefined ? file : 'scripts.build'} says so`)],
     doubts: [
       ...(isComputed
         ? [{ what: `${file} computes the output directory; ${output}/ is assumed`, remedy: CORRECT }]

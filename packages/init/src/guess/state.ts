@@ -1,7 +1,7 @@
 import { basename, posix } from 'node:path';
 import { anyOf, evidence, type Facts, placeOf, type SourceText, sources } from '../facts.ts';
 import { withStore } from '../frameworks/settings-state.ts';
-import type { Doubt, Guess, ProposedArgument, Store, Variable } from '../model.ts';
+import { type Doubt, type Guess, type ProposedArgument, type Store, suspicion, type Variable } from '../model.ts';
 import { findDependency } from './dependencies.ts';
 import type { ReadVariable } from './environment.ts';
 import { manifestOf } from './manifest.ts';
@@ -53,10 +53,9 @@ export function guessStores(
   const isReplaced = hasPostgres ? named?.purpose === 'state-url' : prefersServer && !defaultsToSqlite(named);
   const sqlite = isReplaced ? null : sqliteSign(facts);
   const stores: Store[] = directories.map(([id]) => ({ id, kind: 'files', path: id }));
-  const guesses: Guess[] = directories.map(([id, { name, where }]) => ({
-    what: `all that it keeps in ${name} is state, in ${id}/`,
-    because: `read in ${where}`,
-  }));
+  const guesses: Guess[] = directories.map(([id, { name, where }]) =>
+    suspicion(`all that it keeps in ${name} is state, in ${id}/`, `read in ${where}`),
+  );
   const doubts = [...servers.map(serverDoubt), ...(directories.length === 0 ? uploadDoubts(facts) : [])];
   if (sqlite !== null && (named !== undefined || roots.length === 0)) {
     const literals = databaseFiles(facts);
@@ -68,12 +67,14 @@ export function guessStores(
     // A further database that is committed is read-only data, and a store would hide it.
     const isData = (file: string | null): boolean => facts.tracked.includes(file ?? '');
     const further = mount === null ? [] : literals.filter((one) => one.mount !== mount && !isData(one.mount));
-    guesses.unshift({
-      what: further.some((one) => one.mount !== null)
-        ? `the SQLite file ${mount} is state, and is kept across deployments`
-        : `its state is one SQLite file, ${mount ?? path}`,
-      because: `${sqlite}${literal === null ? '' : `, ${literal.where} names the file`}`,
-    });
+    guesses.unshift(
+      suspicion(
+        further.some((one) => one.mount !== null)
+          ? `the SQLite file ${mount} is state, and is kept across deployments`
+          : `its state is one SQLite file, ${mount ?? path}`,
+        `${sqlite}${literal === null ? '' : `, ${literal.where} names the file`}`,
+      ),
+    );
     for (const { mount: other, where } of further) {
       if (other === null) continue;
       const store = { kind: 'sqlite', path: basename(other), mount: other } as const;
@@ -90,7 +91,7 @@ export function guessStores(
     return { stores, guesses, doubts: [{ what: `no state was found, but ${why}`, remedy }] };
   }
   const because = 'no source opens a database or writes a file, and none of its packages does';
-  return { stores, guesses: [{ what: 'it keeps no state', because }], doubts };
+  return { stores, guesses: [suspicion('it keeps no state', because)], doubts };
 }
 
 export const defaultsToSqlite = ({ purpose, fallback }: ReadVariable): boolean =>

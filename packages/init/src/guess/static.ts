@@ -1,5 +1,12 @@
 import { type Facts, firstTracked, isTracked } from '../facts.ts';
-import type { BuildStep, Doubt, ProposedLaunch, ProposedSite, Wishes } from '../model.ts';
+import {
+  type BuildStep,
+  type Doubt,
+  declaredFact,
+  type ProposedLaunch,
+  type ProposedSite,
+  type Wishes,
+} from '../model.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
 import { NO_STEPS, type StackBuild } from '../stacks/stack.ts';
 import { listens } from './health.ts';
@@ -30,14 +37,14 @@ export function guessSite(
     artifacts: [{ id: 'site', path, kind: 'directory' }],
     fallback,
     guesses: [
-      {
-        what: `it is a static release of ${path === '.' ? 'the repository itself' : `${path}/`}, with no process`,
-        because: builder?.because ?? `${index} is committed`,
-      },
+      declaredFact(
+        `it is a static release of ${path === '.' ? 'the repository itself' : `${path}/`}, with no process`,
+        builder?.because ?? `${index} is committed`,
+      ),
       ...built.guesses,
       ...(fallback === null
         ? []
-        : [{ what: `${fallback} answers paths without a file`, because: 'Vite builds a single-page app' }]),
+        : [declaredFact(`${fallback} answers paths without a file`, 'Vite builds a single-page app')]),
     ],
     doubts: [
       ...built.doubts,
@@ -72,7 +79,7 @@ function buildOf(facts: Facts, { name, argv, guesses, doubts }: SiteBuilder): St
   const packages = npmSteps(facts, 'output');
   const isBuilt = packages.steps.some(({ id }) => id === 'build');
   const own: BuildStep[] = isBuilt ? [] : [{ id: 'build', stage: 'build', argv, timeoutMs: BUILD_MS }];
-  const runs = own.map(() => ({ what: `step "build" runs ${argv.join(' ')}`, because: `${name} builds the site` }));
+  const runs = own.map(() => declaredFact(`step "build" runs ${argv.join(' ')}`, `${name} builds the site`));
   return {
     ...packages,
     steps: [...packages.steps, ...own],

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import type { Facts } from '../facts.ts';
-import type { Packaged, Proposal, ProposedService } from '../model.ts';
+import { declaredFact, type Packaged, type Proposal, type ProposedService } from '../model.ts';
 import { packageManager } from '../stacks/node/managers.ts';
 
 /**
@@ -30,10 +30,10 @@ export function withWholeWorkspace(facts: Facts, proposal: Proposal): Proposal {
     processes: proposal.processes.map((one) => ({ ...one, program: program(one.program) })),
     guesses: [
       ...proposal.guesses,
-      {
-        what: `the whole workspace is installed into the release, and the program runs in ${member}`,
-        because: `the workspace in ${root.path} lists it`,
-      },
+      declaredFact(
+        `the whole workspace is installed into the release, and the program runs in ${member}`,
+        `the workspace in ${root.path} lists it`,
+      ),
     ],
   };
 }

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { type Facts, placeOf, sources } from '../facts.ts';
 import { withStore } from '../frameworks/settings-state.ts';
-import type { Guess, Store } from '../model.ts';
+import { type Guess, type Store, suspicion } from '../model.ts';
 import { inTree, isNotOfBuild } from './state.ts';
 
 const PATH = String.raw`\s*["'\`]([\w./-]+)["'\`]\s*[,)}\r\n]`;
@@ -39,7 +39,7 @@ export function withWrittenDirectories(
       const holdsFiles = facts.tracked.some((one) => one.startsWith(`${mount}/`) && !/\/\.\w+$/.test(one));
       if (PASSING.test(name)) {
         scratch.push(mount);
-        guesses.push({ what: `${mount}/ is writable, and is not kept`, because });
+        guesses.push(suspicion(`${mount}/ is writable, and is not kept`, because));
       } else if (addsStores && KEPT.test(name) && !holdsFiles && stores.every((one) => one.path !== name)) {
         withStore({ stores, guesses }, { kind: 'files', path: name, mount }, because);
       }

@@ -4,7 +4,7 @@ import { embedsWorkload } from '../guess/embedded.ts';
 import { readVariables } from '../guess/environment.ts';
 import { defaultsToSqlite } from '../guess/state.ts';
 import { isPostgresDoubt, serverSigns, sqliteSign } from '../guess/state-signs.ts';
-import { type Guess, type Proposal, protocolOf, type Variable, type Wishes } from '../model.ts';
+import { declaredFact, type Guess, type Proposal, protocolOf, type Variable, type Wishes } from '../model.ts';
 import { BUILD_URL, login, loginPartOf, loginSlot, loginsOf, POSTGRES_STORE } from './logins.ts';
 
 /** The evidence that a program uses PostgreSQL, and the variables that give it a login. */
@@ -81,10 +81,10 @@ export function withDatabase(proposal: Proposal, database: FoundDatabase | null,
   if (database === null) return postgres ? { ...proposal, doubts: [NO_LOGIN, ...proposal.doubts] } : proposal;
   const { stores, health, variables, guesses, doubts } = proposal;
   const names = database.variables.map(({ name }) => name);
-  const kept: Guess = {
-    what: `Idunn creates its PostgreSQL database, and gives each build a login in ${names.join(', ')}`,
-    because: database.because,
-  };
+  const kept = declaredFact(
+    `Idunn creates its PostgreSQL database, and gives each build a login in ${names.join(', ')}`,
+    database.because,
+  );
   const files = stores.map(({ path, mount }) => mount ?? path).join(' and ');
   const waits = {
     what: `it also keeps ${files}, so each deployment stops the old build first, and requests wait meanwhile`,
@@ -104,7 +104,8 @@ export const isLoginOf = (database: FoundDatabase | null, variable: string): boo
   database?.variables.some(({ name }) => name === variable) ?? false;
 
 /** Why a directory that the settings name for uploads gets no store beside PostgreSQL. */
-export const noUploads = (directory: string): Guess => ({
-  what: `${directory} is not kept; if you add uploads, run idunn init again`,
-  because: 'nothing shows uploads, and with files beside the database, requests wait in every deployment',
-});
+export const noUploads = (directory: string): Guess =>
+  declaredFact(
+    `${directory} is not kept; if you add uploads, run idunn init again`,
+    'nothing shows uploads, and with files beside the database, requests wait in every deployment',
+  );

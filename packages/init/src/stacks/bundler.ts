@@ -2,7 +2,7 @@ import { type Facts, firstTracked, isTracked, textOf } from '../facts.ts';
 import { findDependency } from '../guess/dependencies.ts';
 import { cached, type InstallCache, uncached } from '../guess/install-cache.ts';
 import { ALONE, type Started } from '../guess/started.ts';
-import type { BuildStep, Doubt } from '../model.ts';
+import { type BuildStep, type Doubt, declaredFact } from '../model.ts';
 import type { BuildNeeds, Follow, Stack, StackBuild, StartCandidate } from './stack.ts';
 
 const INSTALL_MS = 1_200_000;
@@ -91,10 +91,7 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
     ],
     programDirectories: ['bin', PROGRAMS],
     registries: ['rubygems.org', 'index.rubygems.org'],
-    guesses: [
-      { what: `Bundler installs the gems${isSystem ? '' : ` into ${GEMS}/`}`, because: 'Gemfile is there' },
-      guess,
-    ],
+    guesses: [declaredFact(`Bundler installs the gems${isSystem ? '' : ` into ${GEMS}/`}`, 'Gemfile is there'), guess],
     doubts: [...(isLocked ? [] : [UNLOCKED]), ...(isSystem ? [UNSEALED] : [])],
   };
 }

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { type Facts, isTracked, textOf } from '../facts.ts';
 import { ALONE } from '../guess/started.ts';
-import type { BuildStep } from '../model.ts';
+import { type BuildStep, declaredFact } from '../model.ts';
 import type { Stack } from './stack.ts';
 
 const BUILD_MS = 1_800_000;
@@ -65,7 +65,7 @@ export const cargo: Stack = {
       steps,
       programDirectories: [INSTALLED],
       registries: ['index.crates.io', 'static.crates.io'],
-      guesses: [{ what: `${argv.join(' ')} builds it`, because: 'Cargo.toml is there' }],
+      guesses: [declaredFact(`${argv.join(' ')} builds it`, 'Cargo.toml is there')],
       doubts: isLocked ? [] : [unlocked],
     };
   },

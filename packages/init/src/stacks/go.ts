@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { evidence, type Facts, isTracked, sources, textOf } from '../facts.ts';
 import { ALONE, type Started } from '../guess/started.ts';
-import type { BuildStep } from '../model.ts';
+import { type BuildStep, declaredFact } from '../model.ts';
 import type { BuildNeeds, Stack, StackBuild } from './stack.ts';
 
 const BUILD_MS = 1_800_000;
@@ -87,8 +87,8 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
     ...(isAlone ? { artifacts: [{ id: 'program', path: PROGRAM, kind: 'file' }] } : {}),
     registries: isTracked(facts, 'go.sum') ? ['proxy.golang.org', 'sum.golang.org'] : [],
     guesses: [
-      ...built.map((main) => ({ what: `go builds ${from(main)} to ${main.output}`, because: 'it is a main package' })),
-      ...(because === null ? [] : [{ what: 'the files beside it are part of the release', because }]),
+      ...built.map((main) => declaredFact(`go builds ${from(main)} to ${main.output}`, 'it is a main package')),
+      ...(because === null ? [] : [declaredFact('the files beside it are part of the release', because)]),
     ],
     doubts: [],
   };

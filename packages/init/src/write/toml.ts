@@ -15,6 +15,9 @@ export const comment = (text: string): string =>
     .map((line) => `# ${line}`.trimEnd())
     .join('\n');
 
+/** Begins the comment line directly above a key or table header that rests on a suspicion. */
+export const GUESS_MARK = '# Guess:';
+
 /** Joins the paragraphs of a file, omitting empty ones. */
 export const paragraphs = (parts: readonly (string | null)[]): string =>
   `${parts.filter((part) => part !== null && part !== '').join('\n\n')}\n`;

@@ -1,6 +1,7 @@
 import { basename, relative } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
 import {
+  declaredFact,
   type Facts,
   type Proposal,
   type ProposedArgument,
@@ -70,8 +71,8 @@ export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
     open: base.open.filter((one) => !variables.some((variable) => variable.name === one.name)),
     guesses: [
       ...base.guesses.filter(isOpen),
-      ...moved.stores.map(({ id, original }) => ({ what: `the store ${id} is ${original}`, because })),
-      ...variables.map((one) => ({ what: `${one.name} is ${describe(one)}`, because: one.why })),
+      ...moved.stores.map(({ id, original }) => declaredFact(`the store ${id} is ${original}`, because)),
+      ...variables.map((one) => declaredFact(`${one.name} is ${describe(one)}`, one.why)),
     ],
     doubts: [
       ...base.doubts.filter(isOpen),

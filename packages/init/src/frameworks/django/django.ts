@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { evidence, type Facts, isTracked } from '../../facts.ts';
-import type { Doubt, Variable, Wishes } from '../../model.ts';
+import { type Doubt, declaredFact, type Variable, type Wishes } from '../../model.ts';
 import { isLoginOf } from '../../postgres/database.ts';
 import { BUILD_URL } from '../../postgres/logins.ts';
 import { installStep } from '../../stacks/python/common.ts';
@@ -111,7 +111,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
     postgres,
     knowsState: migrates || state.stores.length + state.doubts.length > 0,
     guesses: [
-      { what: 'the step "settings" writes a module of settings for production', because },
+      declaredFact('the step "settings" writes a module of settings for production', because),
       ...parts.flatMap((one) => one.guesses ?? []),
       ...state.guesses,
     ],

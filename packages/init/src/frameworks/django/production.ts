@@ -1,5 +1,5 @@
 import type { Facts } from '../../facts.ts';
-import type { Doubt, Guess, Variable, Wishes } from '../../model.ts';
+import { type Doubt, declaredFact, type Guess, type Variable, type Wishes } from '../../model.ts';
 import { type DjangoSettings, settingOf, variableOf } from './settings.ts';
 
 /** What production needs in addition to the project's settings. */
@@ -16,7 +16,7 @@ export function debug(settings: DjangoSettings): Production {
   const found = settingOf(settings, 'DEBUG');
   if (found === null || found.value === 'False') return { lines: [] };
   const because = `${found.where} may turn it on, and its error pages show code and settings to everybody`;
-  return { lines: ['DEBUG = False'], guesses: [{ what: 'DEBUG is off', because }] };
+  return { lines: ['DEBUG = False'], guesses: [declaredFact('DEBUG is off', because)] };
 }
 
 export function secretKey(settings: DjangoSettings): Production {
@@ -63,7 +63,7 @@ export function staticFiles(settings: DjangoSettings): Production {
   if (settings.files.some(({ text }) => text.includes('WhiteNoiseMiddleware'))) return { lines: [root] };
   return {
     lines: [root, "MIDDLEWARE = [*MIDDLEWARE[:1], 'whitenoise.middleware.WhiteNoiseMiddleware', *MIDDLEWARE[1:]]"],
-    guesses: [{ what: 'WhiteNoise serves the static files', because: 'Django serves none in production' }],
+    guesses: [declaredFact('WhiteNoise serves the static files', 'Django serves none in production')],
   };
 }
 

@@ -1,5 +1,6 @@
 import { type Facts, firstTracked, isTracked, textOf } from '../../facts.ts';
 import { uncached } from '../../guess/install-cache.ts';
+import { declaredFact } from '../../model.ts';
 import type { Stack } from '../stack.ts';
 import { buildStep, javaBuild, oneJar, type Product, startsOf } from './common.ts';
 
@@ -65,7 +66,7 @@ export const gradle: Stack = {
         'services.gradle.org',
       ],
       guesses: [
-        { what: `${program.at(-1)} ${task} builds it`, because: `${firstTracked(facts, MANIFESTS)} is there` },
+        declaredFact(`${program.at(-1)} ${task} builds it`, `${firstTracked(facts, MANIFESTS)} is there`),
         uncached('Gradle has no task that only downloads them').guess,
       ],
       doubts: [],

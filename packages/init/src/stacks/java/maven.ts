@@ -1,5 +1,6 @@
 import { type Facts, isTracked, textOf } from '../../facts.ts';
 import { cached, uncached } from '../../guess/install-cache.ts';
+import { declaredFact } from '../../model.ts';
 import { NO_STEPS, type Stack, type StackBuild } from '../stack.ts';
 import { buildStep, javaBuild, oneJar, type Product, startsOf } from './common.ts';
 
@@ -35,7 +36,7 @@ function stepsOf(facts: Facts): StackBuild {
       buildStep('build', [...program, ...FLAGS, '-DskipTests', 'package']),
     ],
     registries: ['repo.maven.apache.org'],
-    guesses: [{ what: `${program.at(-1)} package builds it, without its tests`, because: 'pom.xml is there' }, guess],
+    guesses: [declaredFact(`${program.at(-1)} package builds it, without its tests`, 'pom.xml is there'), guess],
     doubts: [],
   };
 }

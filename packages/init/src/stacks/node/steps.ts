@@ -3,7 +3,7 @@ import { type Facts, firstTracked, isTracked, textOf } from '../../facts.ts';
 import { cached, type InstallCache, uncached } from '../../guess/install-cache.ts';
 import { manifestOf, scriptOf } from '../../guess/manifest.ts';
 import { plainWords } from '../../guess/split-command.ts';
-import type { BuildStep, Doubt, Guess } from '../../model.ts';
+import { type BuildStep, type Doubt, declaredFact, type Guess } from '../../model.ts';
 import { NO_STEPS, type StackBuild } from '../stack.ts';
 import { commandOf, type PackageManager } from './manager.ts';
 import { packageManager } from './managers.ts';
@@ -48,23 +48,23 @@ export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'ou
       ...(cache === null ? {} : { cache }),
     };
     steps.push({ id: 'install', stage: 'build', argv, timeoutMs: isNative(facts) ? COMPILE_MS : BUILD_MS, ...more });
-    guesses.push({ what: `${argv.join(' ')} installs the packages`, because: 'package.json has dependencies' }, guess);
+    guesses.push(declaredFact(`${argv.join(' ')} installs the packages`, 'package.json has dependencies'), guess);
   }
   const script = (id: BuildStep['stage'], command: string): void => {
     const argv = scriptCommand(facts, manager, id, command);
     step(id, argv, id);
-    guesses.push({ what: `step "${id}" runs ${argv.join(' ')}`, because: `package.json has scripts.${id}` });
+    guesses.push(declaredFact(`step "${id}" runs ${argv.join(' ')}`, `package.json has scripts.${id}`));
   };
   for (const [index, { path }] of siblings.entries()) {
     step(`build-package-${index + 1}`, commandOf(manager, ['run', 'build']), 'build', path);
-    guesses.push({ what: `${path} is built first`, because: 'it is needed, and has scripts.build' });
+    guesses.push(declaredFact(`${path} is built first`, 'it is needed, and has scripts.build'));
   }
   if (build !== null) script('build', build);
   if (test !== null) script('test', test);
   if (prune !== null) step('prune', commandOf(manager, prune), 'build', workspace?.root.path);
   const wanted = manifest.engines?.['node'];
   if (typeof wanted === 'string') {
-    guesses.push({ what: `it wants Node ${wanted}`, because: 'engines.node of package.json' });
+    guesses.push(declaredFact(`it wants Node ${wanted}`, 'engines.node of package.json'));
   }
   return {
     steps,

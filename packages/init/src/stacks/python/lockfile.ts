@@ -1,6 +1,6 @@
 import { type Facts, isTracked, textOf } from '../../facts.ts';
 import { cached, uncached } from '../../guess/install-cache.ts';
-import type { BuildStep } from '../../model.ts';
+import { type BuildStep, declaredFact } from '../../model.ts';
 import type { GuessedSteps } from '../stack.ts';
 import { addedPackages } from './added.ts';
 import { installStep } from './common.ts';
@@ -37,10 +37,7 @@ export function venvSteps(facts: Facts, tool: Tool, sync: BuildStep['argv'], add
   return {
     steps: [installStep('install', sync, cache), ...(added.length > 0 ? [installStep('add', [...add, ...added])] : [])],
     guesses: [
-      {
-        what: `${tool} installs the packages into .venv/`,
-        because: `${isLocked ? lockfile : 'pyproject.toml'} says so`,
-      },
+      declaredFact(`${tool} installs the packages into .venv/`, `${isLocked ? lockfile : 'pyproject.toml'} says so`),
       guess,
     ],
     doubts: isLocked ? [] : [unlocked],

@@ -1,6 +1,6 @@
 import { evidence, type Facts } from '../../facts.ts';
 import { cached, type InstallCache, uncached } from '../../guess/install-cache.ts';
-import type { Doubt } from '../../model.ts';
+import { type Doubt, declaredFact } from '../../model.ts';
 import type { StackBuild } from '../stack.ts';
 import { addedPackages, installed } from './added.ts';
 import { installStep, pythonStack } from './common.ts';
@@ -37,10 +37,10 @@ function install(facts: Facts): StackBuild {
       ...(isApart ? [installStep('add', [...PIP, '--upgrade', ...added])] : []),
     ],
     guesses: [
-      {
-        what: 'pip installs the packages into packages/',
-        because: `${file?.path ?? 'the project'} names ${needed(facts).slice(0, 8).join(', ') || 'none by name'}`,
-      },
+      declaredFact(
+        'pip installs the packages into packages/',
+        `${file?.path ?? 'the project'} names ${needed(facts).slice(0, 8).join(', ') || 'none by name'}`,
+      ),
       guess,
     ],
     doubts: file === undefined && own.length > 0 ? [UNPINNED] : [],
@@ -64,13 +64,13 @@ function cacheOf(facts: Facts): InstallCache {
 }
 
 function withoutPackages({ texts }: Facts): StackBuild {
-  const nothing = { what: 'nothing has to be installed', because: 'no requirements are named: the standard library' };
+  const nothing = declaredFact('nothing has to be installed', 'no requirements are named: the standard library');
   const tests = texts.filter(({ path }) => /(?:^|\/)(?:test_\w*|\w*_test|tests?)\.py$/.test(path));
   const unit = evidence(tests, /^\s*(?:import unittest|from unittest)/m);
   if (unit === null) return { steps: [], guesses: [nothing], doubts: [] };
   return {
     steps: [{ ...installStep('test', ['python3', '-m', 'unittest']), stage: 'test' }],
-    guesses: [nothing, { what: 'step "test" runs python3 -m unittest', because: `${unit.where} imports unittest` }],
+    guesses: [nothing, declaredFact('step "test" runs python3 -m unittest', `${unit.where} imports unittest`)],
     doubts: [],
   };
 }
