@@ -16,6 +16,7 @@ function bench(
     trial?: OldVersionTrial | undefined;
     before?: number;
     lateMs?: number;
+    failedAtMs?: number;
     record?: Partial<WatchRecord>;
     outcome?: string;
   } = {},
@@ -38,6 +39,8 @@ function bench(
   };
   visit(changes.before ?? 50, 200);
   if (changes.before === undefined) visit(30, 200, undefined, '/pay');
+  const { failedAtMs } = changes;
+  if (failedAtMs !== undefined) log.push(...log.slice(0, 50).map((one) => ({ ...one, atMs: failedAtMs, status: 500 })));
   time.pass(1_000);
   const [since = '', until = ''] = [0, 60_000].map((ms) => new Date(time.clock.wallMs() + ms).toISOString());
   const seen = {
@@ -211,4 +214,11 @@ test('errors are reported, but not undone, after a rollback or a version that ha
     assert.equal(await pass(10, 5, 500), 'errors');
     assert.match(because(), why);
   }
+});
+
+test('a fault that the version before already had, during its own watch, is still a rise', async () => {
+  const previous = { release: 'sha256:old', revision: 'old', sinceMs: 1_500, untilMs: 2_000 };
+  const { pass, because } = bench({ record: { previous, earlierMs: 0 }, failedAtMs: 1_600 });
+  assert.equal(await pass(10, 5, 500), 'errors');
+  assert.match(because(), /the version before had errors too/);
 });

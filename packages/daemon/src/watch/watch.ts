@@ -162,10 +162,7 @@ async function readLog(
   // A request that began before the switch may have gone to either version.
   const isNew = ({ atMs, durationMs }: LoggedRequest): boolean => atMs - durationMs >= switchMs;
   const before = known.filter(({ atMs }) => atMs < previous.untilMs);
-  const own = new ErrorComparison(before.filter(({ atMs }) => atMs >= previous.sinceMs));
-  // After two deployments in quick succession, only an earlier version shows what is normal.
-  const comparison = own.whyNoBasis === null ? own : new ErrorComparison(before);
-  const unproven = own === comparison ? null : 'the version before had too few requests, and may have the same fault';
+  const { comparison, unproven } = basisOf(before, previous.sinceMs);
   const doubt = isRollback ? 'this was a rollback already' : unproven;
   const count = (requests: LoggedRequest[]): void => {
     for (const request of requests.filter(isNew)) comparison.add(request);
@@ -175,6 +172,25 @@ async function readLog(
   // The reader closes its files when it ends, so it runs even if there is nothing to compare.
   void read(count).then((lost) => (log.lost = lost));
   return comparison.whyNoBasis ?? log;
+}
+
+/** After two deployments in quick succession, only an earlier version may show what is normal. */
+function basisOf(
+  before: readonly LoggedRequest[],
+  previousSinceMs: number,
+): { readonly comparison: ErrorComparison; readonly unproven: string | null } {
+  const { previous = [], earlier = [] } = Object.groupBy(before, ({ atMs }) =>
+    atMs >= previousSinceMs ? 'previous' : 'earlier',
+  );
+  const judged = new ErrorComparison(earlier);
+  for (const request of previous) judged.add(request);
+  if (judged.judge().kind === 'rise') {
+    return { comparison: new ErrorComparison(earlier), unproven: 'the version before had errors too' };
+  }
+  const comparison = new ErrorComparison(previous);
+  if (comparison.whyNoBasis === null) return { comparison, unproven: null };
+  const unproven = 'the version before had too few requests, and may have the same fault';
+  return { comparison: new ErrorComparison(before), unproven };
 }
 
 async function rollBack(world: Watched, record: WatchRecord, signal: AbortSignal): Promise<WatchRecord> {

@@ -23,6 +23,8 @@ const INCIDENTS: Readonly<Record<string, IncidentCode>> = {
   'rolled-back': 'deployment-rolled-back',
 };
 
+const UNPROVEN: ReadonlySet<string> = new Set(['watching', 'not-judged', 'errors']);
+
 /** Keeps one watch for each target's latest deployment. It follows the records, so a crash loses no watch. */
 export class DeploymentWatches {
   readonly #deps: WatchesDeps;
@@ -114,7 +116,7 @@ export class DeploymentWatches {
     if (tx !== null && tx.operation === known?.operationId) return known;
     const kind = tx?.request.kind;
     if (tx === null || (kind !== 'up' && kind !== 'rollback') || !this.#isRecent(record)) return null;
-    const isUnproven = known?.shown.state === 'watching' || known?.shown.state === 'not-judged';
+    const isUnproven = known !== null && UNPROVEN.has(known.shown.state);
     const earlierMs = isUnproven ? (known.earlierMs ?? known.previous?.sinceMs) : undefined;
     const { transaction, revision, admittedAt } = latest;
     const [since = '', until = ''] = [0, this.#deps.durationMs(target)].map((ms) =>
