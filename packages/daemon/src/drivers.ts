@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type BootstrapCorrelator,
@@ -45,6 +46,7 @@ import type { Agents } from './machines/agents.ts';
 import { createHosts, type Hosts } from './machines/hosts.ts';
 import { assembleObserver } from './observer/installed-program.ts';
 import { packagesOn } from './registry/packages.ts';
+import { revocationFile } from './revocations.ts';
 import { RouteSettingsKeeper } from './routes/settings.ts';
 import { UsageStore } from './usage/store.ts';
 import { builtLast } from './verify/dossier.ts';
@@ -124,6 +126,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     authorizations,
     builds,
     served: (target) => builtLast(context.store, target),
+    isRevoked: async (build) => existsSync(revocationFile(directories.releases, build)),
     bindProvider: async (target, need) => bindProvider(target, need, await admittedNodes(context.store)),
     otherMachine: (name) => agents.forPlanning(name),
     machineFacts: {

@@ -5,13 +5,16 @@ import { REVOCATIONS } from '@idunn/client';
 import { type Digest, replaceFile, syncToDisk } from '@idunn/kernel';
 import { namesIn } from './records-tool/context.ts';
 
+export const revocationFile = (releases: string, build: Digest): string =>
+  join(releases, REVOCATIONS, `${build.slice('sha256:'.length)}.json`);
+
 /**
  * Keeps one file per revoked build, in the releases directory. Neither a fleet restore nor `upgrade --back` touches
  * that directory, and if it is lost, so are the builds.
  */
 export function revocationFiles(releases: string, warn: (text: string) => void): RevocationPort {
   const directory = join(releases, REVOCATIONS);
-  const fileOf = (build: Digest): string => join(directory, `${build.slice('sha256:'.length)}.json`);
+  const fileOf = (build: Digest): string => revocationFile(releases, build);
 
   /** A damaged copy must not keep every service down. The engine writes it again if the records have it. */
   async function read(name: string): Promise<readonly ReleaseRecord[]> {

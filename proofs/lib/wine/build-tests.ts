@@ -77,6 +77,7 @@ export function buildTests(folder: string, orders: WineOrders): void {
     chmodSync(join(directory, 'source/dos.txt'), 0o666);
     writeFileSync(join(directory, 'source/dos.txt'), 'one\n\ntwo\n\n');
     assert.equal(refusalOf(await release.installed(sealed.release)).code, 'release-altered');
+    await release.freeCaches();
     for (const kept of [[sealed.release], []]) await release.collect(kept);
     assert.deepEqual([existsSync(directory), readdirSync(stages)], [false, []]);
   });

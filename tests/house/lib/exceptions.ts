@@ -31,6 +31,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${release}/adapters/binding-file.ts`, rule: 'write', because: 'writes variables into a binding' },
   { path: `${release}/adapters/release-check.ts`, rule: 'write', because: 'moves added files out of a release' },
   { path: `${release}/cache/entries.ts`, rule: 'write', because: 'keeps the results of steps' },
+  { path: `${release}/cache/last-build.ts`, rule: 'write', because: 'remembers the last build' },
+  { path: `${release}/cache/tool-caches.ts`, rule: 'write', because: 'moves the caches of package tools' },
   { path: `${release}/compiled/entries.ts`, rule: 'write', because: 'keeps compiled files' },
   { path: `${release}/contracts/workbench.ts`, rule: 'write', because: 'makes the stage of a checker or a compiler' },
   { path: `${release}/cache/listing.ts`, rule: 'write', because: 'copies the inputs and outputs of steps' },

@@ -127,7 +127,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
       .addArgument(more)
       .option('--ref <ref>', 'a commit that the binding’s ref contains, or that ref itself')
       .addOption(artifactOption())
-      .option('--no-cache', 'run cached steps again, and replace their results')
+      .option('--no-cache', 'build anew, without earlier builds or caches')
       .addOption(allowBreakingOption().conflicts('at'))
       .addOption(
         new Option(

@@ -87,13 +87,13 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
   } satisfies KeptStages;
 }
 
-async function isFull(directory: string): Promise<boolean> {
+export async function isFull(directory: string): Promise<boolean> {
   const { bavail, bsize, files, ffree } = await statfs(directory);
   return bavail * bsize < ROOM.bytes || (files > 0 && ffree < ROOM.inodes);
 }
 
-/** A kept stage only saves time, so no build fails for it. */
-function diskErrorAsNull(error: unknown): null {
+/** A cache only saves time, so no build fails for it. */
+export function diskErrorAsNull(error: unknown): null {
   if (isErrno(error)) return null;
   throw error;
 }

@@ -33,8 +33,7 @@ export function withChoices<P extends AnyPlan>(
 ): Outcome<P> {
   if (plan.prebuilt === undefined) {
     const cacheClearedBy = choices.clearCache ?? served?.cacheClearedBy;
-    const isCached = plan.steps.some(({ cache, dockerfile }) => (cache ?? dockerfile) !== undefined);
-    return ok(cacheClearedBy === undefined || !isCached ? plan : { ...plan, cacheClearedBy });
+    return ok(cacheClearedBy === undefined || plan.steps.length === 0 ? plan : { ...plan, cacheClearedBy });
   }
   const { prebuilt: brought = [] } = choices;
   const ids = toBring(plan).map(({ id }) => id);

@@ -1,14 +1,17 @@
 import { digestJson } from '@idunn/kernel';
 import type { AnyPlan } from '../model/site.ts';
 
-/**
- * Whether a plan can reuse the files of an earlier one: only the service's variables differ, and no step sees those. A
- * binding edit that changes no setting is how an operator forces a rebuild, so it returns false.
- */
+/** Whether a plan can reuse the files of an earlier one: only the service's variables differ, which no step sees. */
 export function differsOnlyInVariables(plan: AnyPlan, earlier: AnyPlan): boolean {
-  if (plan.launch === undefined || withoutVariables(plan) !== withoutVariables(earlier)) return false;
-  return plan.bindingDigest === earlier.bindingDigest || variablesOf(plan) !== variablesOf(earlier);
+  const isSame = plan.launch !== undefined && withoutVariables(plan) === withoutVariables(earlier);
+  return isSame && !asksForRebuild(plan, earlier);
 }
+
+/** A binding edit that changes no setting is how an operator forces a rebuild. */
+export const asksForRebuild = (plan: AnyPlan, earlier: AnyPlan): boolean =>
+  plan.bindingDigest !== earlier.bindingDigest &&
+  variablesOf(plan) === variablesOf(earlier) &&
+  withoutVariables(plan) === withoutVariables(earlier);
 
 const variablesOf = ({ launch }: AnyPlan): string => digestJson([launch?.environment ?? null, launch?.secrets ?? null]);
 

@@ -85,9 +85,10 @@ export function createCollector({
     /** Deletes the stages that are not in use. A deployment that still needs one makes it again. */
     discardIdle,
 
-    async collect(keep: readonly Digest[], before?: BeforeCollect): Promise<void> {
+    async collect(keep: readonly Digest[], before?: BeforeCollect, reusable: readonly Digest[] = []): Promise<void> {
       const kept = new Set<string>(keep);
       for (const [target, release] of fresh) if (kept.has(release)) fresh.delete(target);
+      for (const release of reusable) kept.add(release);
       for (const release of await releases.list()) {
         // Rechecked before each deletion, because sealing continues in the meantime.
         if (kept.has(release) || [...fresh.values()].includes(release)) continue;

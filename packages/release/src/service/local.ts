@@ -10,7 +10,9 @@ import { createKeptStages } from '../adapters/kept-stages.ts';
 import { createReleaseStore, fingerprintsDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
 import { type AuthorizationStore, unauthorized } from '../authorization/store.ts';
+import { createLastBuilds } from '../cache/last-build.ts';
 import { createStepCache } from '../cache/step-cache.ts';
+import { createToolCaches } from '../cache/tool-caches.ts';
 import type { CarriedBuilds } from '../carry/build-store.ts';
 import type { ReleaseMover } from '../carry/mover.ts';
 import type { Directories } from '../fleet/directories.ts';
@@ -40,6 +42,7 @@ export interface LocalReleaseOptions {
   readonly builds?: CarriedBuilds;
   /** If omitted, no target counts as having served. */
   readonly served?: ReleaseServicePorts['served'];
+  readonly isRevoked?: ReleaseServicePorts['isRevoked'];
   readonly bindProvider?: ReleaseServicePorts['bindProvider'];
   readonly otherMachine?: ReleaseServicePorts['otherMachine'];
   /** If omitted, no registry can be contacted. */
@@ -124,6 +127,9 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
     otherMachine: options.otherMachine,
     stages: createStages(stages, keptStages.filesOf),
     keptStages,
+    lastBuilds: createLastBuilds({ ...directories, stages }, digests),
+    isRevoked: options.isRevoked,
+    toolCaches: createToolCaches(directories.cache, stages),
     releases: createReleaseStore({ directory: directories.releases, stages, fingerprints }),
     blobs: createBlobDigests(fingerprints),
     installed: (options.installed ?? []).map((installed) => {

@@ -1,6 +1,8 @@
 import type { Clock, Digest, Ids, Outcome, SigningKey } from '@idunn/kernel';
 import type { AuthorizationStore } from '../authorization/store.ts';
 import type { BindingDocument } from '../binding/parse.ts';
+import type { LastBuilds } from '../cache/last-build.ts';
+import type { ToolCaches } from '../cache/tool-caches.ts';
 import type { CarriedBuilds } from '../carry/build-store.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { OpenDependency } from '../model/graph.ts';
@@ -47,6 +49,12 @@ export interface ReleaseServicePorts {
   readonly blobs?: BlobDigests;
   /** If omitted, a build whose steps run in its tree copies and hashes every file. */
   readonly keptStages?: KeptStages;
+  /** If omitted, only the serving build is reused. */
+  readonly lastBuilds?: LastBuilds;
+  /** The files of a revoked build are not reused. An agent does not know of revocations. */
+  readonly isRevoked?: ((build: Digest) => Promise<boolean>) | undefined;
+  /** If omitted, each build begins with an empty home directory. */
+  readonly toolCaches?: ToolCaches;
   readonly authorizations: Pick<AuthorizationStore, 'current'>;
   /** Builds that another fleet sealed, or that this fleet sealed earlier. */
   readonly builds: CarriedBuilds;

@@ -8,7 +8,9 @@ import { keptStageDirectory } from '../adapters/kept-stages.ts';
 import { recordIn } from '../adapters/release-record.ts';
 import { createReleaseStore, fingerprintsDirectory, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
+import { lastBuildFile } from '../cache/last-build.ts';
 import { stepCacheDirectory } from '../cache/step-cache.ts';
+import { toolCacheDirectory } from '../cache/tool-caches.ts';
 import { exportedTarget } from '../carry/build-store.ts';
 import { removeCompiled } from '../compiled/entries.ts';
 import type { Directories } from '../fleet/directories.ts';
@@ -56,8 +58,8 @@ export async function removeBuilds(removal: BuildRemoval): Promise<void> {
   }
   for (const fileOf of [fingerprintsFile, blobsFile]) await removeTree(fileOf(fingerprintsDirectory(cache), target));
   await removeCompiled(directory, target);
-  await removeTree(keptStageDirectory(cache, target));
-  await removeTree(stepCacheDirectory(cache, target));
-  await removeTree(uploadsDirectory(cache, target));
+  for (const placeOf of [keptStageDirectory, stepCacheDirectory, toolCacheDirectory, lastBuildFile, uploadsDirectory]) {
+    await removeTree(placeOf(cache, target));
+  }
   for (const input of inputs) await removeTree(join(cache, 'inputs', input.slice('sha256:'.length)));
 }

@@ -5,9 +5,7 @@ import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { packageAltered } from '../package/manifest.ts';
 import { isPackagePlan } from '../package/source.ts';
-import { awaitsCarriedBuild } from '../plan/choices.ts';
 import { planDigest } from '../plan/compile.ts';
-import { differsOnlyInVariables } from '../plan/same-build.ts';
 import { hasSharedDamage, type ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { abridged } from '../seal/long-lists.ts';
@@ -18,6 +16,7 @@ import type { Collector } from './collect.ts';
 import { changedInterpreter, hostInterpreters } from './interpreters.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { placePrebuilt, stagedArtifacts } from './prebuilt.ts';
+import { type Reuse, reuseBuild, reusedNote } from './reuse.ts';
 import { NO_STEPS, runSteps } from './steps.ts';
 import { aborted } from './work.ts';
 
@@ -60,14 +59,13 @@ export async function seal(
 async function build(...[ports, plan, stage, signal, progress]: Parameters<typeof seal>): Promise<Outcome<Sealed>> {
   const lockfiles = await lockfilesOf(ports, plan, stage);
   if (!lockfiles.ok) return lockfiles;
-  const carried = isPackagePlan(plan)
-    ? await ports.packages.place(plan, stage, signal)
-    : await carriedBuild(ports, plan, stage, progress);
-  if (!carried.ok) return carried;
+  const reuse = await filesFromElsewhere(ports, plan, stage, signal, progress);
+  if (!reuse.ok) return reuse;
+  const { carried, key, last } = reuse.value;
   const make = plan.prebuilt === undefined ? runSteps : placePrebuilt;
-  const steps = carried.value === null ? await make(ports, plan, stage, signal, progress) : ok(NO_STEPS);
+  const steps = carried === null ? await make(ports, plan, stage, signal, progress) : ok(NO_STEPS);
   if (!steps.ok) return steps;
-  const artifacts = await sealArtifacts(ports, plan, stage, carried.value === null ? ports.listed : undefined);
+  const artifacts = await sealArtifacts(ports, plan, stage, carried === null ? ports.listed : undefined);
   if (!artifacts.ok) return artifacts;
   if (isPackagePlan(plan) && buildDigest(plan, artifacts.value) !== plan.package.build) {
     return packageAltered(`The archives of ${plan.package.digest} do not hold the files that it lists.`);
@@ -75,8 +73,9 @@ async function build(...[ports, plan, stage, signal, progress]: Parameters<typeo
   const interpreter = await sameInterpreter(ports, plan);
   if (!interpreter.ok) return interpreter;
 
-  const { stepsMs, contacted, reused, images } = steps.value;
-  const observed = { lockfiles: lockfiles.value, contacted, reused, images, carried: carried.value };
+  const { stepsMs, reused } = steps.value;
+  const { contacted, images } = last ?? steps.value;
+  const observed = { lockfiles: lockfiles.value, contacted, reused, images, carried };
   const provenance = signedProvenance(plan, artifacts.value, ports.key, observed);
   const release = sealRelease(plan, artifacts.value, provenance, ports.key.keyId);
   if (!release.ok) return release;
@@ -92,6 +91,10 @@ async function build(...[ports, plan, stage, signal, progress]: Parameters<typeo
   });
   if (!installed.ok) return installed;
   await ports.releases.remember(planDigest(plan), release.value.release);
+  if (key !== undefined) {
+    const { commit } = last ?? plan.source;
+    await ports.lastBuilds?.write(plan.target, { key, release: release.value.release, commit, contacted, images });
+  }
   await ports.stages.discard(stage);
   await ports.prebuilt.forget(plan);
   return ok({ ...abridged(release.value), stepsMs });
@@ -113,6 +116,7 @@ async function sealedBefore(
   if (checked.ok && checked.value.setAside !== null) progress({ step: 'install', text: checked.value.setAside });
   const record = checked.ok ? await ports.releases.record?.(release) : null;
   const verified = record?.release === release ? ok(record) : await ports.releases.verify(release);
+  if (verified.ok && plan.steps.length > 0) progress(reusedNote('nothing has changed'));
   if (verified.ok) return ok({ ...abridged(verified.value), stepsMs: 0 });
   if (!hasSharedDamage(verified.refusal)) return verified.refusal.code === 'release-missing' ? null : verified;
   progress({
@@ -143,30 +147,11 @@ async function lockfilesOf(
   return ok(digests);
 }
 
-/**
- * If the authorization names a build whose bytes are here, those bytes are used and no step runs. The serving release's
- * bytes are used in the same way if only variables change. Returns `null` if there is no build to reuse.
- */
-async function carriedBuild(
-  ports: ReleaseServicePorts,
-  plan: AnyPlan,
-  stage: StageId,
-  progress: ReleaseProgress,
-): Promise<Outcome<Digest | null>> {
-  const digest = plan.source.authorization?.build ?? (await servedBuild(ports, plan));
-  if (digest === null || (plan.prebuilt !== undefined && !awaitsCarriedBuild(plan))) return ok(null);
-  await ports.stages.spoil(stage);
-  const placed = await ports.builds.place(digest, stage, stagedArtifacts(plan));
-  if (placed.ok && placed.value !== null) progress({ step: 'carried build', text: digest });
-  return placed;
-}
-
-/** The serving build, if its files are intact and the plan's steps would get exactly the same inputs. */
-async function servedBuild(ports: ReleaseServicePorts, plan: AnyPlan): Promise<Digest | null> {
-  const served = plan.steps.length === 0 ? null : await ports.served(plan.target);
-  if (served === null || !differsOnlyInVariables(plan, served.plan)) return null;
-  const verified = await ports.releases.verify(served.release);
-  return verified.ok ? verified.value.build : null;
+async function filesFromElsewhere(...asked: Parameters<typeof seal>): Promise<Outcome<Reuse>> {
+  const [ports, plan, stage, signal, progress] = asked;
+  if (!isPackagePlan(plan)) return reuseBuild(ports, plan, { stage, isWhole: ports.listed === undefined }, progress);
+  const placed = await ports.packages.place(plan, stage, signal);
+  return placed.ok ? ok({ carried: placed.value }) : placed;
 }
 
 async function sealArtifacts(

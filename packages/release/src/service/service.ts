@@ -251,6 +251,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     check: (release, added) => orDiskRefusal('Checking the release', () => ports.releases.check(release, added)),
 
     async freeCaches() {
+      await ports.toolCaches?.clearAll();
+      await ports.lastBuilds?.forgetAll();
       await collector.discardIdle();
       await ports.keptStages?.makeRoom();
       for (const target of await ports.stepCache.targets()) {
@@ -260,7 +262,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     },
 
     async collect(keep, before) {
-      await collector.collect(keep, before);
+      await collector.collect(keep, before, await ports.lastBuilds?.releases());
       await ports.keptStages?.makeRoom();
       await ports.prebuilt.sweep();
       await ports.packages.store.sweep();

@@ -38,6 +38,7 @@ export async function runSteps(
   const { listed } = ports;
   if (plan.steps.length > 0) await ports.stages.spoil(stage);
   let stepsMs = 0;
+  let hasRun = false;
   const contacted: Record<string, readonly string[]> = {};
   const reused: Record<string, Digest> = {};
   const images: string[] = [];
@@ -53,11 +54,10 @@ export async function runSteps(
         const request = { requestId: ports.ids.fresh('step'), stage: where, step, grant: given };
         const files = ports.keptStages?.filesOf(where);
         const { cacheClearedBy } = plan;
-        const ran = await ports.runner.run(
-          { ...request, cacheClearedBy, changeOwner: files?.changeOwner },
-          signal,
-          say,
-        );
+        const start = () =>
+          ports.runner.run({ ...request, cacheClearedBy, changeOwner: files?.changeOwner }, signal, say);
+        const ran = await (ports.toolCaches?.lend(plan, where, start) ?? start());
+        hasRun = true;
         files?.forgetNewest();
         return ran;
       };
@@ -81,6 +81,7 @@ export async function runSteps(
     }
     return ok({ stepsMs, contacted, reused, images });
   } finally {
+    if (hasRun) await ports.toolCaches?.trim(plan);
     // A listed tree needs the results until it is installed.
     if (listed === undefined) await ports.stepCache.evict(plan);
   }

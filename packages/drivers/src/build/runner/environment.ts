@@ -13,13 +13,33 @@ export const stepRun = (stage: StageId, requestId: string): string => `${stage}/
 export function stepEnvironment(
   grant: RunnerGrant,
   paths: Pick<StagePaths, 'home' | 'temporary' | 'inputs'>,
-  { stage, requestId }: Pick<RunRequest, 'stage' | 'requestId'>,
+  { stage, requestId, step }: Pick<RunRequest, 'stage' | 'requestId' | 'step'>,
 ): Record<string, string> {
   return {
-    ...grant.environment,
+    ...withCachesIn(paths.home, grant, step.argv),
     HOME: paths.home,
     TMPDIR: paths.temporary,
     IDUNN_INPUTS: paths.inputs,
     IDUNN_STEP: stepRun(stage, requestId),
   };
+}
+
+/** Tells the tools that would not do so by themselves to keep their caches in the home, where Idunn finds them. */
+function withCachesIn(home: string, { environment, allowedPrograms }: RunnerGrant, argv: readonly string[]) {
+  const named = [...Object.keys(allowedPrograms), ...argv].join(' ');
+  const { MAVEN_OPTS: options = '' } = environment;
+  const variables = {
+    // Java takes its home from the user's account, not from HOME.
+    ...(/java|mvn|gradle/.test(named) && { GRADLE_USER_HOME: `${home}/.gradle`, MAVEN_USER_HOME: `${home}/.m2` }),
+    // If the home is another mount than the tree, pnpm would make its store among the sources.
+    ...(named.includes('pnpm') && {
+      npm_config_store_dir: `${home}/.local/share/pnpm/store`,
+      pnpm_config_store_dir: `${home}/.local/share/pnpm/store`,
+    }),
+    ...(named.includes('bundle') && { BUNDLE_GLOBAL_GEM_CACHE: 'true' }),
+    ...environment,
+  };
+  // Maven splits its options at spaces. Of two values the later wins, which is the binding's.
+  if (!/java|mvn/.test(named) || /\s/.test(home)) return variables;
+  return { ...variables, MAVEN_OPTS: `-Dmaven.repo.local=${home}/.m2/repository ${options}`.trim() };
 }

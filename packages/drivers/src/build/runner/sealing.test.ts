@@ -283,6 +283,8 @@ test('F4: what is kept, and what was sealed a moment ago, is never collected; th
   valueOf(await release.installed(three));
   assert.deepEqual(await readdir(stagesDirectory(fleet.directories.cache)), []);
   await release.collect([one, three]);
+  // The last build would be spared.
+  await release.freeCaches();
   await release.collect([one]);
   assert.equal(refusalOf(await release.installed(three)).code, 'release-missing');
   assert.deepEqual((await readdir(fleet.directories.releases)).toSorted(), [one.slice(7), 'plans'].toSorted());
@@ -300,6 +302,7 @@ test('F4: a release goes only once that is recorded, and what is not this author
   const { stepsMs: _, release: __, ...body } = { ...sealed, stepsMs: 0, sealedBy: 'ed25519:another' };
   await writeFile(join(releases, foreign, 'release.json'), JSON.stringify({ ...body, release: digestJson(body) }));
   await release.collect([sealed.release]);
+  await release.freeCaches();
   const asked: unknown[] = [];
   await release.collect([], (digest, record) => {
     asked.push([digest, record?.revision]);

@@ -1,5 +1,4 @@
 import { type Facts, firstTracked, isTracked, textOf } from '../../facts.ts';
-import { uncached } from '../../guess/install-cache.ts';
 import { declaredFact } from '../../model.ts';
 import type { Stack } from '../stack.ts';
 import { buildStep, javaBuild, oneJar, type Product, startsOf } from './common.ts';
@@ -56,19 +55,14 @@ export const gradle: Stack = {
     const program = hasWrapper ? (['sh', 'gradlew'] as const) : (['gradle'] as const);
     const task = product?.task ?? 'assemble';
     return javaBuild(facts, needs, product, {
-      // Java takes its home directory from the user account, not from HOME, so the build sets the download directory
-      // explicitly.
-      steps: [buildStep('build', [...program, '--no-daemon', '--gradle-user-home', '.gradle-home', task])],
+      steps: [buildStep('build', [...program, '--no-daemon', task])],
       registries: [
         'repo.maven.apache.org',
         'plugins.gradle.org',
         'plugins-artifacts.gradle.org',
         'services.gradle.org',
       ],
-      guesses: [
-        declaredFact(`${program.at(-1)} ${task} builds it`, `${firstTracked(facts, MANIFESTS)} is there`),
-        uncached('Gradle has no task that only downloads them').guess,
-      ],
+      guesses: [declaredFact(`${program.at(-1)} ${task} builds it`, `${firstTracked(facts, MANIFESTS)} is there`)],
       doubts: [],
     });
   },

@@ -11,7 +11,7 @@ const WEB = 'spring-boot-starter-web';
 
 test('Maven and Gradle seal one jar whose name holds no version, and use a committed wrapper', () => {
   const maven = proposedFor({ 'pom.xml': pom(WEB), mvnw: '', '.mvn/wrapper/maven-wrapper.properties': '' });
-  assert.match(stepsOf(maven), /^sh mvnw .*go-offline\nsh mvnw .* package\nfind target /);
+  assert.match(stepsOf(maven), /^sh mvnw .* package\nfind target /);
   assert.deepEqual([startOf(maven), maven.artifacts[0]?.path], ['app.jar', 'target/sealed']);
   const gradle = proposedFor({
     'build.gradle.kts': `plugins { id("org.springframework.boot") version "3.5.0" }

@@ -1,14 +1,9 @@
 import { type Facts, isTracked, textOf } from '../../facts.ts';
-import { cached, uncached } from '../../guess/install-cache.ts';
 import { declaredFact } from '../../model.ts';
 import { NO_STEPS, type Stack, type StackBuild } from '../stack.ts';
 import { buildStep, javaBuild, oneJar, type Product, startsOf } from './common.ts';
 
-/**
- * Java takes its home directory from the user account, not from HOME, so the build sets the download directory
- * explicitly.
- */
-const FLAGS = ['--batch-mode', '--no-transfer-progress', '-Dmaven.repo.local=.m2'];
+const FLAGS = ['--batch-mode', '--no-transfer-progress'];
 
 const pomOf = (facts: Facts): string => (textOf(facts, 'pom.xml') ?? '').replaceAll(/<!--[^]*?-->/g, '');
 
@@ -27,16 +22,10 @@ function stepsOf(facts: Facts): StackBuild {
   if (!isTracked(facts, 'pom.xml')) return NO_STEPS;
   const hasWrapper = isTracked(facts, 'mvnw') && isTracked(facts, '.mvn/wrapper/maven-wrapper.properties');
   const program = hasWrapper ? (['sh', 'mvnw'] as const) : (['mvn'] as const);
-  const { cache, guess } = /<modules>|<systemPath>|<relativePath>\s*[^<\s]/.test(pomOf(facts))
-    ? uncached('pom.xml refers to other files of the source')
-    : cached(['pom.xml', 'mvnw', '.mvn'], '.m2', 'pom.xml names the packages');
   return {
-    steps: [
-      ...(cache === null ? [] : [{ ...buildStep('install', [...program, ...FLAGS, 'dependency:go-offline']), cache }]),
-      buildStep('build', [...program, ...FLAGS, '-DskipTests', 'package']),
-    ],
+    steps: [buildStep('build', [...program, ...FLAGS, '-DskipTests', 'package'])],
     registries: ['repo.maven.apache.org'],
-    guesses: [declaredFact(`${program.at(-1)} package builds it, without its tests`, 'pom.xml is there'), guess],
+    guesses: [declaredFact(`${program.at(-1)} package builds it, without its tests`, 'pom.xml is there')],
     doubts: [],
   };
 }

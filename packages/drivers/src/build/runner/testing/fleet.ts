@@ -11,6 +11,7 @@ import {
 } from '@idunn/kernel';
 import {
   type AuthorizationStore,
+  createBuildShelf,
   createLocalReleaseService,
   type Fleet,
   type InstalledTarget,
@@ -140,6 +141,7 @@ export async function bench(
   };
   const signer = { keyId: 'ed25519:test', publicKey: publicKeyOf(key.privateKey) };
   const release = createLocalReleaseService({
+    builds: createBuildShelf({ ...fleet.directories, directory: join(root, 'builds'), stages, key, ids: randomIds }),
     fleet: () => fleet,
     machine: 'local',
     directories: fleet.directories,

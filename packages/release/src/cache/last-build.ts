@@ -1,0 +1,108 @@
+import { createReadStream } from 'node:fs';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type Digest, digestJson, isDigest } from '@idunn/kernel';
+import { z } from 'zod';
+import type { DigestMemo } from '../adapters/digest-memo.ts';
+import { absentAsNull, readSmall, removeTree, writeSmall } from '../adapters/files.ts';
+import { giveWay } from '../adapters/give-way.ts';
+import { releaseDirectory } from '../adapters/release-store.ts';
+import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
+import type { StageId } from '../ports/source-port.ts';
+import { stagePaths } from '../source/stage-paths.ts';
+import { obstacleAbove } from './listing.ts';
+import { toolsOf } from './tools.ts';
+
+const recordSchema = z.object({
+  key: z.string(),
+  release: z.custom<Digest>((text) => typeof text === 'string' && isDigest(text)),
+  /** The commit that the steps ran for. */
+  commit: z.string(),
+  contacted: z.record(z.string(), z.array(z.string()).readonly()),
+  images: z.array(z.string()).readonly(),
+});
+export type LastBuild = z.infer<typeof recordSchema>;
+
+const COMMIT_VARIABLES = ['IDUNN_COMMIT', 'SOURCE_COMMIT'];
+/** The length to which Git shortens an id. */
+const SHORT_ID = 7;
+
+export const lastBuildFile = (cache: string, target: string): string => join(cache, 'last-builds', target);
+
+export type LastBuilds = ReturnType<typeof createLastBuilds>;
+
+/** Remembers what each target's last build was made from. Its files are those of its release, which is kept for it. */
+export function createLastBuilds(at: Record<'cache' | 'stages' | 'releases', string>, digests: DigestMemo) {
+  const targets = async () => (await readdir(lastBuildFile(at.cache, '.')).catch(absentAsNull)) ?? [];
+  const read = (target: string): Promise<LastBuild | null> =>
+    readFile(lastBuildFile(at.cache, target), 'utf8')
+      .then((text) => recordSchema.parse(JSON.parse(text)))
+      .catch(() => null);
+  return {
+    read,
+    releases: async () => (await Promise.all((await targets()).map(read))).flatMap((last) => last?.release ?? []),
+    forgetAll: () => removeTree(lastBuildFile(at.cache, '.')),
+
+    async write(target: string, last: LastBuild): Promise<void> {
+      await mkdir(lastBuildFile(at.cache, '.'), { recursive: true, mode: 0o700 });
+      await writeFile(lastBuildFile(at.cache, target), JSON.stringify(last));
+    },
+
+    /** Covers all that the steps are given, except the recipe's file and the commit's id. */
+    async keyOf(plan: AnyPlan, sources: readonly ArtifactFile[]): Promise<Digest> {
+      const runners = Object.entries(plan.runners).map(async ([profile, grant]) => {
+        return { profile, grant: { ...grant, limits: null }, tools: await toolsOf(grant, digests) };
+      });
+      return digestJson({
+        sources: sources.filter(({ path }) => path !== plan.source.recipePath),
+        steps: plan.steps.map((step) => ({ ...step, timeoutMs: null, outputLimitBytes: null })),
+        runners: await Promise.all(runners),
+        inputs: plan.inputs,
+        artifacts: plan.artifacts,
+        clearedBy: plan.cacheClearedBy ?? null,
+      });
+    },
+
+    /** Looks at both ends: a jar or an image hides the id, and a downloaded plugin hides the variable. */
+    async embedsCommit(plan: AnyPlan, stage: StageId, sources: readonly ArtifactFile[], built: Built) {
+      const others = sources.filter(({ path }) => path !== plan.source.recipePath);
+      if (COMMIT_VARIABLES.some((name) => JSON.stringify(plan.steps).includes(name))) return true;
+      if (await anyHolds(stagePaths(at.stages, stage).tree, others, COMMIT_VARIABLES)) return true;
+      const made = built.artifacts.flatMap(({ id, files }) =>
+        files.map((one) => ({ ...one, path: join(id, one.path) })),
+      );
+      return anyHolds(releaseDirectory(at.releases, built.release), made, [built.commit.slice(0, SHORT_ID)]);
+    },
+
+    /** Runs `place`, and then gives the tree this commit's recipe again in place of the earlier build's. */
+    async keepingRecipe<T>({ source }: AnyPlan, stage: StageId, place: () => Promise<T>): Promise<T> {
+      const { tree } = stagePaths(at.stages, stage);
+      const file = join(tree, source.recipePath);
+      const bytes = await readFile(file).catch(absentAsNull);
+      const placed = await place();
+      if ((await obstacleAbove(tree, source.recipePath)) !== null) return placed;
+      await removeTree(file);
+      if (bytes === null) return placed;
+      await mkdir(dirname(file), { recursive: true, mode: 0o755 });
+      writeSmall(file, bytes, 0o644);
+      return placed;
+    },
+  };
+}
+
+type Built = Pick<SealedRelease, 'release' | 'artifacts'> & Pick<LastBuild, 'commit'>;
+
+async function anyHolds(root: string, files: readonly ArtifactFile[], texts: readonly string[]): Promise<boolean> {
+  const overlap = Math.max(...texts.map(({ length }) => length));
+  for (const { path } of files.filter(({ link }) => link === undefined)) {
+    await giveWay();
+    const small = readSmall(join(root, path));
+    let seen = Buffer.alloc(0);
+    for await (const piece of small === null ? createReadStream(join(root, path)) : [small]) {
+      seen = Buffer.concat([seen.subarray(-overlap), piece]);
+      if (texts.some((text) => seen.includes(text))) return true;
+    }
+  }
+  return false;
+}

@@ -1,0 +1,82 @@
+import { lstat, mkdir, readdir, rename } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { digestJson } from '@idunn/kernel';
+import { absentAsNull, removeTree } from '../adapters/files.ts';
+import { diskErrorAsNull, isFull } from '../adapters/kept-stages.ts';
+import { TreeTooLarge, walk } from '../adapters/walk.ts';
+import type { AnyPlan } from '../model/site.ts';
+import type { StageId } from '../ports/source-port.ts';
+import { stagePaths } from '../source/stage-paths.ts';
+import { obstacleAbove } from './listing.ts';
+
+/** Only these parts of a step's home are kept, so no setting, login or installed program reaches the next build. */
+const CACHES = [
+  // pip, uv, Poetry, Yarn 1, Corepack, node-gyp and Go's compiler
+  '.cache',
+  '.npm',
+  '.local/share/pnpm/store',
+  '.yarn/berry/cache',
+  'go/pkg/mod',
+  '.m2/repository',
+  '.m2/wrapper',
+  '.gradle/caches',
+  '.gradle/wrapper',
+  '.bundle/cache',
+  '.cargo/registry',
+  '.cargo/git',
+];
+const TARGET_LIMIT_BYTES = 2 * 1_024 ** 3;
+
+export const toolCacheDirectory = (cache: string, target: string): string => join(cache, 'tool-caches', target);
+
+/** `--no-cache` begins with empty caches. So does another kind of runner, which must not trust what a sandbox left. */
+const scopeOf = ({ runners, cacheClearedBy }: AnyPlan): string =>
+  digestJson([Object.values(runners).map(({ kind }) => kind), cacheClearedBy ?? null]).slice(-16);
+
+export type ToolCaches = ReturnType<typeof createToolCaches>;
+
+/** Moves the caches of package tools into a step's home and out again. That needs no mount, so any runner has them. */
+export function createToolCaches(cache: string, stages: string) {
+  const keptFor = (plan: AnyPlan): string => join(toolCacheDirectory(cache, plan.target), scopeOf(plan));
+
+  async function trim(plan: AnyPlan): Promise<void> {
+    const [directory, kept] = [toolCacheDirectory(cache, plan.target), keptFor(plan)];
+    for (const name of await readdir(directory)) if (name !== scopeOf(plan)) await removeTree(join(directory, name));
+    let leftBytes = (await isFull(cache)) ? 0 : TARGET_LIMIT_BYTES;
+    for (const path of CACHES) {
+      const bytes = await bytesIn(join(kept, path));
+      if (bytes <= leftBytes) leftBytes -= bytes;
+      else await removeTree(join(kept, path));
+    }
+  }
+
+  return {
+    async lend<T>(plan: AnyPlan, stage: StageId, step: () => Promise<T>): Promise<T> {
+      const { home } = stagePaths(stages, stage);
+      for (const path of CACHES) await move(keptFor(plan), home, path).catch(diskErrorAsNull);
+      const ran = await step();
+      for (const path of CACHES) await move(home, keptFor(plan), path).catch(diskErrorAsNull);
+      return ran;
+    },
+    /** A cache that exceeds the limit is dropped whole, because a tool may not cope with a part of it. */
+    trim: (plan: AnyPlan) => trim(plan).catch(diskErrorAsNull),
+    /** The caches of a running step are in its home, and stay. */
+    clearAll: () => removeTree(toolCacheDirectory(cache, '.')).catch(diskErrorAsNull),
+  };
+}
+
+/** A step may have put a link in place of a directory, which could lead anywhere on the host (I11). */
+async function move(from: string, to: string, path: string): Promise<void> {
+  if ((await lstat(join(from, path)).catch(absentAsNull))?.isDirectory() !== true) return;
+  if (((await obstacleAbove(from, path)) ?? (await obstacleAbove(to, path))) !== null) return;
+  await mkdir(dirname(join(to, path)), { recursive: true, mode: 0o700 });
+  await rename(join(from, path), join(to, path));
+}
+
+async function bytesIn(directory: string): Promise<number> {
+  try {
+    return (await walk(directory)).reduce((sum, entry) => sum + (entry.kind === 'file' ? entry.bytes : 0), 0);
+  } catch (error) {
+    return error instanceof TreeTooLarge ? Number.POSITIVE_INFINITY : (absentAsNull(error) ?? 0);
+  }
+}

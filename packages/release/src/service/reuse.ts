@@ -1,0 +1,68 @@
+import { type Digest, type Outcome, ok } from '@idunn/kernel';
+import type { LastBuild } from '../cache/last-build.ts';
+import type { AnyPlan } from '../model/site.ts';
+import { awaitsCarriedBuild } from '../plan/choices.ts';
+import { asksForRebuild, differsOnlyInVariables } from '../plan/same-build.ts';
+import type { ReleaseProgress } from '../ports/release-port.ts';
+import type { StageId } from '../ports/source-port.ts';
+import type { ReleaseServicePorts } from './ports.ts';
+import { stagedArtifacts } from './prebuilt.ts';
+
+export interface Reuse {
+  /** The provenance of the files that are now in the stage. `null` if the steps must run. */
+  readonly carried: Digest | null;
+  /** Set if the build is to be remembered under this key. */
+  readonly key?: Digest;
+  /** The build that the files come from, if it is the target's last one. */
+  readonly last?: LastBuild;
+}
+
+/** `up` leaves the notes of the step `cache` on the screen. */
+export const reusedNote = (why: string) => ({ step: 'cache', text: `reused the build: ${why}` });
+
+/**
+ * Puts the files of an earlier build into the stage, so that no step runs: the build that the authorization names, the
+ * serving one if only variables change, or the target's last one if the steps would get the same inputs.
+ */
+export async function reuseBuild(
+  ports: ReleaseServicePorts,
+  plan: AnyPlan,
+  { stage, isWhole }: { readonly stage: StageId; readonly isWhole: boolean },
+  progress: ReleaseProgress,
+): Promise<Outcome<Reuse>> {
+  const place = async (build: Digest, note: Parameters<ReleaseProgress>[0]): Promise<Outcome<Reuse>> => {
+    await ports.stages.spoil(stage);
+    const placed = await ports.builds.place(build, stage, stagedArtifacts(plan));
+    if (placed.ok && placed.value !== null) progress(note);
+    return placed.ok ? ok({ carried: placed.value }) : placed;
+  };
+  const named = plan.source.authorization?.build ?? null;
+  if (plan.prebuilt !== undefined && !awaitsCarriedBuild(plan)) return ok({ carried: null });
+  if (named !== null) return place(named, { step: 'carried build', text: named });
+  if (plan.steps.length === 0) return ok({ carried: null });
+  const served = await ports.served(plan.target);
+  if (served !== null && differsOnlyInVariables(plan, served.plan)) {
+    const verified = await ports.releases.verify(served.release);
+    if (verified.ok) return place(verified.value.build, reusedNote('only variables have changed'));
+  }
+  // If only a part is staged, every step is cached, and the step cache is faster than a copy.
+  const { lastBuilds } = ports;
+  if (lastBuilds === undefined || !isWhole) return ok({ carried: null });
+  const sources = await ports.stages.artifact(stage, { id: 'sources', kind: 'directory', path: '.' });
+  if (!sources.ok) return ok({ carried: null });
+  const key = await lastBuilds.keyOf(plan, sources.value.files);
+  const anew = ok({ carried: null, key });
+  const last = await lastBuilds.read(plan.target);
+  if (last?.key !== key || (served !== null && asksForRebuild(plan, served.plan))) return anew;
+  const built = await ports.releases.verify(last.release);
+  if (!built.ok || (await ports.isRevoked?.(built.value.build)) === true) return anew;
+  const { commit } = last;
+  const isOther = commit !== plan.source.commit;
+  if (isOther && (await lastBuilds.embedsCommit(plan, stage, sources.value.files, { ...built.value, commit }))) {
+    return anew;
+  }
+  const note = reusedNote(`the sources and steps are those of ${commit.slice(0, 7)}`);
+  const placed = await lastBuilds.keepingRecipe(plan, stage, () => place(built.value.build, note));
+  if (!placed.ok) return placed;
+  return placed.value.carried === null ? anew : ok({ ...placed.value, key, last });
+}
