@@ -58,6 +58,8 @@ export interface Facts {
   readonly changed?: readonly string[];
   /** The tracked files that were read: manifests and sources, within named limits. */
   readonly texts: readonly SourceText[];
+  /** Manifests and deployment files that exceed those limits, or are missing in the work tree. */
+  readonly unread?: readonly string[];
   /** Omitted if the directory is not a workspace package, or has its own lockfile. */
   readonly workspace?: Workspace;
   /**

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { decodeText } from '@idunn/kernel';
-import { IMAGE_FILES } from './dockerfile/files.ts';
+import { DEPLOYMENT_FILES } from './declared/files.ts';
 import { CODE, type Facts, type SourceText, type Workspace } from './facts.ts';
 import { FRAMEWORKS } from './frameworks/index.ts';
 import { STACKS } from './stacks/index.ts';
@@ -9,9 +9,13 @@ import { findWorkspace, WORKSPACE_FILES } from './workspace.ts';
 
 /** Read limits. They are enough to see how a program starts, and prevent reading a whole monorepo. */
 const READ = { files: 600, fileBytes: 256 * 1024, bytes: 16 * 1024 * 1024 };
+/** A list of requirements with their hashes is far larger than a source file. */
+const REQUIREMENTS = { path: /requirements[\w/-]*\.txt$/, fileBytes: 4 * 1024 * 1024 };
+/** How a deployment file names a Dockerfile, which may have any name. */
+const NAMES_DOCKERFILE = /\bdockerfile(?:Path)?[ \t]*[:=][ \t]*["']?([\w./-]+)/g;
 const MANIFESTS: ReadonlySet<string> = new Set(['Procfile', ...STACKS.flatMap(({ manifests }) => manifests)]);
 const SITE_SETTINGS = /^(?:config\/_default\/)?(?:hugo|config)\.(?:toml|ya?ml|json)$/;
-const FURTHER = [SITE_SETTINGS, IMAGE_FILES, CODE, ...[...STACKS, ...FRAMEWORKS].flatMap(({ reads }) => reads ?? [])];
+const FURTHER = [SITE_SETTINGS, DEPLOYMENT_FILES, ...[...STACKS, ...FRAMEWORKS].flatMap(({ reads }) => reads ?? [])];
 const NOT_OURS = /(?:^|\/)(?:node_modules|vendor|third_party|dist|\.venv|venv)\//;
 
 /** A work tree or a commit, seen from the program's directory. */
@@ -24,7 +28,7 @@ export interface ProgramTree extends Pick<Facts, 'prefix' | 'tracked'> {
 }
 
 /** Reads the files that show how a program is built and started. */
-export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts' | 'workspace'>> {
+export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts' | 'unread' | 'workspace'>> {
   const { prefix, tracked } = tree;
   const mayBeMember =
     prefix !== '' && tracked.includes('package.json') && !LOCKFILES.some((one) => tracked.includes(one));
@@ -32,14 +36,24 @@ export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts
   const manifests = await readTexts(tree.read, everything, (file) => WORKSPACE_FILES.test(file));
   const workspace = findWorkspace(prefix, everything, manifests);
   const executables = new Set(tree.executable);
-  const isTelling = (file: string): boolean =>
-    MANIFESTS.has(posix.basename(file)) || FURTHER.some((one) => one.test(file)) || executables.has(file);
+  const declares = (file: string): boolean =>
+    MANIFESTS.has(posix.basename(file)) || FURTHER.some((one) => one.test(file));
   // The code that opens the database or reads a variable may be in a package of the workspace.
   const shared = workspace === null ? [] : sharedFiles(workspace, prefix, everything);
   const read: ProgramTree['read'] = (file, limitBytes) => tree.read(posix.join(prefix, file), limitBytes);
+  // Declarations have limits of their own, so that the sources of a large repository cannot crowd them out.
+  const declarations = await readTexts(read, tracked, declares);
+  const named = declarations.flatMap(({ text }) => [...text.matchAll(NAMES_DOCKERFILE)].map(([, path]) => path));
+  const names = new Set(named.map((path = '') => posix.basename(path)));
+  const isTelling = (file: string): boolean =>
+    !declares(file) && (CODE.test(file) || executables.has(file) || names.has(posix.basename(file)));
+  // A lockfile is often too large, and the manifest beside it says enough.
+  const isMissed = (file: string): boolean => declares(file) && !file.endsWith('.lock') && !NOT_OURS.test(file);
   return {
+    unread: tracked.filter((file) => isMissed(file) && !declarations.some(({ path }) => path === file)),
     ...(workspace === null ? {} : { workspace }),
     texts: [
+      ...declarations,
       ...(await readTexts(read, tracked, isTelling)),
       ...(await readTexts(read, shared, (file) => /\.[cm]?[jt]sx?$/.test(file))),
     ],
@@ -64,7 +78,8 @@ async function readTexts(
   const texts: SourceText[] = [];
   let bytes = 0;
   for (const file of wanted.slice(0, READ.files)) {
-    const source = await read(file, Math.min(READ.fileBytes, READ.bytes - bytes));
+    const { fileBytes } = REQUIREMENTS.path.test(file) ? REQUIREMENTS : READ;
+    const source = await read(file, Math.min(fileBytes, READ.bytes - bytes));
     if (source === null) continue;
     bytes += source.length;
     const decoded = decodeText(source);

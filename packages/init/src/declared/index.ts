@@ -1,22 +1,96 @@
 import type { Facts } from '../facts.ts';
-import { procfileEntry } from '../guess/procfile.ts';
-import type { Declared } from './model.ts';
+import { type DeploymentFiles, deploymentFiles } from './deployments.ts';
+import { dockerfilesOf, type FoundDockerfile } from './dockerfile.ts';
+import type { Declared, DeclaredVariable, DeploymentFile, Stated } from './model.ts';
+import { asDeploymentFile, onHost } from './on-host.ts';
+import { migrationScript } from './scripts.ts';
+
+/** A volume at these paths holds nothing that the next build needs. */
+export const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|var\/cache)(?:\/|$)/;
+/** The downloads of a tool, which belong to the build. */
+export const TOOL_CACHE =
+  /(?:^|\/)(?:node_modules|\.?venv|\.cache|\.npm|\.m2|\.gradle|\.next|bundle|go\/pkg|__pycache__)(?:\/|$)/;
+export const LOCAL_URL =
+  /(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\])(?::(\d+|\$\w+|\$\{[^}]*\})?)?(\/[\w./~%?=-]*)?/;
+const SERVERS = { postgres: /postg|pgvector|timescale/, mysql: /mysql|mariadb|jawsdb|cleardb/, redis: /redis|valkey/ };
+
+export interface ExistingDeployment extends DeploymentFiles {
+  /** The best for a server comes first. */
+  readonly dockerfiles: readonly FoundDockerfile[];
+  readonly declared: Declared;
+}
+
+/** Most guesses ask, and the files are parsed once. */
+const read = new WeakMap<Facts, ExistingDeployment>();
+
+export function deploymentOf(facts: Facts): ExistingDeployment {
+  const known = read.get(facts);
+  if (known !== undefined) return known;
+  const { platform, files, doubts } = deploymentFiles(facts);
+  const dockerfiles = dockerfilesOf(facts, platform);
+  const own = dockerfiles.find((one) => one.isOfApp && one.context === '.' && !one.isForDevelopment);
+  // A service that is built from another folder is another program.
+  const all = [
+    ...files.filter(({ build }) => (build?.context ?? '.') === '.'),
+    ...(own ? [asDeploymentFile(own)] : []),
+  ];
+  const { port } = merged(all);
+  const moved = all.map((file) => onHost(facts, file, own?.image ?? null, port?.value));
+  const plain = merged(moved);
+  const declared = {
+    ...plain,
+    releaseCommand: plain.releaseCommand ?? migrationScript(facts),
+    doubts: [...doubts, ...moved.flatMap((file) => file.doubts ?? [])],
+  };
+  const deployment = { platform, files, doubts, dockerfiles, declared };
+  read.set(facts, deployment);
+  return deployment;
+}
 
 /** What the app's deployment files declare for a server, merged. For a build by its stack. */
-export function declaredOf(facts: Facts): Declared {
-  const entry = (name: string) => {
-    const found = procfileEntry(facts, name);
-    return found && { value: found.command, where: 'Procfile' };
-  };
+export const declaredOf = (facts: Facts): Declared => deploymentOf(facts).declared;
+
+/** Of each fact, what the first file that has it says. */
+export function merged(files: readonly DeploymentFile[]): Omit<Declared, 'doubts'> {
+  const all = <T>(pick: (file: DeploymentFile) => readonly T[] | T | undefined): readonly Stated<T>[] =>
+    files.flatMap((file) => ([pick(file) ?? []].flat() as T[]).map((value) => ({ value, where: file.file })));
+  const once = <T>(list: readonly T[], key: (one: T) => string): readonly T[] =>
+    [...Map.groupBy(list, key).values()].flatMap((same) => same.slice(0, 1));
+  const { file: where = '', processes = [] } = files.find((one) => one.processes?.length) ?? {};
+  const variables = files.flatMap(({ file: where, variables = [], others = [] }) =>
+    variables.map((one) => {
+      // Another service of the file has no such address here.
+      const hosts = /HOST|SERVER|ADDR|:\/\/|:\d/i.test(`${one.name} ${one.value}`) ? one.value?.split(/[@/:,]/) : [];
+      const isGone = others.some(({ name }) => hosts?.some((host) => `-${host}`.endsWith(`-${name}`)));
+      return { ...one, where, ...(isGone && { value: null, isRequired: true }) };
+    }),
+  );
+  // An example only names a variable, so any file that says more comes first.
+  const weight = (one: DeclaredVariable): number =>
+    one.isGenerated ? 0 : one.value !== null || one.isRequired ? 1 : 2;
   return {
-    start: entry('web'),
-    releaseCommand: entry('release'),
-    processes: [],
-    port: null,
-    healthPath: null,
-    volumes: [],
-    variables: [],
-    servers: [],
-    doubts: [],
+    start: all((file) => file.start)[0] ?? null,
+    releaseCommand: all((file) => file.releaseCommand)[0] ?? null,
+    processes: processes.map(([name, value]) => ({ name, value, where })),
+    port: all((file) => file.ports).find(({ value }) => value !== 443 && value !== 22) ?? null,
+    healthPath: all((file) => file.healthPath ?? pathOf(file.healthcheck?.value ?? ''))[0] ?? null,
+    volumes: once(
+      all((file) => file.volumes),
+      ({ value }) => value,
+    ).filter(({ value }) => !TEMPORARY.test(value) && !TOOL_CACHE.test(value)),
+    variables: once(
+      variables.toSorted((one, other) => weight(one) - weight(other)),
+      ({ name }) => name,
+    ),
+    servers: all((file) => file.others?.map(({ image }) => serverOf(image))),
   };
+}
+
+export const serverOf = (image: string): string =>
+  Object.entries(SERVERS).find(([, pattern]) => pattern.test(image))?.[0] ?? image.replace(/^.*\/|[:@].*$/g, '');
+
+/** The path that a health check asks for, if it speaks HTTP. */
+export function pathOf(check: string): string | undefined {
+  const url = /\b(?:curl|wget|https?)\b/.test(check) ? LOCAL_URL.exec(check) : null;
+  return url === null ? undefined : (url[2] ?? '/');
 }

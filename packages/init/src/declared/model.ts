@@ -8,13 +8,49 @@ export interface Stated<T> {
 
 export interface DeclaredVariable {
   readonly name: string;
-  /** The value for a server. `null` if the operator gives it, or if the file only shows an example. */
+  /** For a server, and may contain slots. `null` if the operator gives it, or if the file only shows an example. */
   readonly value: string | null;
+  /** The value in the file, which may be a secret. It only shows where the variable leads. */
+  readonly written: string | null;
   readonly isRequired: boolean;
   readonly isSecret: boolean;
   /** The platform gave it a random value. */
   readonly isGenerated: boolean;
   readonly where: string;
+}
+
+export type DeclaredProcess = Stated<string> & { readonly name: string };
+
+/** What one file says about the app. Commands are shell lines, and paths are those in its container. */
+export interface DeploymentFile {
+  readonly file: string;
+  /** Why the file is for a laptop. */
+  readonly laptop?: string | undefined;
+  readonly build?: DeclaredBuild | undefined;
+  /** The ready image that it runs. */
+  readonly image?: string | undefined;
+  /** Its platform builds the app without a Dockerfile, so `start` does not replace an image's command. */
+  readonly isNative?: boolean;
+  readonly entrypoint?: readonly string[] | undefined;
+  readonly start?: string | undefined;
+  readonly releaseCommand?: string | undefined;
+  readonly processes?: readonly (readonly [name: string, command: string])[];
+  readonly ports?: readonly number[];
+  readonly healthPath?: string | undefined;
+  /** `null` turns the image's health check off. */
+  readonly healthcheck?: { readonly value: string; readonly argv: readonly string[] } | null | undefined;
+  readonly volumes?: readonly string[];
+  readonly variables?: readonly Omit<DeclaredVariable, 'where'>[];
+  /** The services that run beside the app. */
+  readonly others?: readonly { readonly name: string; readonly image: string }[];
+  readonly doubts?: readonly Doubt[];
+}
+
+export interface DeclaredBuild {
+  readonly dockerfile?: string | undefined;
+  readonly context?: string | undefined;
+  readonly stage?: string | undefined;
+  readonly args?: ReadonlyMap<string, string | null>;
 }
 
 /**
@@ -24,7 +60,7 @@ export interface DeclaredVariable {
 export interface Declared {
   readonly start: Stated<string> | null;
   readonly releaseCommand: Stated<string> | null;
-  readonly processes: readonly (Stated<string> & { readonly name: string })[];
+  readonly processes: readonly DeclaredProcess[];
   readonly port: Stated<number> | null;
   readonly healthPath: Stated<string> | null;
   /** Directories that outlive a deployment. */

@@ -11,14 +11,16 @@ export function databasesOf({
   readVariables,
   stores: usual,
 }: Known): Reasoned<{ readonly stores: readonly Store[]; readonly variables: readonly Variable[] }> {
-  const read = readVariables.flatMap((variable) => {
+  // A declared volume holds the database, and the program finds it there without a variable from source text.
+  const hasVolume = image.volumes.length + found.declared.volumes.length > 0;
+  const read = (hasVolume ? [] : readVariables).flatMap((variable) => {
     const { name, purpose, where } = variable;
     const value = purpose === 'state-path' || purpose === 'state-url' ? placeOfState(variable, usual) : null;
     const isKnown = settings.variables.some((one) => one.name === name);
     return value === null || isKnown ? [] : [{ name, value, why: `read in ${where}` }];
   });
   const isSet = ({ name }: Variable): boolean =>
-    image.environment.has(name) || found.service?.environment.has(name) === true;
+    image.environment.has(name) || found.declared.variables.some((one) => one.name === name && one.value !== null);
   const databases = usual.flatMap((store) => {
     const variables = [...settings.variables, ...read].filter((one) => storeNamedBy(one) === store.id);
     return store.kind === 'sqlite' && variables.length > 0 && !variables.some(isSet) ? [{ store, variables }] : [];

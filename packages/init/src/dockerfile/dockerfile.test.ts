@@ -119,16 +119,14 @@ services:
     ],
   );
   assert.deepEqual(
+    proposal.asked.map(({ name }) => name),
+    ['API_TOKEN', 'REDIS_URL'],
+  );
+  assert.deepEqual(
     proposal.open.map(({ name }) => name),
     ['FROM_SHELL'],
   );
-  for (const doubt of [
-    /mounts .\/web/,
-    /mounts \/etc\/ssl/,
-    /API_TOKEN/,
-    /names the service cache/,
-    /worker.*cache \(redis:7\)/,
-  ]) {
+  for (const doubt of [/mounts .\/web/, /mounts \/etc\/ssl/, /worker.*cache \(redis:7\)/]) {
     assert.match(JSON.stringify(proposal.doubts), doubt);
   }
 });
@@ -136,10 +134,7 @@ services:
 test('a file that leads to no build is named in the refusal', () => {
   const refusal = (files: Files): string => JSON.stringify(proposeAny(factsOf(files), WISHES));
   const wiki = 'services:\n  web:\n    image: example.org/wiki:2\n';
-  assert.match(
-    refusal({ 'docker-compose.yml': wiki }),
-    /docker-compose.yml builds no service.*FROM example.org\/wiki:2/,
-  );
+  assert.match(refusal({ 'docker-compose.yml': wiki }), /ready image of docker-compose.yml.*FROM example.org\/wiki:2/);
   assert.match(refusal({ 'compose.yml': 'services: [' }), /compose.yml is not used: .*line 1/);
   assert.match(refusal({ Dockerfile: 'FROM a\nCOPPY b' }), /Dockerfile:2: COPPY is no instruction/);
 });
@@ -219,7 +214,7 @@ test('a compose file for development gives its port and volumes, but no command 
     const proposal = proposed({ Dockerfile: 'FROM a', 'compose.yaml': compose });
     assert.deepEqual([proposal.args, proposal.variables], [[], []]);
     assert.partialDeepStrictEqual(proposal, { image: { port: 3_000 }, stores: [{ mount: '/up' }] });
-    assert.match(said(proposal), /runs web for development/);
+    assert.match(said(proposal), /compose.yaml is for development/);
   }
 });
 

@@ -1,7 +1,7 @@
+import type { Described } from '../declared/described.ts';
 import type { MergedSettings } from '../frameworks/index.ts';
 import type { ReadVariable } from '../guess/environment.ts';
 import type { Store } from '../model.ts';
-import type { Described } from './described.ts';
 import type { Findings } from './find.ts';
 
 /** What the repository declares about the program in an image. */

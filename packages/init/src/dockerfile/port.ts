@@ -1,7 +1,9 @@
+import { type Described, tcpPort } from '../declared/described.ts';
+import { LOCAL_URL, pathOf } from '../declared/index.ts';
+import type { Stated } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
 import { ANY_ANSWER, guessHealthPath, guessHost } from '../guess/health.ts';
 import { type Doubt, declaredFact, type Guess, type ProposedHealth, type Wishes } from '../model.ts';
-import { type Described, type Stated, tcpPort } from './described.ts';
 import type { Findings } from './find.ts';
 import type { Known } from './known.ts';
 
@@ -11,8 +13,6 @@ const SERVERS: readonly (readonly [RegExp, number])[] = [
   [/\/(?:nginx|httpd|caddy|wordpress)$/, 80],
 ];
 const FALLBACK_PORT = 8_080;
-const LOCAL_URL = /(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\])(?::(\d+|\$\w+|\$\{[^}]*\}))?(\/[\w./~%?=-]*)?/;
-const SPEAKS_HTTP = /\b(?:curl|wget|https?)\b/;
 const PORT_WORD = /(?:--port[= ]|\s-p ?|(?:0\.0\.0\.0|\[::\]|\s):)(\d{2,5})\b/;
 
 /** A value with the evidence for it. */
@@ -22,25 +22,25 @@ export interface Reasoned<T> {
   readonly doubts: readonly Doubt[];
 }
 
-function healthcheckOf({ service, composeFile }: Findings, { healthcheck }: Described): Described['healthcheck'] {
-  if (service?.healthcheck?.disable === true) return null;
-  const test = service?.healthcheck?.test;
-  return test === undefined ? healthcheck : { ...test, where: composeFile ?? '' };
+function healthcheckOf({ service }: Findings, { healthcheck }: Described): Described['healthcheck'] {
+  return service?.healthcheck === undefined
+    ? healthcheck
+    : service.healthcheck && { ...service.healthcheck, where: service.file };
 }
 
 export function portOf(found: Findings, image: Described): Reasoned<number> {
-  const { service, composeFile } = found;
-  const where = composeFile ?? '';
+  const { service, declared } = found;
+  const where = service?.file ?? '';
   const within = (said: Stated<string> | null | undefined, pattern: RegExp): readonly Stated<number>[] =>
     said ? tcpPort(pattern.exec(said.value)?.[1] ?? '').map((value) => ({ ...said, value })) : [];
-  const own = service?.environment.get('PORT');
-  const command = service?.command ? { value: service.command.join(' '), where } : image.command;
+  const own = declared.variables.find(({ name }) => name === 'PORT')?.value;
+  const command = service?.start ? { value: service.start, where } : image.command;
   const hints = [
     ...within(healthcheckOf(found, image), LOCAL_URL),
     ...within(command, PORT_WORD),
     ...within(own ? { value: own, where } : image.environment.get('PORT'), /(.*)/),
   ];
-  const named = service?.ports.length ? service.ports.map((value) => ({ value, where })) : image.ports;
+  const named = service?.ports?.length ? service.ports.map((value) => ({ value, where })) : image.ports;
   const ports = [...new Set(named.map(({ value }) => value))];
   const chosen =
     hints.flatMap(({ value }) => named.find((one) => one.value === value) ?? [])[0] ??
@@ -77,11 +77,12 @@ export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings 
   }
   const host = settings.health?.host ?? guessHost(facts)?.host;
   const http = { kind: 'http', ...(host === undefined ? {} : { host }) } as const;
-  const url = SPEAKS_HTTP.test(check?.value ?? '') ? LOCAL_URL.exec(check?.value ?? '') : null;
+  const { healthPath } = found.declared;
+  const url = healthPath?.value ?? pathOf(check?.value ?? '') ?? null;
   const named = guessHealthPath(facts);
   const [path, because] = [
     [wishes.health, 'you said --health'],
-    [url && (url[2] ?? '/'), `the health check of ${check?.where} asks for it`],
+    [url, `the health check of ${(healthPath ?? check)?.where} asks for it`],
     [settings.health?.path, settings.health?.because],
     [named?.path, `${named?.where} names it`],
   ].find(([one]) => typeof one === 'string') ?? [null, ''];

@@ -1,6 +1,5 @@
-import { posix } from 'node:path';
-import { DockerfileFault, originsOf, readDockerfile } from '@idunn/kernel/dockerfile';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
+import { deploymentOf } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { frameworksOf, settingsOf } from '../frameworks/index.ts';
 import { readVariables } from '../guess/environment.ts';
@@ -10,10 +9,9 @@ import { type AnyProposal, type Doubt, declaredFact, type Guess, type Proposal, 
 import { decidePostgres, withDatabase } from '../postgres/database.ts';
 import { storesOf } from '../stores.ts';
 import { databasesOf } from './databases.ts';
-import { describe } from './described.ts';
-import { composeDoubts, type Findings, findDockerfile, namesOf } from './find.ts';
+import { type Findings, findingsOf, leftOut } from './find.ts';
 import { healthOf, portOf } from './port.ts';
-import { tasksOf } from './tasks.ts';
+import { tasksOf, wordsInImage } from './tasks.ts';
 import { settledVariables, variablesOf } from './variables.ts';
 import { volumesOf } from './volumes.ts';
 
@@ -31,24 +29,38 @@ export function chooseBuilder(
   target: string,
   byStack: Answer<AnyProposal>,
 ): Answer<AnyProposal> {
-  const found = findDockerfile(facts);
-  const { dockerfile, composeFile, others } = found;
-  const stack = (guesses: readonly Guess[]): Answer<AnyProposal> => {
+  const deployment = deploymentOf(facts);
+  const { platform, dockerfiles, declared } = deployment;
+  const isAsked = wishes.builder === 'dockerfile';
+  const ofApp = dockerfiles.filter(({ isOfApp }) => isOfApp);
+  const candidates = ofApp.length > 0 || (byStack.ok && !isAsked) ? ofApp : dockerfiles;
+  const usable = candidates.filter(({ obstacle }) => obstacle === null);
+  const dockerfile = usable[0] ?? candidates[0];
+  const ready =
+    platform?.image === undefined
+      ? ''
+      : ` To run the ready image of ${platform.file}, commit a Dockerfile with the line FROM ${platform.image}.`;
+  const stack = (guesses: readonly Guess[], doubts: readonly Doubt[] = []): Answer<AnyProposal> => {
     if (!byStack.ok) return byStack;
     const { value } = byStack;
     return answered({
       ...value,
       guesses: [...guesses, ...value.guesses],
-      doubts: [...value.doubts, ...composeDoubts(found, 'postgres' in value)],
+      doubts: [...doubts, ...value.doubts, ...declared.doubts, ...leftOut(deployment, 'postgres' in value)],
     });
   };
-  if (dockerfile === null) {
-    if (wishes.builder !== 'dockerfile' && (byStack.ok || composeFile === null || wishes.start.length > 0))
-      return stack([]);
-    const named = `${composeFile} builds no service from a Dockerfile that Git tracks here; it has ${namesOf(others)}`;
-    const reason = others.length > 0 ? named : (found.doubts[0]?.what ?? 'Git tracks no Dockerfile here');
-    const line = `FROM ${others.find(({ image }) => image !== undefined)?.image ?? 'IMAGE'}`;
-    return declined('init-unrecognised', reason, `Commit a Dockerfile. For a finished image, ${line} and EXPOSE do.`);
+  const mayUseStack = !isAsked && (byStack.ok || wishes.start.length > 0 || wishes.builder === 'stack');
+  if (dockerfile === undefined) {
+    const [unusable] = deployment.doubts.filter(({ what }) => what.includes(' is not used: '));
+    if (mayUseStack || (!isAsked && unusable === undefined && ready === '')) return stack([]);
+    if (unusable !== undefined) return declined('init-unrecognised', unusable.what, unusable.remedy);
+    return declined('init-unrecognised', 'Git tracks no Dockerfile here', `Commit a Dockerfile.${ready}`);
+  }
+  const { path, image, obstacle } = dockerfile;
+  if (image === null || (obstacle !== null && !isAsked)) {
+    const remedy = `To use a Dockerfile, commit one that builds the app for a server.${ready}`;
+    if (mayUseStack) return stack([], [{ what: `${obstacle}, so the app is built without it`, remedy }]);
+    return declined('init-unrecognised', obstacle ?? '', `${remedy} Or do without: idunn init --builder stack.`);
   }
   const { socket = 'its socket', answers = false } = facts.engine ?? {};
   const [, against] = (
@@ -59,32 +71,31 @@ export function chooseBuilder(
       [!answers && byStack.ok, `no container engine answers at ${socket}`],
     ] as const
   ).find(([holds]) => holds) ?? [false, null];
-  if (against !== null && wishes.builder !== 'dockerfile') {
-    return stack([declaredFact(`${dockerfile.path} is not used`, `${against}; --builder dockerfile uses it`)]);
+  if (against !== null && !isAsked) {
+    return stack([declaredFact(`${path} is not used`, `${against}; --builder dockerfile uses it`)]);
   }
-  try {
-    const proposal = proposeImage(facts, wishes, target, { ...found, dockerfile });
-    const silent: Doubt = { what: `no container engine answers at ${socket}`, remedy: START_ENGINE };
-    return answered({ ...proposal, doubts: [...(answers ? [] : [silent]), ...proposal.doubts] });
-  } catch (error) {
-    if (!(error instanceof DockerfileFault)) throw error;
-    const remedy = 'Correct that line and commit it, or do without the Dockerfile: idunn init --builder stack.';
-    return declined('init-unrecognised', `${dockerfile.path}:${error.line}: ${error.message}`, remedy);
-  }
+  const proposal = proposeImage(facts, wishes, target, findingsOf(deployment, dockerfile, image));
+  const rivals = usable
+    .slice(1)
+    .filter((one) => one.image?.ports.length)
+    .map((one) => one.path);
+  const doubts = [
+    !answers && { what: `no container engine answers at ${socket}`, remedy: START_ENGINE },
+    obstacle !== null && { what: obstacle, remedy: `Correct it before the first deployment.${ready}` },
+    rivals.length > 0 &&
+      path !== (platform?.build?.dockerfile ?? 'Dockerfile') && {
+        what: `is ${path} the Dockerfile of the app? It was taken, and not ${rivals.join(', ')}`,
+        remedy: 'To build another one, correct image in the recipe.',
+      },
+  ].filter((one) => one !== false);
+  const left = [...deployment.doubts, ...leftOut(deployment, proposal.postgres !== undefined)];
+  return answered({ ...proposal, doubts: [...doubts, ...proposal.doubts, ...left] });
 }
 
-function proposeImage(
-  facts: Facts,
-  wishes: Wishes,
-  target: string,
-  found: Findings & { readonly dockerfile: NonNullable<Findings['dockerfile']> },
-): Proposal {
-  const { dockerfile, service, composeFile } = found;
-  const { context = '.', target: stage, args: given = [] } = service?.build ?? {};
-  const args = new Map([...given].flatMap(([name, value]) => (value === null ? [] : [[name, value] as const])));
-  const read = readDockerfile(dockerfile.text, { stage, args, architecture: process.arch });
-  const image = describe(read, dockerfile.path, args);
-  const decided = decidePostgres(facts, wishes, settledVariables(found, image));
+function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findings): Proposal {
+  const { dockerfile, image, service } = found;
+  const { context, stage, args, registries } = dockerfile;
+  const decided = decidePostgres(facts, wishes, settledVariables(found));
   const settings = settingsOf(frameworksOf(facts), facts, { ...decided, builder: 'dockerfile' });
   const { postgres } = settings;
   const asked = readVariables(facts);
@@ -101,32 +112,34 @@ function proposeImage(
   const volumes = volumesOf(facts, wishes, known, databases.value.stores);
   const variables = variablesOf(known, databases.value.variables);
   const { stores, scratch } = volumes.value;
-  const registries = [...new Set(originsOf(read).flatMap((one) => (one.kind === 'image' ? one.image.registry : [])))];
-  const words = wishes.start.length > 0 ? wishes.start : (service?.command ?? []);
+  const own = service?.isNative === true ? undefined : service?.start;
+  const words = wishes.start.length > 0 ? wishes.start : own === undefined ? [] : wordsInImage(own);
   const { entrypoint } = service ?? {};
   const start =
     words.length > 0 || entrypoint
       ? {
           value: [...(entrypoint ?? []), ...words].join(' '),
-          where: wishes.start.length > 0 ? 'your command' : composeFile,
+          where: wishes.start.length > 0 ? 'your command' : service?.file,
         }
       : (image.command ?? { value: 'the command of its base image', where: `no CMD in ${dockerfile.path}` });
-  const chosen = service === null ? 'Git tracks it' : `${composeFile} builds its service ${service.name} so`;
+  const chosen = service?.build?.dockerfile === undefined ? 'Git tracks it' : `${service.file} names it`;
   const guesses: Guess[] = [
-    declaredFact(`it is built from ${dockerfile.path}`, `${chosen}; --builder stack builds without it`),
+    declaredFact(
+      `it is built from ${stage === undefined ? '' : `the stage ${stage} of `}${dockerfile.path}`,
+      `${chosen}; --builder stack builds without it`,
+    ),
     declaredFact(`it is started by ${start.value}`, start.where ?? ''),
   ];
   const hasState = stores.length > 0 || postgres !== null;
   const tasks = tasksOf(facts, known, start.value, hasState);
   const parts = [port, health, databases, volumes, variables];
   const proposal: Proposal = {
-    asked: [],
     kind: 'dockerfile',
     name: target,
     target,
     image: {
       dockerfile: dockerfile.path,
-      context: posix.join(context, '.'),
+      context,
       ...(stage === undefined ? {} : { stage }),
       args: Object.fromEntries(args),
       ...(entrypoint?.length ? { entrypoint } : {}),
@@ -153,7 +166,6 @@ function proposeImage(
       ...settings.doubts,
       ...(settings.knowsState ? [] : serverSigns(facts).map(serverDoubt)),
       ...tasks.doubts,
-      ...composeDoubts(found, postgres !== null),
     ],
   };
   return withDatabase(proposal, postgres, wishes);

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { engineSocket } from '@idunn/kernel/dockerfile';
 import { readTextFile } from '@idunn/kernel/text';
 import { parse, TomlError } from 'smol-toml';
+import { IMAGE_FILES } from '../declared/files.ts';
 import type { Facts } from '../facts.ts';
-import { IMAGE_FILES } from './files.ts';
 
 const ANSWER_MS = 5_000;
 

@@ -1,14 +1,10 @@
 import { posix } from 'node:path';
+import { TEMPORARY, TOOL_CACHE } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { purposeOf } from '../guess/environment.ts';
 import { type Doubt, declaredFact, type Store, type Wishes } from '../model.ts';
-import type { Stated } from './described.ts';
-import type { Findings } from './find.ts';
 import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
-
-/** A volume at these paths holds nothing that the next build needs. */
-const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|var\/cache)(?:\/|$)/;
 
 const BY_PROGRAM = 'the program';
 
@@ -25,12 +21,11 @@ export function volumesOf(
   databases: readonly Store[],
 ): Reasoned<Volumes> {
   const at = (path: string): string => posix.resolve(image.workingDirectory, path);
-  const composed = composeVolumes(facts, found);
   const asked = wishes.stores.filter(({ kind }) => kind === 'files');
   const declared = [
     ...asked.map(({ path }) => ({ value: at(path), where: '--state' })),
-    ...image.volumes,
-    ...composed.kept,
+    ...image.volumes.filter(({ value }) => !TOOL_CACHE.test(value)),
+    ...found.declared.volumes.map(({ value, where }) => ({ value: at(value), where })),
   ];
   const implied = [
     ...usual.flatMap(({ kind, mount }) => {
@@ -77,7 +72,7 @@ export function volumesOf(
     guesses: kept.map(({ value, where }) =>
       declaredFact(`all that it writes to ${value} is kept`, `${where} names it`),
     ),
-    doubts: [...lost.map(lostDatabase), ...unplaced.map(unplacedDatabase), ...composed.doubts],
+    doubts: [...lost.map(lostDatabase), ...unplaced.map(unplacedDatabase)],
   };
 }
 
@@ -95,22 +90,3 @@ const unplacedDatabase = ({ path }: Store): Doubt => ({
   what: `nothing shows where its SQLite file ${path} lies; outside a kept directory it is lost at each start`,
   remedy: 'Name its directory by VOLUME, or take its path from DATABASE_PATH. Then run idunn init again.',
 });
-
-function composeVolumes(facts: Facts, { service, composeFile }: Findings): { kept: Stated<string>[]; doubts: Doubt[] } {
-  const [kept, doubts] = [[] as Stated<string>[], [] as Doubt[]];
-  for (const { source, target, isReadOnly } of service?.volumes ?? []) {
-    // A volume without a name only hides a directory, such as node_modules, from a mount of the source.
-    if (source === '') continue;
-    const path = posix.join(source, '.');
-    const isSource = source.startsWith('.') && (path.startsWith('..') || holdsSource(facts, path));
-    const isFile = /\w\.\w+$/.test(posix.basename(target));
-    if (isSource) {
-      const remedy = 'The image must hold these files: COPY them in the Dockerfile if it does not.';
-      doubts.push({ what: `${composeFile} mounts ${source} at ${target}, and Idunn does not`, remedy });
-    } else if (isReadOnly || isFile || /^[/~]/.test(source)) {
-      const remedy = 'If it needs that, add a [[workload.mount]] with source and destination to the binding.';
-      doubts.push({ what: `${composeFile} mounts ${source} of the machine at ${target}, and Idunn does not`, remedy });
-    } else kept.push({ value: posix.resolve('/', target), where: composeFile ?? '' });
-  }
-  return { kept, doubts };
-}

@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
+import { declaredOf } from '../declared/index.ts';
+import type { Stated } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
 import type { FrameworkSettings } from '../frameworks/framework.ts';
 import { type Doubt, declaredFact, type Guess, type Proposal, type ProposedProcess } from '../model.ts';
 import { startedBy, startedByLine } from './follow.ts';
 import { said } from './launched.ts';
 import { wordFrom } from './placeholders.ts';
-import { procfileEntry, procfileOf } from './procfile.ts';
 import { wholeShellLine } from './shell-line.ts';
 import type { FoundStart } from './start.ts';
 import type { Started } from './started.ts';
@@ -16,29 +17,32 @@ const DELEGATE = 'Run idunn setup, or start the daemon as a systemd unit with De
 const AT_STARTUP = 'Or let the app migrate at its start, and set state.backup_on_deploy in the binding.';
 
 /** A further process has the service's environment, so only a shell can give it its own variables. */
-function commandOf(facts: Facts, command: string): Started {
-  const started = startedByLine(facts, command, 'Procfile');
-  return started === null || started.variables.length > 0 ? wholeShellLine(command, 'Procfile') : started;
+function commandOf(facts: Facts, { value, where }: Stated<string>): Started {
+  const started = startedByLine(facts, value, where);
+  return started === null || started.variables.length > 0 ? wholeShellLine(value, where) : started;
 }
 
-/** The Procfile entries other than `web` and `release`, as further processes. */
+export const says = (name: string, { value, where }: Stated<string>): string => `${where} says "${name}: ${value}"`;
+
+/** The workers that the app's deployment declares, as further processes. */
 export function guessProcesses(
   facts: Facts,
   service: Started,
-  startOf = (command: string): Started => commandOf(facts, command),
+  workers = declaredOf(facts).processes,
+  startOf = (worker: Stated<string>): Started => commandOf(facts, worker),
 ): Pick<Proposal, 'processes' | 'guesses' | 'doubts'> & { readonly commands: readonly Started[] } {
   const processes: ProposedProcess[] = [];
   const commands: Started[] = [];
   const guesses: Guess[] = [];
   const doubts: Doubt[] = [];
-  // Without `web`, one of the entries is the service itself.
-  for (const { name, command, because } of procfileEntry(facts, 'web') === null ? [] : procfileOf(facts)) {
-    if (name === 'web' || name === 'release') continue;
+  for (const worker of workers) {
+    const { name } = worker;
+    const because = says(name, worker);
     const id = name
       .toLowerCase()
-      .replaceAll('_', '-')
+      .replaceAll(/[^a-z0-9]+/g, '-')
       .replace(/^main$/, 'main-process');
-    const started = startOf(command);
+    const started = startOf(worker);
     // The user chose this entry as the service.
     if (isDeepStrictEqual([started.service, started.args], [service.service, service.args])) continue;
     if (ON_DEMAND.test(name)) {
@@ -53,14 +57,14 @@ export function guessProcesses(
   return { processes, commands, guesses, doubts };
 }
 
-/** The Procfile's `release:`, else the framework's command. */
+/** The declared release command, else the framework's, else the package's script. */
 export function findReleaseCommand(facts: Facts, usual: FrameworkSettings['releaseCommand']): FoundStart | null {
-  const entry = procfileEntry(facts, 'release');
-  if (entry !== null) {
-    const started = commandOf(facts, entry.command);
+  const entry = declaredOf(facts).releaseCommand;
+  if (entry !== null && (entry.where !== 'package.json' || usual === undefined)) {
+    const started = commandOf(facts, entry);
     // Idunn does not verify which program a short-lived command execs.
     const { becomes: _, ...service } = started.service;
-    return { started: { ...started, service }, because: entry.because };
+    return { started: { ...started, service }, because: says('release', entry) };
   }
   const started = usual === undefined ? null : startedBy(facts, { argv: usual.argv, variables: [] });
   return usual === undefined || started === null ? null : { started, because: usual.because };

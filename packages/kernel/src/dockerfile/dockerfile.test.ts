@@ -73,3 +73,9 @@ test('a grant covers whole parts of a name', () => {
   assert.ok(['node', 'acme/app', 'index.docker.io/node', 'ghcr.io/acme/app'].every(isGranted));
   assert.ok(!['ghcr.io/acme-2/app', 'docker.io.example.org/a', 'docker.io:444/a', 'localhost/a'].some(isGranted));
 });
+
+test('an argument in FROM may edit another', () => {
+  const source = 'ARG A=$TARGETPLATFORM\nARG B=@{A/\\//-}\nARG C=v1.x.y\nFROM build:@{B#linux-}-@{C//./_}-@{C%.y}';
+  const { base } = readDockerfile(source.replaceAll('@', '$'), { args: new Map(), architecture: 'x64' }).wanted;
+  assert.partialDeepStrictEqual(base, { image: { reference: 'docker.io/library/build:amd64-v1_x_y-v1.x' } });
+});

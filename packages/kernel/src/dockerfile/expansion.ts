@@ -1,15 +1,25 @@
+import { DockerfileFault, type Instruction } from './instructions.ts';
+
 export type Variables = ReadonlyMap<string, string>;
 
 const VARIABLE = /\\([$\\])|\$(\w+)|\$\{(\w+)(?:(:?)([-+?])((?:[^{}]|\{[^{}]*\})*))?\}/g;
+/** `${A/old/new}`, `${A//old/new}`, `${A#prefix}` and `${A%suffix}`, without wildcards. */
+const EDIT = /\$\{(\w+)(\/\/?|##?|%%?)((?:\\.|[^\\/{}*?$])+)(?:\/([^{}$]*))?\}/g;
+/** How much the variables of one text may add to it. Without a limit, each line could double a value. */
+const EXPANSION_CHARACTERS = 65_536;
+const TOO_LONG = `its variables expand to more than ${EXPANSION_CHARACTERS} characters`;
 const WORD = /(?:"(?:[^"\\]|\\.)*"|'[^']*'|\$\{[^}]*\}|\\.|\S)+/g;
 const PART = /"((?:[^"\\]|\\.)*)"|'([^']*)'|\\(.)|(?:\$\{(?:[^{}]|\{[^{}]*\})*\}|[^"'\\])+/g;
 
-/** Replaces `$A`, `${A}`, `${A:-default}` and `${A:+other}`. Quotes stay, and so does any other form. */
+const FORMS = new RegExp(`${VARIABLE.source}|${EDIT.source}`, 'g');
+
+/** Replaces `$A`, `${A}`, `${A:-default}`, `${A:+other}` and plain edits. Quotes stay, and so does any other form. */
 export const expand = (text: string, variables: Variables): string =>
   text.replaceAll(
-    VARIABLE,
-    (_all: string, ...[escaped, bare, braced, colon, sign, word = '']: (string | undefined)[]) => {
+    FORMS,
+    (_all: string, ...[escaped, bare, braced, colon, sign, word = '', name, ...edit]: (string | undefined)[]) => {
       if (escaped !== undefined) return escaped;
+      if (name !== undefined) return edited(variables.get(name) ?? '', edit);
       const value = variables.get(bare ?? braced ?? '');
       const isSet = value !== undefined && (colon === '' || value !== '');
       if (sign === '+') return isSet ? expand(word, variables) : '';
@@ -17,20 +27,32 @@ export const expand = (text: string, variables: Variables): string =>
     },
   );
 
-/** The words of a text, without their quotes and with their variables replaced. */
-export const expandWords = (text: string, variables: Variables): readonly string[] =>
-  (text.match(WORD) ?? []).map((word) =>
+function edited(value: string, [sign = '', written = '', other = '']: readonly (string | undefined)[]): string {
+  const part = written.replaceAll(/\\(.)/g, '$1');
+  if (sign.startsWith('#')) return value.startsWith(part) ? value.slice(part.length) : value;
+  if (sign.startsWith('%')) return value.endsWith(part) ? value.slice(0, -part.length) : value;
+  const pieces = value.split(part);
+  if (pieces.length * other.length > EXPANSION_CHARACTERS) throw new DockerfileFault(1, TOO_LONG);
+  return sign === '/' ? value.replace(part, () => other) : pieces.join(other);
+}
+
+/** The words of a text, without their quotes and with their variables replaced. Throws a `DockerfileFault`. */
+export function expandWords(text: string, variables: Variables, line = 1): readonly string[] {
+  const added = [...text.matchAll(/\$\{?(\w+)/g)].map(([, name = '']) => variables.get(name)?.length ?? 0);
+  if (added.reduce((sum, one) => sum + one, 0) > EXPANSION_CHARACTERS) throw new DockerfileFault(line, TOO_LONG);
+  return (text.match(WORD) ?? []).map((word) =>
     word.replaceAll(PART, (all: string, ...[double, single, escaped]: (string | undefined)[]) => {
       return single ?? escaped ?? expand(double?.replaceAll('\\"', '"') ?? all, variables);
     }),
   );
+}
 
 /** What an `ARG` or `ENV` sets. An `ARG` without a default has the value `null`. */
 export function assignments(
-  { keyword, text }: { readonly keyword: string; readonly text: string },
+  { keyword, text, line }: Pick<Instruction, 'keyword' | 'text' | 'line'>,
   variables: Variables,
 ): readonly (readonly [name: string, value: string | null])[] {
-  const words = expandWords(text, variables);
+  const words = expandWords(text, variables, line);
   const [first = '', ...rest] = words;
   if (keyword === 'ENV' && !first.includes('=')) return [[first, rest.join(' ')]];
   return words.map((word) => {

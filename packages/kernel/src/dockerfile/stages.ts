@@ -35,12 +35,16 @@ export interface DockerfileChoices {
   readonly architecture: string;
 }
 
+/** Stages are followed by recursion. */
+const MAX_STAGES = 500;
+
 /** Reads what a build of one stage uses. Throws a `DockerfileFault`. */
 export function readDockerfile(source: string, { stage, args, architecture }: DockerfileChoices): Dockerfile {
   const { instructions, ...directives } = parseInstructions(source);
   const globals = platformVariables(architecture);
   const drafts: { readonly from: Instruction; readonly name: string; readonly instructions: Instruction[] }[] = [];
   for (const one of instructions) {
+    if (drafts.length > MAX_STAGES) throw new DockerfileFault(one.line, `it has more than ${MAX_STAGES} stages`);
     if (one.keyword === 'FROM') drafts.push({ from: one, name: nameOf(one, drafts), instructions: [] });
     else if (drafts.length > 0) drafts.at(-1)?.instructions.push(one);
     else if (one.keyword !== 'ARG') throw new DockerfileFault(one.line, `${one.keyword} stands before the first FROM`);
@@ -54,7 +58,7 @@ export function readDockerfile(source: string, { stage, args, architecture }: Do
   const stages = new Map<number, BuildStage>();
   const entered = new Set<number>();
   const origin = (written: string, line: number, named: typeof drafts): FromSource => {
-    const word = expandWords(written, globals).join(' ');
+    const word = expandWords(written, globals, line).join(' ');
     const at = named.findIndex(({ name }, index) => [name, String(index)].includes(word.toLowerCase()));
     if (at !== -1) return { kind: 'stage', stage: stageAt(at, line) };
     if (word === 'scratch') return { kind: 'scratch' };

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { parseAllDocuments } from 'yaml';
+import { yamlOf } from '../../declared/documents.ts';
 import { type Facts, textOf } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import { serverDoubt, serverSigns, uploadDoubts } from '../../guess/state-signs.ts';
@@ -41,8 +41,14 @@ export function springSettings(facts: Facts): SpringSettings {
 }
 
 function documentsOf(file: string, text: string): readonly (readonly Property[])[] {
-  if (!file.endsWith('.properties'))
-    return parseAllDocuments(text).map((one) => (one.errors.length > 0 ? [] : flattened('', one.toJS())));
+  if (!file.endsWith('.properties')) {
+    try {
+      return yamlOf(text).map((one) => flattened('', one));
+    } catch {
+      // deploymentFiles names the file.
+      return [];
+    }
+  }
   return text
     .split(/^[#!]---\s*$/m)
     .map((part) =>

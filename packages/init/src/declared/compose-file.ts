@@ -1,8 +1,7 @@
-import { posix } from 'node:path';
 import { expand, expandWords } from '@idunn/kernel/dockerfile';
-import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import { tcpPort } from './described.ts';
+import { scalar, shaped, yamlOf } from './documents.ts';
 
 // The format is that of https://docs.docker.com/reference/compose-file/services/.
 
@@ -12,20 +11,18 @@ const filled = (text: string): string =>
     .split('$$')
     .map((part) => expand(part, new Map()))
     .join('$');
-const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
 const text = scalar.transform(filled);
 const words = z.union([text.transform((line) => expandWords(line.replaceAll('$', '\\$'), new Map())), z.array(text)]);
-/** `null` for a value that comes from outside the file. */
-const values = z
+const pairs = z
   .union([
     z.record(z.string(), scalar.nullable()).transform((table) => Object.entries(table)),
     z.array(z.string().transform((line) => [line.split('=', 1)[0] ?? '', /=(.*)/s.exec(line)?.[1] ?? null] as const)),
   ])
-  .transform((pairs) =>
-    pairs.map(([name, value]) => [name, value === null || isOpen(value) ? null : filled(value)] as const),
-  )
   .nullish()
-  .transform((pairs) => new Map(pairs));
+  .transform((all) => new Map<string, string | null>(all));
+/** `null` for a value that comes from outside the file. */
+export const settled = (value: string | null): string | null =>
+  value === null || isOpen(value) ? null : filled(value);
 const isOpen = (value: string): boolean => /\$(?:\w|\{\w+(?:\}|:?\?))/.test(value.replaceAll('$$', ''));
 
 const volume = z.union([
@@ -49,21 +46,19 @@ const healthTest = z.union([scalar.transform((line) => ['CMD-SHELL', line]), z.a
 const service = z.object({
   image: text.optional(),
   build: z
-    .union([
-      text.transform((context) => ({ context, dockerfile: 'Dockerfile', target: undefined, args: values.parse(null) })),
+    .preprocess(
+      (build) => (typeof build === 'string' ? { context: build } : build),
       z.object({
         context: text.default('.'),
         dockerfile: text.default('Dockerfile'),
         target: text.optional(),
-        args: values,
+        args: pairs,
       }),
-    ])
-    .transform((build) => ({ ...build, dockerfile: posix.join(build.context, build.dockerfile) }))
+    )
     .optional(),
   entrypoint: words.nullish(),
   command: words.nullish(),
-  environment: values,
-  env_file: z.unknown().optional(),
+  environment: pairs,
   ports: z.array(port).nullish(),
   expose: z.array(text).nullish(),
   volumes: z.array(volume).nullish(),
@@ -76,25 +71,19 @@ export interface ComposeService extends Omit<z.infer<typeof service>, 'ports' | 
   readonly ports: readonly number[];
 }
 
-/** The services of a compose file, or what is wrong with it. */
-export function readCompose(source: string): readonly ComposeService[] | string {
-  const document = parseDocument(source, { merge: true, logLevel: 'error' });
-  const [error] = document.errors;
-  if (error !== undefined) return error.message.split('\n', 1)[0]?.replace(/:$/, '') ?? '';
-  const read = z.object({ services: z.record(z.string(), service) }).safeParse(valueOf(document));
-  if (!read.success) return `${read.error.issues[0]?.path.join('.') || 'services'} is not as Compose defines it`;
-  return Object.entries(read.data.services).map(([name, { ports, expose, ...rest }]) => ({
+/** The services of a compose file. Each is merged into its namesake in `base`, if it only overrides that one. */
+export function composeServices(source: string, base: readonly ComposeService[]): readonly ComposeService[] {
+  const { services } = shaped(z.object({ services: z.record(z.string(), service) }), yamlOf(source)[0]);
+  const own = Object.entries(services).map(([name, { ports, expose, ...rest }]) => ({
     ...rest,
     name,
     ports: [...(ports ?? []), ...(expose ?? [])].flatMap((one) => tcpPort(one.split(':').at(-1) ?? '')),
   }));
-}
-
-function valueOf(document: ReturnType<typeof parseDocument>): unknown {
-  try {
-    return document.toJS();
-  } catch {
-    // The YAML has an alias without an anchor.
-    return null;
-  }
+  if (own.every(({ image, build }) => image !== undefined || build !== undefined)) return own;
+  const merged = base.map((one) => {
+    const over = own.find(({ name }) => name === one.name) ?? one;
+    const environment = new Map([...one.environment, ...over.environment]);
+    return { ...one, ...over, environment, ports: [...over.ports, ...one.ports] };
+  });
+  return [...merged, ...own.filter(({ name }) => base.every((one) => one.name !== name))];
 }

@@ -3,16 +3,13 @@ import {
   assignments,
   type BuildStage,
   type Dockerfile,
+  expand,
   expandWords,
   type Instruction,
   jsonWords,
 } from '@idunn/kernel/dockerfile';
-
-/** A value, and the line that defines it as `FILE:LINE`. */
-export interface Stated<T> {
-  readonly value: T;
-  readonly where: string;
-}
+import { lineOf } from './documents.ts';
+import type { Stated } from './model.ts';
 
 /** What a Dockerfile declares about its image. The base image's settings are unknown before the build. */
 export interface Described {
@@ -22,7 +19,8 @@ export interface Described {
   readonly workingDirectory: string;
   readonly ports: readonly Stated<number>[];
   readonly volumes: readonly Stated<string>[];
-  /** `ENTRYPOINT` and `CMD` as one line. */
+  readonly entrypoint: string | null;
+  /** `ENTRYPOINT` and `CMD` as one shell line. */
   readonly command: Stated<string> | null;
   readonly healthcheck: (Stated<string> & { readonly argv: readonly string[] }) | null;
 }
@@ -39,7 +37,8 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
   let workingDirectory = '/';
   const take = (one: Instruction): void => {
     const where = `${file}:${one.line}`;
-    const words = expandWords(jsonWords(one.text)?.map(quote).join(' ') ?? one.text, variables);
+    const list = jsonWords(one.text);
+    const words = expandWords(list?.map(quote).join(' ') ?? one.text, variables, one.line);
     switch (one.keyword) {
       case 'ARG':
         for (const [name, value] of assignments(one, variables)) {
@@ -62,7 +61,7 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
         volumes.push(...words.map((word) => ({ value: posix.resolve('/', word), where })));
         return;
       default:
-        last.set(one.keyword, { value: jsonWords(one.text)?.join(' ') ?? one.text, where });
+        last.set(one.keyword, { value: list === null ? one.text : lineOf(list), where });
     }
   };
   for (const one of stages.flatMap(({ instructions }) => instructions)) take(one);
@@ -78,8 +77,9 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
     workingDirectory,
     ports,
     volumes,
+    entrypoint: last.get('ENTRYPOINT')?.value ?? null,
     command: first === undefined ? null : { ...first, value: start.map(({ value }) => value).join(' ') },
-    healthcheck: check === undefined ? null : { ...check, argv },
+    healthcheck: check === undefined ? null : { ...check, value: expand(check.value, variables), argv },
   };
 }
 

@@ -1,0 +1,118 @@
+import { posix } from 'node:path';
+import { CODE, type Facts, textOf } from '../facts.ts';
+import { type ComposeService, composeServices, settled } from './compose-file.ts';
+import { lineOf, variable } from './documents.ts';
+import { FOR_DEVELOPMENT, migrates, selectsDevelopment, watches } from './files.ts';
+import type { DeploymentFile } from './model.ts';
+
+/** Services that stand beside an app, even where the repository builds them. */
+const BESIDE = /^(?:db|database|postgres|mysql|maria|mongo|redis|nginx|caddy|traefik|proxy)/;
+/** Directories whose scripts are served, not run. */
+const ASSETS = /(?:^|\/)(?:public|static|assets|media|uploads)\/|\.sh$/;
+/** A single file, or built assets that are shared with a web server. */
+const NO_DATA = /\w\.\w+$|\/(?:public|static)(?:files|_collected)?$/;
+const OF_THE_SYSTEM = /^\/(?:etc|dev|proc|sys|run|var\/run)(?:\/|$)/;
+/** The beginning of a command that waits for another service. */
+const WAITS = /^.{0,200}?(?:wait-for|\/dev\/tcp|pg_isready|nc -z).*?(?:\bdone\s*(?:;|&&)| -- |&&)\s*/s;
+
+/** The file that `compose.prod.yml` may override: `compose.yml`. */
+export const baseOf = (file: string): string => file.replace(/(?<=compose)[.-][\w.-]+(?=\.ya?ml$)/, '');
+
+/** The app's service in a compose file, with the services that run the same build as its workers. */
+export function readCompose(file: string, text: string, facts: Facts): DeploymentFile | null {
+  const at = (path: string): string => posix.join(posix.dirname(file), path, '.');
+  const base = textOf(facts, baseOf(file)) ?? text;
+  const services = composeServices(text, base === text ? [] : composeServices(base, []));
+  const rank = ({ name, ports, build }: ComposeService): number =>
+    Number(!BESIDE.test(name)) * 8 +
+    Number(ports.length > 0) * 4 +
+    Number(/^(?:web|app|api|server|backend)$/.test(name)) +
+    Number(build !== undefined && at(build.context) === '.') * 2;
+  const ranked = services.toSorted((one, other) => rank(other) - rank(one));
+  const app = ranked.find((one) => isOurs(facts, one));
+  const sourceOf = ({ build, image }: ComposeService): string =>
+    build === undefined ? (image ?? '') : [build.context, build.dockerfile, build.target].join(' ');
+  const tasks = services.filter(
+    (one) =>
+      app !== undefined &&
+      one !== app &&
+      commandOf(one) &&
+      (sourceOf(one) === sourceOf(app) || (one.image && one.image === app.image)),
+  );
+  const others = services
+    .filter((one) => one !== app && !tasks.includes(one))
+    .map(({ name, image, build }) => ({ name, image: image ?? `built from ${at(build?.context ?? '.')}` }));
+  if (app === undefined) {
+    const ready = ranked.find(({ name, image = '' }) => !BESIDE.test(name) && !BESIDE.test(image));
+    return file.includes('/') ? null : { file, others, laptop: 'it does not run the app', image: ready?.image };
+  }
+  const { build, healthcheck } = app;
+  const commands = tasks.map((one) => [one.name, commandOf(one) ?? ''] as const);
+  const release = commands.find(([name, command]) => migrates(command) || /^(?:migrat|prestart|release)/.test(name));
+  const mounts = (app.volumes ?? []).filter(({ source }) => source !== '');
+  const held = ({ source }: { source: string }): readonly string[] =>
+    source.startsWith('.')
+      ? facts.tracked.filter((path) => at(source) === '.' || `${path}/`.startsWith(`${at(source)}/`))
+      : [];
+  const lost = mounts.filter(
+    (one) =>
+      one.isReadOnly ||
+      OF_THE_SYSTEM.test(one.source) ||
+      NO_DATA.test(one.target) ||
+      held(one).some((path) => !/\.(?:git)?(?:keep|ignore)$/.test(path)),
+  );
+  const setting = [...app.environment].find(([name, value]) => selectsDevelopment(name, settled(value)));
+  const signs = [
+    FOR_DEVELOPMENT.test(file) && 'its name says so',
+    mounts.flatMap(held).some((path) => CODE.test(path) && !ASSETS.test(path)) && 'it mounts the sources',
+    watches(commandOf(app) ?? '') && 'it runs a development server',
+    FOR_DEVELOPMENT.test(`${build?.dockerfile}/${build?.target}`) && 'it builds for development',
+    setting !== undefined && `it sets ${setting.join('=')}`,
+  ];
+  return {
+    file,
+    laptop: signs.find((sign) => sign !== false),
+    build: build && {
+      dockerfile: at(posix.join(build.context, build.dockerfile)),
+      context: at(build.context),
+      stage: build.target,
+      args: new Map([...build.args].map(([name, value]) => [name, settled(value)])),
+    },
+    image: build === undefined ? app.image : undefined,
+    entrypoint: app.entrypoint ?? undefined,
+    start: commandOf({ command: app.command }),
+    releaseCommand: release?.[1],
+    processes: commands.filter((one) => one !== release),
+    ports: app.ports,
+    healthcheck: healthcheck?.disable === true ? null : healthcheck?.test,
+    volumes: mounts.filter((one) => !lost.includes(one)).map(({ target }) => target),
+    variables: [...app.environment].map(([name, value]) =>
+      variable(name, settled(value), /\$\{\w+:?\?/.test(value ?? '')),
+    ),
+    others,
+    doubts: lost.map(({ source, target }) => ({
+      what: `${file} mounts ${source} at ${target}, and Idunn does not`,
+      remedy: 'If the app needs that, put it into the image, or add a [[workload.mount]] to the binding.',
+    })),
+  };
+}
+
+function commandOf({ entrypoint, command }: Pick<ComposeService, 'entrypoint' | 'command'>): string | undefined {
+  const words = [...(entrypoint ?? []), ...(command ?? [])];
+  const line = words.length === 3 && words[1] === '-c' ? (words[2] ?? '') : lineOf(words);
+  return line.trim().replace(WAITS, '') || undefined;
+}
+
+/** True for a service that is built here, or whose ready image is named after this repository or its package. */
+function isOurs(facts: Facts, { build, image = '' }: ComposeService): boolean {
+  const manifests = ['package.json', 'pyproject.toml', 'go.mod', 'Cargo.toml'].map((path) => textOf(facts, path) ?? '');
+  const names = [
+    posix.basename(facts.repository),
+    facts.remote,
+    ...manifests.map((text) => /\b(?:name|module)\b.*/.exec(text)?.[0]),
+  ];
+  const name = /([\w-]+)(?:[:@][^/]*)?$/.exec(image)?.[1] ?? '';
+  return (
+    build !== undefined || (name !== '' && !BESIDE.test(name) && new RegExp(`\\b${name}\\b`, 'i').test(names.join(' ')))
+  );
+}

@@ -1,0 +1,218 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Facts } from '../facts.ts';
+import type { Proposal, Wishes } from '../model.ts';
+import { proposeAny } from '../propose.ts';
+import { readSources } from '../read-sources.ts';
+import { declaredOf } from './index.ts';
+
+type Files = Readonly<Record<string, string>>;
+
+const WISHES: Wishes = { target: 'shop', health: null, tcp: false, stores: [], embedded: false, start: [] };
+const NODE: Files = { 'package.json': '{"scripts":{"start":"node server.js"}}', 'server.js': 'app.listen(3000)' };
+const IMAGE = 'FROM node\nWORKDIR /srv\nCOPY . .\nEXPOSE 3000\nCMD ["node", "/srv/server.js"]\n';
+
+async function factsOf(files: Files): Promise<Facts> {
+  const tracked = Object.keys(files);
+  const read = (path: string, limitBytes: number) => {
+    const bytes = Buffer.from(files[path] ?? '');
+    return Promise.resolve(bytes.length > limitBytes ? null : bytes);
+  };
+  const executable = tracked.filter((path) => files[path]?.startsWith('#!'));
+  return {
+    ...{ repository: '/srv/shop', prefix: '', commit: 'a'.repeat(40), ref: 'refs/heads/main', remote: null },
+    ...{ tracked, untracked: [], programs: {}, network: [], controlGroups: true },
+    ...(await readSources({ prefix: '', tracked, executable, everything: () => Promise.resolve(tracked), read })),
+    engine: { socket: '/run/engine.sock', answers: true },
+  };
+}
+
+async function proposed(files: Files, wishes: Partial<Wishes> = {}): Promise<Proposal> {
+  const answer = proposeAny(await factsOf(files), { ...WISHES, ...wishes });
+  assert.ok(answer.ok && answer.value.kind !== 'static', JSON.stringify(answer));
+  return answer.value;
+}
+
+const doubtsOf = ({ doubts }: Pick<Proposal, 'doubts'>): string => doubts.map(({ what }) => what).join('\n');
+
+/** The declarations without their sources. */
+async function declared(files: Files) {
+  const all = declaredOf(await factsOf(files));
+  return {
+    start: all.start?.value,
+    release: all.releaseCommand?.value,
+    processes: all.processes.map(({ name, value }) => `${name}: ${value}`),
+    port: all.port?.value,
+    health: all.healthPath?.value,
+    volumes: all.volumes.map(({ value }) => value),
+    variables: all.variables.map(
+      ({ name, value, isGenerated, isRequired }) =>
+        `${name}=${isGenerated ? 'random' : (value ?? (isRequired ? '?' : ''))}`,
+    ),
+    servers: all.servers.map(({ value }) => value),
+    doubts: doubtsOf(all),
+  };
+}
+
+const PLATFORMS: Files = {
+  'config/deploy.yml': `<% require "dotenv" %>
+servers:
+  web: [<%= ENV["HOST"] %>]
+  worker: { hosts: [192.0.2.1], cmd: node /srv/worker.js }
+proxy: { app_port: 4000, healthcheck: { path: /ready } }
+env:
+  clear: { MODE: live, REDIS_URL: "redis://shop-cache:6379" }
+volumes: ["files:/srv/files"]
+accessories:
+  cache: { image: "valkey/valkey:8" }
+`,
+  'fly.toml': `[env]
+MODE = "live"
+[processes]
+app = "node server.js"
+worker = "node /srv/worker.js"
+[mounts]
+destination = "/srv/files"
+[http_service]
+internal_port = 4000
+[[http_service.checks]]
+path = "/ready"
+`,
+  'compose.yaml': `services:
+  web:
+    image: acme/shop
+    ports: ["80:4000"]
+    environment: [MODE=live]
+    volumes: ["/var/shop:/srv/files", "modules:/srv/node_modules"]
+    healthcheck: { test: "curl -f localhost:4000/ready" }
+  worker: { image: acme/shop, command: "sh -c './wait-for db:5432 -- node /srv/worker.js'" }
+`,
+};
+
+for (const [file, text] of Object.entries(PLATFORMS)) {
+  test(`${file} is carried over, to a stack and to an image, also as Windows saves it`, async () => {
+    for (const saved of [text, `\uFEFF${text.replaceAll('\n', '\r\n')}`]) {
+      const files = { ...NODE, Dockerfile: IMAGE, [file]: saved };
+      assert.partialDeepStrictEqual(await declared(files), {
+        ...{ processes: ['worker: node ./worker.js'], port: 4_000, health: '/ready', variables: ['MODE=live'] },
+      });
+      assert.deepEqual((await declared(files)).volumes, ['files']);
+      assert.partialDeepStrictEqual(await proposed(files), {
+        image: { port: 4_000 },
+        health: { path: '/ready' },
+        stores: [{ mount: '/srv/files' }],
+        processes: [{ id: 'worker', args: ['node', '/srv/worker.js'] }],
+      });
+    }
+  });
+}
+
+test('what is not carried over is said, and so is a second deployment', async () => {
+  const proposal = await proposed({ ...NODE, Dockerfile: IMAGE, ...PLATFORMS });
+  assert.match(doubtsOf(proposal), /deploy.yml also has cache \(valkey/);
+  assert.match(doubtsOf(proposal), /is config.deploy.yml the deployment.*not fly.toml, compose.yaml/);
+  assert.partialDeepStrictEqual(proposal.asked, [{ name: 'REDIS_URL' }]);
+});
+
+test('render.yaml, app.json and an example give commands and variables', async () => {
+  const render = `databases: [{ name: main }]
+services:
+  - { type: cron, name: tidy, startCommand: node tidy.js }
+  - type: web
+    name: shop
+    startCommand: node server.js
+    preDeployCommand: node migrate.js
+    disk: { mountPath: /opt/render/project/src/uploads }
+    envVars: [{ key: SALT, generateValue: true }, { key: MAIL, sync: false }, { fromGroup: common }]`;
+  const all = await declared({
+    'render.yaml': render,
+    'app.json': '{"addons":["heroku-redis"],"env":{"SIZE":"4","OWNER":{},"THEME":{"required":false}}}',
+    '.env.sample': '# Required\nexport DOMAIN=localhost\n# Required for mail\nSENDER=a\nDEBUG=1\nSIZE=1\n',
+  });
+  assert.partialDeepStrictEqual(all, { start: 'node server.js', release: 'node migrate.js', volumes: ['uploads'] });
+  assert.equal(all.variables.join(' '), 'SALT=random MAIL=? SIZE=4 OWNER=? DOMAIN=? THEME= SENDER= DEBUG=');
+  assert.deepEqual(all.servers, ['postgres', 'redis']);
+  assert.match(all.doubts, /node tidy.js on a schedule/);
+});
+
+test("a laptop's compose file gives no variables, and a server's file beats it", async () => {
+  const compose = (sign: string) => `services: { web: { build: ., environment: [MODE=play, ${sign} } }`;
+  for (const sign of ['A=b], volumes: [".:/srv"]', 'A=b], command: nodemon server.js', 'DEBUG=1]', 'APP_ENV=dev]']) {
+    const files = { ...NODE, Dockerfile: IMAGE, 'compose.yml': compose(sign) };
+    assert.deepEqual((await declared(files)).variables, [], sign);
+    const server = { ...files, 'deploy/compose.yml': 'services: { web: { build: .., environment: [MODE=live] } }' };
+    assert.deepEqual((await declared(server)).variables, ['MODE=live']);
+  }
+  assert.deepEqual((await declared({ '.devcontainer/compose.yml': compose('A=b]') })).variables, []);
+});
+
+test("the migration of an entry script is a stack's release command, and stays in an image", async () => {
+  const files = {
+    ...NODE,
+    Dockerfile: `${IMAGE}VOLUME /srv/data\nENV DATA=/srv/data PATH=/a\nENTRYPOINT ["tini", "--", "/usr/bin/enter"]`,
+    'docker/enter': '#!/bin/sh\nchown -R app /srv\nnpm run migrate\nnode seed.js\nexec gosu app "$@"\n',
+  };
+  const all = await declared(files);
+  assert.deepEqual([all.start, all.release, all.variables], ['node ./server.js', 'npm run migrate', ['DATA=./data']]);
+  assert.match(all.doubts, /docker.enter also runs node seed.js,/);
+  assert.equal((await proposed(files)).releaseCommand, undefined);
+});
+
+test("a package's script is the release command only if it migrates for a server", async () => {
+  const releaseOf = async (scripts: Files) => (await declared({ 'package.json': JSON.stringify({ scripts }) })).release;
+  assert.equal(await releaseOf({ 'db:migrate': 'node tools/up.js' }), 'npm run db:migrate');
+  assert.equal(await releaseOf({ migrate: 'prisma migrate dev', 'db:migrate': 'prisma migrate reset' }), undefined);
+  assert.equal(await releaseOf({ migrate: 'node up.js', start: 'npm run migrate && node .' }), undefined);
+});
+
+test("a Dockerfile is found in any folder and by a name that a file gives, but not another program's", async () => {
+  for (const path of ['scripts/Dockerfile', 'packaging/docker/alpine/Dockerfile', 'docker/default.Dockerfile']) {
+    const { image } = await proposed({ ...NODE, [path]: IMAGE, 'Dockerfile.dev': IMAGE, 'e2e/Dockerfile': IMAGE });
+    assert.partialDeepStrictEqual(image, { dockerfile: path, context: '.' });
+  }
+  const named = await proposed({ ...NODE, 'ops/image': IMAGE, 'fly.toml': '[build]\ndockerfile = "/ops/image"' });
+  assert.equal(named.image?.dockerfile, 'ops/image');
+  assert.equal((await proposed({ ...NODE, 'ui/Dockerfile': IMAGE, 'ui/package.json': '{}' })).kind, 'node');
+});
+
+test('a stage for development is passed over', async () => {
+  const Dockerfile = 'FROM node AS base\nFROM base AS live\nCMD node .\nFROM base AS dev\nCMD node .';
+  assert.equal((await proposed({ Dockerfile })).image?.stage, 'live');
+});
+
+test('a Dockerfile that gives no image for a server is named, and the stack is taken', async () => {
+  const doubling = `FROM node\nENV A=a\n${'ENV A=$A$A\n'.repeat(40)}`;
+  for (const [Dockerfile, why] of [
+    ['FROM node\nARG OUT=dist/*.js\nCOPY $OUT .', /copies dist, which is not in Git/],
+    ['FROM node\nCMD npm run dev', /is for development/],
+    ['ARG TAG\nFROM node:$TAG', /Dockerfile:2: node:\$TAG/],
+    [doubling, /Dockerfile:19: its variables expand to more/],
+  ] as const) {
+    const proposal = await proposed({ ...NODE, Dockerfile });
+    assert.equal(proposal.kind, 'node');
+    assert.match(doubtsOf(proposal), why);
+  }
+});
+
+test('an image that runs its Procfile gets no further processes', async () => {
+  const files = { Dockerfile: 'FROM ruby\nCMD ["bin/boot"]', Procfile: 'web: a\nworker: bin/jobs' };
+  assert.equal((await proposed(files)).processes.length, 1);
+  assert.deepEqual((await proposed({ ...files, 'bin/boot': '#!/bin/ruby\nrun("Procfile")' })).processes, []);
+});
+
+test('a file that is malformed or too large is named', async () => {
+  const levels = Array.from({ length: 9 }, (_, at) => `a${at + 1}: &a${at + 1} [${`*a${at},`.repeat(9)}]`);
+  const merges = Array.from({ length: 30 }, (_, at) => `a${at + 1}: &a${at + 1} { <<: [*a${at}, *a${at}] }`);
+  for (const [file, text] of [
+    ['Procfile', `web: node server.js ${'a '.repeat(100_000)}`],
+    ['src/main/resources/application.yml', `a0: &a0 x\n${levels.join('\n')}`],
+    ['compose.yml', `a0: &a0 { x: 1 }\n${merges.join('\n')}`],
+    ['render.yaml', '['.repeat(50_000)],
+    ['config/deploy.yml', 'a: &a [*a]'],
+    ['fly.toml', '[mounts]\ndestination = 1'],
+    ['app.json', '{'],
+    ['.env.example', '#'.repeat(300_000)],
+  ] as const) {
+    assert.match(doubtsOf(await proposed({ ...NODE, [file]: text })), new RegExp(`${file} is not used: \\w`));
+  }
+});

@@ -1,0 +1,98 @@
+import type { Facts } from '../facts.ts';
+import { COMMAND_CHARACTERS, procfileEntry, procfileOf } from '../guess/procfile.ts';
+import type { Doubt } from '../model.ts';
+import { readAppJson } from './app-json.ts';
+import { baseOf, readCompose } from './compose.ts';
+import { faultOf, yamlOf } from './documents.ts';
+import { readEnvExample } from './env-example.ts';
+import { COMPOSE_FILES, ENV_EXAMPLES, FOR_OTHERS, FOR_PRODUCTION } from './files.ts';
+import { readFly } from './fly.ts';
+import { readKamal } from './kamal.ts';
+import type { DeploymentFile } from './model.ts';
+import { readRender } from './render.ts';
+
+/** A reader throws if the file is malformed. */
+type Reader = (file: string, text: string, facts: Facts) => DeploymentFile | null;
+
+/** Each of these describes a whole deployment. A compose file comes last, since it may be a laptop's without a sign. */
+const PLATFORMS: readonly (readonly [RegExp, Reader])[] = [
+  [/^config\/deploy\.yml$/, readKamal],
+  [/^fly\.toml$/, readFly],
+  [/^render\.ya?ml$/, readRender],
+  [COMPOSE_FILES, readCompose],
+];
+
+export interface DeploymentFiles {
+  /** The file that describes the deployment on a server, else the first that is for a laptop. */
+  readonly platform: DeploymentFile | null;
+  /** The files that hold for a server. Where two differ, the earlier one wins. */
+  readonly files: readonly DeploymentFile[];
+  readonly doubts: readonly Doubt[];
+}
+
+export function deploymentFiles(facts: Facts): DeploymentFiles {
+  const doubts = (facts.unread ?? [])
+    .filter(isOfApp)
+    .map((file) => unusable(file, 'it is too large, or missing in the work tree'));
+  const read = (paths: RegExp, reader: Reader): readonly DeploymentFile[] =>
+    facts.texts
+      .filter(({ path }) => paths.test(path) && isOfApp(path))
+      .toSorted((one, other) => rank(one.path) - rank(other.path))
+      .flatMap(({ path, text }) => {
+        try {
+          const found = reader(path, text.replace(/^\uFEFF/, ''), facts);
+          const commands = [found?.start, found?.releaseCommand, ...(found?.processes ?? []).flat()];
+          if (commands.some((one = '') => one.length > COMMAND_CHARACTERS)) throw new Error(TOO_LONG);
+          return found ?? [];
+        } catch (error) {
+          doubts.push(unusable(path, faultOf(error)));
+          return [];
+        }
+      });
+  const platforms = PLATFORMS.flatMap(([paths, reader]) => read(paths, reader));
+  const [server, ...others] = platforms.filter(({ laptop }) => laptop === undefined);
+  const rivals = others.map(({ file }) => file).filter((file) => file !== baseOf(server?.file ?? ''));
+  const platform = server ?? platforms.find(({ build }) => build) ?? platforms[0] ?? null;
+  if (rivals.length > 0) {
+    doubts.push({
+      what: `is ${server?.file} the deployment to carry over? It was taken, and not ${rivals.join(', ')}`,
+      remedy: 'If another one holds, compare it with the recipe and the binding before the first deployment.',
+    });
+  }
+  // Spring's settings are read with the framework. Here only a malformed file is named.
+  read(/\/resources\/application[\w-]*\.ya?ml$/, (_, text) => yamlOf(text) && null);
+  // An example in another folder is that of another program.
+  const folder = (file = ''): string => file.replace(/[^/]*$/, '');
+  const examples = read(ENV_EXAMPLES, readEnvExample).filter(({ file }) =>
+    ['', folder(server?.file)].includes(folder(file)),
+  );
+  const files = [
+    ...read(/^Procfile$/, readProcfile),
+    ...(server ? [server] : []),
+    ...read(/^app\.json$/, readAppJson),
+    ...examples,
+  ];
+  return { platform, files, doubts: [...doubts, ...files.flatMap((one) => one.doubts ?? [])] };
+}
+
+const isOfApp = (path: string): boolean => !FOR_OTHERS.test(path.replace(ENV_EXAMPLES, ''));
+
+const TOO_LONG = `a line is longer than ${COMMAND_CHARACTERS} characters`;
+
+/** A name for production comes first, then the shortest path. */
+const rank = (path: string): number =>
+  path.split('/').length * 100 + path.length - Number(FOR_PRODUCTION.test(path)) * 1_000;
+
+const unusable = (file: string, why: string): Doubt => ({
+  what: `${file} is not used: ${why}`,
+  remedy: 'Correct it and run idunn init again, or add what it says to the recipe and the binding.',
+});
+
+const readProcfile: Reader = (file, text, facts) => {
+  if (text.split('\n').some((line) => line.length > COMMAND_CHARACTERS)) throw new Error(TOO_LONG);
+  const start = procfileEntry(facts, 'web')?.command;
+  // Without `web`, one of the entries is the service itself.
+  const others = procfileOf(facts).filter(({ name }) => start !== undefined && name !== 'web' && name !== 'release');
+  const releaseCommand = procfileEntry(facts, 'release')?.command;
+  return { file, isNative: true, start, releaseCommand, processes: others.map(({ name, command }) => [name, command]) };
+};

@@ -1,0 +1,165 @@
+import { posix } from 'node:path';
+import {
+  assignments,
+  type Dockerfile,
+  DockerfileFault,
+  expandWords,
+  jsonWords,
+  originsOf,
+  readDockerfile,
+} from '@idunn/kernel/dockerfile';
+import type { Facts } from '../facts.ts';
+import { type Described, describe } from './described.ts';
+import { DOCKERFILES, FOR_DEVELOPMENT, FOR_OTHERS, FOR_PRODUCTION, selectsDevelopment, watches } from './files.ts';
+import type { DeclaredBuild, DeploymentFile } from './model.ts';
+
+const MANIFEST =
+  /^(?:package\.json|go\.mod|pyproject|requirements|Gemfile|Cargo|pom\.xml|build\.gradle|mix\.exs|composer)/;
+/** How many Dockerfiles are compared. */
+const CANDIDATES = 20;
+
+/** A Dockerfile of the repository, and how it is built for a server. */
+export interface FoundDockerfile {
+  readonly path: string;
+  readonly text: string;
+  readonly context: string;
+  readonly stage: string | undefined;
+  readonly args: ReadonlyMap<string, string>;
+  readonly registries: readonly string[];
+  /** `null` if the file is malformed. */
+  readonly image: Described | null;
+  /** A deployment file names it, or it builds the inspected directory. Otherwise it may be another program's. */
+  readonly isOfApp: boolean;
+  readonly isForDevelopment: boolean;
+  /** Why it gives no image for a server, as a sentence that begins with its path. */
+  readonly obstacle: string | null;
+}
+
+/** The repository's Dockerfiles, the best for a server first. */
+export function dockerfilesOf(facts: Facts, platform: DeploymentFile | null): readonly FoundDockerfile[] {
+  const named = posix.join('.', platform?.build?.dockerfile ?? 'Dockerfile');
+  const isServer = platform?.laptop === undefined;
+  const score = ({ path, isOfApp, isForDevelopment, image }: FoundDockerfile): number =>
+    [
+      isServer && platform?.build && path === named,
+      isOfApp,
+      !isForDevelopment,
+      FOR_PRODUCTION.test(path),
+      path === named,
+      image?.ports.length,
+    ].reduce<number>((sum, holds) => sum * 2 + Number(!!holds), 0);
+  return facts.texts
+    .filter(({ path }) => path === named || (DOCKERFILES.test(path) && !FOR_OTHERS.test(path)))
+    .toSorted(
+      (one, other) => Number(other.path === named) - Number(one.path === named) || one.path.length - other.path.length,
+    )
+    .slice(0, CANDIDATES)
+    .map(({ path, text }) => {
+      const { laptop, start, build: own = {} } = (path === named && platform) || {};
+      // A laptop's stage and arguments are for development.
+      return examine(
+        facts,
+        path,
+        text,
+        laptop === undefined ? own : { context: own.context },
+        laptop ? undefined : start,
+      );
+    })
+    .toSorted((one, other) => score(other) - score(one));
+}
+
+function examine(
+  facts: Facts,
+  path: string,
+  text: string,
+  build: DeclaredBuild,
+  start: string | undefined,
+): FoundDockerfile {
+  const args = new Map(
+    [...(build.args ?? [])].flatMap(([name, value]) => (value === null ? [] : [[name, value] as const])),
+  );
+  const folder = posix.dirname(path);
+  const isPlain = build.dockerfile !== undefined || folder === '.' || /^docker\/dockerfile$/i.test(path);
+  const found = {
+    path,
+    text,
+    args,
+    context: folder,
+    stage: build.stage,
+    registries: [],
+    image: null,
+    isOfApp: isPlain,
+    isForDevelopment: FOR_DEVELOPMENT.test(path),
+  };
+  try {
+    const { stage, read, image, development } = stageOf(path, text, build.stage, args);
+    const copied = copiedBy(read, args);
+    const hasManifest = (at: string): boolean =>
+      facts.tracked.some((file) => posix.dirname(file) === at && MANIFEST.test(posix.basename(file)));
+    const fromTop = !hasManifest(folder) && (hasManifest('.') || /docker/i.test(folder));
+    const usual = fromTop ? ['.', folder] : [folder, '.'];
+    const contexts = build.context === undefined ? usual : [posix.join(build.context, '.')];
+    const lacks = (context: string) => copied.find((source) => !isInGit(facts, posix.join(context, source)));
+    const context = contexts.find((one) => lacks(one) === undefined) ?? contexts[0] ?? '.';
+    const bases = originsOf(read).flatMap((one) => (one.kind === 'image' ? one.image : []));
+    const open = bases.find(({ reference }) => /PLEASE|CHANGE_?ME|REQUIRED/.test(reference));
+    const isForDevelopment = found.isForDevelopment || (development && start === undefined);
+    const [obstacle = null] = [
+      isForDevelopment && `${path} is for development`,
+      lacks(context) !== undefined && `${path} copies ${lacks(context)}, which is not in Git`,
+      open !== undefined && `${path} needs a build argument for ${open.reference}`,
+      /\blitefs mount\b/.test(image.command?.value ?? '') && `${path} runs LiteFS, which needs Fly.io`,
+    ].filter((one) => one !== false);
+    const isOfApp = isPlain || (context === '.' && copied.some((one) => one === '.' || MANIFEST.test(one)));
+    const registries = [...new Set(bases.map(({ registry }) => registry))];
+    return { ...found, context, stage, registries, image, isOfApp, isForDevelopment, obstacle };
+  } catch (error) {
+    if (!(error instanceof DockerfileFault)) throw error;
+    return { ...found, obstacle: `${path}:${error.line}: ${error.message}` };
+  }
+}
+
+/** The stage that a server's file names, else the last. Another one if that is for development or starts nothing. */
+function stageOf(path: string, text: string, named: string | undefined, args: ReadonlyMap<string, string>) {
+  const names = [...text.matchAll(/^FROM[ \t].*[ \t]AS[ \t]+([\w.-]+)/gim)].map(([, name = '']) => name).toReversed();
+  const at = (stage: string | undefined) => {
+    const read = readDockerfile(text, { stage, args, architecture: process.arch });
+    const image = describe(read, path, args);
+    const development =
+      [FOR_DEVELOPMENT, FOR_OTHERS].some((one) => one.test(read.wanted.name)) ||
+      watches(image.command?.value ?? '') ||
+      [...image.environment].some(([name, { value }]) => selectsDevelopment(name, value));
+    return { stage, read, image, development };
+  };
+  const first = at(named);
+  if (!first.development && (named !== undefined || first.image.command !== null)) return first;
+  const others = [...names.filter((name) => FOR_PRODUCTION.test(name)), ...(first.development ? names : [])];
+  return (
+    others
+      .slice(0, CANDIDATES)
+      .map(at)
+      .find(({ image, development }) => !development && !/^(?:(?:ba)?sh)?$/.test(image.command?.value ?? '')) ?? first
+  );
+}
+
+/** What the build copies from its context. Of a pattern, only the directory is certain. */
+const copiedBy = ({ stages, globals }: Dockerfile, args: ReadonlyMap<string, string>): readonly string[] =>
+  stages.flatMap(({ instructions }) => {
+    const variables = new Map(globals);
+    return instructions.flatMap((one) => {
+      for (const [name, value] of ['ARG', 'ENV'].includes(one.keyword) ? assignments(one, variables) : []) {
+        variables.set(name, args.get(name) ?? value ?? variables.get(name) ?? '');
+      }
+      if (!['COPY', 'ADD'].includes(one.keyword) || one.flags.some(({ name }) => name === 'from')) return [];
+      const sources = (jsonWords(one.text) ?? expandWords(one.text, variables, one.line)).slice(0, -1);
+      return sources
+        .filter((word) => !/^<<|:/.test(word))
+        .map((word) => posix.join('.', word.replace(/[^/]*[*?[$].*/, ''), '.'));
+    });
+  });
+
+/** Git lists a submodule or a link without what is in it. */
+const isInGit = ({ tracked }: Facts, path: string): boolean =>
+  path === '.' ||
+  path.startsWith('..') ||
+  tracked.some((file) => `${file}/`.startsWith(`${path}/`) || path.startsWith(`${file}/`));

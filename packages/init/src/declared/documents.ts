@@ -1,0 +1,62 @@
+import { parseAllDocuments } from 'yaml';
+import { z } from 'zod';
+import { purposeOf } from '../guess/environment.ts';
+import type { DeclaredVariable } from './model.ts';
+
+/** The data of each document. Throws for bad syntax, too many aliases, and an alias that contains itself. */
+export const yamlOf = (text: string): readonly unknown[] =>
+  parseAllDocuments(text, { merge: true, uniqueKeys: false, logLevel: 'error' }).map((document) => {
+    if (document.errors[0] !== undefined) throw document.errors[0];
+    return JSON.parse(JSON.stringify(document.toJS()));
+  });
+
+/** The fields that `schema` asks for. Throws if one has another shape. */
+export function shaped<T>(schema: z.ZodType<T>, document: unknown): T {
+  const read = schema.safeParse(document);
+  if (read.success) return read.data;
+  throw new Error(`${read.error.issues[0]?.path.join('.') || 'its content'} is not as its format defines it`);
+}
+
+/** What a parser threw, in one line. */
+export const faultOf = (error: unknown): string =>
+  (error instanceof Error ? error.message : String(error)).split('\n', 1)[0]?.replace(/:$/, '') ?? '';
+
+export const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
+export const optionalText = scalar.nullish().transform((text) => text ?? undefined);
+export const table = z
+  .record(z.string(), scalar.nullable())
+  .nullish()
+  .transform((all) => new Map(Object.entries(all ?? {})));
+/** One value or several. */
+export const several = <T>(item: z.ZodType<T>) =>
+  z.preprocess((value) => [value ?? []].flat(), z.array(item)).default([]);
+
+/** The shell line that runs these words. */
+export const lineOf = (words: readonly string[]): string =>
+  words.map((one) => (/^[\w@%+=:,./-]+$/.test(one) ? one : `'${one.replaceAll("'", `'"'"'`)}'`)).join(' ');
+
+/**
+ * A variable that a server's file sets. A secret in a repository is public and an example is no real value, so the
+ * operator must replace either.
+ */
+export function variable(name: string, value: string | null, isRequired = false): Omit<DeclaredVariable, 'where'> {
+  const isSecret =
+    (purposeOf(name) === 'secret' && !/^(?:true|false)$/i.test(value ?? '')) || /:\/\/[^/]*:[^/]*@/.test(value ?? '');
+  const isOpen = isSecret || /\bexample\.(?:com|org|net)\b|\byour[-_.]|change[-_]?me/i.test(value ?? '');
+  return {
+    name,
+    value: isOpen ? null : value || null,
+    written: value,
+    isRequired: isRequired || (isOpen && !!value),
+    isSecret,
+    isGenerated: false,
+  };
+}
+
+export const generated = (name: string) => ({ ...variable(name, null, true), isSecret: true, isGenerated: true });
+
+export const notScheduled = (file: string, jobs: readonly string[]) =>
+  jobs.map((job) => ({
+    what: `${file} runs ${job} on a schedule, which is not carried over`,
+    remedy: 'Add it to the recipe as a [[job]]: docs/guides/jobs.md.',
+  }));

@@ -1,0 +1,37 @@
+export const DOCKERFILES = /(?:^|[/.])(?:docker|container)file(?:[.-][\w.-]+)?$/i;
+export const COMPOSE_FILES = /(?:^|\/)(?:[\w.]+-)?compose(?:[.-][\w.-]+)?\.ya?ml$|^prod(?:uction)?\.ya?ml$/;
+export const ENV_EXAMPLES = /(?:^|\/)(?:[\w-]*\.?env[.-](?:example|sample|template|dist)|\.?(?:example|sample)\.env)$/;
+const PLATFORM_FILES = /^(?:app\.json|fly\.toml|render\.ya?ml|config\/deploy\.yml)$/;
+
+export const IMAGE_FILES = new RegExp(`${DOCKERFILES.source}|${COMPOSE_FILES.source}`, 'i');
+export const DEPLOYMENT_FILES = new RegExp(
+  `${IMAGE_FILES.source}|${ENV_EXAMPLES.source}|${PLATFORM_FILES.source}`,
+  'i',
+);
+
+/** A word in the name of a file, a folder or a stage. */
+const word = (words: string): RegExp => new RegExp(`(?:^|[./_-])(?:${words})(?:$|[./_-])`, 'i');
+export const FOR_PRODUCTION = word('prod|production|release|deploy|final|runner|runtime|default');
+export const FOR_DEVELOPMENT = word('dev|develop|development|devcontainer|local|debug|override');
+/** Such a file says nothing about the app, not even on a laptop. */
+export const FOR_OTHERS = word(
+  'tests?|testing|e2e|ci|cypress|playwright|lint|bench|benchmarks?|docs?|examples?|github|gitpod|dockerignore|j2|md',
+);
+
+/** A command that restarts the program when a source changes, or a server that is only for development. */
+export const watches = (command: string): boolean =>
+  /(?:^|[\s:-])(?:dev|watch|reload|nodemon|runserver(?:_plus)?|watchfiles|air|go run)(?:$|[\s'])/.test(
+    command.replaceAll(/--(?:no-|omit[= ]|without[= ])\S+/g, ''),
+  );
+
+export const selectsDevelopment = (name: string, value: string | null): boolean =>
+  /(?:^|_)(?:ENV|ENVIRONMENT|SETTINGS_MODULE|PROFILES_ACTIVE)$/.test(name)
+    ? FOR_DEVELOPMENT.test(value ?? '') && !value?.includes('/')
+    : /(?:^|_)DEBUG$/.test(name) && /^(?:1|true|on|yes)$/i.test(value ?? '');
+
+/** A command that migrates a database, and neither resets it nor writes a new migration. */
+export const migrates = (command: string): boolean =>
+  /\bmigrate\b|\bdb:prepare\b|\b(?:alembic|db) upgrade\b|\bmigrations?:(?:run|up)\b/.test(command) &&
+  !/\b(?:dev|reset|fresh|make|create|generate|rollback|undo|down|drop|test|check)\b/.test(
+    command.replaceAll('/dev/', ''),
+  );

@@ -1,0 +1,61 @@
+import { z } from 'zod';
+import { notScheduled, optionalText, several, shaped, table, variable, yamlOf } from './documents.ts';
+import type { DeploymentFile } from './model.ts';
+
+/** Stands for the value of an ERB tag. Its code is never run. */
+const COMPUTED = 'computed_by_erb';
+const known = optionalText.transform((text) => (text?.includes(COMPUTED) ? undefined : text));
+
+// The keys are those of `kamal docs`. A top-level `healthcheck` is from Kamal 1.
+const check = z.object({ path: known, port: known }).nullish();
+const schema = z.object({
+  primary_role: z.string().default('web'),
+  // A list of hosts has no commands.
+  servers: z.record(z.string(), z.object({ cmd: known }).catch({ cmd: undefined })).catch({}),
+  env: z
+    .union([
+      z.strictObject({ clear: table, secret: several(z.string()), tags: z.unknown().optional() }),
+      table.transform((clear) => ({ clear, secret: [] })),
+    ])
+    .prefault({}),
+  volumes: several(z.string()),
+  proxy: z.object({ app_port: known, healthcheck: check }).nullish().catch(null),
+  healthcheck: check,
+  builder: z.object({ dockerfile: known, context: known, target: known, args: table }).nullish(),
+  accessories: z.record(z.string(), z.object({ image: z.string().default('') })).nullish(),
+});
+
+export function readKamal(file: string, text: string): DeploymentFile {
+  const plain = text.replaceAll(/<%(=?)(?:(?!<%)[^])*?%>/g, (_, prints) => (prints === '' ? '' : COMPUTED));
+  const { primary_role, servers, env, volumes, proxy, healthcheck, builder, accessories } = shaped(
+    schema,
+    yamlOf(plain)[0],
+  );
+  const roles = Object.entries(servers).flatMap(([name, { cmd }]) =>
+    cmd && name !== primary_role ? [[name, cmd] as const] : [],
+  );
+  const isCron = ([, command]: readonly [string, string]): boolean => /\bcron(?:tab)?\b/.test(command);
+  const port = proxy?.app_port ?? healthcheck?.port;
+  const args = new Map([...(builder?.args ?? [])].filter(([, value]) => !value?.includes(COMPUTED)));
+  return {
+    file,
+    build: { dockerfile: builder?.dockerfile, context: builder?.context ?? '.', stage: builder?.target, args },
+    start: servers[primary_role]?.cmd,
+    processes: roles.filter((role) => !isCron(role)),
+    ports: port === undefined ? [] : [Number(port)],
+    healthPath: proxy?.healthcheck?.path ?? healthcheck?.path ?? '/up',
+    volumes: volumes.flatMap((one) => (one.endsWith(':ro') ? [] : (one.split(':')[1] ?? []))),
+    variables: [
+      // NAME:OTHER takes the value from the secret OTHER.
+      ...env.secret.map((name) => ({ ...variable(name.split(':')[0] ?? '', null, true), isSecret: true })),
+      ...[...env.clear].map(([name, value]) =>
+        value?.includes(COMPUTED) ? variable(name, null, true) : variable(name, value),
+      ),
+    ],
+    others: Object.entries(accessories ?? {}).map(([name, { image }]) => ({ name, image })),
+    doubts: notScheduled(
+      file,
+      roles.filter(isCron).map(([name]) => `the role ${name}`),
+    ),
+  };
+}

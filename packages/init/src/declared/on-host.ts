@@ -1,0 +1,80 @@
+import { posix } from 'node:path';
+import { anyOf, type Facts } from '../facts.ts';
+import { COMMAND_CHARACTERS } from '../guess/procfile.ts';
+import type { FoundDockerfile } from './dockerfile.ts';
+import { lineOf, variable } from './documents.ts';
+import { entryOf, linesOf } from './entry.ts';
+import type { DeploymentFile } from './model.ts';
+
+/** Variables that describe an image's own tools. */
+const OF_THE_IMAGE = anyOf(
+  /^(?:PATH|HOME|USER|PORT|LANG|VIRTUAL_ENV|JAVA_HOME|FLY|GO(?:PATH|ROOT|OS|ARCH|FLAGS)|NODE_(?:ENV|PATH))$/,
+  /^(?:LD_PRELOAD|LD_LIBRARY|PYTHON|(?:DEBIAN|LC|BUNDLE|GEM|UV|PIP|POETRY|PNPM|YARN|NPM|npm|COREPACK|CGO)_)/,
+  /CONTAINER|DOCKER|^(?:NODE|RUBY)_(?:VERSION|MAJOR)$/,
+);
+/** Only the entry script or the image gave this one a value. */
+const UNKNOWN_VARIABLE = /\$(?!\{?(?:PORT|HOST)\b|\{\w+:?-)/;
+/** A line of an entry script that does more than prepare a container. */
+const RUNS_A_PROGRAM =
+  /^(?:python3?|node|npm|npx|yarn|pnpm|bundle|flask|celery|supervisord|\.?\/?(?:bin\/\w+|manage\.py)) /;
+
+/** What a Dockerfile says about the app in its image. */
+export const asDeploymentFile = ({ path, image }: FoundDockerfile): DeploymentFile => ({
+  file: path,
+  entrypoint: [],
+  start: image?.command?.value.slice(0, COMMAND_CHARACTERS),
+  ports: image?.ports.map(({ value }) => value) ?? [],
+  healthcheck: image?.healthcheck ?? undefined,
+  volumes: image?.volumes.map(({ value }) => value) ?? [],
+  variables: [...(image?.environment ?? [])].map(([name, { value }]) => variable(name, value)),
+});
+
+/** Translates a file's commands and paths from its container to a release that runs without one. */
+export function onHost(
+  facts: Facts,
+  file: DeploymentFile,
+  image: FoundDockerfile['image'],
+  port: number | undefined,
+): DeploymentFile {
+  // A working directory that is a volume holds the data, not the app.
+  const isData = [...(file.volumes ?? []), ...(image?.volumes ?? []).map(({ value }) => value)].includes(
+    image?.workingDirectory ?? '',
+  );
+  const top = isData ? null : image?.workingDirectory;
+  const within = (text: string): string =>
+    text.replaceAll(/(?<=^|[\s='":])\/[\w./-]*/g, (path) =>
+      `${path}/`.startsWith(`${top}/`) ? `.${path.slice(top?.length)}` : path,
+    );
+  const here = (line: string): string => within(line).replace(/^\/\S*\//, '');
+  const variables = (file.variables ?? []).flatMap(({ name, value, ...rest }) => {
+    const listens = /^(?:0\.0\.0\.0)?:\d+$|^0\.0\.0\.0$/.test(value ?? '') || name.endsWith('_PORT');
+    const moved =
+      value &&
+      (listens
+        ? value.replace('0.0.0.0', '{endpoint-host}').replace(new RegExp(`\\b${port}$`), '{endpoint-port}')
+        : within(value));
+    return OF_THE_IMAGE.test(name) ? [] : { ...rest, name, value: moved };
+  });
+  const volumes = (file.volumes ?? []).map((path) => posix.join(within(path), '.'));
+  if (file.isNative === true) return { ...file, variables, volumes, doubts: [] };
+  const entrypoint = file.entrypoint === undefined ? image?.entrypoint : lineOf(file.entrypoint);
+  const entry = file.start === undefined ? null : entryOf(facts, `${entrypoint ?? ''} ${file.start}`.trim());
+  const command = entry === null || UNKNOWN_VARIABLE.test(entry.command) ? undefined : here(entry.command);
+  const skipped = (entry?.scripts ?? [])
+    .flatMap(linesOf)
+    .filter((line) => RUNS_A_PROGRAM.test(line) && line !== entry?.migration && line !== entry?.command);
+  const left = {
+    what: `${entry?.scripts[0]?.path} also runs ${skipped.join('; ')}, which is not carried over`,
+    remedy: 'Add what the app needs to the recipe: as a [[step]], to [release_command], or as a [[process]].',
+  };
+  const release = file.releaseCommand ?? entry?.migration;
+  return {
+    ...file,
+    start: command,
+    releaseCommand: release && here(release),
+    processes: (file.processes ?? []).map(([name, line]) => [name, here(entryOf(facts, line).command)]),
+    volumes,
+    variables,
+    doubts: skipped.length === 0 ? [] : [left],
+  };
+}
