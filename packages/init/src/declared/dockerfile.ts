@@ -110,7 +110,10 @@ function examine(
       open !== undefined && `${path} needs a build argument for ${open.reference}`,
       /\blitefs mount\b/.test(image.command?.value ?? '') && `${path} runs LiteFS, which needs Fly.io`,
     ].filter((one) => one !== false);
-    const isOfApp = isPlain || (context === '.' && copied.some((one) => one === '.' || MANIFEST.test(one)));
+    // Without a program at the top, even a laptop's file shows which folder holds the app.
+    const isOnlyApp = build.context !== undefined && !hasManifest('.');
+    const isOfApp =
+      isPlain || isOnlyApp || (context === '.' && copied.some((one) => one === '.' || MANIFEST.test(one)));
     const registries = [...new Set(bases.map(({ registry }) => registry))];
     return { ...found, context, stage, registries, image, isOfApp, isForDevelopment, obstacle };
   } catch (error) {
