@@ -59,6 +59,7 @@ const service = z.object({
   entrypoint: words.nullish(),
   command: words.nullish(),
   environment: pairs,
+  env_file: z.unknown().optional(),
   ports: z.array(port).nullish(),
   expose: z.array(text).nullish(),
   volumes: z.array(volume).nullish(),

@@ -61,6 +61,7 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
       NO_DATA.test(one.target) ||
       held(one).some((path) => !/\.(?:git)?(?:keep|ignore)$/.test(path)),
   );
+  const unread = { what: `the env_file of ${file} is not read`, remedy: 'Give its values with idunn env set.' };
   const setting = [...app.environment].find(([name, value]) => selectsDevelopment(name, settled(value)));
   const signs = [
     FOR_DEVELOPMENT.test(file) && 'its name says so',
@@ -90,10 +91,13 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
       variable(name, settled(value), /\$\{\w+:?\?/.test(value ?? '')),
     ),
     others,
-    doubts: lost.map(({ source, target }) => ({
-      what: `${file} mounts ${source} at ${target}, and Idunn does not`,
-      remedy: 'If the app needs that, put it into the image, or add a [[workload.mount]] to the binding.',
-    })),
+    doubts: [
+      ...(app.env_file === undefined ? [] : [unread]),
+      ...lost.map(({ source, target }) => ({
+        what: `${file} mounts ${source} at ${target}, and Idunn does not`,
+        remedy: 'If the app needs that, put it into the image, or add a [[workload.mount]] to the binding.',
+      })),
+    ],
   };
 }
 

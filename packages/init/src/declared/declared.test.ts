@@ -162,6 +162,7 @@ test("a package's script is the release command only if it migrates for a server
   const releaseOf = async (scripts: Files) => (await declared({ 'package.json': JSON.stringify({ scripts }) })).release;
   assert.equal(await releaseOf({ 'db:migrate': 'node tools/up.js' }), 'npm run db:migrate');
   assert.equal(await releaseOf({ migrate: 'prisma migrate dev', 'db:migrate': 'prisma migrate reset' }), undefined);
+  assert.equal(await releaseOf({ migrate: 'node up.js', premigrate: 'npm run build' }), undefined);
   assert.equal(await releaseOf({ migrate: 'node up.js', start: 'npm run migrate && node .' }), undefined);
 });
 
@@ -186,6 +187,7 @@ test('a Dockerfile that gives no image for a server is named, and the stack is t
     ['FROM node\nARG OUT=dist/*.js\nCOPY $OUT .', /copies dist, which is not in Git/],
     ['FROM node\nCMD npm run dev', /is for development/],
     ['ARG TAG\nFROM node:$TAG', /Dockerfile:2: node:\$TAG/],
+    [`FROM node\nCMD node ${'a '.repeat(100_000)}`, /Dockerfile:2: its command is longer/],
     [doubling, /Dockerfile:19: its variables expand to more/],
   ] as const) {
     const proposal = await proposed({ ...NODE, Dockerfile });

@@ -3,11 +3,13 @@ import {
   assignments,
   type BuildStage,
   type Dockerfile,
+  DockerfileFault,
   expand,
   expandWords,
   type Instruction,
   jsonWords,
 } from '@idunn/kernel/dockerfile';
+import { COMMAND_CHARACTERS } from '../guess/procfile.ts';
 import { lineOf } from './documents.ts';
 import type { Stated } from './model.ts';
 
@@ -37,6 +39,8 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
   let workingDirectory = '/';
   const take = (one: Instruction): void => {
     const where = `${file}:${one.line}`;
+    if (['CMD', 'ENTRYPOINT'].includes(one.keyword) && one.text.length > COMMAND_CHARACTERS)
+      throw new DockerfileFault(one.line, `its command is longer than ${COMMAND_CHARACTERS} characters`);
     const list = jsonWords(one.text);
     const words = expandWords(list?.map(quote).join(' ') ?? one.text, variables, one.line);
     switch (one.keyword) {

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { type Facts, isShell, type SourceText } from '../facts.ts';
+import { COMMAND_CHARACTERS } from '../guess/procfile.ts';
 import { migrates } from './files.ts';
 
 const INIT = /^(?:exec |(?:\S*\/)?(?:tini|dumb-init|thrust)(?: -\S+)* )+/;
@@ -54,4 +55,4 @@ export const linesOf = ({ text }: SourceText): readonly string[] =>
     .replaceAll(/\\\r?\n/g, ' ')
     .split('\n')
     .map((line) => line.trim())
-    .filter((line) => /^[^#]/.test(line));
+    .filter((line) => /^[^#]/.test(line) && line.length <= COMMAND_CHARACTERS);

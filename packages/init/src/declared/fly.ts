@@ -6,7 +6,12 @@ import type { DeploymentFile } from './model.ts';
 // https://fly.io/docs/reference/configuration/
 const checks = several(z.object({ path: optionalText }));
 const services = several(
-  z.object({ internal_port: z.number().optional(), processes: several(z.string()), checks, http_checks: checks }),
+  z.object({
+    internal_port: z.coerce.number().optional(),
+    processes: several(z.string()),
+    checks,
+    http_checks: checks,
+  }),
 );
 const schema = z.object({
   build: z.object({ dockerfile: optionalText, 'build-target': optionalText, args: table }).prefault({}),

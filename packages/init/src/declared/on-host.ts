@@ -1,6 +1,5 @@
 import { posix } from 'node:path';
 import { anyOf, type Facts } from '../facts.ts';
-import { COMMAND_CHARACTERS } from '../guess/procfile.ts';
 import type { FoundDockerfile } from './dockerfile.ts';
 import { lineOf, variable } from './documents.ts';
 import { entryOf, linesOf } from './entry.ts';
@@ -22,7 +21,7 @@ const RUNS_A_PROGRAM =
 export const asDeploymentFile = ({ path, image }: FoundDockerfile): DeploymentFile => ({
   file: path,
   entrypoint: [],
-  start: image?.command?.value.slice(0, COMMAND_CHARACTERS),
+  start: image?.command?.value,
   ports: image?.ports.map(({ value }) => value) ?? [],
   healthcheck: image?.healthcheck ?? undefined,
   volumes: image?.volumes.map(({ value }) => value) ?? [],

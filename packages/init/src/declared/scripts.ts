@@ -11,7 +11,8 @@ export function migrationScript(facts: Facts): Stated<string> | null {
   if (['prestart', 'start'].some((name) => migrates(scriptOf(facts, name) ?? ''))) return null;
   const name = NAMES.flatMap((one) => [`db:${one}`, one]).find((one) => {
     const script = scriptOf(facts, one);
-    // A file of variables is not in Git.
+    // A file of variables is not in Git, and a release is too late for a build.
+    if (scriptOf(facts, `pre${one}`)?.includes('build')) return false;
     return script !== null && migrates(`migrate ${script}`) && !/\bdotenv |--env-file[= ]|\bdocker\b/.test(script);
   });
   return name === undefined ? null : { value: `npm run ${name}`, where: 'package.json' };
