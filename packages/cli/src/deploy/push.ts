@@ -12,6 +12,8 @@ export interface PushOptions {
   readonly preview?: boolean;
   /** The live commit. A clone that is behind it is refused, since it would take a colleague's work back. */
   readonly notBehind?: string;
+  /** The caller says itself that uncommitted changes are left out. */
+  readonly mayHaveChanges?: boolean;
 }
 
 /**
@@ -20,14 +22,14 @@ export interface PushOptions {
 export async function push(
   { environment, client, json }: Pick<Context, 'environment' | 'client' | 'json'>,
   target: string,
-  { from, ref = 'HEAD', preview = false, notBehind }: PushOptions,
+  { from, ref = 'HEAD', preview = false, notBehind, mayHaveChanges = false }: PushOptions,
 ): Promise<Answer<string>> {
   const say = (line: string): void => void (json || environment.err.write(`${line}\n`));
   const directory = resolve(environment.directory, from);
   const clone = await openClone(directory, ref);
   if (!clone.ok) return clone;
   const { commit, changed, untracked } = clone.value;
-  if (changed.length > 0) {
+  if (changed.length > 0 && !mayHaveChanges) {
     return declined(
       'push-dirty',
       `${directory} has changes that are not committed: ${someFiles(changed)}`,
@@ -43,7 +45,8 @@ export async function push(
   }
   const known = await client.pushes(target);
   if (!known.ok) return known;
-  if (untracked.length > 0) say(`Not tracked, so no part of this build: ${printable(someFiles(untracked))}.`);
+  if (untracked.length > 0 && !mayHaveChanges)
+    say(`Not tracked, so no part of this build: ${printable(someFiles(untracked))}.`);
   say(`Pushing ${short(commit)} to ${target}${known.value.commits.length === 0 ? ', with its whole history' : ''}.`);
   const pushed = await client.push(
     target,

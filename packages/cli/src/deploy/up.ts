@@ -1,6 +1,8 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { CommandRequest, RefusalAnswer } from '@idunn/client';
 import type { Digest } from '@idunn/kernel';
-import { type CommonOptions, openContext, refuse } from '../context.ts';
+import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
@@ -45,8 +47,7 @@ export async function up(environment: Environment, target: string, options: UpOp
     ...(options.allowBreaking && { allowBreaking: options.allowBreaking }),
   };
   // A batch cannot carry these options, so the providers must be deployed beforehand.
-  if (options.allowBreaking !== undefined || options.newState || options.withoutUndo || options.watch)
-    return run(context, request, options);
+  const isAlone = options.allowBreaking !== undefined || options.newState || options.withoutUndo || options.watch;
   const withProviders = async (alone: RefusalAnswer): Promise<number> => {
     const { runBatch } = await import('../batches/batch.ts');
     return runBatch(
@@ -56,5 +57,16 @@ export async function up(environment: Environment, target: string, options: UpOp
       alone,
     );
   };
-  return run(context, request, options, { 'providers-needed': withProviders });
+  const deploy = (follow: FollowOptions = {}): Promise<number> =>
+    run(context, request, { ...options, ...follow }, isAlone ? {} : { 'providers-needed': withProviders });
+  if (brought !== null || !(await mayBeFirst(context, target))) return deploy();
+  return (await import('../try/first-up.ts')).firstUp(context, target, ref.value, deploy);
+}
+
+/** Whether the command runs in an app's directory, for a service that has never been live. */
+async function mayBeFirst({ environment, client }: Context, target: string): Promise<boolean> {
+  if (!existsSync(join(environment.directory, 'deployment/idunn/recipe.toml'))) return false;
+  const status = await client.status(target);
+  const known = status.ok ? status.value.targets[0] : undefined;
+  return known !== undefined && !(known.admitted ?? known.static ?? known.down);
 }

@@ -21,6 +21,7 @@ export interface FollowOptions extends PreconditionOptions {
   readonly plain?: boolean;
   /** On a terminal, every phase instead of the stages. */
   readonly verbose?: boolean;
+  readonly onOutcome?: (outcome: OutcomeEvent) => void;
 }
 
 /** How long to retry an unreachable daemon before giving up on following. */
@@ -78,7 +79,10 @@ export async function followTransaction(
         endGiveUp?.();
         endGiveUp = null;
       }
-      if (ended(reporter, followed)) return ended(reporter, followed)?.outcome ?? 'waiting';
+      const outcome = ended(reporter, followed);
+      if (outcome === null) continue;
+      options.onOutcome?.(outcome);
+      return outcome.outcome;
     }
   } finally {
     endRollout();

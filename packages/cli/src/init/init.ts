@@ -33,6 +33,7 @@ import { admittedIn, clusterChoicesIn, decidedIn, differencesOf, targetIn, textA
 import { checkNamesFree, domainDoubts, loopbackDoubt, withAuthority } from './domains.ts';
 import { provideLanguage } from './language.ts';
 import { ownUserFindings } from './own-user.ts';
+import { keepProposal, withOwnLines } from './proposed.ts';
 import { type InitReport, renderDifferences, renderInit } from './render.ts';
 import { openWorkTree, type WorkTree } from './work-tree.ts';
 
@@ -71,7 +72,16 @@ export async function init(environment: Environment, words: readonly string[], o
   if (!answer.ok) return refuse(environment, options.json ?? false, answer.refusal);
   if (options.json === true) printJson(environment, { schema: 'idunn.init/v1', ...answer.value });
   else printLines(environment.out, renderInit(answer.value, styleOf(environment, environment.out)));
-  return answer.value.faults.length === 0 ? EXIT.done : EXIT.failed;
+  if (answer.value.faults.length > 0) return EXIT.failed;
+  if (options.json !== true && tree.ok && sent === undefined) await offerTrial(environment, answer.value, options);
+  return EXIT.done;
+}
+
+/** `init` runs none of the repository's code, so a trial needs the user's word. */
+async function offerTrial(environment: Environment, report: InitReport, options: InitOptions): Promise<void> {
+  if (!report.written || report.kind === 'static' || !environment.out.terminal) return;
+  const answer = await environment.ask('\nBuild it now, and try it on throwaway data? That runs its code. [y/N] ');
+  if (/^y(?:es)?$/i.test(answer?.trim() ?? '')) await (await import('../try/try.ts')).tryApp(environment, options);
 }
 
 /** Two versions may read different things of a repository. */
@@ -171,10 +181,12 @@ export async function writeProposal(
       ? []
       : ((place.isAdopted === true ? undefined : fleet.users) ??
         (await chooseUsers(fleet.directory, proposal.target, proposal.health.kind === 'idunn' || stores.length === 0)));
-  const { text: binding, missing } = bindingText(proposal, facts, { users, ...fleet });
-  const recipe = recipeText(proposal, facts.prefix);
+  const { text, missing } = bindingText(proposal, facts, { users, ...fleet });
+  const proposed = { recipe: recipeText(proposal, facts.prefix), binding: text };
   const recipeFile = join(directory, RECIPE);
   const bindingFile = join(fleet.directory, 'bindings', `${proposal.target}.toml`);
+  const { recipe, binding } =
+    print || place.again === undefined ? proposed : await withOwnLines(proposed, place.recipe, bindingFile);
   const files = [
     ...(fleet.text === null ? [] : [{ path: join(fleet.directory, 'fleet.toml'), text: fleet.text }]),
     { path: recipeFile, text: recipe },
@@ -190,7 +202,7 @@ export async function writeProposal(
     return declined('init-exists', `${differences[0].path} already exists; nothing was written`, ifExists(place));
   }
   const admitted = admittedIn((await textAt(bindingFile)) ?? binding);
-  if (!print && admitted !== admittedIn(binding)) {
+  if (!print && admitted !== admittedIn(proposed.binding)) {
     return declined(
       'init-exists',
       `${bindingFile} names another origin or branch (${admitted}); nothing was written`,
@@ -204,6 +216,8 @@ export async function writeProposal(
     ? answered(false)
     : await write(changed, stores.length > 0 || hasPostgres ? stores : null, place);
   if (!written.ok) return written;
+  // Without that file the next run only keeps more than it must.
+  if (written.value) await keepProposal(proposed, bindingFile).catch(() => undefined);
   const created =
     createsUsers && written.value ? await createUsers(environment, fleet.directory, proposal.target) : written;
   if (!created.ok) return created;

@@ -85,10 +85,10 @@ const renderDatabase = ({ postgres, onServer }: InitReport, style: Style): strin
         `      ${postgres.unmanaged}`,
       ];
 
-export const renderDifferences = (differences: readonly Difference[], style: Style): string[] =>
+export const renderDifferences = (differences: readonly Difference[], style: Style, by = 'proposal'): string[] =>
   differences.flatMap(({ path, lines }) => [
     '',
-    style.bold(`── ${path}: - the file, + the proposal`),
+    style.bold(`── ${path}: - the file, + the ${by}`),
     ...lines.map((line) => (line.startsWith('+') ? style.good : line.startsWith('-') ? style.bad : style.dim)(line)),
   ]);
 

@@ -2,7 +2,20 @@ import { type Command, Help, type Option } from 'commander';
 
 /** The commands as `idunn --help` lists them, the everyday ones first. */
 export const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
-  'Everyday:': ['init', 'up', 'status', 'logs', 'rollback', 'restart', 'env', 'secret', 'exec', 'maintenance', 'open'],
+  'Everyday:': [
+    'init',
+    'try',
+    'up',
+    'status',
+    'logs',
+    'rollback',
+    'restart',
+    'env',
+    'secret',
+    'exec',
+    'maintenance',
+    'open',
+  ],
   'Deployments:': ['plan', 'history', 'cancel', 'expire', 'rollout', 'release', 'freeze', 'hold'],
   'Services and their data:': [
     'scale',

@@ -8,6 +8,7 @@ import { artifactOption } from '../deploy/artifact-option.ts';
 import { downCommands } from '../down/program.ts';
 import type { Environment } from '../edge/environment.ts';
 import { graphCommand } from '../graph/program.ts';
+import { initCommands } from '../init/program.ts';
 import { jobCommands } from '../jobs/program.ts';
 import { authorizeCommand, keyCommands } from '../keys/program.ts';
 import { ladderCommands } from '../ladder/program.ts';
@@ -26,20 +27,15 @@ import { setupCommand } from '../setup/program.ts';
 import { upgradeCommands } from '../upgrade/program.ts';
 import { envCommands } from '../variables/program.ts';
 import {
-  hostNames,
   machineName,
   momentName,
-  pathPrefixes,
-  portNumber,
   processName,
   regularExpression,
   retainedName,
   standingName,
-  stores,
   subjectName,
   targetName,
   targetOrBatch,
-  urlPath,
   wholeNumber,
 } from './arguments.ts';
 import { groupHelp } from './help.ts';
@@ -65,47 +61,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .showSuggestionAfterError()
     .exitOverride();
 
-  idunn
-    .command('init')
-    .description('write a recipe and a binding for a repository, and explain each guess')
-    .argument('[command...]', 'after --: the command that starts the program; Idunn fills in {port} and {state}')
-    .option('--repository <directory>', 'the program’s directory in its Git work tree (default: this directory)')
-    .option('--target <name>', 'the service’s name in the fleet', targetName)
-    .option('--port <port>', 'the port that clients connect to', portNumber)
-    .option('--prefix <path>', 'take only the paths under this prefix, on a port that others share', pathPrefixes)
-    .option('--strip-prefix', 'the program gets the path without the prefix')
-    .option('--domain <name>', 'serve this host name on 443, with a certificate by ACME; may be repeated', hostNames)
-    .option(
-      '--agree-to-terms',
-      'with --domain: use Let’s Encrypt, and agree to its terms, if the fleet has no authority',
-    )
-    .option('--install', 'as root on Debian or Ubuntu: install Python or Node if the program needs it, without asking')
-    .option('--state <store>', 'a store of persistent data: [ID=]sqlite:FILE or [ID=]files:DIRECTORY', stores)
-    .option('--postgres', 'Idunn manages a PostgreSQL database for it (default: if the repository uses one)')
-    .option('--no-postgres', 'you manage its database, and give the address with idunn env set')
-    .option('--health <path>', 'a path that answers 200 while the program is healthy', urlPath)
-    .addOption(
-      new Option('--tcp', 'route raw TCP; the program is healthy while it accepts connections').conflicts([
-        'domain',
-        'health',
-        'embedded',
-        'prefix',
-      ]),
-    )
-    .addOption(
-      new Option('--builder <builder>', 'what builds it; by default the Dockerfile, if an engine answers').choices([
-        'dockerfile',
-        'stack',
-      ]),
-    )
-    .option('--embedded', 'the program uses the SDK, @idunn/workload')
-    .option('--push', 'name no repository: commits are pushed from a clone with up --from')
-    .option('--print', 'print the files instead of writing them')
-    .addOption(new Option('--overwrite', 'replace a recipe and a binding that differ').conflicts('print'))
-    .action(async (words: string[], _options, command: Command) => {
-      const { init } = await import('../init/init.ts');
-      finish(await init(environment, words, command.optsWithGlobals()));
-    });
+  initCommands(idunn, environment, finish);
   idunn
     .command('daemon')
     .description('run the daemon of the fleet')

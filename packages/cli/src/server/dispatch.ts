@@ -4,7 +4,7 @@ import type { Environment } from '../edge/environment.ts';
 import { runOnServer } from '../remote/run-on-server.ts';
 import type { SshDestination } from '../remote/ssh.ts';
 
-/** Runs a command that works on the server's files. Three of them have a part to do on this machine. */
+/** Runs a command that works on the server's files. Four of them have a part to do on this machine. */
 export async function onServer(
   environment: Environment,
   destination: SshDestination,
@@ -14,6 +14,8 @@ export async function onServer(
   switch (name) {
     case 'init':
       return (await import('./init.ts')).initOnServer(environment, destination, command.optsWithGlobals());
+    case 'try':
+      return (await import('./try.ts')).tryOnServer(environment, destination, command.optsWithGlobals());
     case 'setup':
       return (await import('./setup.ts')).setUpServer(environment, destination, command.optsWithGlobals());
     case 'upgrade': {

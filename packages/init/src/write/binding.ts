@@ -93,9 +93,7 @@ export function bindingText(
     ),
     stores.length === 0 && service?.postgres === undefined
       ? null
-      : `${comment('The data directory. Deployments keep it.')}\n` +
-        `[state]\nroot = ${quoted(place.stateRoot)}${postgresText(service) ?? migrationsText(proposal)}` +
-        BACKUPS,
+      : stateText(place.stateRoot, postgresText(service) ?? migrationsText(proposal)),
     variables.length + open.length === 0
       ? null
       : [
@@ -144,6 +142,9 @@ export function bindingText(
   ]);
   return { text, missing: [...missing] };
 }
+
+export const stateText = (root: string, more = ''): string =>
+  `# The data directory. Deployments keep it.\n[state]\nroot = ${quoted(root)}${more}${BACKUPS}`;
 
 /** What the schedule below means. Its time is that of `[offsite]`, so that one backup serves both. */
 export const DAILY_BACKUPS = 'every day at 03:00 UTC, keeping the last 7';

@@ -44,6 +44,10 @@ export const daemonErrors = entries({
     reason: 'A fleet pointer or fleet file that was found cannot be used.',
     remedy: 'Correct the named file, or name another fleet with --fleet.',
   }),
+  'guess-unconfirmed': userFinal({
+    reason: 'A trial before the first deployment contradicted what idunn init had guessed.',
+    remedy: 'Run idunn try --apply, and commit the recipe.',
+  }),
   'init-exists': userFinal({
     reason: 'A file that idunn init would write already exists; nothing was written.',
     remedy: 'Edit the file, or replace it with idunn init --overwrite; --print shows the proposal.',

@@ -1,0 +1,34 @@
+// The last proposal is kept beside the binding. It tells the lines that `init` wrote from those that a person added.
+import { mergedText } from '@idunn/init';
+import { exists, replaceFile, writeOnce } from '@idunn/install/system';
+import { textAt } from './again.ts';
+
+export interface ProposedTexts {
+  readonly recipe: string;
+  readonly binding: string;
+}
+
+const fileOf = (bindingFile: string): string => `${bindingFile}.proposed`;
+/** Neither file can hold this character. */
+const SEPARATOR = '\f\n';
+
+/** The files that exist, with what has changed since the last proposal. */
+export async function withOwnLines(
+  proposed: ProposedTexts,
+  recipe: string | null,
+  bindingFile: string,
+): Promise<ProposedTexts> {
+  const binding = await textAt(bindingFile);
+  // Without its binding, the last proposal is that of a service which was removed.
+  const last = binding === null ? [] : ((await textAt(fileOf(bindingFile)))?.split(SEPARATOR) ?? []);
+  const [lastRecipe = null, lastBinding = null] = last.length === 2 ? last : [];
+  return {
+    recipe: recipe === null ? proposed.recipe : mergedText(recipe, lastRecipe, proposed.recipe),
+    binding: binding === null ? proposed.binding : mergedText(binding, lastBinding, proposed.binding),
+  };
+}
+
+export async function keepProposal({ recipe, binding }: ProposedTexts, bindingFile: string): Promise<void> {
+  const [file, text] = [fileOf(bindingFile), `${recipe}${SEPARATOR}${binding}`];
+  await ((await exists(file)) ? replaceFile(file, text, false) : writeOnce(file, text));
+}

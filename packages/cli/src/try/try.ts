@@ -1,0 +1,150 @@
+import { join } from 'node:path';
+import { type Answer, answered, declined } from '@idunn/client';
+import { patchedBinding, patchedRecipe, RECIPE, type TrialResult, withoutGuessMarks } from '@idunn/init';
+import { placeInFleet } from '@idunn/install/setup';
+import { replaceFile } from '@idunn/install/system';
+import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
+import { push } from '../deploy/push.ts';
+import { checkFiles } from '../edge/check-files.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { offerDaemon } from '../fleet/offer-daemon.ts';
+import { type Difference, differencesOf, targetIn, textAt } from '../init/again.ts';
+import { renderDifferences } from '../init/render.ts';
+import { openWorkTree, type WorkTree } from '../init/work-tree.ts';
+import { someFiles } from '../render/format.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { renderFault } from '../render/refusal.ts';
+import { signsOf } from '../render/style.ts';
+import { observe } from './observe.ts';
+import { faultsOf, renderTrial } from './render.ts';
+
+export interface TryOptions extends CommonOptions {
+  readonly repository?: string;
+  readonly apply?: boolean;
+}
+
+/** `idunn try`: starts the app on throwaway data, and prints one patch for what it has seen. */
+export async function tryApp(environment: Environment, options: TryOptions): Promise<number> {
+  const sent = environment.caller?.workTree;
+  const tree = sent === undefined ? await openWorkTree(environment, options.repository) : answered(sent);
+  const context = await openContext(environment, options);
+  const exit = !tree.ok ? tree : context.ok ? await tryTree(context.value, tree.value, options) : context;
+  return exit.ok ? exit.value : refuse(environment, options.json ?? false, exit.refusal);
+}
+
+/** Sends the commit to a service that has no origin, and returns the ref to try. */
+export async function refToTry(context: Context, tree: WorkTree): Promise<Answer<string | null>> {
+  const target = targetIn(tree.recipe);
+  if (target === null) {
+    return declined('recipe-missing', `${join(tree.directory, RECIPE)} names no service`, 'Run idunn init first.');
+  }
+  const pushes = await context.client.pushes(target);
+  if (!pushes.ok || pushes.value.hasOrigin !== false) return answered(null);
+  // The laptop has pushed it.
+  if (context.environment.caller !== undefined) return answered(tree.facts.commit);
+  return push(context, target, { from: tree.directory, preview: true, mayHaveChanges: true });
+}
+
+async function tryTree(context: Context, tree: WorkTree, options: TryOptions): Promise<Answer<number>> {
+  const { environment, json, style, located } = context;
+  const noDaemon = await offerDaemon(context, {});
+  if (noDaemon !== null) return { ok: false, refusal: noDaemon };
+  const ref = await refToTry(context, tree);
+  if (!ref.ok) return ref;
+  const [target, recipe] = [targetIn(tree.recipe) ?? '', tree.recipe ?? ''];
+  const changed = (tree.facts.changed ?? []).filter((path) => path !== RECIPE);
+  if (changed.length > 0)
+    printLines(environment.err, [`Not committed, so no part of this trial: ${someFiles(changed)}.`]);
+  const tried = await observe(context, { target, ref: ref.value, recipe, facts: tree.facts });
+  if (!tried.ok) return tried;
+  const result = tried.value;
+  const files = await patchedFiles(context, tree, result);
+  if (!files.ok) return files;
+  const [newRecipe, newBinding] = files.value;
+  const patch = differencesOf(files.value);
+  const fleet = { directory: located.directory, text: null };
+  const asked = ({ path, text }: PatchedFile): { file: string; text: string } => ({ file: path, text });
+  const { faults } =
+    patch.length === 0
+      ? { faults: [] }
+      : await checkFiles({ fleet, recipe: asked(newRecipe), binding: asked(newBinding) });
+  if (!json) {
+    const shown = [
+      ...renderDifferences(patch, style, 'patch'),
+      ...faults.flatMap((one) => ['', ...renderFault(one, style)]),
+    ];
+    printLines(environment.out, [...renderTrial(result, style), ...shown, '']);
+  }
+  const applied = patch.length > 0 && faults.length === 0 && (options.apply ?? (await agrees(context)));
+  // The binding comes first: a grant that nothing asks for does no harm.
+  if (applied && newBinding.text !== newBinding.before) await replaceFile(newBinding.path, newBinding.text, true);
+  if (applied && newRecipe.text !== newRecipe.before) await tree.writeRecipe(newRecipe.text);
+  const works = faultsOf(result).length === 0 && (applied || !result.corrections.some(({ isNeeded }) => isNeeded));
+  const next = nextCommands(context, tree, result, applied ? [] : patch, applied);
+  if (json)
+    printJson(environment, { schema: 'idunn.try/v1', target, works, applied, patch, faults, next, ...shownOf(result) });
+  else {
+    const verdict = works ? `${style.good(signsOf(style).yes)} ${target} works as far as one start shows` : null;
+    const lines = [...(applied ? ['The patch is applied.'] : []), ...(verdict === null ? [] : [verdict])];
+    printLines(environment.out, [...lines, style.bold('Next'), ...next.map((words) => `  ${words}`)]);
+  }
+  return answered(works ? EXIT.done : EXIT.failed);
+}
+
+const shownOf = ({ findings, corrections, ...rest }: TrialResult): object => ({
+  ...rest,
+  findings: findings.map(({ kind, what, remedy, output }) => ({ kind, what, remedy, output })),
+  corrections: corrections.map(({ what, change, isNeeded }) => ({ what, change, isNeeded })),
+});
+
+interface PatchedFile {
+  readonly path: string;
+  readonly text: string;
+  readonly before: string;
+}
+
+async function patchedFiles(
+  { environment, located }: Context,
+  tree: WorkTree,
+  result: TrialResult,
+): Promise<Answer<readonly [recipe: PatchedFile, binding: PatchedFile]>> {
+  const [target, recipe] = [targetIn(tree.recipe) ?? '', tree.recipe ?? ''];
+  const fleet = await placeInFleet(environment, { fleet: located.directory, port: 0 }, target);
+  if (!fleet.ok) return fleet;
+  const path = join(located.directory, 'bindings', `${target}.toml`);
+  const binding = (await textAt(path)) ?? '';
+  const settled = (text: string): string => (faultsOf(result).length === 0 ? withoutGuessMarks(text) : text);
+  return answered([
+    { path: join(tree.directory, RECIPE), before: recipe, text: settled(patchedRecipe(recipe, result.corrections)) },
+    { path, before: binding, text: settled(patchedBinding(binding, result.corrections, fleet.value.stateRoot)) },
+  ]);
+}
+
+async function agrees({ environment, json }: Context): Promise<boolean> {
+  const answer = json ? null : await environment.ask('Apply this patch, with its grants in the binding? [y/N] ');
+  return /^y(?:es)?$/i.test(answer?.trim() ?? '');
+}
+
+function nextCommands(
+  { environment, located }: Context,
+  { recipe, facts }: WorkTree,
+  result: TrialResult,
+  open: readonly Difference[],
+  isApplied: boolean,
+): readonly string[] {
+  const idunn =
+    environment.caller?.idunn ?? (located.by === '--fleet' ? `idunn --fleet ${located.directory}` : 'idunn');
+  const target = targetIn(recipe) ?? '';
+  const isCommitted = !isApplied && facts.tracked.includes(RECIPE) && facts.changed?.includes(RECIPE) !== true;
+  const values = result.asked.filter((name) => name === name.toUpperCase()).map((name) => `${name}=…`);
+  const given = values.length === 0 ? [] : [`${idunn} env set ${target} ${values.join(' ')}`];
+  if (open.length > 0 && result.corrections.length > 0) return [`${idunn} try --apply`];
+  if (faultsOf(result).length > 0) return [...given, `${idunn} try`];
+  return [
+    ...given,
+    ...(result.asked.includes('postgres') ? [`${idunn} postgres setup ${target}`] : []),
+    ...(isCommitted ? [] : [`git add ${RECIPE}`, `git commit -m "Say how ${target} is deployed"`]),
+    `${idunn} up ${target}`,
+  ];
+}

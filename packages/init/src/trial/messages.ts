@@ -1,0 +1,117 @@
+// What an app's errors say that it lacks: variables, tables, or built assets.
+import { hasFailed, setting, storesOfRecipe, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
+import { linesWith, namesIn } from './suspects.ts';
+
+const LACKS = /missing|required|not (?:set|defined|found|configured|provided)|must|undefined|empty|unset/i;
+/** Python, django-environ, Spring, and Pydantic, which names the field on the line before. */
+const NAMED = /KeyError: '([A-Z]\w+)'|Set the (\w+) env|resolve placeholder '([A-Z]\w+)'|^(\w+)\n +Field required/gm;
+const NO_VARIABLE = /^(?:ERR|ERROR|E[A-Z]+$|MODULE_NOT|FATAL|WARN|INFO|DEBUG|NULL|NOT$|SQL|JSON|URL$|API$|HTTP$|TLS$)/;
+const VARIABLES_LIMIT = 24;
+const SIGNS = /(?:^|_)(?:SECRET(?:_KEY)?(?:_BASE)?|(?:SIGNING|ENCRYPTION|JWT|SESSION|APP)_KEY|SALT)$/;
+const OF_ANOTHER_SERVICE = /CLIENT|AWS|S3|STRIPE|OAUTH|OIDC|WEBHOOK|API_SECRET|CAPTCHA|GITHUB|GOOGLE|CLOUDINARY/;
+const NO_TABLES =
+  /no such table|relation "[^"]+" does not exist|[Tt]able .* does(?:n't| not) exist|unapplied migration|not up to date/;
+const ASSET_STEPS: readonly (readonly [message: RegExp, id: string, args: readonly string[]])[] = [
+  [/OfflineGenerationError|offline compression enabled/, 'compress', ['compress', '--force']],
+];
+
+/** The output of what failed. An error page counts as a failure of the service. */
+export function errorsOf({ seen: { runs, pages } }: TrialStart): string {
+  const broken = pages.filter(({ status }) => status === null || status >= 500);
+  const isSilent = pages.length === 0 || broken.length > 0;
+  const failed = runs.filter(
+    (run) => run.kind !== 'command' && (hasFailed(run) || (run.kind === 'service' && isSilent)),
+  );
+  return [...failed.map(({ output }) => output), ...broken.map(({ body }) => body ?? '')].join('\n');
+}
+
+export function messageFindings(start: TrialStart): readonly TrialFinding[] {
+  if (start.seen.runs.some((run) => run.kind === 'build' && hasFailed(run))) return [];
+  const errors = errorsOf(start);
+  return [...missingVariables(start, errors), ...missingTables(start, errors), ...missingAssets(start, errors)];
+}
+
+function missingVariables(start: TrialStart, errors: string): readonly TrialFinding[] {
+  const given = start.recipe.service?.required_environment ?? [];
+  const named = [...errors.matchAll(NAMED)].map((match) => (match.slice(1).find(Boolean) ?? '').toUpperCase());
+  // A traceback quotes source lines, which are indented by four, and a warning has not stopped the app.
+  const complaints = errors.split('\n').filter((line) => LACKS.test(line) && !/warn|^ {4}\S.*\(/i.test(line));
+  const mentioned = namesIn(complaints, /./).filter((name) => linesWith(start, name).length > 0 || name.includes('_'));
+  const missing = [...new Set([...named, ...mentioned.filter((name) => !NO_VARIABLE.test(name))])];
+  // An app may check the form of a value, so a failed start is tried again with likely ones.
+  const placeholders = errors === '' ? [] : start.seen.placeholders.filter((name) => name === name.toUpperCase());
+  // A name that the errors still mention with a value was not the cause, so its finding stays.
+  const attemptsFor = (name: string): readonly TrialAttempt[] =>
+    placeholders.includes(name) ? [asking(name)] : given.includes(name) ? [] : [valueFor(start, name)];
+  return [...new Set([...missing, ...placeholders])]
+    .slice(0, VARIABLES_LIMIT)
+    .map((name) => ({ id: `variable ${name}`, kind: 'hint', what: `it needs ${name}`, attempts: attemptsFor(name) }));
+}
+
+const asking = (name: string): TrialAttempt => ({ change: `${name} is required`, edits: [{ kind: 'asked', name }] });
+
+export const generating = (name: string): TrialAttempt => ({
+  change: `${name} gets a random value`,
+  edits: [{ kind: 'generated', name }],
+});
+
+function valueFor({ recipe }: TrialStart, name: string): TrialAttempt {
+  if (SIGNS.test(name) && !OF_ANOTHER_SERVICE.test(name)) return generating(name);
+  const server = storesOfRecipe(recipe).find(({ kind }) => kind === 'postgres');
+  const part = /(?:^|_)(?:DATABASE|DB|POSTGRES(?:QL)?|PG)_?([A-Z]+)$/.exec(name)?.[1] ?? '';
+  const slot = Object.entries(LOGIN).find(([, names]) => names.test(part))?.[0];
+  return server === undefined || slot === undefined ? asking(name) : setting(name, `{state-${slot}:${server.id}}`);
+}
+
+const LOGIN = {
+  url: /^(?:URL|URI|DSN)$/,
+  host: /^(?:HOST|HOSTNAME|SERVER)$/,
+  port: /^PORT$/,
+  user: /^USER(?:NAME)?$/,
+  password: /^PASS(?:WORD)?$/,
+  database: /^(?:NAME|DB|DATABASE)$/,
+};
+
+function missingTables(start: TrialStart, errors: string): readonly TrialFinding[] {
+  const { service = {}, release_command: command, migration = [] } = start.recipe;
+  if (!NO_TABLES.test(errors) || command !== undefined || migration.length > 0) return [];
+  const running = (values: Readonly<Record<string, unknown>>, words: string): TrialAttempt => ({
+    change: `the release command ${words}`,
+    edits: [{ kind: 'table', section: 'release_command', values }],
+  });
+  const own = service.path === undefined ? {} : { path: service.path };
+  const subcommands = service.interpreter !== undefined || service.image !== undefined ? [] : ['migrate', '-migrate'];
+  const django = { path: 'manage.py', interpreter: service.interpreter, args: ['migrate', '--noinput'] };
+  return [
+    {
+      id: 'tables',
+      kind: 'fault',
+      what: 'nothing creates the tables of its database',
+      remedy: 'Add the app’s migration command to the recipe as [release_command]: docs/guides/migrations.md.',
+      attempts: [
+        ...(isDjango(start) && service.image === undefined ? [running(django, 'manage.py migrate')] : []),
+        ...(linesWith(start, '"migrate"').length === 0 ? [] : subcommands).map((word) =>
+          running({ ...own, args: [word] }, word),
+        ),
+      ],
+    },
+  ];
+}
+
+export const isDjango = ({ recipe, facts }: Omit<TrialStart, 'seen'>): boolean =>
+  facts.tracked.includes('manage.py') && (recipe.service?.interpreter !== undefined || !!recipe.service?.image);
+
+function missingAssets({ recipe }: TrialStart, errors: string): readonly TrialFinding[] {
+  const collect = recipe.step?.find(({ argv }) => argv.includes('collectstatic'));
+  return ASSET_STEPS.filter(([message]) => message.test(errors)).map(([, id, args]) => {
+    const argv = [...(collect?.argv.slice(0, collect.argv.indexOf('collectstatic')) ?? []), ...args];
+    const edit = { kind: 'table', section: `step#${id}`, values: { ...collect, id, argv } } as const;
+    return {
+      id: `step ${id}`,
+      kind: 'fault',
+      what: `its pages need manage.py ${args.join(' ')}`,
+      remedy: 'Run that command in the build.',
+      attempts: collect === undefined ? [] : [{ change: `the step ${id}`, edits: [edit] }],
+    };
+  });
+}

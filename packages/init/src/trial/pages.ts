@@ -1,0 +1,76 @@
+import type { ObservedPage } from '@idunn/schemas';
+import type { TrialAttempt, TrialFinding, TrialStart } from './model.ts';
+import { lastLines } from './runs.ts';
+
+export const USUAL_HEALTH_PATHS = [
+  ['/up', '/health', '/healthz', '/healthcheck', '/readyz', '/ping'],
+  ['/api/health', '/api/healthz', '/api/v1/health', '/actuator/health'],
+].flat();
+const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
+const BROKEN_ASSETS_SHOWN = 3;
+
+const answerOf = ({ path, status }: ObservedPage): string => `${path} answers ${status ?? 'nothing'}`;
+
+/** The health path, the first page, and what that page links. */
+export function pageFindings(start: TrialStart): readonly TrialFinding[] {
+  const { pages, runs } = start.seen;
+  if (pages.every(({ status }) => status === null)) return [];
+  const home = pages.findLast(({ kind }) => kind === 'root');
+  const assets = pages.filter(({ kind }) => kind === 'asset');
+  const broken = assets.filter(({ status }) => status === null || status >= 400);
+  const findings = [...healthFindings(start)];
+  if (home !== undefined && (home.status === null || home.status === 400 || home.status >= 500)) {
+    const output = lastLines(runs.find(({ kind }) => kind === 'service')?.output || (home.body ?? ''));
+    const remedy = 'Visitors would get this answer. The app’s output may name the cause.';
+    findings.push({ id: 'home', kind: 'fault', what: answerOf(home), remedy, output });
+  } else if (broken.length > 0) {
+    findings.push({
+      id: 'assets',
+      kind: 'fault',
+      what: `${home?.path} links files that it lacks: ${broken.slice(0, BROKEN_ASSETS_SHOWN).map(answerOf).join(', ')}`,
+      remedy: 'Add the [[step]] that builds them to the recipe, or make the app serve its static files itself.',
+    });
+  } else if (home !== undefined && home.status !== null && home.status < 300) {
+    const linked = assets.length === 0 ? '' : `, and so do the scripts and styles that it links (${assets.length})`;
+    findings.push({ id: 'home-answers', kind: 'seen', what: `${answerOf(home)}${linked}` });
+  } else if (home?.status === 404) {
+    const remedy =
+      'That is usual for an API. If the app has a front end, the recipe lacks the [[step]] that builds it.';
+    findings.push({ id: 'no-home', kind: 'question', what: answerOf(home), remedy });
+  }
+  return findings;
+}
+
+function healthFindings({ seen: { pages }, recipe: { health } }: TrialStart): readonly TrialFinding[] {
+  const probe = pages.find(({ kind }) => kind === 'health');
+  if (probe === undefined || health?.kind !== 'http') return [];
+  const unknown = pages.find(({ kind }) => kind === 'unknown');
+  // A single-page app answers every path with its page.
+  const isOwn = ({ kind, status, contentType }: ObservedPage): boolean =>
+    kind === 'asked' && status === 200 && (unknown?.status !== 200 || unknown.contentType !== contentType);
+  const better = pages.filter(isOwn).map(({ path }) => probing(path, null));
+  if (!(health.status ?? [200]).includes(probe.status ?? 0)) {
+    // Another path would only hide an error of the app.
+    const isWrongPath = probe.status !== null && probe.status < 500;
+    return [
+      {
+        id: 'health',
+        kind: 'fault',
+        what: `the health path ${answerOf(probe)}`,
+        remedy: 'Set health.path in the recipe to a path that answers 200 while the app is healthy.',
+        attempts: isWrongPath ? [...better.slice(0, 1), probing('/', ANY_ANSWER)] : [],
+      },
+    ];
+  }
+  const seen: TrialFinding = { id: 'healthy', kind: 'seen', what: `the health path ${answerOf(probe)}` };
+  if (health.path !== '/' || health.status === undefined) return [seen];
+  return [seen, { id: 'lenient', kind: 'hint', what: 'it has a health path', attempts: better.slice(0, 1) }];
+}
+
+const probing = (path: string, status: readonly number[] | null): TrialAttempt => ({
+  change: `health.path = ${path}`,
+  edits: [
+    { kind: 'key', section: 'health', key: 'path', value: path },
+    { kind: 'key', section: 'health', key: 'status', value: status },
+  ],
+});

@@ -1,0 +1,115 @@
+// Applies a trial's edits to the recipe and the binding in place.
+import type { TryRequest } from '@idunn/schemas';
+import { stateText } from '../write/binding.ts';
+import { entryFor, sectionsOf, type TomlSection, textOfSections, withSection } from '../write/sections.ts';
+import { comment, GUESS_MARK } from '../write/toml.ts';
+import type { TrialAttempt, TrialEdit } from './model.ts';
+
+/** An attempt that has helped, and the finding that it has removed. */
+export interface TrialCorrection extends TrialAttempt {
+  readonly what: string;
+}
+
+type Sections = readonly TomlSection[];
+
+const reasonFor = ({ what }: TrialCorrection): string => `${comment(`Seen in a trial: ${what}.`)}\n`;
+const editsOf = (corrections: readonly TrialCorrection[]): readonly (readonly [TrialEdit, string])[] =>
+  corrections.flatMap((one) => one.edits.map((edit, at) => [edit, at === 0 ? reasonFor(one) : ''] as const));
+const valueIn = (sections: Sections, section: string, key: string): unknown =>
+  sections.find(({ name }) => name === section)?.entries.find((one) => one.key === key)?.value;
+
+export function patchedRecipe(text: string, corrections: readonly TrialCorrection[]): string {
+  let sections = sectionsOf(text);
+  for (const [edit, reason] of editsOf(corrections)) {
+    if (edit.kind === 'key') sections = withKey(sections, edit.section, edit.key, edit.value, reason);
+    else if (edit.kind === 'item') sections = withItem(sections, edit.section, edit.key, edit.value, reason);
+    else if (edit.kind !== 'table') sections = withItem(sections, 'service', 'required_environment', edit.name, '');
+    else {
+      const isFirstStore = edit.section.startsWith('state.') && !sections.some(({ name }) => name.startsWith('state'));
+      const schema = `${String(valueIn(sections, '', 'target'))}/1`;
+      if (isFirstStore)
+        sections = withTable(withoutComment(sections, /^# No \[state\].*\n\n?/m), 'state', { schema }, '');
+      sections = withTable(sections, edit.section, edit.values, reason);
+    }
+  }
+  return corrections.length === 0 ? text : textOfSections(sections);
+}
+
+/** Grants what the edits need. `stateRoot` is for a binding that has no state yet. */
+export function patchedBinding(text: string, corrections: readonly TrialCorrection[], stateRoot: string): string {
+  let sections = sectionsOf(text);
+  for (const [edit, reason] of editsOf(corrections)) {
+    if (edit.kind === 'variable') sections = withKey(sections, 'environment', edit.name, edit.value, reason);
+    if (edit.kind === 'generated') {
+      sections = withKey(sections, 'environment', edit.name, { secret: edit.name }, reason);
+      sections = withTable(sections, `secret.${edit.name}`, { stored: true, generate: true }, '');
+    }
+    if (edit.kind !== 'table' || edit.section.startsWith('step')) continue;
+    if (valueIn(sections, 'state', 'root') === undefined) {
+      const [, state] = sectionsOf(`\n${stateText(stateRoot)}`);
+      // Two users would take turns, and only one can own the data.
+      const single = withKey(sections, 'workload', 'alternate_user', null, '');
+      sections = state === undefined ? single : withSection(single, state, () => false);
+    }
+    if (edit.section === 'release_command' && valueIn(sections, 'state', 'transition') === undefined) {
+      sections = withKey(sections, 'state', 'transition', 'migrate', reason);
+    }
+  }
+  return corrections.length === 0 ? text : textOfSections(sections);
+}
+
+/** Replaces the marks of the guesses, once a trial has passed with them. */
+export const withoutGuessMarks = (text: string): string => text.replaceAll(GUESS_MARK, '# Tried:');
+
+/** The values that stand in for the binding's new lines during a trial. */
+export function trialVariables(corrections: readonly TrialCorrection[]): NonNullable<TryRequest['variables']> {
+  const variables: NonNullable<TryRequest['variables']> = {};
+  for (const [edit] of editsOf(corrections)) {
+    if (edit.kind === 'generated') variables[edit.name] = { random: true };
+    if (edit.kind === 'asked') variables[edit.name] = EXAMPLES.find(([name]) => name.test(edit.name))?.[1] ?? OTHER;
+    if (edit.kind !== 'variable') continue;
+    const parts = edit.value.split(/\{([\w:-]+)\}/).map((part, at) => (at % 2 === 0 ? part : { slot: part }));
+    variables[edit.name] = parts.length === 1 ? edit.value : parts.filter((part) => part !== '');
+  }
+  return variables;
+}
+
+const OTHER = 'only-for-the-trial-0123456789abcdef';
+const EXAMPLES: readonly (readonly [name: RegExp, value: string])[] = [
+  [/(?:REDIS|BROKER|CACHE|VALKEY).*UR[LI]$/, 'redis://127.0.0.1:6379/0'],
+  [/MONGO.*UR[LI]$/, 'mongodb://127.0.0.1:27017/trial'],
+  [/(?:DATABASE|DB)_UR[LI]$/, 'postgres://trial:trial@127.0.0.1:5432/trial'],
+  [/(?:UR[LI]|ORIGINS?|ENDPOINT|ISSUER)$/, 'http://localhost'],
+  [/(?:HOSTS?|DOMAIN|SERVER|HOSTNAME)$/, 'localhost'],
+  [/(?:EMAIL|MAIL_FROM|SUPERUSER|ADDRESS)$/, 'trial@example.com'],
+  [/REDIS_PORT$/, '6379'],
+  [/(?:PORT|SECONDS|MINUTES|DAYS|SIZE|LIMIT|COUNT|TTL|TIMEOUT)$/, '25'],
+];
+
+function withKey(sections: Sections, name: string, key: string, value: unknown, reason: string): Sections {
+  const section = sections.find((one) => one.name === name);
+  if (section === undefined) return value === null ? sections : withTable(sections, name, { [key]: value }, reason);
+  const at = section.entries.findIndex((one) => one.key === key);
+  const { lead = '' } = section.entries[at] ?? {};
+  // The old reason was for the old value.
+  const entry = value === null ? [] : [entryFor(key, value, reason === '' ? lead : reason)];
+  const entries = at === -1 ? [...section.entries, ...entry] : section.entries.toSpliced(at, 1, ...entry);
+  return sections.with(sections.indexOf(section), { ...section, entries });
+}
+
+function withItem(sections: Sections, name: string, key: string, item: unknown, reason: string): Sections {
+  const items = (valueIn(sections, name, key) ?? []) as readonly unknown[];
+  if (items.includes(item)) return sections;
+  return withKey(sections, name, key, [...items, item], items.length === 0 ? reason : '');
+}
+
+function withTable(sections: Sections, name: string, values: object, reason: string): Sections {
+  if (sections.some((one) => one.name === name)) return sections;
+  const [table = name, id] = name.split('#');
+  const entries = Object.entries(values).map(([key, value]) => entryFor(key, value, ''));
+  const section = { name, lead: `\n${reason}`, header: id === undefined ? `[${table}]\n` : `[[${table}]]\n`, entries };
+  return withSection(sections, section, (one) => one.startsWith(`${table}#`));
+}
+
+const withoutComment = (sections: Sections, pattern: RegExp): Sections =>
+  sections.map((one) => ({ ...one, lead: one.lead.replace(pattern, '').replace(/^\n$/, one.header && '\n') }));

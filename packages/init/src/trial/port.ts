@@ -1,0 +1,50 @@
+import { setting, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
+import { linesWith, namesIn, prefixOf } from './suspects.ts';
+
+const [PORT, ADDRESS] = ['{endpoint-port}', '{endpoint-host}:{endpoint-port}'];
+const NAMES_PORT = /(?:^|_)(?:PORT|ADDR|ADDRESS|LISTEN|BIND)$/;
+const FLAG = /["'](?:--?)?((?:http[-.]|web[-.]|server[-.]|listen[-.])?(?:port|addr|address|listen|bind|http))["']/i;
+
+/** Whether the app listens where Idunn tells it to. */
+export function portFindings(start: TrialStart): readonly TrialFinding[] {
+  const { seen, recipe } = start;
+  const port = seen.askedPort ?? seen.listening[0]?.port;
+  if (port === undefined || seen.givenPort === null) return [];
+  if (seen.listening.some((one) => one.port === seen.givenPort)) {
+    return [{ id: 'listens', kind: 'seen', what: 'it starts, and listens on the port that Idunn gives it' }];
+  }
+  const fixed: TrialAttempt = {
+    change: `service.port = ${port}`,
+    edits: [{ kind: 'key', section: 'service', key: 'port', value: port }],
+  };
+  return [
+    {
+      id: 'port',
+      kind: 'fault',
+      what: `it listens on port ${port}, and not on the one that Idunn gives it`,
+      remedy:
+        'Each build needs a port of its own. Make the app read PORT, or pass { slot = "endpoint-port" } in the ' +
+        'variable or argument that it reads.',
+      attempts: recipe.service?.image === undefined ? waysToTell(start, port) : [fixed],
+    },
+  ];
+}
+
+/** The variables and flags that stand beside the port's number in the sources, and then the usual ones. */
+function waysToTell(start: TrialStart, port: number): readonly TrialAttempt[] {
+  const lines = linesWith(start, String(port));
+  const valueFor = (name: string): string => (/port$/i.test(name) ? PORT : ADDRESS);
+  const variable = (name: string): TrialAttempt => setting(name, valueFor(name));
+  const flags = [...new Set(lines.flatMap((line) => FLAG.exec(line)?.[1] ?? []))].map((name): TrialAttempt => {
+    const value = `--${name}=${valueFor(name)}`;
+    return { change: `the argument ${value}`, edits: [{ kind: 'item', section: 'service', key: 'args', value }] };
+  });
+  const prefix = prefixOf(start);
+  const named = namesIn(lines, NAMES_PORT).filter((name) => !name.startsWith('DEFAULT'));
+  const anywhere = namesIn(linesWith(start, '_PORT'), /^(?:\w+_)?(?:HTTP|SERVER|APP|WEB|LISTEN|API)_PORT$/);
+  const usual = [`${prefix}_PORT`, ...anywhere.slice(0, 2), 'SERVER_PORT', `${prefix}_SERVER_PORT`];
+  const others = [...new Set(usual)].filter((name) => !named.includes(name));
+  const given = start.recipe.service?.required_environment ?? [];
+  const untried = named.filter((name) => !given.includes(name)).slice(0, 3);
+  return [...untried.map(variable), ...flags.slice(0, 2), ...others.map(variable)];
+}

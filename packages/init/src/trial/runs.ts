@@ -1,0 +1,49 @@
+import type { ObservedRun } from '@idunn/schemas';
+import { hasAnswered, hasFailed, type TrialFinding, type TrialStart } from './model.ts';
+
+const SHOWN = { lines: 14, characters: 240 };
+const STACK_FRAME = /^\s+(?:at |File "|\.\.\. \d+ )|^\s*[~^]+\s*$/;
+const DEVELOPMENT_SERVER =
+  /This is a development server|Starting development server|\[nodemon\]|in watch mode|Will watch for changes in/;
+
+/** The end of a program's output. Stack frames would push its message out of sight. */
+export const lastLines = (output: string): string =>
+  output
+    .split('\n')
+    .filter((line) => line.trim() !== '' && !STACK_FRAME.test(line))
+    .slice(-SHOWN.lines)
+    .map((line) => line.slice(0, SHOWN.characters))
+    .join('\n');
+
+const subjectOf = ({ kind, name }: ObservedRun): string =>
+  ({
+    build: `the build (${name})`,
+    migration: 'the migration',
+    service: 'the app',
+    process: `the process ${name}`,
+    command: name,
+  })[kind];
+
+function endOf({ end, exitCode, signal }: ObservedRun): string {
+  if (end === 'exited') return signal === null ? `exited with ${exitCode}` : `was ended by ${signal}`;
+  return end === 'not-started' ? 'did not start' : 'did not end in time';
+}
+
+/** How the build, the migrations and the processes ended. */
+export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
+  const remedy = 'Its last lines are above. Correct the recipe or commit a fix, and run idunn try again.';
+  return seen.runs.flatMap((run): readonly TrialFinding[] => {
+    const [id, subject, output] = [`${run.kind} ${run.name}`, subjectOf(run), lastLines(run.output)];
+    if (run.kind === 'command') return [];
+    if (hasFailed(run)) return [{ id, kind: 'fault', what: `${subject} ${endOf(run)}`, output, remedy }];
+    if (run.kind === 'build') return [];
+    if (run.kind === 'migration') return [{ id: 'migrates', kind: 'seen', what: 'the migration runs on empty data' }];
+    if (run.kind === 'process') return [{ id: `${id} runs`, kind: 'seen', what: `${subject} keeps running` }];
+    if (!hasAnswered(seen))
+      return [{ id, kind: 'fault', what: 'the app runs, but answers on no port', output, remedy }];
+    const said = DEVELOPMENT_SERVER.exec(run.output)?.[0];
+    if (said === undefined) return [];
+    const better = 'It is slow, and may show its code to visitors. Name another: idunn init --overwrite -- COMMAND';
+    return [{ id: 'development', kind: 'question', what: `it runs a development server ("${said}")`, remedy: better }];
+  });
+}

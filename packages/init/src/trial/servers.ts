@@ -1,0 +1,74 @@
+import { errorsOf } from './messages.ts';
+import { setting, storesOfRecipe, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
+import { linesWith, namesIn } from './suspects.ts';
+
+const SERVERS: Readonly<Record<number, string>> = {
+  25: 'a mail server',
+  465: 'a mail server',
+  587: 'a mail server',
+  3306: 'MySQL',
+  5432: 'PostgreSQL',
+  5672: 'RabbitMQ',
+  6379: 'Redis',
+  9200: 'Elasticsearch',
+  11211: 'Memcached',
+  27017: 'MongoDB',
+};
+const NAMES_SHOWN = 5;
+
+/** The servers that the app tried to reach. A trial has no network, so none of them answered. */
+export function serverFindings(start: TrialStart): readonly TrialFinding[] {
+  const { seen, recipe } = start;
+  const isNeeded = errorsOf(start) !== '';
+  const database = storesOfRecipe(recipe).find(({ kind }) => kind === 'postgres');
+  const dialled = [...new Set(seen.dialled.map(({ port }) => port))].map((port): TrialFinding => {
+    const [id, server = `port ${port}`] = [`dials ${port}`, SERVERS[port]];
+    if (server !== 'PostgreSQL') {
+      const rehearse = ' If it cannot start without, set rehearsal.network = true in the binding.';
+      const remedy = `Run that server, and give the app its address with idunn env set.${isNeeded ? rehearse : ''}`;
+      return { id, kind: 'question', what: `it connects to ${server}, which Idunn does not provide`, remedy };
+    }
+    if (database === undefined) {
+      const remedy = 'Run idunn init --postgres --overwrite, or give the address of your own with idunn env set.';
+      return { id, kind: 'question', what: 'it connects to PostgreSQL, and the recipe has no such store', remedy };
+    }
+    return {
+      id,
+      kind: 'fault',
+      what: 'it looks for PostgreSQL at an address of its own',
+      remedy: `Set the variable that it reads to "{state-url:${database.id}}" in the binding.`,
+      attempts: logins(start, database.id),
+    };
+  });
+  const names = [...new Set(seen.lookedUp.map(({ name }) => name))];
+  if (names.length === 0) return dialled;
+  const remedy =
+    'A trial has no network. A name from a compose file, such as db or redis, will not resolve live either.';
+  const what = `it looks up ${names.slice(0, NAMES_SHOWN).join(', ')}`;
+  return [...dialled, { id: 'looks up', kind: 'question', what, remedy }];
+}
+
+const PARTS = [
+  ['host', /_(?:HOST|HOSTNAME|SERVER)$/],
+  ['port', /_PORT$/],
+  ['user', /_USER(?:NAME)?$/],
+  ['password', /_PASS(?:WORD)?$/],
+  ['database', /_(?:NAME|DB|DATABASE)$/],
+] as const;
+
+/** The sources' variables for a whole URL, and then those for its parts. */
+function logins(start: TrialStart, store: string): readonly TrialAttempt[] {
+  const lines = ['DATABASE', 'DB_', 'POSTGRES'].flatMap((part) => linesWith(start, part));
+  const names = namesIn(lines, /^(?!.*(?:TEST|REDIS|MYSQL|MONGO))(?:\w+_)?(?:DATABASE|DB|POSTGRES(?:QL)?)_\w+$/);
+  const given = start.recipe.service?.required_environment ?? [];
+  const urls = names.filter((name) => /_(?:URL|URI|DSN|CONNECTION_STRING)$/.test(name) && !given.includes(name));
+  const prefix = names.find((name) => PARTS[0][1].test(name))?.replace(/[A-Z]+$/, '');
+  const edits = PARTS.flatMap(([part, pattern]) => {
+    const name = names.find((one) => one.replace(/[A-Z]+$/, '') === prefix && pattern.test(one));
+    return name === undefined ? [] : setting(name, `{state-${part}:${store}}`).edits;
+  });
+  return [
+    ...urls.slice(0, 2).map((name) => setting(name, `{state-url:${store}}`)),
+    ...(edits.length === 0 ? [] : [{ change: `the variables ${prefix}… name Idunn’s database`, edits }]),
+  ];
+}

@@ -1,0 +1,115 @@
+import type { Observation, TryRequest } from '@idunn/schemas';
+import { type Answer, answered } from '@idunn/schemas/answer';
+import { parse } from 'smol-toml';
+import { messageFindings } from './messages.ts';
+import { hasAnswered, hasFailed, type TrialFinding, type TrialStart, type TriedRecipe } from './model.ts';
+import { pageFindings, USUAL_HEALTH_PATHS } from './pages.ts';
+import { patchedRecipe, type TrialCorrection, trialVariables } from './patch.ts';
+import { portFindings } from './port.ts';
+import { runFindings } from './runs.ts';
+import { serverFindings } from './servers.ts';
+import { settingsCommands, settingsFindings } from './settings.ts';
+import { writeFindings } from './writes.ts';
+
+/** An app that names one missing variable at a time needs a start for each. */
+const STARTS_LIMIT = 16;
+
+/** Builds and starts once. `trying` says what is new in this start. */
+export type StartOnce = (
+  request: Omit<TryRequest, 'target' | 'ref'>,
+  trying: readonly string[],
+) => Promise<Answer<Observation>>;
+
+export interface TrialResult {
+  readonly commit: string;
+  readonly starts: number;
+  /** `isNeeded`: without it the app would fail, lose data or be unsafe. */
+  readonly corrections: readonly (TrialCorrection & { readonly isNeeded: boolean })[];
+  /** Of the last start, which had exactly these corrections. */
+  readonly findings: readonly TrialFinding[];
+  /** The variables that the operator must give. */
+  readonly asked: readonly string[];
+}
+
+type Tried = TrialResult['corrections'][number] & { readonly id: string };
+type Judged = { readonly seen: Observation; readonly findings: readonly TrialFinding[] };
+
+function findingsOf(start: TrialStart): readonly TrialFinding[] {
+  const judges = [portFindings, messageFindings, serverFindings, writeFindings, pageFindings, runFindings];
+  // An app that cannot start cannot tell its settings either.
+  return [...judges, ...(hasAnswered(start.seen) ? [settingsFindings] : [])].flatMap((judge) => judge(start));
+}
+
+/** How far a start got. An attempt that lowers this has done harm. */
+const progressOf = (seen: Observation): number =>
+  hasAnswered(seen) ? 2 : seen.runs.some((run) => run.kind === 'build' && hasFailed(run)) ? 0 : 1;
+
+/** Starts the app, tries a correction for each finding, and keeps those after which the finding is gone. */
+export async function runTrial(
+  recipe: string,
+  facts: TrialStart['facts'],
+  startOnce: StartOnce,
+): Promise<Answer<TrialResult>> {
+  let starts = 0;
+  let kept: readonly Tried[] = [];
+  const start = async (added: readonly Tried[]): Promise<Answer<Judged>> => {
+    starts += 1;
+    const all = [...kept, ...added];
+    const text = patchedRecipe(recipe, all);
+    const from = { recipe: readable(text), facts };
+    const request = { recipe: text, variables: trialVariables(all), paths: USUAL_HEALTH_PATHS };
+    const seen = await startOnce(
+      { ...request, commands: settingsCommands(from) },
+      added.map(({ change }) => change),
+    );
+    return seen.ok ? answered({ seen: seen.value, findings: findingsOf({ ...from, seen: seen.value }) }) : seen;
+  };
+  const first = await start([]);
+  if (!first.ok) return first;
+  let [last, isExact, atOnce] = [first.value, true, Infinity];
+  const spent = new Set<string>();
+  const keyOf = ({ id, change }: Pick<Tried, 'id' | 'change'>): string => `${id}: ${change}`;
+  while (starts < STARTS_LIMIT) {
+    const added = last.findings
+      .flatMap(({ id, kind, what, attempts = [] }) => {
+        const attempt = attempts.find(({ change }) => !spent.has(keyOf({ id, change })));
+        return attempt === undefined ? [] : [{ ...attempt, id, what, isNeeded: kind !== 'hint' || !isWorking(last) }];
+      })
+      .slice(0, atOnce);
+    if (added.length === 0) break;
+    const next = await start(added);
+    if (!next.ok && !isAboutFiles(next.refusal.code)) return next;
+    const isWorse = !next.ok || progressOf(next.value.seen) < progressOf(last.seen);
+    // It is not known which of several attempts did harm, so each gets a start of its own.
+    if (isWorse && added.length > 1) atOnce = 1;
+    else for (const one of added) spent.add(keyOf(one));
+    if (!next.ok || isWorse) continue;
+    const helped = added.filter((one) => next.value.findings.every(({ id }) => id !== one.id));
+    if (helped.length === 0) continue;
+    [kept, last, isExact] = [[...kept, ...helped], next.value, helped.length === added.length];
+  }
+  const final = isExact ? answered(last) : await start([]);
+  if (!final.ok) return final;
+  const { seen, findings } = final.value;
+  const required = kept.flatMap(({ edits }) => edits.flatMap((edit) => (edit.kind === 'asked' ? edit.name : [])));
+  return answered({
+    commit: seen.commit,
+    starts,
+    corrections: kept,
+    findings: findings.filter(({ kind }) => kind !== 'hint'),
+    asked: [...new Set([...required, ...seen.placeholders])],
+  });
+}
+
+const isWorking = ({ findings }: Judged): boolean => findings.every(({ kind }) => kind !== 'fault');
+/** Any other refusal, such as a lost daemon or an interrupt, ends the trial. */
+const isAboutFiles = (code: string): boolean => !/^(?:daemon-|host-|try-|interrupted)/.test(code);
+
+/** The daemon reports a recipe that is no TOML, with the line. */
+function readable(text: string): TriedRecipe {
+  try {
+    return parse(text) as unknown as TriedRecipe;
+  } catch {
+    return { target: '' };
+  }
+}

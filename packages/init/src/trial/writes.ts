@@ -1,0 +1,174 @@
+// Decides for each path that the app wrote whether it is data, and where it is kept.
+import { posix } from 'node:path';
+import type { ObservedWrite } from '@idunn/schemas';
+import { CODE } from '../facts.ts';
+import { errorsOf } from './messages.ts';
+import {
+  setting,
+  storesOfRecipe,
+  type TrialAttempt,
+  type TrialEdit,
+  type TrialFinding,
+  type TrialStart,
+} from './model.ts';
+import { uploadsOf } from './settings.ts';
+import { linesWith, namesIn, prefixOf } from './suspects.ts';
+
+/** Programs do without these writes. */
+const NEEDLESS = /__pycache__|-(?:wal|shm|journal)$|^\/(?:tmp|var\/tmp|run|var\/run|dev|proc)\//;
+const NEEDLESS_AT_HOME = /^\.(?:cache|npm|gunicorn|java|config\/(?:go|matplotlib|configstore|nextjs-nodejs))(?:\/|$)/;
+const PASSING = /^[._]*(?:logs?|te?mp|caches?|pids?|run)$/;
+const DATA = /^[._]*(?:data|db|databases?|storage|uploads?|media|attachments|instance|userdata|pb_data)$/;
+const BUILT = /^(?:dist|build|out|target|node_modules|packages|\.venv|\.next|\.output|collected-static)(?:\/|$)/;
+const REFUSED = /(?:EROFS|EACCES|[Rr]ead-only file system|[Pp]ermission denied)/;
+const NAMES_PLACE = /(?:DIR|DIRECTORY|PATH|FOLDER|FILE|ROOT|HOME|DATA|DB|STORAGE)$/;
+
+const holds = (outer: string, inner: string): boolean => `${inner}/`.startsWith(`${outer}/`);
+
+export function writeFindings(start: TrialStart): readonly TrialFinding[] {
+  const { seen, recipe } = start;
+  const writable = [...(recipe.service?.scratch ?? []), ...storesOfRecipe(recipe).flatMap(({ mount }) => mount ?? [])];
+  const writes = [...seen.written, ...uploadsOf(start), ...refusedWrites(start)].filter(
+    ({ place, path }) =>
+      !NEEDLESS.test(path) &&
+      !(place === 'home' && NEEDLESS_AT_HOME.test(path)) &&
+      !((place === 'release' || place === 'elsewhere') && writable.some((one) => holds(one, path))),
+  );
+  const places = Map.groupBy(writes, (write) => `${write.place} ${write.store ?? placeOf(start, write)}`);
+  // A directory that is kept holds everything below it.
+  const outermost = [...places].filter(([id]) => [...places.keys()].every((other) => !id.startsWith(`${other}/`)));
+  const unseen = seen.unseen.filter(({ what }) => what === 'written');
+  return [
+    ...outermost.flatMap(([id, all]) => findingsFor(start, `writes ${id}`, all)),
+    ...unseen.map(({ reason }): TrialFinding => {
+      const remedy = 'Check yourself that each directory with data is a store.';
+      return { id: 'unseen', kind: 'question', what: `not every write was seen: ${reason}`, remedy };
+    }),
+  ];
+}
+
+/** Outside the release a write fails, and only the app's error shows it. */
+function refusedWrites(start: TrialStart): readonly ObservedWrite[] {
+  const lines = errorsOf(start).split('\n');
+  const paths = lines.flatMap((line) => (REFUSED.test(line) && /(?:^|[\s"'=])(\/[\w./-]+)/.exec(line)?.[1]) || []);
+  return [...new Set(paths)].map((path) => {
+    const kind = /\.(?:db|sqlite3?)$/.test(path) ? 'sqlite' : posix.extname(path) === '' ? 'directory' : 'file';
+    return { place: 'elsewhere', store: null, path, kind, bytes: 0, existed: false };
+  });
+}
+
+/** The directory to keep for a path, or the path itself if its directory is the app's own. */
+function placeOf(start: TrialStart, { place, path, kind }: ObservedWrite): string {
+  if (place === 'home') return '';
+  const parts = path.split('/');
+  if (place === 'state') return parts[0] ?? '';
+  const directories = parts.slice(0, kind === 'directory' ? undefined : -1);
+  const upTo = (at: number): string => parts.slice(0, at + 1).join('/');
+  const named = directories.findIndex(
+    (part, at) => (PASSING.test(part) || DATA.test(part)) && !hasCode(start, upTo(at)),
+  );
+  const directory = named === -1 ? directories.join('/') : upTo(named);
+  const isOwn = directory === '' || directory === start.recipe.service?.cwd;
+  return isOwn || (kind === 'sqlite' && hasCode(start, directory)) ? path : directory;
+}
+
+function hasCode({ facts }: TrialStart, directory: string): boolean {
+  const name = posix.basename(directory);
+  if (BUILT.test(directory) && !DATA.test(name) && !PASSING.test(name)) return true;
+  return facts.tracked.some((path) => holds(directory, path) && (CODE.test(path) || /\.(?:html|css|sql)$/.test(path)));
+}
+
+function findingsFor(start: TrialStart, id: string, all: readonly ObservedWrite[]): readonly TrialFinding[] {
+  const [first] = all;
+  if (first === undefined) return [];
+  const place = placeOf(start, first);
+  const databases = all.filter(({ kind }) => kind === 'sqlite').map(({ path }) => path);
+  const lost = (what: string, attempts: readonly TrialAttempt[]): readonly TrialFinding[] => {
+    const remedy = 'Add a [[state.store]] for it, and point the app there: docs/reference/recipe.md#writable-paths.';
+    return [{ id, kind: 'fault', what, remedy, attempts }];
+  };
+  const keeping = (edits: readonly TrialEdit[]): readonly TrialAttempt[] => [{ change: 'a store keeps it', edits }];
+  if (first.place === 'store') return inStore(start, id, first.store ?? '', databases);
+  if (first.place === 'state') {
+    const edits = databases.includes(place) ? [store(start, 'sqlite', place)] : directory(start, place, '', databases);
+    return lost(`it writes ${place} beside its stores, where no backup holds it`, keeping(edits));
+  }
+  if (first.place === 'home') {
+    const edits = directory(
+      start,
+      'home',
+      '',
+      databases.map((path) => `home/${path}`),
+    );
+    return lost(`it writes ~/${first.path}`, [setting('HOME', `{state-path:${freeId(start, 'home')}}`, ...edits)]);
+  }
+  const name = freePath(start, posix.basename(place).replace(/^\.+/, ''));
+  const inside = databases.map((path) => `${name}${path.slice(place.length)}`);
+  const isMountable = first.place === 'release' || start.recipe.service?.image !== undefined;
+  const isFile = first.kind !== 'directory' && place === first.path;
+  const what = `it writes ${place}${isFile ? '' : '/'}`;
+  if (!isMountable || (isFile && databases.length === 0)) {
+    const remedy = 'It cannot write there when it is live. Point it to a store, or to its standard output for a log.';
+    return [{ id, kind: 'question', what, remedy, attempts: byVariable(start, first.path, isFile ? null : place) }];
+  }
+  if (isFile) return lost(`${what}, a SQLite database`, keeping([store(start, 'sqlite', name, place)]));
+  const isPassing = PASSING.test(posix.basename(place)) || all.every(({ path }) => /\.(?:log|pid|lock)$/.test(path));
+  if (databases.length > 0 || !(isPassing || hasCode(start, place))) {
+    return lost(databases.length > 0 ? `${what}, with a SQLite database` : what, [
+      ...keeping(directory(start, name, place, inside)),
+    ]);
+  }
+  const edit: TrialEdit = { kind: 'item', section: 'service', key: 'scratch', value: place };
+  return lost(what, [{ change: 'it is writable, and is not kept from one start to the next', edits: [edit] }]);
+}
+
+/** A backup of a directory may catch a database in the middle of a write, unless that is a store of its own. */
+function inStore(start: TrialStart, id: string, name: string, databases: readonly string[]): readonly TrialFinding[] {
+  const stores = storesOfRecipe(start.recipe);
+  const { path = '', mount = path } = stores.find((one) => one.id === name) ?? {};
+  const paths = databases.map((one) => posix.join(path, one)).filter((one) => stores.every((it) => it.path !== one));
+  const kept: TrialFinding = { id: `${id} kept`, kind: 'seen', what: `it writes ${mount}, which is kept` };
+  if (paths.length === 0) return [kept];
+  const attempts = [{ change: 'it is backed up as one', edits: paths.map((one) => store(start, 'sqlite', one)) }];
+  return [kept, { id, kind: 'hint', what: `${paths.join(', ')} is a SQLite database`, attempts }];
+}
+
+/** Tries the variables that stand beside the path in the sources, and then the usual ones. */
+function byVariable(start: TrialStart, path: string, place: string | null): readonly TrialAttempt[] {
+  const beside = (text: string): readonly string[] => namesIn(linesWith(start, text), NAMES_PLACE).slice(0, 2);
+  const existing = storesOfRecipe(start.recipe).find(({ kind }) => kind === 'files');
+  const edits = existing === undefined ? directory(start, freePath(start, 'data'), '', []) : [];
+  const slot = `{state-path:${existing?.id ?? freeId(start, freePath(start, 'data'))}}`;
+  const file = posix.basename(path);
+  if (place === null) return beside(file).map((name) => setting(name, `${slot}/${file}`, ...edits));
+  const names = [...beside(place), ...namesIn(linesWith(start, 'DATA'), /DATA(?:_DIR|_PATH|_FOLDER)$/).slice(0, 1)];
+  return [...new Set([...names, `${prefixOf(start)}_DATA`])].map((name) => setting(name, slot, ...edits));
+}
+
+/** `databases` are paths in the state's directory. */
+const directory = (start: TrialStart, path: string, mount: string, databases: readonly string[]): TrialEdit[] => [
+  store(start, 'files', path, mount),
+  ...databases.map((one) => store(start, 'sqlite', one)),
+];
+
+function store(start: TrialStart, kind: 'sqlite' | 'files', path: string, mount = ''): TrialEdit {
+  const id = freeId(start, path);
+  return { kind: 'table', section: `state.store#${id}`, values: { id, kind, path, ...(mount !== '' && { mount }) } };
+}
+
+function freeId({ recipe }: TrialStart, path: string): string {
+  const id = path.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-');
+  return free(
+    id.slice(-50).replaceAll(/^-|-$/g, '') || 'files',
+    storesOfRecipe(recipe).map((one) => one.id),
+  );
+}
+
+const freePath = ({ recipe }: TrialStart, name: string): string =>
+  free(
+    name,
+    storesOfRecipe(recipe).map(({ path = '' }) => path.split('/')[0] ?? ''),
+  );
+
+const free = (name: string, taken: readonly string[]): string =>
+  taken.includes(name) ? free(`${name}-${taken.length + 1}`, taken) : name;

@@ -1,0 +1,88 @@
+// A TOML file as a list of tables, which gives the same text back. Edits therefore keep a person's lines and comments.
+import { parse } from 'smol-toml';
+import { type AST, parseTOML } from 'toml-eslint-parser';
+import { keyOf, quoted } from './toml.ts';
+
+export interface TomlEntry {
+  readonly key: string;
+  /** The comments and blank lines above it. */
+  readonly lead: string;
+  /** Its own lines. */
+  readonly text: string;
+  readonly value: unknown;
+}
+
+export interface TomlSection {
+  /** Empty for the top. An element of an array is named by its id, as in `state.store#db`. */
+  readonly name: string;
+  readonly lead: string;
+  readonly header: string;
+  readonly entries: readonly TomlEntry[];
+}
+
+/** The section that holds the comments at the end of the file. */
+const END = '#end';
+
+/** Throws if the text is not TOML. */
+export function sectionsOf(given: string): readonly TomlSection[] {
+  const text = given.replace(/\n?$/, '\n');
+  const document = parse(text, { integersAsBigInt: 'asNeeded' });
+  let cut = 0;
+  const take = ([from, to]: AST.Range): readonly [lead: string, lines: string] => {
+    const [before, begin] = [cut, text.lastIndexOf('\n', from) + 1];
+    cut = text.indexOf('\n', to) + 1;
+    return [text.slice(before, begin), text.slice(begin, cut)];
+  };
+  const entryOf = (table: readonly (string | number)[], pair: AST.TOMLKeyValue): TomlEntry => {
+    const keys = pair.key.keys.map((key) => (key.type === 'TOMLBare' ? key.name : key.value));
+    const [lead, lines] = take(pair.range);
+    return { key: keys.join('.'), lead, text: lines, value: valueAt(document, [...table, ...keys]) };
+  };
+  const nodes = parseTOML(text, { tomlVersion: '1.1' }).body[0].body;
+  const top = nodes.filter((node) => node.type === 'TOMLKeyValue').map((pair) => entryOf([], pair));
+  const tables = nodes.flatMap((node) => {
+    if (node.type !== 'TOMLTable') return [];
+    const path = node.resolvedKey;
+    const parts = path.map((part, at) =>
+      typeof part === 'string' ? `.${part}` : `#${String(valueAt(document, [...path.slice(0, at + 1), 'id']) ?? part)}`,
+    );
+    const [lead, header] = take(node.key.range);
+    return { name: parts.join('').slice(1), lead, header, entries: node.body.map((pair) => entryOf(path, pair)) };
+  });
+  const end = { name: END, lead: text.slice(cut), header: '', entries: [] };
+  return [{ name: '', lead: '', header: '', entries: top }, ...tables, end];
+}
+
+const valueAt = (document: unknown, path: readonly (string | number)[]): unknown =>
+  path.reduce((value, part) => (value as Record<string | number, unknown> | undefined)?.[part], document);
+
+export const textOfSections = (sections: readonly TomlSection[]): string =>
+  sections.map((one) => one.lead + one.header + one.entries.map(({ lead, text }) => lead + text).join('')).join('');
+
+/** Puts a section after the one named, and after the tables below that one. Without such a one it goes last. */
+export function withSection(
+  sections: readonly TomlSection[],
+  section: TomlSection,
+  isBefore: (name: string) => boolean,
+): readonly TomlSection[] {
+  const parent = sections.findLast(({ name }) => isBefore(name))?.name;
+  const at = sections.findLastIndex(({ name }) => name === parent || name.startsWith(`${parent}.`));
+  return sections.toSpliced(parent === undefined ? -1 : at + 1, 0, section);
+}
+
+export const entryFor = (key: string, value: unknown, lead: string): TomlEntry => ({
+  key,
+  lead,
+  text: `${keyOf(key)} = ${inline(value)}\n`,
+  value,
+});
+
+export const isTable = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+function inline(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(inline).join(', ')}]`;
+  if (!isTable(value)) return typeof value === 'string' ? quoted(value) : String(value);
+  const pairs = Object.entries(value).map(([key, one]) => `${keyOf(key)} = ${inline(one)}`);
+  return `{ ${pairs.join(', ')} }`;
+}
