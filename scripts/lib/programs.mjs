@@ -21,6 +21,7 @@ export const PROGRAMS = [
   'drivers/runtime/process/exec/watchdog',
   'drivers/runtime/process/gate/launcher',
   'drivers/runtime/process/gate/port-relay',
+  'drivers/runtime/process/try/explorer',
   'drivers/traffic/sites/server/main',
   'drivers/state/sqlite-lease/worker',
   'kernel/store/sqlite/thread',

@@ -62,6 +62,7 @@ import { secretParts } from './secrets.ts';
 import { stopChanger } from './stops.ts';
 import type { Telemetry } from './telemetry/compose.ts';
 import { driverChecks } from './trials.ts';
+import { targetTrier } from './try/try-target.ts';
 import { upcoming } from './upcoming.ts';
 import { variableParts } from './variables/variables.ts';
 import { dossierAnswer } from './verify/answer.ts';
@@ -266,6 +267,7 @@ export function apiParts(
     rotateKey: (target, requester) => rotateSigner(context, drivers.hosts, target, requester),
     ...authorizationParts(context, drivers.authorizations),
     ...buildParts(context, drivers),
+    try: targetTrier(context, drivers, engine),
     transferPackage: packageTransfers(context, drivers, engine.releases),
     ...releases,
     requestCounts: () => requestCounts(local.router),

@@ -17,6 +17,7 @@ import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
 import type { ExecPort } from './exec/port.ts';
 import type { HostKeys } from './keys/keys.ts';
+import type { TryBuild } from './migration/try-build.ts';
 import type { HostRegion } from './region/region.ts';
 import type { TrafficDrivers } from './routes/open-routes.ts';
 import type { CertificatePort, RouteSettingsPort, TrafficPort } from './routes/port.ts';
@@ -43,6 +44,7 @@ export interface LocalHost extends Host {
   readonly workload: WorkloadPort & { readonly capabilities: WorkloadCapabilities };
   readonly backups: HostBackups;
   readonly openBackup?: BackupTrialRunner['open'];
+  readonly tryBuild?: TryBuild;
   readonly migration?: MigrationPort & { runningBy(tasks: LiveTasks): MigrationPort };
   /** What planning needs to know about this machine. */
   readonly facts: HostPort;

@@ -22,6 +22,7 @@ import { checkPostgres } from './doctor/postgres.ts';
 import type { LocalHost, PortableHost } from './host.ts';
 import { createKeys } from './keys/keys.ts';
 import { openMigration } from './migration/migration.ts';
+import { buildTrier } from './migration/try-build.ts';
 import type { HostOptions } from './options.ts';
 import { openPostgresStore } from './postgres/store.ts';
 import { createRegionHost } from './region/region.ts';
@@ -97,6 +98,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     }),
     ...(linux && {
       restore,
+      tryBuild: buildTrier(options, linux, servers, inBackground),
       exec: { start: (...asked) => linux.workload.startExec(...asked) },
       route: traffic.routes,
       site: traffic.site,

@@ -123,6 +123,8 @@ export interface EngineApi {
    */
   start(): Promise<void>;
   submit(command: Command | Withdrawal): Promise<Outcome<OperationReceipt>>;
+  /** Deletes no release while `work` builds and uses one that no record names. Then deletes the unused ones. */
+  withUnrecordedBuild<T>(target: string, work: () => Promise<T>): Promise<T>;
   /** The machine on which the target may have processes, whatever its binding says now. */
   machineOf(target: string): string;
   /**

@@ -256,6 +256,10 @@ export function createEngine(
   }
 
   const api: EngineApi = {
+    withUnrecordedBuild: (target, work) =>
+      collections
+        .build(target, work)
+        .finally(() => collections.collectOn(ports.on(options.machine), (fault) => core.fault(fault, target))),
     async start(): Promise<void> {
       await Promise.all([core.incidents.load(), jobs.load(), releases.registry.load()]);
       await batches.load();

@@ -52,6 +52,7 @@ import type { RegionParts } from '../region/slot.ts';
 import type { PackageTransfers } from '../registry/transfers.ts';
 import type { RouteSettingsKeeper } from '../routes/settings.ts';
 import type { ChangeStop } from '../stops.ts';
+import type { TryTarget } from '../try/try-target.ts';
 import type { Sampler } from '../usage/sampler.ts';
 import type { EndingParts } from './ending-deps.ts';
 import type { MachineParts } from './machine-routes.ts';
@@ -200,6 +201,7 @@ export interface ApiParts {
   exportBuild(build: string): Promise<Outcome<ExportedBuild>>;
   /** Imports a build that was exported by a builder which the target's binding trusts. */
   takeBuild(target: string, directory: string): Promise<Outcome<BuildAnswer>>;
+  readonly try: TryTarget;
   readonly transferPackage: PackageTransfers;
   /** The requests of each target, as this machine's router has counted them. Empty if it does not answer. */
   requestCounts(): Promise<Record<string, number>>;

@@ -9,6 +9,7 @@ import { refusalOfAgent } from '../machines/refusals.ts';
 import { newServiceRoutes } from '../new-service/routes.ts';
 import { packagesRoute } from '../registry/route.ts';
 import { routeSettingsRoutes } from '../routes/api.ts';
+import { tryRoute } from '../try/route.ts';
 import { variablesRoutes } from '../variables/routes.ts';
 import { adoptionRoute } from './adoption-route.ts';
 import { invalid, send } from './answer.ts';
@@ -171,6 +172,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   certificateRoutes(server, parts, knows);
   adoptionRoute(server, parts, knows);
   planRoutes(server, parts, knows);
+  tryRoute(server, parts, knows);
   rolloutRoutes(server, parts, knows);
   releaseRoutes(server, parts);
   pushRoutes(server, parts, knows);

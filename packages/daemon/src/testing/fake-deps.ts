@@ -260,6 +260,7 @@ export function fakeParts(engine: EngineApi): ApiParts {
       ),
     rollbackPlan: (target) =>
       Promise.resolve(refused(refusal('nothing-to-roll-back', `${target} has no earlier release.`))),
+    try: ({ target }) => Promise.resolve(refused(refusal('target-unknown', `There is no ${target}.`))),
     transferPackage: ({ name }) => Promise.resolve(refused(refusal('package-unknown', `There is no ${name}.`))),
     keepUpload: (target) => Promise.resolve(refused(refusal('prebuilt-not-admitted', `${target} admits no upload.`))),
     stateChange: () => Promise.resolve(null),

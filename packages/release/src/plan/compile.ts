@@ -56,6 +56,8 @@ export interface PlanInputs extends Pick<GraphInputs, 'providers'> {
   readonly facts: SourceFacts;
   readonly hostFacts: HostFacts;
   readonly package?: PackageContract | undefined;
+  /** The binding was checked against the machine before a trial added its grants. */
+  readonly isTrial?: boolean | undefined;
 }
 
 /** Compiles the plan of a service. A static release is refused. */
@@ -85,7 +87,7 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
     : checkKind(asked, bound);
   if (unlike.length > 0) return refusedFaults(unlike);
   const faults: readonly ConfigFault[] = [
-    ...checkHost(fleet, bound, machine, hostFacts),
+    ...(inputs.isTrial ? [] : checkHost(fleet, bound, machine, hostFacts)),
     ...checkAdmission(asked, bound),
     ...(isBuiltHere ? checkDockerfile(asked, bound) : []),
     ...checkCarry(asked, bound),

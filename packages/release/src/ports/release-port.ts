@@ -5,6 +5,7 @@ import type { Plan } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
+import type { TrialChoices } from '../plan/for-trial.ts';
 
 /** Progress of long work. For display only, never an input to a decision. */
 export type ReleaseProgress = (note: { readonly step: string; readonly text: string }) => void;
@@ -35,6 +36,8 @@ export interface PlanOrder {
   readonly choices?: BuildChoices;
   /** For an adoption: the program that listens on the route's ports will have exited before the deployment. */
   readonly portsTaken?: true;
+  /** For `idunn try`. Such a plan must never be deployed. */
+  readonly trial?: TrialChoices;
   /** For a rollback: this plan is returned if its release is intact (F13) and the binding still grants what it uses. */
   readonly retained?: { readonly plan: AnyPlan; readonly release: Digest };
 }

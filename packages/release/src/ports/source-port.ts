@@ -17,6 +17,8 @@ export interface SourceRequest {
   readonly recipePath: string;
   /** The text of the recipe for a commit that has none. */
   readonly fallbackRecipe?: string;
+  /** The text that a trial puts in place of the commit's recipe. */
+  readonly triedRecipe?: string;
   /** The submodules that may be fetched: whole path, origin, and the ref that must contain the recorded commit. */
   readonly submodules: readonly { readonly path: string; readonly origin: string; readonly ref: string }[];
   /** Whether Git LFS pointer files are staged as they are. */

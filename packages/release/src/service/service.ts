@@ -8,6 +8,7 @@ import { withPortsFreed } from '../plan/check-holding.ts';
 import { checkHost } from '../plan/check-host.ts';
 import { whyNotAdmitted, withChoices } from '../plan/choices.ts';
 import { compileAnyPlan, planDigest, servicePlan } from '../plan/compile.ts';
+import { forTrial } from '../plan/for-trial.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import { checkPlanForAgent } from '../plan/other-machine.ts';
 import { explicitWaits } from '../plan/waits.ts';
@@ -55,7 +56,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
   const sourceOf = (target: string): SourcePort => installedOf(target)?.source ?? source;
 
   async function plan(order: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned<AnyPlan>>> {
-    const { target, ref, choices = {}, portsTaken } = order;
+    const { target, ref, choices = {}, portsTaken, trial } = order;
     const whole = ports.fleet();
     const bound = installedOf(target)?.binding ?? whole.bindings.get(target);
     if (bound === undefined) {
@@ -87,7 +88,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
 
     const resolved: Outcome<ResolvedPackage> = await (request.value === null
       ? resolvePackage(ports, bound, ref, signal)
-      : sourceOf(target).resolve(request.value, signal));
+      : sourceOf(target).resolve({ ...request.value, ...(trial && { triedRecipe: trial.recipe }) }, signal));
     if (!resolved.ok) return resolved;
     const { recipe: bytes, fetchMs } = resolved.value;
     const facts = withCredentials(bound.binding, resolved.value.facts);
@@ -96,7 +97,13 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const providers = await chooseProviders(ports, fleet, recipe.value.recipe, bound.binding);
     if (!providers.ok) return providers;
     const inputs = { fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts };
-    const compiled = compileAnyPlan({ ...inputs, providers: providers.value, package: resolved.value.package });
+    const tried = trial && forTrial(bound, recipe.value, trial);
+    const compiled = compileAnyPlan({
+      ...inputs,
+      ...tried,
+      providers: providers.value,
+      package: resolved.value.package,
+    });
     if (!compiled.ok) return compiled;
     const unbuilt = other === null ? [] : checkPlanForAgent(compiled.value, recipe.value, bound, other.canGate());
     if (unbuilt.length > 0) return refusedFaults(unbuilt);

@@ -5,15 +5,16 @@ import { type CommitObjects, formatOf, RECIPE_LIMIT_BYTES } from './objects.ts';
 
 /** The commit's recipe. The binding's fallback is used only if nothing exists at the recipe's path. */
 export function chooseRecipe(
-  { recipePath, fallbackRecipe }: SourceRequest,
+  { recipePath, fallbackRecipe, triedRecipe }: SourceRequest,
   commit: string,
   { entries }: Listing,
   recipe: CommitObjects['recipe'],
 ): Outcome<{ readonly path: string; readonly id: string; readonly content: Buffer }> {
   const file = entries.find(({ path }) => path === recipePath);
-  if (file === undefined && fallbackRecipe !== undefined) {
-    const content = Buffer.from(fallbackRecipe);
-    return ok({ path: FALLBACK_RECIPE, id: objectId(formatOf(commit), 'blob', content).toString('hex'), content });
+  const text = triedRecipe ?? (file === undefined ? fallbackRecipe : undefined);
+  if (text !== undefined) {
+    const [path, content] = [triedRecipe === undefined ? FALLBACK_RECIPE : recipePath, Buffer.from(text)];
+    return ok({ path, id: objectId(formatOf(commit), 'blob', content).toString('hex'), content });
   }
   if (recipe === null || file === undefined || file.mode === '120000' || file.id !== recipe.id) {
     return refused(refusal('recipe-missing', `The commit ${commit} has no file ${recipePath}.`));

@@ -8,6 +8,7 @@ import { ownStandpoint } from '../../system/linux/identity.ts';
 import { findPrlimit } from '../../system/linux/limits.ts';
 import { createWorkloadDriver, type WorkloadDriver } from '../activations/driver.ts';
 import type { Ports } from '../activations/ports.ts';
+import { withDynamicUsers } from '../activations/users.ts';
 import type { Executing } from '../supervisor/executing.ts';
 import type { Joining } from '../supervisor/joining.ts';
 import type { GatedStarts, LocalProcesses, ManagedStarts, SeparateUsers, Supervisor } from '../supervisor/port.ts';
@@ -53,6 +54,7 @@ export interface ProcessDriver
   /** The same as `capabilities.provesAllProcessesGone`. */
   readonly endsProvable: boolean;
   readonly context: MigrationContext;
+  readonly tryStart: Rehearsals['tryStart'];
 }
 
 /** What the programs of a migration share with the supervisor. */
@@ -72,7 +74,7 @@ export function createProcessDriver(options: ProcessDriverOptions): ProcessDrive
 export function createProcessSupervisor(
   options: ProcessDriverOptions,
   ports: () => Ports,
-): Required<Omit<Supervisor<ProcessHandle>, 'beginRetirement'>> & { readonly context: MigrationContext } {
+): Required<Omit<Supervisor<ProcessHandle>, 'beginRetirement'>> & Pick<ProcessDriver, 'context' | 'tryStart'> {
   const { fleet, roots, clock, timers, rehearsal, killMs = KILL_MS } = options;
   const hierarchies = parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8'));
   const from = ownStandpoint(clock.bootId);
@@ -286,6 +288,11 @@ export function createProcessSupervisor(
     async rehearse(...asked) {
       if (rehearsals === null) throw new TypeError('this driver was made without a rehearser');
       return rehearsals.run(...asked);
+    },
+    async tryStart(request, signal) {
+      if (rehearsals === null) throw new TypeError('this driver was made without a rehearser');
+      const plan = await withDynamicUsers({ reserveUsers }, request.plan);
+      return plan.ok ? rehearsals.tryStart({ ...request, plan: plan.value }, signal) : plan;
     },
     async strayDatabases(request, activation) {
       const found = await find(request.target, activation);

@@ -63,4 +63,11 @@ export async function replayOnCopy(deps: MigrationDeps, change: ReplayChange, si
 }
 
 /** A stateless program runs on an empty directory, which it does not know of. */
-const NO_STORES = { stateId: '', schema: '', accepts: [], stores: [], lease: 'file', fence: 'tree-empty' } as const;
+export const NO_STORES = {
+  stateId: '',
+  schema: '',
+  accepts: [],
+  stores: [],
+  lease: 'file',
+  fence: 'tree-empty',
+} as const;

@@ -53,7 +53,10 @@ export interface MigrationStep {
   readonly timeoutMs: number;
 }
 
-export function programStepsOf({ plan, migrations }: StateChange): readonly MigrationStep[] {
+export function programStepsOf({
+  plan,
+  migrations,
+}: Pick<StateChange, 'plan' | 'migrations'>): readonly MigrationStep[] {
   return migrations.flatMap((place) => {
     const migration = plan.transition?.migrations[place];
     if (migration === undefined) throw new TypeError(`the plan has no migration ${place}`);

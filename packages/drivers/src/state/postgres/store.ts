@@ -8,6 +8,7 @@ import type { ServerStorePort } from '../store/server-port.ts';
 import { readBareDump } from './bare-dump.ts';
 import { remedyForExtension, whyExtensionLost } from './extensions.ts';
 import { LiveDatabase } from './live-database.ts';
+import { withEmptyDatabase } from './rehearsal/empty-database.ts';
 import { withLoadedDump } from './rehearsal/from-backup.ts';
 import type { DatabaseDeps } from './rehearsal/source.ts';
 import { inStages } from './rehearsal/stages.ts';
@@ -36,6 +37,7 @@ export function createPostgresStore(deps: DatabaseDeps): ServerStorePort {
         attempt(await trialDatabaseOf(copy, order.state.stateId, timers), hasLarger),
       ),
     onLoadedDump: (order, signal, work) => withLoadedDump(deps, order, signal, work),
+    onEmptyDatabase: (...asked) => withEmptyDatabase(deps, ...asked),
     remedyFor: remedyForExtension,
     migrationOf: (grant, directory) => new LiveDatabase(servers, grant, directory),
     undoOf: (state) => new DatabaseUndo(deps, state),

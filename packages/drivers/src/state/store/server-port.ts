@@ -37,6 +37,12 @@ export interface ServerStorePort extends StorePort, DatabaseLogins {
     signal: AbortSignal,
     work: (loaded: LoadedDump) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>>;
+  /** An empty database on a throwaway server. It needs no live one. */
+  onEmptyDatabase<T>(
+    state: StateContract,
+    signal: AbortSignal,
+    work: (access: DatabaseAccess) => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>>;
   /** The remedy for a migration whose output shows a known fault, or `null`. */
   remedyFor(output: string, state: StateContract): string | null;
   /** `directory` is private, and outlasts a crash. */

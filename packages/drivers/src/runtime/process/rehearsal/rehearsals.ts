@@ -17,6 +17,7 @@ import type { ProcessDriverOptions } from '../options.ts';
 import { closeOutput } from '../output.ts';
 import { groupOf, type ProcessHost } from '../start.ts';
 import { confinementBy, endTask, taskManager } from '../tasks/runner.ts';
+import { type TrialFacts, type TrialStart, tryStart } from '../try/try-start.ts';
 import { removeScratch } from '../writable/scratch.ts';
 import { keptToCopy } from './exposure.ts';
 import { strayWarning, withDatabaseHint } from './outside-stores.ts';
@@ -38,6 +39,7 @@ export interface RehearsalContext {
   readonly ports: () => Ports;
 }
 
+type Named = Pick<RehearsalRequest, 'target'>;
 type Watched = RehearsalRequest & { readonly progress: ReleaseProgress | undefined };
 
 /** Runs programs on copies of their state, and cleans up afterwards. */
@@ -61,15 +63,37 @@ export class Rehearsals {
   async run(asked: RehearsalRequest, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<RehearsalPass>> {
     await this.sweep();
     const request = { ...asked, progress };
-    return orWithoutOverlays(signal, (overlayUse) => this.#attempt(request, overlayUse, signal));
+    return orWithoutOverlays(signal, (use) =>
+      this.#inPlace(request, (place) => this.#onCopy(request, place, use, signal)),
+    );
   }
 
-  async #attempt(request: Watched, use: OverlayUse, signal: AbortSignal): Promise<Outcome<RehearsalPass>> {
+  async tryStart(request: TrialStart, signal: AbortSignal): Promise<Outcome<TrialFacts>> {
+    await this.sweep();
+    const { options, machine, ports } = this.#context;
+    const { launch } = request.plan;
+    const manager = launch.program.kind === 'image' ? await taskManager(launch, options) : ok(null);
+    if (!manager.ok) return manager;
+    const sandbox = manager.value === null ? await this.#findSandbox() : ok(null);
+    if (!sandbox.ok) return sandbox;
+    return orWithoutOverlays(signal, (use) =>
+      this.#inPlace(request.plan, async (place) => {
+        const port = await ports().promise(place.id, launch.endpoint, []);
+        const means = { options, machine, place, manager: manager.value, sandbox: sandbox.value };
+        return port.ok ? tryStart(request, { ...means, port: port.value }, use, signal) : port;
+      }),
+    );
+  }
+
+  async #inPlace<T>(request: Named, work: (place: RehearsalPaths) => Promise<Outcome<T>>): Promise<Outcome<T>> {
     const place = this.#places.of(randomUUID());
     this.#running.add(place.id);
     try {
       await this.#places.begin(place);
-      const outcome = await this.#onCopy(request, place, use, signal);
+      const outcome = await work(place).catch(async (fault: unknown) => {
+        await this.#end(place);
+        throw fault;
+      });
       const left = await this.#end(place);
       return left === null || !outcome.ok ? outcome : failed(request, left);
     } finally {
@@ -252,7 +276,7 @@ export class Rehearsals {
 
 const WITHDRAWN = 'it was withdrawn';
 
-const failure = ({ target }: RehearsalRequest, because: string, detail?: Json): Refusal =>
+const failure = ({ target }: Named, because: string, detail?: Json): Refusal =>
   refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, detail === undefined ? {} : { detail });
 
-const failed = (request: RehearsalRequest, because: string): Outcome<never> => refused(failure(request, because));
+const failed = (request: Named, because: string): Outcome<never> => refused(failure(request, because));

@@ -49,6 +49,8 @@ export interface Staging extends Pick<ProcessContext, 'options' | 'machine'> {
   /** The path of `bwrap`. Without it or a manager, the program sees the copy at its own path and has network access. */
   readonly sandbox: string | null;
   readonly rehearser: readonly [string, ...string[]];
+  /** `twin` is the writable release. */
+  readonly trial?: MigrationSight['trial'] & { readonly orders: object; readonly twin: OverlaidCopy | null };
 }
 
 export interface StagedRehearsal {
@@ -131,7 +133,11 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
         ? { replay: { requests: request.replay.requests, repeated: request.replay.repeated } }
         : { search: searchFor(seen, runs?.uid ?? process.getuid?.() ?? 0) }),
     };
-    await placePrivate(ordersFile, JSON.stringify(orders), (manager && runs) ?? undefined);
+    await placePrivate(
+      ordersFile,
+      JSON.stringify({ ...orders, trial: staging.trial?.orders }),
+      (manager && runs) ?? undefined,
+    );
     const marks = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
     return { argv: [...rehearser.argv, ordersFile], environment: marks, entry: null, cwd };
   };
@@ -189,8 +195,10 @@ function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null,
             )
           : sandboxWords(staging.sandbox, view);
     await placePrivate(group, groupOf(staging.machine, id) ?? '');
-    return withOverlays(staging.copy, staging.sandbox === null ? 'nothing' : 'sandbox', (enter) =>
-      runAsChild({ request, files, words, sandbox: [...enter, ...sandbox], runs: null }, staging, signal),
+    return withOverlays(
+      staging.trial?.twin ?? staging.copy,
+      staging.sandbox === null ? 'nothing' : 'sandbox',
+      (enter) => runAsChild({ request, files, words, sandbox: [...enter, ...sandbox], runs: null }, staging, signal),
     );
   };
 }
@@ -200,7 +208,7 @@ const otherSockets = async ({ login }: StartRequest): Promise<string[]> =>
 
 /** Real requests get the sandbox of a migration, which also hides the machine's sockets and /tmp. */
 async function sealedSight(
-  { request: { replay, launch, release }, place, rehearser, options }: Staging,
+  { request: { replay, launch, release }, place, rehearser, options, trial }: Staging,
   start: StartRequest,
   runs: RunsAs | null,
   view: Omit<SandboxView, 'writable'> & Pick<MigrationSight, 'writable' | 'network'>,
@@ -214,6 +222,7 @@ async function sealedSight(
   return {
     ...view,
     temporary,
+    trial,
     state: { source: view.copy, root: view.stateRoot },
     release: options.artifactFile(release, '', ''),
     interpreter: interpreters[0] ?? null,

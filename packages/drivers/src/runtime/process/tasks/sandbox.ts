@@ -1,4 +1,4 @@
-import { existsSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { READ_ONLY_MACHINE } from '../rehearsal/sandbox.ts';
 import { type View, viewWords } from '../writable/mounts.ts';
@@ -26,6 +26,8 @@ export interface MigrationSight {
   readonly shown: readonly string[];
   readonly network: boolean;
   readonly cwd: string;
+  /** Of a trial: a writable directory to be `/`, and the source of each further writable path. */
+  readonly trial?: { readonly root: string; readonly binds: Readonly<Record<string, string>> } | undefined;
 }
 
 type Mount = readonly [path: string, words: readonly string[]];
@@ -54,10 +56,13 @@ export function migrationSandbox(bubblewrap: string, view: MigrationSight): read
       : // A service may put its socket into its activation's directory.
         [view.activationDirectory, view.ownDirectory].flatMap(namesOf).map(share)),
     ...namesOf(view.state.root).map((path): Mount => [path, [...parentOf(path), '--bind', view.state.source, path]]),
+    ...Object.entries(view.trial?.binds ?? {}).flatMap(([over, source]) =>
+      (existsSync(over) ? namesOf(over) : []).map((path): Mount => [path, [...parentOf(path), '--bind', source, path]]),
+    ),
   ];
   return [
     [bubblewrap, ...(view.network ? [] : ['--unshare-net']), '--unshare-pid', '--unshare-ipc', '--die-with-parent'],
-    READ_ONLY_MACHINE,
+    view.trial === undefined ? READ_ONLY_MACHINE : machineIn(view.trial.root),
     // The deeper mount wins, and of two at one path the later.
     ...mounts.toSorted(([a], [b]) => a.length - b.length).map(([, words]) => words),
     namesOf(view.release).flatMap((release) => viewWords(view.writable, release)),
@@ -68,6 +73,15 @@ export function migrationSandbox(bubblewrap: string, view: MigrationSight): read
   function namesOf(path: string): readonly string[] {
     return [...new Set([realpathSync(path), ...(covered.some((over) => isBelow(path, over)) ? [path] : [])])];
   }
+}
+
+/** The read-only machine in a writable `/`, where a program can make a directory such as /data. */
+function machineIn(root: string): readonly string[] {
+  const entries = readdirSync('/', { withFileTypes: true }).flatMap((entry) => {
+    const path = `/${entry.name}`;
+    return entry.isSymbolicLink() ? ['--symlink', readlinkSync(path), path] : ['--ro-bind-try', path, path];
+  });
+  return ['--bind', root, '/', ...entries, ...READ_ONLY_MACHINE.slice(READ_ONLY_MACHINE.indexOf('--dev'))];
 }
 
 /** The real path of a socket. One that is gone or that Idunn cannot reach needs no mask. */

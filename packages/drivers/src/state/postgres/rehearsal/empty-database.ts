@@ -1,7 +1,11 @@
+import type { DatabaseAccess } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
 import { identifier, inSession, literal } from '../connection.ts';
+import { databaseOf } from '../names.ts';
 import type { Session } from '../port.ts';
-import type { SourceDatabase } from './source.ts';
+import { installedPrograms } from '../programs.ts';
+import type { DatabaseDeps, SourceDatabase } from './source.ts';
 import { randomPassword, type TemporaryServer } from './temporary-server.ts';
 
 export interface EmptyDatabase {
@@ -12,8 +16,26 @@ export interface EmptyDatabase {
   readonly absentExtensions: readonly string[];
 }
 
+type Template = Pick<SourceDatabase, 'database' | 'roles' | 'rights' | 'extensions' | 'encoding' | 'locale' | 'major'>;
+
+/** For a trial, which may come before there is a live server. So it takes the newest version that is installed. */
+export async function withEmptyDatabase<T>(
+  { temporary, path }: DatabaseDeps,
+  state: StateContract,
+  signal: AbortSignal,
+  work: (access: DatabaseAccess) => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
+  const programs = (await installedPrograms('server', path)).at(-1);
+  const remedy = 'Run idunn postgres setup, or install the package postgresql.';
+  if (!programs) return refused(refusal('postgres-programs-missing', 'PostgreSQL is not installed here.', { remedy }));
+  await using server = await temporary.start(programs, {}, signal);
+  const plain = { roles: [], rights: [], extensions: [], encoding: 'UTF8', locale: { datctype: 'C.UTF-8' } };
+  const empty = await createDatabase(server, { ...plain, ...programs, database: databaseOf(state) });
+  return empty.ok ? await work({ url: empty.value.url.replace(/host=[^&]*&/, ''), socket: server.socket }) : empty;
+}
+
 /** Does on a temporary server what Idunn and an administrator did on the live one. */
-export async function createDatabase(server: TemporaryServer, source: SourceDatabase): Promise<Outcome<EmptyDatabase>> {
+export async function createDatabase(server: TemporaryServer, source: Template): Promise<Outcome<EmptyDatabase>> {
   const { database, roles, rights, extensions } = source;
   const login = { user: `${database}_rehearsal`, password: randomPassword() };
   const [owner, user] = [identifier(database), identifier(login.user)];
@@ -56,7 +78,7 @@ const PROVIDERS: Readonly<Record<string, string>> = { i: 'icu', b: 'builtin' };
 /** Returns a warning if this machine lacks the locale. */
 async function createWithLocale(
   session: Session,
-  { database, encoding, locale }: SourceDatabase,
+  { database, encoding, locale }: Template,
 ): Promise<readonly string[]> {
   const { datcollate, datctype, datlocprovider, daticulocale, datlocale = daticulocale } = locale;
   const name = identifier(database);
@@ -86,7 +108,7 @@ export const lackingExtension = (name: string, major: number, because: string): 
  */
 async function addExtensions(
   session: Session,
-  { database, extensions, major }: SourceDatabase,
+  { database, extensions, major }: Template,
 ): Promise<Outcome<readonly string[]>> {
   const owner = identifier(database);
   const available = await session.query<{ name: string }>('SELECT name FROM pg_available_extensions');

@@ -1,0 +1,21 @@
+import type { Observation, ObservedRun, ObservedWrite } from '@idunn/client';
+import type { RehearsalOrders } from '../rehearsal/result.ts';
+
+/** What the explorer needs beyond a rehearser's orders. */
+export interface TrialOrders {
+  /** One for each of the `companions`, among which a trial also passes its migrations and commands. */
+  readonly roles: readonly { readonly kind: ObservedRun['kind']; readonly timeoutMs: number }[];
+  /** The port of an image that has a fixed one. */
+  readonly port: number | undefined;
+  readonly speaksHttp: boolean;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly paths: readonly string[];
+  /** A written path belongs to the first that holds it. */
+  readonly places: readonly (Pick<ObservedWrite, 'place' | 'store'> & { readonly path: string })[];
+  /** The relay to a PostgreSQL store has that server's port. */
+  readonly relayPort: number | null;
+}
+
+export type ExplorerOrders = RehearsalOrders & { readonly trial: TrialOrders };
+
+export type Explored = Omit<Observation, 'schema' | 'target' | 'commit' | 'placeholders'>;

@@ -1,0 +1,81 @@
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { type IncomingMessage, request } from 'node:http';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { ObservedPage } from '@idunn/client';
+import { messageOf } from '@idunn/kernel';
+import type { ExplorerOrders } from './orders.ts';
+
+const LIMITS = { pageMs: 15_000, allMs: 60_000, characters: 1_048_576, redirects: 5, assets: 12 } as const;
+const WARMING = { status: 503, tries: 20, pauseMs: 500 } as const;
+
+export type Address = { readonly host: string; readonly port: number } | { readonly socketPath: string };
+type Headers = Readonly<Record<string, string>>;
+
+/** Follows no redirect. `body` is whole, so that the daemon can redact it before it cuts it. */
+export async function askPage(at: Address, path: string, headers: Headers, timeoutMs: number = LIMITS.pageMs) {
+  const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
+  const page: Omit<ObservedPage, 'kind'> = { path, status: null, contentType: null, location: null, body: null };
+  try {
+    const sent = request({ ...at, path, headers, signal, agent: false, insecureHTTPParser: true }).end();
+    const [response] = (await once(
+      sent.on('error', () => {}),
+      'response',
+    )) as [IncomingMessage];
+    const { 'content-type': contentType = null, location = null } = response.headers;
+    Object.assign(page, { status: response.statusCode, contentType, location, body: '' });
+    for await (const text of response.setEncoding('utf8')) {
+      page.body += text;
+      if ((page.body?.length ?? 0) > LIMITS.characters || contentType?.includes('event-stream')) break;
+    }
+  } catch (error) {
+    page.body ??= signal.aborted ? 'no response in time' : messageOf(error);
+  }
+  return page;
+}
+
+/** The first request may last until `untilMs`, because many servers listen before they have loaded the app. */
+export async function askPages(at: Address, { probe, trial }: ExplorerOrders, untilMs: number) {
+  const pages: ObservedPage[] = [];
+  let endMs: number | undefined;
+  async function ask(kind: ObservedPage['kind'], path: string, more: Headers = {}) {
+    const timeoutMs = Math.max(LIMITS.pageMs, endMs === undefined ? untilMs - performance.now() : 0);
+    if (performance.now() > (endMs ?? Number.POSITIVE_INFINITY)) return null;
+    const send = () => askPage(at, path, { ...trial.headers, ...more }, timeoutMs);
+    let page = await send();
+    for (let left = endMs === undefined ? WARMING.tries : 0; left > 0 && page.status === WARMING.status; left--) {
+      page = await pause(WARMING.pauseMs).then(send);
+    }
+    endMs ??= performance.now() + LIMITS.allMs;
+    pages.push({ kind, ...page, body: page.status !== null && page.status < 400 ? null : page.body });
+    return page;
+  }
+  if (probe.kind === 'http') await ask('health', probe.path, probe.headers);
+  for (const path of trial.paths) await ask('asked', path);
+  await ask('unknown', `/${randomUUID()}`);
+  let url: URL | null = new URL(`http://${trial.headers['host']}/`);
+  for (let left: number = LIMITS.redirects; url !== null && left >= 0; left--) {
+    const page = await ask('root', url.pathname + url.search, { accept: 'text/html,*/*' });
+    const isHtml = page?.contentType?.includes('html') && !page.location;
+    for (const path of isHtml ? assetsOf(page?.body ?? '', url) : []) await ask('asset', path);
+    url = page?.location ? onSameHost(page.location, url) : null;
+  }
+  return pages;
+}
+
+function onSameHost(link: string, base: URL): URL | null {
+  const url = URL.parse(link, base.href);
+  return url?.hostname === base.hostname ? url : null;
+}
+
+/** The paths of the scripts and styles that a page links on its own host. */
+export function assetsOf(html: string, page: URL): readonly string[] {
+  const tags = html.replaceAll(/<!--.{0,20000}?-->/gs, '').match(/<(?:script|link|base)\s[^<>]*>/gi) ?? [];
+  const linkOf = (tag = '') => /\s(?:src|href)=["']?([^"'\s>]+)/i.exec(tag)?.[1]?.replaceAll('&amp;', '&');
+  const base = URL.parse(linkOf(tags.find((tag) => /^<base/i.test(tag))) ?? '', page.href) ?? page;
+  const links = tags.filter((tag) => /^<script|\srel=["']?stylesheet/i.test(tag)).flatMap((tag) => linkOf(tag) ?? []);
+  const urls = links
+    .flatMap((link) => URL.parse(link, base.href) ?? [])
+    .filter((url) => url.hostname === page.hostname);
+  return [...new Set(urls.map((url) => url.pathname + url.search))].slice(0, LIMITS.assets);
+}

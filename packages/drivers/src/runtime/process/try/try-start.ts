@@ -1,0 +1,127 @@
+import { randomBytes } from 'node:crypto';
+import { realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { DatabaseAccess } from '@idunn/authority';
+import type { TryRequest } from '@idunn/client';
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Plan } from '@idunn/release';
+import { NO_STORES } from '../../../state/migration/replay.ts';
+import type { OverlayUse } from '../../../state/trial/fallback.ts';
+import { isDirectory, readIfThere } from '../../../system/files.ts';
+import { readSecret } from '../../../system/secrets/gather.ts';
+import { chooseUser } from '../../../system/user/choose.ts';
+import { redactorFor, redactText, tailOf } from '../../activations/log-file.ts';
+import { closeOutput } from '../output.ts';
+import { treeOf } from '../rehearsal/outside-stores.ts';
+import { type Staging, stage } from '../rehearsal/stage.ts';
+import { makeGround, makeTwin, TRIAL_HOME } from './ground.ts';
+import type { Explored, TrialOrders } from './orders.ts';
+import { routedHeaders, trialLaunch } from './trial-launch.ts';
+
+const EXPLORER = fileURLToPath(
+  new URL(import.meta.url.endsWith('.ts') ? './explorer.ts' : './explorer.js', import.meta.url),
+);
+/** For the explorer's own start, the pages and the search for written files. */
+const EXPLORING_MS = 240_000;
+const BODY_CHARACTERS = 600;
+
+export interface TrialStart extends Pick<TryRequest, 'paths' | 'commands'> {
+  readonly plan: Plan;
+  readonly release: Digest;
+  /** Idunn's own directories, all states, and the files of secrets. */
+  readonly hidden: readonly string[];
+  readonly database?: DatabaseAccess;
+}
+
+/** `madeUp` names the secrets that had no value. */
+export type TrialFacts = Explored & { readonly madeUp: readonly string[] };
+
+type Means = Pick<Staging, 'options' | 'machine' | 'place' | 'port' | 'manager' | 'sandbox'>;
+
+/** Starts a build once on empty stores. It stages a replay without requests, whose sandbox hides the most. */
+export async function tryStart(
+  { plan, release, hidden, database, paths = [], commands = [] }: TrialStart,
+  means: Means,
+  overlayUse: OverlayUse,
+  signal: AbortSignal,
+): Promise<Outcome<TrialFacts>> {
+  const { options, place } = means;
+  const { target, health, launch: planned } = plan;
+  const bound = plan.state ?? { ...NO_STORES, root: '' };
+  const [directory, runs] = [join(place.copies, 'copy'), chooseUser(planned, bound, [])];
+  const ground = await makeGround(directory, bound, runs);
+  // A variable may name the live root, so the empty stores lie over it.
+  const state = { ...bound, root: realpathSync(isDirectory(bound.root) ? bound.root : ground.state) };
+  const artifact = treeOf(planned, (id) => realpathSync(options.artifactFile(release, id, '')));
+  const tree = artifact === null || isDirectory(artifact) ? artifact : dirname(artifact);
+  const twin =
+    tree === null ? null : await makeTwin(directory, tree, { ...planned, state, runs }, overlayUse.isAllowed);
+  if (twin?.overlays[0]) overlayUse.note();
+  const madeUp: string[] = [];
+  const reads = planned.secrets.map(async (secret) => {
+    const read = await readSecret(secret, options);
+    if (!read.ok) madeUp.push(secret.name);
+    return { name: secret.name, bytes: read.ok ? read.value : Buffer.from(randomBytes(32).toString('hex')) };
+  });
+  const { launch, roles } = trialLaunch(plan, commands, ground.resolver);
+  const container = launch.manager?.driver === 'container' ? launch.manager : null;
+  const orders: TrialOrders = {
+    roles,
+    port: container?.port,
+    speaksHttp: launch.endpoint?.protocol === 'http',
+    headers: routedHeaders(plan),
+    paths,
+    relayPort: database ? 5_432 : null,
+    places: [
+      ...state.stores.flatMap(({ id, path }) => {
+        const mounts = container?.stores.filter((one) => one.path === path).map(({ mount }) => mount) ?? [];
+        return [join(state.root, path), ...mounts].map((at) => ({ place: 'store', store: id, path: at }) as const);
+      }),
+      { place: 'state', store: null, path: state.root },
+      { place: 'home', store: null, path: TRIAL_HOME },
+      ...(tree === null ? [] : [{ place: 'release', store: null, path: tree } as const]),
+    ],
+  };
+  const rehearsal = { timeoutMs: Math.max(plan.rehearsal?.timeoutMs ?? 0, plan.deadlines.readyMs), copyLimitBytes: 0 };
+  const build = { requestId: place.id, target, release, launch, state, health, rehearsal };
+  const staged = await stage({
+    ...means,
+    request: { ...build, replay: { requests: [], repeated: 'failing', hidden }, ...(database && { database }) },
+    copy: { path: ground.state, live: state.root, overlays: [] },
+    secrets: await Promise.all(reads),
+    rehearser: [
+      process.execPath,
+      '--no-warnings',
+      ...(EXPLORER.endsWith('.ts') ? ['--conditions=source'] : []),
+      EXPLORER,
+    ],
+    trial: {
+      orders,
+      twin,
+      root: ground.root,
+      binds: { '/etc/resolv.conf': ground.resolver, ...(twin && { [`${tree}`]: twin.twin }) },
+    },
+  });
+  if (!staged.ok) return staged;
+  const limitMs = roles.reduce((sum, { timeoutMs }) => sum + timeoutMs, rehearsal.timeoutMs + EXPLORING_MS);
+  const overdue = new AbortController();
+  const cancel = options.timers.after(limitMs, () => overdue.abort());
+  const ended = await staged.value.run(AbortSignal.any([signal, overdue.signal])).finally(cancel);
+  if (!ended.ok) return ended;
+  const redactor = await redactorFor(place.files.keptSecrets);
+  const result = ended.value?.code === 0 ? await readIfThere(staged.value.result) : null;
+  if (result === null) {
+    await closeOutput(place.files, options.timers);
+    const detail = { lastLines: [...(await tailOf(place.log, 20, redactor))] };
+    const reason = `The trial of ${target} ended without a result${ended.value?.signal ? `, by ${ended.value.signal}` : ''}.`;
+    return refused(refusal('rehearsal-failed', reason, { detail, remedy: 'Run idunn doctor, and try again.' }));
+  }
+  const clean = (key: string, value: unknown): unknown =>
+    typeof value === 'string' && !['kind', 'end', 'place', 'what'].includes(key)
+      ? redactText(redactor, value)
+          .slice(0, key === 'body' ? BODY_CHARACTERS : undefined)
+          .toWellFormed()
+      : value;
+  return ok({ ...(JSON.parse(result, clean) as Explored), madeUp });
+}

@@ -1,0 +1,79 @@
+import { type Dirent, lstatSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ObservedWrite } from '@idunn/client';
+import { hasSqliteHeader } from '@idunn/kernel/ownership';
+import type { Explored, TrialOrders } from './orders.ts';
+
+const LIMITS = { searched: 500_000, listed: 500, inDirectory: 10 } as const;
+/** /var/tmp is /tmp again, or as short-lived. */
+const IGNORED = /^\/(?:proc|sys|dev|var\/tmp)(?:\/|$)/;
+
+/**
+ * Notes what the sandbox's writable mounts hold now. The returned function lists what was written since. That covers
+ * the release's overlay, the stores, a container's own layer and its volumes in one way.
+ */
+export function watchWrites(places: TrialOrders['places'], sinceMs: number, own: readonly string[]) {
+  const mounts = new Map<string, boolean>();
+  for (const line of readFileSync('/proc/self/mountinfo', 'utf8').trim().split('\n')) {
+    const [, , , , escaped = '', options = ''] = line.split(' ');
+    const point = escaped.replaceAll(/\\(\d{3})/g, (_, octal: string) =>
+      String.fromCharCode(Number.parseInt(octal, 8)),
+    );
+    mounts.set(point, options.startsWith('rw') && !IGNORED.test(point) && !own.includes(point));
+  }
+  /** Breadth first, so that a limit cuts off the deepest. */
+  function* walk(): Generator<readonly [path: string, entry: Dirent]> {
+    const directories = [...mounts].flatMap(([point, isWritable]) => (isWritable ? point : []));
+    let left: number = LIMITS.searched;
+    for (const directory of directories) {
+      for (const entry of entriesOf(directory)) {
+        const path = join(directory, entry.name);
+        if (mounts.has(path)) continue;
+        if (left-- === 0) return;
+        if (entry.isDirectory()) directories.push(path);
+        yield [path, entry];
+      }
+    }
+  }
+  const before = new Set(Array.from(walk(), ([path]) => path));
+  return async (): Promise<Pick<Explored, 'written' | 'unseen'>> => {
+    const written = new Map<string, ObservedWrite>();
+    const counts = new Map<string, number>();
+    let isCut = before.size === LIMITS.searched;
+    for (const [path, entry] of walk()) {
+      const existed = before.has(path);
+      const isListed = entry.isFile() || (entry.isDirectory() && !existed && entriesOf(path).length === 0);
+      const status = isListed ? orNone(() => lstatSync(path)) : undefined;
+      if (status === undefined || (existed && status.ctimeMs <= sinceMs)) continue;
+      const kind = entry.isDirectory() ? 'directory' : (await hasSqliteHeader(path)) ? 'sqlite' : 'file';
+      const count = (counts.get(entry.parentPath) ?? 0) + 1;
+      counts.set(entry.parentPath, count);
+      // A database has room of its own, so that a cache cannot crowd it out.
+      const isFull = kind === 'sqlite' ? written.size >= 2 * LIMITS.listed : written.size >= LIMITS.listed;
+      isCut ||= isFull;
+      if (isFull || (count > LIMITS.inDirectory && kind !== 'sqlite')) continue;
+      const holder = places.find((one) => `${path}/`.startsWith(`${one.path}/`));
+      const where = {
+        place: 'elsewhere',
+        store: null,
+        ...holder,
+        path: path.slice(holder ? holder.path.length + 1 : 0),
+      } as const;
+      // A container sees a store at two paths.
+      written.set(JSON.stringify(where), { ...where, kind, bytes: entry.isFile() ? status.size : 0, existed });
+    }
+    const reason = 'There were too many files to list them all.';
+    return { written: [...written.values()], unseen: isCut ? [{ what: 'written', reason }] : [] };
+  };
+}
+
+const entriesOf = (path: string): Dirent[] => orNone(() => readdirSync(path, { withFileTypes: true })) ?? [];
+
+/** The app still runs, and may delete or close any path meanwhile. */
+function orNone<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
