@@ -90,7 +90,10 @@ test('a trial shows what an app does that was never deployed', { skip: needsGrou
   const request = { recipe: asking + STORE + more, commands, paths: ['/asked'] };
   const seen = await tried(fleet, { ...request, variables: { ...variables, MODE: 'busy' } });
   assert.deepEqual(seen.ends, ['build: 0', 'the release command: 3', 'service: running', 'worker: 3', 'settings: 0']);
-  assert.match(seen.runs.map(({ output }) => output).join('|'), /\|release fails\n\|more\|worker fails\n\|file:\/.*\/media 64\n$/);
+  assert.match(
+    seen.runs.map(({ output }) => output).join('|'),
+    /\|release fails\n\|more\|worker fails\n\|file:\/.*\/media 64\n$/,
+  );
   assert.deepEqual(seen.placeholders, ['KEY']);
   assert.deepEqual([seen.askedPort, seen.listening], [8_123, [{ address: '127.0.0.1', port: 8_123 }]]);
   assert.deepEqual(seen.writes, [
@@ -106,7 +109,15 @@ test('a trial shows what an app does that was never deployed', { skip: needsGrou
   if (IS_ROOT) assert.deepEqual(seen.lookedUp, [{ name: 'cache', during: 'service' }]);
   assert.deepEqual(
     seen.pages.map(({ kind, path, status }) => `${kind} ${kind === 'unknown' ? '' : path} ${status}`),
-    ['health /health 200', 'asked /asked 404', 'unknown  404', 'root / 302', 'root /in/ 200', 'asset /in/a.css 404', 'asset /b.js 200'],
+    [
+      'health /health 200',
+      'asked /asked 404',
+      'unknown  404',
+      'root / 302',
+      'root /in/ 200',
+      'asset /in/a.css 404',
+      'asset /b.js 200',
+    ],
   );
   assert.equal(seen.pages[1]?.body, 'not /asked');
 
@@ -127,7 +138,8 @@ test('a trial leaves the live state alone, and ends with its client', { skip: ne
   const client = new AbortController();
   const variables = { MODE: 'hang', UPLOADS: { slot: 'state-path:media' } };
   await fleet.client.try({ target: 'shop', ref: null, recipe, variables }, client.signal);
-  const hangs = (id: string) => existsSync(join(fleet.work, IS_ROOT ? 'releases/.rehearsals' : 'state/rehearsals', id, 'copy/state/media/hangs'));
+  const hangs = (id: string) =>
+    existsSync(join(fleet.work, IS_ROOT ? 'releases/.rehearsals' : 'state/rehearsals', id, 'copy/state/media/hangs'));
   await until(() => leftOf(fleet).some(hangs), Boolean);
   assert.equal((await fleet.idunn('restart', 'shop')).code, 0);
   client.abort();
@@ -164,7 +176,14 @@ while (accept(my $client, $server)) { while (<$client>) { last if /^\\r?$/ } pri
   });
   const service = 'protocol = "http"\nrouted = true';
   const port = Number(new URL(fleet.url).port) + 18;
-  await addAttended(fleet, { target: 'shop', user: 'irc', files: {}, service, health: 'kind = "tcp"', port });
+  await addAttended(fleet, {
+    target: 'shop',
+    user: 'irc',
+    files: {},
+    service,
+    health: 'kind = "http"\npath = "/"',
+    port,
+  });
   const binding = join(fleet.directory, 'bindings/shop.toml');
   await writeFile(binding, (await readFile(binding, 'utf8')).replace('single_process = true', 'driver = "container"'));
   await fleet.daemon();

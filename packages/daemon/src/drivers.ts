@@ -177,6 +177,11 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     const planned = admitted.ok ? await local.planAny(request, signal) : admitted;
     if (!planned.ok) return planned;
     const { plan } = planned.value;
+    // A trial makes up the program's secrets. Its build is reused, and so needs the real ones.
+    if (request.trial !== undefined) {
+      const generated = await generateSecrets(context, plan.target, plannedSecrets({ runners: plan.runners }));
+      return generated.ok ? planned : generated;
+    }
     const pinned = clusters.whyPinned(plan.machine);
     if (pinned !== null) return refused(pinned);
     const cluster = request.retained === undefined ? clusters.at(plan.machine) : null;

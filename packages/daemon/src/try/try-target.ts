@@ -1,11 +1,10 @@
 import { type EngineApi, type Requester, whySourceRevoked } from '@idunn/authority';
 import { type Observation, type ObservedRun, type TryRequest } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, type Binding, isStaticPlan, plannedSecrets, type ReleaseProgress } from '@idunn/release';
+import { type AnyPlan, type Binding, isStaticPlan, type ReleaseProgress } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
-import { generateSecrets } from '../generated-secrets.ts';
 
 export type TryTarget = (
   request: TryRequest & { readonly by: Requester },
@@ -31,9 +30,6 @@ export function targetTrier(context: DaemonContext, { hosts }: Drivers, engine: 
     const { plan } = planned.value;
     const revoked = whySourceRevoked(engine.releases, plan);
     if (revoked !== null) return refused(revoked);
-    // A build may embed a secret and is reused, so it needs the value that the deployment will have.
-    const generated = await generateSecrets(context, target, plannedSecrets({ runners: plan.runners }));
-    if (!generated.ok) return generated;
     return engine.withUnrecordedBuild(target, async (): Promise<Outcome<Observation>> => {
       const lines: string[] = [];
       const sealed = await release.seal(plan, signal, (note) => {
