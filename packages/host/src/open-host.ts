@@ -61,7 +61,13 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const { workload, linux } = runtime;
   const traffic = await openRoutes(options, runtime, digests);
   const machineFacts = { ...runtime.machineFacts, barTo: traffic.barTo };
-  const { release: built, tools, facts, mover } = createReleases(options, { ...runtime, machineFacts }, digests);
+  const asBuild: LocalReleaseOptions['inBackground'] = (signal, work) => inBackground('build', signal, work);
+  const {
+    release: built,
+    tools,
+    facts,
+    mover,
+  } = createReleases(options, { ...runtime, machineFacts }, digests, asBuild);
   const { inBackground, release } = openBackground(options, built);
   const rehearse: typeof workload.rehearse = (request, signal, progress) =>
     inBackground('rehearsal', signal, (stop) => workload.rehearse(inLocalContainer(request), stop, progress));

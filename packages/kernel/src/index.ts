@@ -142,3 +142,4 @@ export { pause, unless, within } from './waiting.ts';
 
 export type { BatchConditions as BatchGuards } from './store/port.ts';
 export type { LockAttempt as Held } from './system/process-lock.ts';
+export { compareToolVersions, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from './tools.ts';

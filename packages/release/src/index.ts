@@ -213,3 +213,4 @@ export { buildsInContainers, featuresOfPlan, type PlanParts } from './plan/featu
 export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
 export { runsOnWindows } from './plan/windows.ts';
 export type { DraftFile as Draft } from './service/draft.ts';
+export { toolsDirectory } from './tools/store.ts';

@@ -115,7 +115,13 @@ export const batchPlanRequest = z.strictObject({ targets: batchTargets });
 
 export const batchCancelRequest = z.strictObject(reasonShape);
 
-export const planRequest = z.strictObject({ target: name, ref: z.string().min(1).max(255).nullable(), artifacts });
+export const planRequest = z.strictObject({
+  target: name,
+  ref: z.string().min(1).max(255).nullable(),
+  artifacts,
+  /** Pins the newest versions of the tools, for this plan and the later ones. */
+  updateTools: z.exactOptional(z.literal(true)),
+});
 
 export const rollbackPlanRequest = z.strictObject({ target: name, to: retained });
 

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { digest, instant, refusal, rollout } from './common.ts';
 import { graphContract } from './graph.ts';
-import { artifact, gitlink, runner, step } from './plan/build.ts';
+import { artifact, gitlink, runner, step, tool } from './plan/build.ts';
 import { capability, contract, deadlines, steward } from './plan/deployment.ts';
 import { health } from './plan/health.ts';
 import { launch, launchValue, program } from './plan/launch.ts';
@@ -101,6 +101,7 @@ export const plan = z.object({
   signer: z.object({ keyId: z.string(), publicKey: z.string() }),
   /** What the binding grants but the recipe does not request, such as `environment.DEBUG`. */
   unasked: z.exactOptional(z.array(z.string())),
+  tools: z.exactOptional(z.array(tool)),
   /** The transaction of the last `up --no-cache`. */
   cacheClearedBy: z.exactOptional(z.string()),
   /** The target is never built here. `artifacts` lists the supplied artifacts. `url` is `null` for an uploaded one. */

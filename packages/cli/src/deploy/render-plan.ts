@@ -24,6 +24,10 @@ export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
     ...(source.credentials ?? []).map((secret): [string, string] => ['read with', credentialOf(secret)]),
     ...(plan.package ? [['package', `${plan.package.digest}; no step runs here`] satisfies [string, string]] : []),
     ['recipe', `${source.recipePath} ${short(source.recipeDigest)}`],
+    ...(plan.tools ?? []).map(({ name, asked, version, digest }): [string, string] => [
+      'tool',
+      `${name} ${version} ${short(digest)}${`${version}.`.startsWith(`${asked}.`) ? '' : `, the nearest to ${asked}`}`,
+    ]),
     ...plan.inputs.map((input): [string, string] => ['input', `${input.id} ${short(input.sha256)} ${input.url}`]),
     ...plan.steps.map((step): [string, string] => [
       step.stage,

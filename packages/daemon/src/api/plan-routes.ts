@@ -14,10 +14,10 @@ export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
   }
 
   const serve = serving(server, parts);
-  serve('plan', { knows }, async ({ body: { target, ref, artifacts = [] }, by, signal }) => {
+  serve('plan', { knows }, async ({ body: { target, ref, artifacts = [], updateTools }, by, signal }) => {
     const broughtBy = artifacts.length === 0 ? '' : (await by()).actor;
     const prebuilt = artifacts.map((artifact) => ({ ...artifact, broughtBy }));
-    const planned = await parts.plan(target, ref, signal, { prebuilt });
+    const planned = await parts.plan(target, ref, signal, { prebuilt, ...(updateTools && { updateTools }) });
     if (!planned.ok) return planned;
     const stateChange = await parts.stateChange(planned.value);
     const policy = await parts.policyOf?.(planned.value);

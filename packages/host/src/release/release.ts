@@ -16,13 +16,20 @@ import { withImages } from './images.ts';
 import { createTools } from './tools.ts';
 
 /** Creates the service that builds, seals and installs releases on this machine. */
-export function createReleases(host: HostOptions, { runner, machineFacts, linux }: Runtime, digests: DigestMemo) {
+export function createReleases(
+  host: HostOptions,
+  { runner, machineFacts, linux }: Runtime,
+  digests: DigestMemo,
+  inBackground: LocalReleaseOptions['inBackground'],
+) {
   const { machine, directories, key, keyring, uid, clock, ids } = host;
   const options = {
     ...host.release,
     machine,
     directories,
     runner,
+    environment: host.environment,
+    inBackground,
     uid,
     digests,
     clock,

@@ -17,4 +17,5 @@ export const NETWORK_VARIABLES: readonly string[] = [
   'NPM_CONFIG_REGISTRY',
   'npm_config_registry',
   'GOPROXY',
+  'CONDA_CHANNEL_ALIAS',
 ];

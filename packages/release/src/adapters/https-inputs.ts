@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { chmod, copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
-import { get } from 'node:https';
+import { type Agent, get } from 'node:https';
 import { dirname, join } from 'node:path';
 import { type Digest, type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { PinnedInput } from '../model/plan.ts';
@@ -113,6 +113,8 @@ const withdrawn = (input: PinnedInput): Outcome<never> =>
 interface Download {
   readonly signal: AbortSignal;
   readonly ca: string | undefined;
+  readonly agent?: Agent;
+  readonly accept?: string;
 }
 
 /** Writes the response to a new file, and refuses unless it has the input's digest. */
@@ -120,7 +122,7 @@ export async function download(input: PinnedInput, path: string, options: Downlo
   const hash = createHash('sha256');
   const file = await open(path, 'wx', 0o600);
   try {
-    const response = await follow(input.url, options, REDIRECTS_LIMIT);
+    const response = await follow(input.url, options);
     let bytes = 0;
     for await (const chunk of response as AsyncIterable<Buffer>) {
       bytes += chunk.length;
@@ -150,7 +152,7 @@ export async function download(input: PinnedInput, path: string, options: Downlo
   return refused(refusal('input-digest-mismatch', reason));
 }
 
-async function follow(url: string, options: Download, redirects: number): Promise<IncomingMessage> {
+export async function follow(url: string, options: Download, redirects = REDIRECTS_LIMIT): Promise<IncomingMessage> {
   const response = await request(new URL(url), options);
   const { statusCode = 0, headers } = response;
   if (statusCode === 200) return response;
@@ -163,15 +165,15 @@ async function follow(url: string, options: Download, redirects: number): Promis
   return follow(next.href, options, redirects - 1);
 }
 
-function request(url: URL, { signal, ca }: Download): Promise<IncomingMessage> {
+function request(url: URL, { signal, ca, agent, accept }: Download): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const outgoing = get(
       url,
       {
         signal,
-        agent: false,
+        agent: agent ?? false,
         timeout: SILENCE_MS,
-        headers: { 'user-agent': 'idunn', 'accept-encoding': 'identity' },
+        headers: { 'user-agent': 'idunn', 'accept-encoding': 'identity', ...(accept && { accept }) },
         ...(ca === undefined ? {} : { ca }),
       },
       resolve,

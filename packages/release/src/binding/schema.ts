@@ -1,3 +1,4 @@
+import { TOOL_NAMES } from '@idunn/kernel';
 import { z } from 'zod';
 import {
   absolutePath,
@@ -347,6 +348,8 @@ export const bindingShape = {
   tenant: tenantName.optional(),
   source,
   prebuilt: prebuiltTable.optional(),
+  /** What Idunn may install, in the version that the recipe asks for. */
+  tools: z.array(z.enum(TOOL_NAMES)).max(LIST_LIMIT).optional(),
   runner: z.record(id, runner).default({}),
   network: z.record(id, network).default({}),
   interpreter: z.record(program, interpreter).default({}),

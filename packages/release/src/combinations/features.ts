@@ -34,6 +34,7 @@ export const FEATURES = {
   embedded: 'an app that uses the SDK',
   'no-image': 'a program without an image',
   mounts: 'mounts, devices and container networks',
+  tools: 'languages that Idunn installs',
   compiled: 'compiled files',
   writable: 'scratch paths and mounted stores',
   'start-script': 'a start script',

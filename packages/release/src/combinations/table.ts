@@ -5,6 +5,7 @@ const OWN_MACHINE = 'Run the service on the daemon’s own machine.';
 const ROUTER = 'Use driver = "router" in [route] of the binding.';
 const OWN_PAGES = 'Take service.error_pages out of the recipe, or use the built-in router.';
 const NO_REGION = 'Take [region] out of the binding, so that the service stays on one machine.';
+const OWN_LANGUAGE = 'Take tools out of the binding, and name the machine’s own programs there.';
 const LINUX = 'Run the service on a machine with Linux.';
 const INGRESS = 'Take it out of [route], and configure it in the cluster’s ingress.';
 const NO_DRIVER = 'Take route.driver out of the binding: a Service carries the route.';
@@ -33,6 +34,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
   container: {},
   nomad: { processes: 'Take limits.processes out of the binding, or use another driver.' },
   agent: {
+    tools: OWN_LANGUAGE,
     // What belongs to the daemon's own machine
     'loopback-provider': 'Bind the provider to an address that the daemon can reach.',
     adopt: OWN_MACHINE,
@@ -76,6 +78,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     region: 'Take [region] out of the binding: the cluster replaces lost pods.',
   },
   region: {
+    tools: OWN_LANGUAGE,
     firewall: 'Open the port on every machine of the region yourself.',
     rollout: NO_REGION,
     replicas: NO_REGION,

@@ -1,4 +1,4 @@
-import type { Digest } from '@idunn/kernel';
+import type { Digest, ToolName } from '@idunn/kernel';
 import type {
   ArtifactSpec,
   CompiledFile,
@@ -75,6 +75,8 @@ export interface Plan {
   readonly signer: { readonly keyId: string; readonly publicKey: string };
   /** What the binding grants but the recipe does not request, if anything: `environment.DEBUG`, `secret.token`. */
   readonly unasked?: readonly string[];
+  /** The languages and package tools that Idunn provides, if any. */
+  readonly tools?: readonly PinnedTool[];
   /** The transaction of the last `up --no-cache`. No step result from before it is reused. */
   readonly cacheClearedBy?: string;
   /** Omitted if the steps build the artifacts. */
@@ -85,6 +87,17 @@ export interface Plan {
   readonly region?: RegionContract;
   /** How many replicas the binding asks for. Defaults to one. */
   readonly replicas?: number;
+}
+
+export interface PinnedTool {
+  readonly name: ToolName;
+  /** The version in the recipe. */
+  readonly asked: string;
+  readonly version: string;
+  /** The digest of `packages`. */
+  readonly digest: Digest;
+  readonly directory: string;
+  readonly packages: readonly { readonly file: string; readonly hash: string }[];
 }
 
 export interface PinnedInput {

@@ -36,6 +36,7 @@ export const IN_BINDING: readonly Use[] = [
   ['prebuilt', { at: ['prebuilt'], feature: 'prebuilt artifacts' }],
   ['push', { at: ['source', 'push'], when: isNot(false), feature: 'pushed commits' }],
   ['builders', { at: ['source', 'builders', 0], feature: 'builds of other fleets' }],
+  ['tools', { at: ['tools', 0], feature: 'languages that Idunn installs' }],
   ['compiled', { at: ['interpreter', '*', 'compile'], when: isNot(false), feature: 'compiled files' }],
   ['migration', { at: ['state', 'transition'], when: isNot('none'), feature: 'migrations' }],
   ['migration', { at: ['state', 'backup_on_deploy'], when: isNot(false), feature: 'backups' }],

@@ -17,6 +17,10 @@ export function checkRegion(fleet: Fleet, { binding, document }: BindingDocument
     const message = 'region: [signer] names a key of this machine, and every machine has a signer of its own';
     return cellFaults(cell, document, ['region'], 'service-immovable', message, document.place(['signer']));
   }
+  if (binding.tools?.[0] !== undefined) {
+    const message = 'region: the other machines would not install the tools';
+    return cellFaults(refusedCell('tools', ['region']), document, ['region'], 'service-immovable', message);
+  }
   if (fleet.region !== undefined) return [];
   return [faultAt(document, ['region'], 'region-not-joined', 'region: this machine is in no region')];
 }

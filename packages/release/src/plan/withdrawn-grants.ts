@@ -65,6 +65,7 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
     (had ?? Infinity) <= (binding.limits[name] ?? Infinity),
     had === null ? 'has no such limit' : `has ${had}`,
   ];
+  const isGiven = (name: string) => Object.hasOwn(binding.environment, name) || (name === 'PATH' && 'tools' in plan);
   const users = launch.identity?.users.map(({ name, uid }) => `${name} (${uid})`).join(' and ') ?? 'the daemon’s user';
   return [
     ...programsOf(launch).flatMap((program): Grant[] => {
@@ -74,9 +75,7 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
         : [[['interpreter'], interpreters.some(({ origin }) => origin === 'input'), 'brings its own interpreter']];
     }),
     [['interpreter'], launch.compiled === undefined || mayCompile, 'runs compiled files, which need compile = true'],
-    ...Object.keys(launch.environment).map(
-      (name): Grant => [['environment'], Object.hasOwn(binding.environment, name), `needs ${name}`],
-    ),
+    ...Object.keys(launch.environment).map((name): Grant => [['environment'], isGiven(name), `needs ${name}`]),
     ...launch.secrets.map(
       (secret): Grant => [
         ['secret', secret.name],

@@ -28,12 +28,16 @@ export interface BuildChoices {
   /** Reruns cached steps. The value is this request's transaction id. */
   readonly clearCache?: string;
   readonly prebuilt?: readonly PrebuiltArtifact[];
+  /** Pins the newest versions of the tools, also for later plans. */
+  readonly updateTools?: true;
 }
 
 export interface PlanOrder {
   readonly target: string;
   readonly ref?: string;
   readonly choices?: BuildChoices;
+  /** Hears of the tools that are installed. */
+  readonly progress?: ReleaseProgress;
   /** For an adoption: the program that listens on the route's ports will have exited before the deployment. */
   readonly portsTaken?: true;
   /** For `idunn try`. Such a plan must never be deployed. */
@@ -80,7 +84,7 @@ export interface ReleaseService extends Required<ReleasePort> {
  * is, and half-finished work is discarded and redone (F27).
  */
 export interface ReleasePort {
-  /** Resolves the ref, proves the facts and compiles the plan. Touches nothing but the object cache. */
+  /** Resolves the ref, proves the facts and compiles the plan. Touches nothing but the object cache and the tools. */
   plan(request: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned>>;
   /** Like `plan`, but also accepts a static release. */
   planAny?(request: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned<AnyPlan>>>;

@@ -1,3 +1,4 @@
+import { TOOL_NAMES } from '@idunn/kernel';
 import { z } from 'zod';
 import {
   absolutePath,
@@ -267,6 +268,12 @@ const capacity = z.strictObject({
 export const recipeShape = {
   schema: z.literal('idunn.recipe/v1'),
   target,
+  tools: z
+    .partialRecord(
+      z.enum(TOOL_NAMES),
+      z.string().regex(/^\d{1,4}(?:\.\d{1,4}){0,3}$/, 'a version such as "22" or "3.12"'),
+    )
+    .optional(),
   runner: z.record(id, runner).default({}),
   step: list(step),
   external_input: list(externalInput),

@@ -10,6 +10,7 @@ import { compileAnyPlan } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
+import { assumingTools } from './tools.ts';
 
 /** The text of a configuration file, and the name that faults show. */
 export interface DraftFile {
@@ -45,14 +46,16 @@ export async function checkDraft(
   const others = [...fleet.bindings.values()].filter((other) => other.binding.target !== target);
   const { faults } = bindTogether([...others, bound]);
   if (faults.length > 0) return { faults, start: null };
-  const planned = compileAnyPlan({
-    fleet: around,
-    machine: isClusterBinding(bound.binding) ? node : machine,
-    binding: bound,
-    recipe: recipe.value,
-    facts: grantedFacts(recipe.value, bound),
-    hostFacts: { ...(await host.look(hostQuestions(around, bound))), signer: GRANTED_SIGNER },
-  });
+  const planned = compileAnyPlan(
+    assumingTools({
+      fleet: around,
+      machine: isClusterBinding(bound.binding) ? node : machine,
+      binding: bound,
+      recipe: recipe.value,
+      facts: grantedFacts(recipe.value, bound),
+      hostFacts: { ...(await host.look(hostQuestions(around, bound))), signer: GRANTED_SIGNER },
+    }),
+  );
   return planned.ok
     ? { faults: [], start: isStaticPlan(planned.value) ? null : startKindOf(planned.value) }
     : { faults: faultsOf(planned.refusal), start: null };

@@ -23,6 +23,7 @@ import type { ReleaseService } from '../ports/release-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
 import { createPrebuiltFiles } from '../prebuilt/files.ts';
+import { createToolStore, type ToolStoreOptions } from '../tools/store.ts';
 import { judgePackage } from '../trust/judge.ts';
 import { type InstalledTarget, installedBinding, installedRecipe } from './installed-target.ts';
 import type { ReleaseServicePorts } from './ports.ts';
@@ -60,6 +61,11 @@ export interface LocalReleaseOptions {
   readonly digests?: DigestMemo;
   /** PEM certificates that input downloads trust instead of the system's. */
   readonly ca?: string;
+  /** The machine's proxies, certificates and mirrors, for installing tools. */
+  readonly environment?: Readonly<Record<string, string | undefined>>;
+  readonly inBackground?: ToolStoreOptions['inBackground'];
+  /** If omitted, tools come from conda-forge and npm. */
+  readonly openInstaller?: ToolStoreOptions['openInstaller'];
 }
 
 const NOBODY: Pick<AuthorizationStore, 'current'> = {
@@ -117,6 +123,15 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
       stages,
       ids,
       ...(ca === undefined ? {} : { ca }),
+    }),
+    tools: createToolStore({
+      releases: directories.releases,
+      clock,
+      inBackground: options.inBackground,
+      openInstaller:
+        options.openInstaller ??
+        (async (work, { network }, signal) =>
+          (await import('../tools/installer.ts')).openInstaller(work, { ...options.environment, ...network }, signal)),
     }),
     prebuilt: createPrebuiltFiles({ directories, stages, clock, ca }),
     packages: options.packages ?? localPackages(options, NO_REGISTRY),

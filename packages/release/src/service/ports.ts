@@ -16,6 +16,7 @@ import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
 import type { BlobDigests, KeptStages, ReleaseStorePort, StagePort } from '../ports/stage-port.ts';
 import type { StepCachePort } from '../ports/step-cache-port.ts';
+import type { ToolPort } from '../ports/tool-port.ts';
 
 export interface ReleaseServicePorts {
   /** Returns the current fleet. Called for each plan. */
@@ -31,6 +32,7 @@ export interface ReleaseServicePorts {
   readonly source: SourcePort;
   readonly runner: RunnerPort;
   readonly inputs: InputPort;
+  readonly tools: ToolPort;
   readonly prebuilt: PrebuiltPort;
   readonly packages: PackageSource;
   readonly stepCache: StepCachePort;

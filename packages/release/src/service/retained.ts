@@ -12,11 +12,13 @@ import { sourceRequest } from '../source/selection.ts';
 import { changedInterpreter } from './interpreters.ts';
 import { accepted, placeOfBinding } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
+import { withRetainedTools } from './tools.ts';
 
 /** Checks that a retained release can run again under its own plan, on its machine and with the current binding. */
 export async function checkRetained(
   ports: ReleaseServicePorts,
   { plan, release }: NonNullable<PlanOrder['retained']>,
+  signal: AbortSignal,
   resolve: (request: SourceRequest) => Promise<Outcome<unknown>>,
 ): Promise<Outcome<Planned<AnyPlan>>> {
   const { target, source } = plan;
@@ -37,13 +39,15 @@ export async function checkRetained(
     const helps = installed.refusal.code === 'release-missing' || hasSharedDamage(installed.refusal);
     return helps ? refused({ ...installed.refusal, remedy: `Build its commit again: ${rebuild}` }) : installed;
   }
-  const host = await place.value.host.look(hostQuestions(place.value.fleet, bound));
+  const provided = await withRetainedTools(ports, plan, bound, signal);
+  if (!provided.ok) return provided;
+  const host = await place.value.host.look(hostQuestions(place.value.fleet, provided.value));
   if (host.ungranted !== undefined) return refused(host.ungranted);
   const resealing = (why: Refusal): Outcome<never> => refused({ ...why, remedy: `Seal its commit again: ${rebuild}` });
   // No edit of the binding can restore a signer, so this is reported first.
   const rotated = plan.launch === undefined ? null : otherSigner(plan, host);
   if (rotated !== null) return resealing(rotated);
-  const faults = withdrawnGrants(plan, fleet, bound, host);
+  const faults = withdrawnGrants(plan, fleet, provided.value, host);
   if (faults.length > 0) {
     const remedy = `Grant it again in the binding, or build the commit under today’s binding: ${rebuild}`;
     return refused({ ...faultsRefusal(faults), remedy });

@@ -7,7 +7,7 @@ import { isPackagePlan, type ResolvedPackage } from '../package/source.ts';
 import { withPortsFreed } from '../plan/check-holding.ts';
 import { checkHost } from '../plan/check-host.ts';
 import { whyNotAdmitted, withChoices } from '../plan/choices.ts';
-import { compileAnyPlan, planDigest, servicePlan } from '../plan/compile.ts';
+import { planDigest, servicePlan } from '../plan/compile.ts';
 import { forTrial } from '../plan/for-trial.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import { checkPlanForAgent } from '../plan/other-machine.ts';
@@ -20,6 +20,7 @@ import { withCredentials } from '../source/access.ts';
 import { NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import { selectSource, sourceRequest } from '../source/selection.ts';
 import { stageId, targetOf } from '../source/stage-paths.ts';
+import { toolWarnings } from '../tools/grants.ts';
 import { judgeOwnBuild } from '../trust/judge.ts';
 import { createCollector } from './collect.ts';
 import { chooseProviders, declare, resolvePackage } from './declare.ts';
@@ -29,6 +30,7 @@ import { fetchPrebuilt } from './prebuilt.ts';
 import { checkRetained } from './retained.ts';
 import { type SealContext, seal } from './seal.ts';
 import { createStageLists } from './stage-lists.ts';
+import { compileWithTools } from './tools.ts';
 import { createLanes, orDiskRefusal } from './work.ts';
 
 /** Converts a result of `planAny` into a result of `plan`. */
@@ -98,12 +100,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     if (!providers.ok) return providers;
     const inputs = { fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts };
     const tried = trial && forTrial(bound, recipe.value, trial);
-    const compiled = compileAnyPlan({
-      ...inputs,
-      ...tried,
-      providers: providers.value,
-      package: resolved.value.package,
-    });
+    const all = { ...inputs, ...tried, providers: providers.value, package: resolved.value.package };
+    const compiled = await compileWithTools(ports, all, order, signal);
     if (!compiled.ok) return compiled;
     const unbuilt = other === null ? [] : checkPlanForAgent(compiled.value, recipe.value, bound, other.canGate());
     if (unbuilt.length > 0) return refusedFaults(unbuilt);
@@ -119,7 +117,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const trusted = isOwn ? judgeOwnBuild(policy.value.policy, chosen.value) : ok({});
     const explicit = explicitWaits(bound);
     const planned = { plan: chosen.value, fetchMs, ...(explicit.length > 0 && { explicitWaits: explicit }) };
-    const warnings = inputWarnings(bound.binding, chosen.value);
+    const warnings = [...inputWarnings(bound.binding, chosen.value), ...toolWarnings(chosen.value.tools ?? [])];
     return trusted.ok ? accepted(other, { ...planned, ...(warnings.length > 0 && { warnings }) }) : trusted;
   }
 
@@ -218,7 +216,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     retained === undefined
       ? lanes(target, () => orDiskRefusal(`Planning ${target}`, () => plan({ target, ...order }, signal)))
       : orDiskRefusal(`Checking a release of ${target}`, () =>
-          checkRetained(ports, retained, (request) => lanes(target, () => source.resolve(request, signal))),
+          checkRetained(ports, retained, signal, (request) => lanes(target, () => source.resolve(request, signal))),
         );
 
   return {
@@ -240,6 +238,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
         if (!sealed.ok) collector.letGo(planned.target);
         else if (isPackagePlan(planned))
           await ports.packages.store.usedBy(planned.package.digest, sealed.value.release);
+        if (sealed.ok && planned.tools !== undefined) await ports.tools.usedBy(sealed.value.release, planned.tools);
         return sealed;
       }),
 
@@ -272,6 +271,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
       await collector.collect(keep, before, await ports.lastBuilds?.releases());
       await ports.keptStages?.makeRoom();
       await ports.prebuilt.sweep();
+      if (collector.busyStages().size === 0) await ports.tools.sweep(() => ports.releases.list());
       await ports.packages.store.sweep();
     },
   };

@@ -121,6 +121,7 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   embedded: { recipe: { health: { kind: 'idunn' } } },
   'no-image': { recipe: { service: { ...PLAIN.recipe.service, image: undefined } } },
   mounts: { binding: { workload: { driver: 'systemd', devices: ['/dev/fuse'] } }, needs: ['systemd'] },
+  tools: { binding: { tools: ['node'] } },
   compiled: {
     recipe: { compiled: [{ artifact: 'app', path: 'server.js', argv: ['node', '{input}', '{output}'] }] },
     binding: { interpreter: { node: { compile: true } } },

@@ -111,3 +111,16 @@ export const artifact = z.object({
   /** Set for a pinned input that is sealed as an executable file. */
   from: z.literal('input').optional(),
 });
+
+/** A language or a package tool that Idunn installs. */
+export const tool = z.object({
+  name: z.string(),
+  /** The version in the recipe. */
+  asked: z.string(),
+  version: z.string(),
+  /** The digest of `packages`. */
+  digest,
+  directory: z.string(),
+  /** Each file's path at conda-forge or npm, and its hash as in Subresource Integrity. */
+  packages: z.array(z.object({ file: z.string(), hash: z.string() })),
+});

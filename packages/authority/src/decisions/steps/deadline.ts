@@ -38,8 +38,8 @@ export const outOfPlanningTime = (reason: string, remedy: string): Refusal =>
 export const unplanned = (target: string): Refusal =>
   outOfPlanningTime(
     'No plan could be made in time.',
-    `If the repository is large or its origin slow, run idunn plan ${targetOf(target)}, which fetches for as long as ` +
-      'it takes. Then repeat this command.',
+    `If the repository is large or a download slow, run idunn plan ${targetOf(target)}, which fetches for as long ` +
+      'as it takes. Then repeat this command.',
   );
 
 /** `overdue` for the phase's own deadline. */

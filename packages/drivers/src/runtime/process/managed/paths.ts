@@ -1,7 +1,7 @@
 import { findPackageJSON } from 'node:module';
 import { basename, dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { ManagerContract, StateContract } from '@idunn/release';
+import { type ManagerContract, type StateContract, toolsDirectory } from '@idunn/release';
 import { speaksForItself } from '../../activations/activation-directory.ts';
 import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';
@@ -42,7 +42,9 @@ export function pathsOf(
   // The whole directory, because each observer makes a new socket.
   const observer = speaksForItself(files) ? options.observerEndpoint(request.target) : null;
   const programs = [argv[0], request.command.argv[0], becomes?.program, launcher?.argv[0]];
+  const tools = toolsDirectory(dirname(release));
   const outside = [
+    ...(request.command.environment['PATH']?.startsWith(`${tools}/`) ? [tools] : []),
     ...(request.launch.program.kind === 'image' ? [] : programs.filter((path) => path !== undefined)),
     ...(request.compiled ?? []),
     ...(observer === null ? [] : [dirname(observer.socket)]),

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { toolsDirectory } from '@idunn/release';
 import { READ_ONLY_MACHINE } from '../rehearsal/sandbox.ts';
 import { type View, viewWords } from '../writable/mounts.ts';
 
@@ -49,7 +50,7 @@ export function migrationSandbox(bubblewrap: string, view: MigrationSight): read
     ...[...new Set(covered)].map((path): Mount => [path, [...parentOf(path), ...cover(path, view.temporary)]]),
     ...[...new Set(sockets)].map((path): Mount => [path, ['--ro-bind', '/dev/null', path]]),
     ...interpreterPaths(view.interpreter, covered).map(show),
-    ...view.shown.flatMap(namesOf).map(show),
+    ...[...view.shown, ...[toolsDirectory(dirname(view.release))].filter(existsSync)].flatMap(namesOf).map(show),
     ...namesOf(view.release).map(show),
     ...(view.ownDirectory === undefined
       ? namesOf(view.activationDirectory).map(show)

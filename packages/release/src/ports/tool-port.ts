@@ -1,0 +1,31 @@
+import type { Digest, Outcome, ToolName } from '@idunn/kernel';
+import type { PinnedTool } from '../model/plan.ts';
+import type { ReleaseProgress } from './release-port.ts';
+
+export interface ToolOrder {
+  readonly target: string;
+  readonly asked: readonly (readonly [name: ToolName, version: string])[];
+  /** The tools of the plan that serves, or that a rollback returns to. */
+  readonly known: readonly PinnedTool[];
+  /** `kept`: the target's last pins, else `known`. `exact`: only `known`. `newest`: pins anew. */
+  readonly pins: 'kept' | 'exact' | 'newest';
+  /** Proxies, certificates and mirrors. */
+  readonly network: Readonly<Record<string, string>>;
+  readonly progress: ReleaseProgress;
+}
+
+/** The languages and package tools of this machine, which all targets share. */
+export interface ToolPort {
+  /** Pins each tool, and installs it unless it is there. */
+  provide(order: ToolOrder, signal: AbortSignal): Promise<Outcome<readonly PinnedTool[]>>;
+  hasCompiler(): boolean;
+  usedBy(release: Digest, tools: readonly PinnedTool[]): Promise<void>;
+  /** Deletes the tools that no installed release uses. */
+  sweep(installed: () => Promise<readonly Digest[]>): Promise<void>;
+}
+
+export interface ToolInstaller {
+  resolve(name: ToolName, asked: string): Promise<Outcome<Pick<PinnedTool, 'version' | 'packages'>>>;
+  /** Fills `draft` with synced, read-only files that will work once it is renamed to the tool's directory. */
+  install(tool: PinnedTool, draft: string): Promise<Outcome<unknown>>;
+}

@@ -1,0 +1,62 @@
+import { digestJson, type Outcome, ok, seen } from '@idunn/kernel';
+import type { BindingDocument } from '../binding/parse.ts';
+import type { AnyPlan } from '../model/site.ts';
+import { compileAnyPlan, type PlanInputs } from '../plan/compile.ts';
+import { hostQuestions } from '../plan/host-facts.ts';
+import type { PlanOrder } from '../ports/release-port.ts';
+import { networkOf, toolsAsked, withToolPrograms, withTools } from '../tools/grants.ts';
+import type { ReleaseServicePorts } from './ports.ts';
+
+/** The inputs as if the tools were installed. Their plan shows every fault, and must not be deployed. */
+export function assumingTools(inputs: PlanInputs): PlanInputs {
+  const asked = toolsAsked(inputs.recipe.recipe, inputs.binding.binding);
+  if (asked.length === 0) return inputs;
+  const assumed = asked.map(([name]) => ({ name, directory: `/${name}` }));
+  const binding = withToolPrograms(inputs.binding, assumed);
+  const paths = hostQuestions(inputs.fleet, binding).interpreters;
+  const all = <T>(value: T) => Object.fromEntries(paths.map((path) => [path, seen(value)]));
+  const { interpreters, programs } = inputs.hostFacts;
+  const found = {
+    interpreters: { ...all(digestJson(null)), ...interpreters },
+    programs: { ...all('executable' as const), ...programs },
+  };
+  return { ...inputs, binding, hostFacts: { ...inputs.hostFacts, ...found } };
+}
+
+/**
+ * Compiles a plan, and installs its tools once it has no fault (F1). That cannot wait for the build: the plan has the
+ * digest of the interpreter, whose bytes depend on where it is installed.
+ */
+export async function compileWithTools(
+  ports: ReleaseServicePorts,
+  inputs: PlanInputs,
+  { target, choices, progress = () => {} }: PlanOrder,
+  signal: AbortSignal,
+): Promise<Outcome<AnyPlan>> {
+  const checked = compileAnyPlan(assumingTools(inputs));
+  const asked = toolsAsked(inputs.recipe.recipe, inputs.binding.binding);
+  if (!checked.ok || asked.length === 0) return checked;
+  const known = (await ports.served(target))?.plan.tools ?? [];
+  const [pins, network] = [choices?.updateTools ? 'newest' : 'kept', networkOf(inputs.binding.binding)] as const;
+  const tools = await ports.tools.provide({ target, asked, known, pins, network, progress }, signal);
+  if (!tools.ok) return tools;
+  const binding = withToolPrograms(inputs.binding, tools.value);
+  const { interpreters, programs } = await ports.host.look(hostQuestions(inputs.fleet, binding));
+  const compiled = compileAnyPlan({ ...inputs, binding, hostFacts: { ...inputs.hostFacts, interpreters, programs } });
+  return compiled.ok ? ok(withTools(compiled.value, tools.value, ports.tools.hasCompiler())) : compiled;
+}
+
+/** The binding with the tools that a retained plan had. One that is gone is installed again, by the same digests. */
+export async function withRetainedTools(
+  ports: ReleaseServicePorts,
+  { target, tools = [] }: AnyPlan,
+  bound: BindingDocument,
+  signal: AbortSignal,
+): Promise<Outcome<BindingDocument>> {
+  const known = tools.filter(({ name }) => bound.binding.tools?.includes(name));
+  if (known.length === 0) return ok(bound);
+  const asked = known.map((tool) => [tool.name, tool.asked] as const);
+  const order = { target, asked, known, pins: 'exact', network: networkOf(bound.binding), progress() {} } as const;
+  const provided = await ports.tools.provide(order, signal);
+  return provided.ok ? ok(withToolPrograms(bound, provided.value)) : provided;
+}

@@ -1,0 +1,89 @@
+import { dirname, join } from 'node:path';
+import { NETWORK_VARIABLES, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import type { LaunchPart, LaunchValue, PinnedTool, RunnerGrant } from '../model/plan.ts';
+import type { AnyPlan } from '../model/site.ts';
+import type { Recipe } from '../recipe/schema.ts';
+import { hostInterpreters } from '../service/interpreters.ts';
+import { isVersionOf } from './versions.ts';
+
+const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin';
+
+/** Holds links to only the tool's own programs. Its `bin` has more: Poetry's has another Python. */
+export const programsOfTool = (directory: string): string => join(directory, 'programs');
+
+/** What the recipe asks for and the binding grants (I11). Without the grant, the binding names the programs itself. */
+export const toolsAsked = ({ tools = {} }: Recipe, binding: Binding): readonly (readonly [ToolName, string])[] =>
+  TOOL_NAMES.flatMap((name) => {
+    const version = binding.tools?.includes(name) === true ? tools[name] : undefined;
+    return version === undefined ? [] : [[name, version] as const];
+  });
+
+/** The proxies, certificates and mirrors that the operator gave to the steps. */
+export const networkOf = ({ runner }: Binding): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.values(runner)
+      .flatMap(({ environment }) => Object.entries(environment))
+      .flatMap(([name, value]) =>
+        typeof value === 'string' && NETWORK_VARIABLES.includes(name) ? [[name, value]] : [],
+      ),
+  );
+
+type PlacedTool = Pick<PinnedTool, 'name' | 'directory'>;
+
+/** The binding as if it named each program of the granted tools by its path. They are then ordinary host programs. */
+export function withToolPrograms(bound: BindingDocument, tools: readonly PlacedTool[]): BindingDocument {
+  const { binding } = bound;
+  const programs = tools
+    .filter(({ name }) => binding.tools?.includes(name))
+    .flatMap(({ name, directory }) =>
+      TOOL_PROGRAMS[name].map((program) => [program, join(programsOfTool(directory), program)] as const),
+    );
+  if (programs.length === 0) return bound;
+  const [runner, interpreter] = [{ ...binding.runner }, { ...binding.interpreter }];
+  for (const [name, path] of programs) interpreter[name] = { ...interpreter[name], origin: 'host', path };
+  for (const [profile, grant] of Object.entries(runner).filter(([, one]) => isNative(one))) {
+    runner[profile] = { ...grant, allowed_programs: { ...grant.allowed_programs, ...Object.fromEntries(programs) } };
+  }
+  return { ...bound, binding: { ...binding, runner, interpreter } };
+}
+
+const isNative = ({ kind }: { readonly kind: string }): boolean => kind === 'host-native' || kind === 'bubblewrap';
+
+/** Pins the tools in a plan, and puts them first on the `PATH` of the steps and of the service. */
+export function withTools(plan: AnyPlan, tools: readonly PinnedTool[], hasCompiler: boolean): AnyPlan {
+  if (tools.length === 0) return plan;
+  const first = tools.map(({ directory }) => programsOfTool(directory)).join(':');
+  const variables = Object.fromEntries(tools.flatMap((tool) => Object.entries(stepVariables(tool, hasCompiler))));
+  const withPath = (grant: RunnerGrant): RunnerGrant => {
+    const PATH = `${first}:${grant.environment['PATH'] ?? SYSTEM_PATH}`;
+    const given = { ...grant, environment: { ...variables, ...grant.environment, PATH } };
+    if (given.kind !== 'bubblewrap') return given;
+    const mounts = tools.map(({ directory }) => ({ source: directory, destination: directory }));
+    return { ...given, mounts: [...given.mounts, ...mounts] };
+  };
+  const granted = Object.entries(plan.runners).map(([name, one]) => [name, isNative(one) ? withPath(one) : one]);
+  const common = { runners: Object.fromEntries(granted) as AnyPlan['runners'], tools };
+  if (plan.launch === undefined || plan.launch.program.kind === 'image') return { ...plan, ...common };
+  const { environment } = plan.launch;
+  const usual = [...hostInterpreters(plan.launch).map(({ path }) => dirname(path)), SYSTEM_PATH];
+  const rest = environment['PATH'] ?? { literal: usual.filter((one) => !first.split(':').includes(one)).join(':') };
+  const PATH = { parts: [{ literal: `${first}:` }, ...partsIn(rest)] };
+  return { ...plan, ...common, launch: { ...plan.launch, environment: { ...environment, PATH } } };
+}
+
+const partsIn = (value: LaunchValue): readonly LaunchPart[] => ('parts' in value ? value.parts : [value]);
+
+function stepVariables({ name, directory }: PinnedTool, hasCompiler: boolean): Readonly<Record<string, string>> {
+  // node-gyp would download the headers.
+  if (name === 'node') return { npm_config_nodedir: directory };
+  if (name === 'java') return { JAVA_HOME: join(directory, 'lib/jvm') };
+  // Go's own builds use cgo wherever there is a compiler. This one must be told.
+  return name === 'go' && hasCompiler ? { CGO_ENABLED: '1', CC: 'gcc', CXX: 'g++' } : {};
+}
+
+export const toolWarnings = (tools: readonly PinnedTool[]): readonly string[] =>
+  tools
+    .filter(({ asked, version }) => !isVersionOf(asked, version))
+    .map(({ name, asked, version }) => `${name} ${asked} cannot be had, so the nearest is used: ${version}.`);

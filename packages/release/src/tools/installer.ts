@@ -1,0 +1,187 @@
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { chmod, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { type Outcome, ok, refusal, refused, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
+import { backgroundWork } from '@idunn/kernel/helper';
+import { z } from 'zod';
+import type { PinnedTool } from '../model/plan.ts';
+import type { ToolInstaller } from '../ports/tool-port.ts';
+import { programsOfTool } from './grants.ts';
+import { openMirrors, systemBundle } from './mirrors.ts';
+import { chooseVersion } from './versions.ts';
+
+const IS_ARM = process.arch === 'arm64';
+const MICROMAMBA = IS_ARM
+  ? { file: 'linux-aarch64/micromamba-2.9.0-0.tar.bz2', hash: 'sha256-5wX/7tkM4GWetUbkseECjJ6vC8nMhUhnsZrFzgulhS8=' }
+  : { file: 'linux-64/micromamba-2.9.0-0.tar.bz2', hash: 'sha256-h2HDghJ+Y2O9ngokUao++Q0HGnkTP3NuL3WaO/EwQN0=' };
+/** Node has no bzip2, and a small server may lack the program. Apt and Python have the library. */
+const UNZIPPERS = [
+  ['/usr/bin/bzip2', '-dc'],
+  ['/usr/lib/apt/apt-helper', 'cat-file'],
+  ['/usr/bin/python3', '-c', 'import bz2, sys; sys.stdout.buffer.write(bz2.open(sys.argv[1]).read())'],
+];
+const LIMITS = { timeout: 30 * 60_000, maxBuffer: 64 * 1_048_576 };
+
+/** Each tool's package at conda-forge, and further words for its solver. Maven and Gradle use the service's Java. */
+const CONDA: Partial<Record<ToolName, readonly string[]>> = {
+  python: ['python', 'pip'],
+  node: ['nodejs'],
+  ruby: ['ruby'],
+  // The other build of Go brings a whole C compiler.
+  go: ['go', '_go_select=*=nocgo'],
+  java: ['openjdk'],
+  uv: ['uv'],
+  poetry: ['poetry'],
+  maven: ['maven', '--no-deps'],
+  gradle: ['gradle', '--no-deps'],
+};
+
+/** The others come from npm. Yarn moved to another package with version 2. */
+function npmPackage(name: ToolName, asked: string): string {
+  if (name === 'bun') return `@oven/bun-linux-${IS_ARM ? 'aarch64' : 'x64'}`;
+  return name === 'yarn' && !/^[01]\b/.test(asked) ? '@yarnpkg/cli-dist' : name;
+}
+
+const searched = z.object({ result: z.object({ pkgs: z.array(z.object({ version: z.string() })) }) });
+const linked = z.object({ subdir: z.string(), fn: z.string(), sha256: z.hex() });
+const solved = z.object({ actions: z.object({ LINK: z.array(linked) }) });
+const published = z.object({
+  dist: z.object({ integrity: z.string().optional() }),
+  optionalDependencies: z.record(z.string(), z.string()).optional(),
+});
+const packument = z.object({ versions: z.record(z.string(), published) });
+
+/** Installs from conda-forge with micromamba, and from npm. No script of a package runs. */
+export async function openInstaller(
+  work: string,
+  environment: Readonly<Record<string, string | undefined>>,
+  signal: AbortSignal,
+): Promise<ToolInstaller> {
+  const mirrors = await openMirrors(environment, signal);
+  const env = { ...mirrors.variables, PATH: '/usr/bin:/bin', HOME: work, MAMBA_ROOT_PREFIX: join(work, 'conda') };
+
+  async function run(file: string, ...words: readonly string[]): Promise<Buffer> {
+    const running = promisify(execFile)(file, words, { ...LIMITS, env, cwd: work, signal, encoding: 'buffer' });
+    backgroundWork.getStore()?.addChild(running.child);
+    const { stdout } = await running.catch((error: Error & { stdout?: Buffer; stderr?: Buffer }) => {
+      throw new Error((String(error.stderr ?? '') || String(error.stdout ?? '') || error.message).trim().slice(-600));
+    });
+    return stdout;
+  }
+
+  async function micromamba(...words: readonly string[]): Promise<string> {
+    const [program, archive] = [join(work, 'micromamba'), join(work, 'installer.tar.bz2')];
+    if (!existsSync(program)) {
+      await writeFile(archive, await mirrors.get(`${mirrors.conda}/${MICROMAMBA.file}`, MICROMAMBA.hash));
+      const [unzip = 'bzip2', ...options] = UNZIPPERS.find(([file = '']) => existsSync(file)) ?? [];
+      await writeFile(join(work, 'installer.tar'), await run(unzip, ...options, archive));
+      await run('tar', '--no-same-owner', '-xf', 'installer.tar', 'bin/micromamba');
+      await rename(join(work, 'bin/micromamba'), program);
+    }
+    return String(await run(program, ...words, '--no-rc', '--yes', '--override-channels', '--channel', mirrors.conda));
+  }
+
+  async function fromConda(name: ToolName, asked: string, [main = '', ...more]: readonly string[]) {
+    const { pkgs } = searched.parse(JSON.parse(await micromamba('search', main, '--json'))).result;
+    const offered = pkgs.map((one) => one.version);
+    const version = chooseVersion(name, asked, offered);
+    if (!version.ok) return version;
+    const spec = `${main}==${version.value}`;
+    const answer = await micromamba('create', '--dry-run', '--json', '--prefix', join(work, 'none'), spec, ...more);
+    const packages = solved.parse(JSON.parse(answer)).actions.LINK.map(({ subdir, fn, sha256 }) => ({
+      file: `${subdir}/${fn}`,
+      hash: `sha256-${Buffer.from(sha256, 'hex').toString('base64')}`,
+    }));
+    return ok({ version: version.value, packages: packages.toSorted((a, b) => (a.file < b.file ? -1 : 1)) });
+  }
+
+  async function fromNpm(name: ToolName, asked: string, main: string): ReturnType<ToolInstaller['resolve']> {
+    const { versions } = packument.parse(JSON.parse(String(await mirrors.get(`${mirrors.npm}/${main}`))));
+    const offered = Object.keys(versions).filter((one) => versions[one]?.dist.integrity !== undefined);
+    const chosen = chooseVersion(name, asked, offered);
+    if (!chosen.ok) return chosen;
+    const [version, native] = [chosen.value, `@pnpm/exe.linux-${process.arch}`];
+    const { dist, optionalDependencies = {} } = versions[version] ?? {};
+    const own = { file: `${main}/-/${main.split('/').at(-1)}-${version}.tgz`, hash: dist?.integrity ?? '' };
+    // Since pnpm 12, a native program replaces the script.
+    const more = native in optionalDependencies ? await fromNpm(name, version, native) : ok({ packages: [] });
+    return more.ok ? ok({ version, packages: [own, ...more.value.packages] }) : more;
+  }
+
+  /** Returns where each program is in the directory. */
+  async function unpackNpm({ packages }: PinnedTool, draft: string): Promise<Record<string, string>> {
+    await mkdir(draft);
+    for (const [at, { file, hash }] of packages.entries()) {
+      await writeFile(`${draft}.tgz`, await mirrors.get(`${mirrors.npm}/${file}`, hash));
+      const only = at === 0 ? [] : ['--exclude=package.json'];
+      await run('tar', '--no-same-owner', '--strip-components=1', ...only, '-C', draft, '-xzf', `${draft}.tgz`);
+    }
+    const manifest = z.object({ bin: z.record(z.string(), z.string()).default({}) });
+    return manifest.parse(JSON.parse(await readFile(join(draft, 'package.json'), 'utf8'))).bin;
+  }
+
+  async function linkConda({ name, packages, directory }: PinnedTool, draft: string): Promise<Record<string, string>> {
+    const urls = packages.map(
+      ({ file, hash }) => `${mirrors.conda}/${file}#sha256:${Buffer.from(hash.slice(7), 'base64').toString('hex')}`,
+    );
+    await writeFile(`${draft}.txt`, ['@EXPLICIT', ...urls, ''].join('\n'));
+    const place = ['--prefix', draft, '--relocate-prefix', directory];
+    await micromamba('create', '--quiet', '--skip-run-link-scripts', ...place, '--file', `${draft}.txt`);
+    const link = async (path: string, target: string | undefined): Promise<void> => {
+      if (target === undefined || !existsSync(dirname(join(draft, path)))) return;
+      await rm(join(draft, path), { force: true });
+      await symlink(target, join(draft, path));
+    };
+    // The system's root certificates get its updates, and include the operator's own.
+    await link('ssl/cacert.pem', systemBundle());
+    const javaRoots = ['/etc/ssl/certs/java/cacerts', '/etc/pki/java/cacerts'].find((file) => existsSync(file));
+    await link('lib/jvm/lib/security/cacerts', javaRoots);
+    // Native modules are built with the system's compiler. Python's own linker would not find the system's libraries.
+    for (const folder of ['compiler_compat', 'share/python_compiler_compat']) await link(`${folder}/ld`, '/usr/bin/ld');
+    // node-gyp looks here too, and the headers of libuv and OpenSSL are not among those of this Node.
+    if (name === 'node') await link('src', 'include');
+    await mkdir(programsOfTool(draft));
+    // Ruby names the compiler that built it.
+    for (const program of name === 'ruby' ? ['cc', 'c++', 'gcc', 'g++', 'cpp', 'ar', 'ld', 'ranlib', 'strip'] : []) {
+      await link(`programs/${IS_ARM ? 'aarch64' : 'x86_64'}-conda-linux-gnu-${program}`, `/usr/bin/${program}`);
+    }
+    return {};
+  }
+
+  async function install(tool: PinnedTool, draft: string): Promise<Outcome<'installed'>> {
+    const files = await (tool.name in CONDA ? linkConda : unpackNpm)(tool, draft);
+    await mkdir(programsOfTool(draft), { recursive: true });
+    for (const program of TOOL_PROGRAMS[tool.name]) {
+      const file = files[program] ?? `bin/${program}`;
+      await chmod(join(draft, file), 0o755);
+      await symlink(join('..', file), join(programsOfTool(draft), program));
+    }
+    await run('chmod', '-R', 'a+rX,a-w', draft);
+    // A directory must be writable to be moved.
+    await chmod(draft, 0o755);
+    await run('sync', '-f', draft);
+    return ok('installed');
+  }
+
+  const orRefusal = <T>(tool: string, outcome: Promise<Outcome<T>>): Promise<Outcome<T>> =>
+    outcome.catch((error: Error) => {
+      if (signal.aborted) return refused(refusal('work-aborted', `The installation of ${tool} was withdrawn.`));
+      const reason = `${tool} could not be installed: ${error.message}.`;
+      if (/ENOSPC|No space left/.test(reason)) return refused(refusal('release-write-failed', reason));
+      const remedy =
+        'Try again. Behind a proxy or with a mirror, set HTTPS_PROXY, SSL_CERT_FILE, CONDA_CHANNEL_ALIAS or ' +
+        'NPM_CONFIG_REGISTRY in the environment under [runner.build] of the binding.';
+      return refused(refusal('input-unreachable', reason, { remedy }));
+    });
+
+  return {
+    resolve(name, asked) {
+      const conda = CONDA[name];
+      const found = conda ? fromConda(name, asked, conda) : fromNpm(name, asked, npmPackage(name, asked));
+      return orRefusal(`${name} ${asked}`, found);
+    },
+    install: (tool, draft) => orRefusal(`${tool.name} ${tool.version}`, install(tool, draft)),
+  };
+}

@@ -1,0 +1,144 @@
+import { existsSync } from 'node:fs';
+import { chmod, mkdir, mkdtemp, readdir, readFile, rename, stat, utimes } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { type Clock, digestJson, isDigest, type Outcome, ok, parseJsonOrNull, type ToolName } from '@idunn/kernel';
+import { absentAsNull, removeTree, syncPath, writeDurably } from '../adapters/files.ts';
+import type { PinnedTool } from '../model/plan.ts';
+import type { ToolInstaller, ToolOrder, ToolPort } from '../ports/tool-port.ts';
+import { createLanes } from '../service/work.ts';
+
+/** A tool that no release uses is kept this long after its last plan, because a build may be about to use it. */
+const UNUSED_MS = 2 * 3_600_000;
+/** Each target's pins, and each release's tools. Both only name directories beside them. */
+const [PINS, USES, WORK] = ['.pins', '.uses', '.work'];
+
+/** Beside the releases, where the users of services and steps can reach them. */
+export const toolsDirectory = (releases: string): string => join(releases, 'tools');
+
+export interface ToolStoreOptions {
+  readonly releases: string;
+  readonly clock: Clock;
+  /** `work` is a directory of the installer's own, on the file system of the tools. */
+  readonly openInstaller: (work: string, order: ToolOrder, signal: AbortSignal) => Promise<ToolInstaller>;
+  readonly inBackground?:
+    | (<T>(signal: AbortSignal, work: (signal: AbortSignal) => Promise<Outcome<T>>) => Promise<Outcome<T>>)
+    | undefined;
+}
+
+/** A tool's directory appears by one rename, complete and synced. So if it exists, the tool is installed. */
+export function createToolStore(options: ToolStoreOptions): ToolPort {
+  const { releases, clock, openInstaller, inBackground = (signal, work) => work(signal) } = options;
+  const root = toolsDirectory(releases);
+  const inTurn = createLanes();
+  const pinFile = (target: string, name: ToolName): string => join(root, PINS, `${target}.${name}`);
+  const namesIn = async (part: string) => (await readdir(join(root, part)).catch(absentAsNull)) ?? [];
+  const read = async (file: string) => parseJsonOrNull((await readFile(file, 'utf8').catch(absentAsNull)) ?? '');
+
+  const placed = (tool: Omit<PinnedTool, 'digest' | 'directory'>): PinnedTool => {
+    const digest = digestJson(tool.packages);
+    return { ...tool, digest, directory: join(root, `${tool.name}-${tool.version}-${digest.slice(7, 19)}`) };
+  };
+
+  /** Also restarts the time for which an unused tool is kept. */
+  const isInstalled = async ({ directory }: PinnedTool): Promise<boolean> =>
+    (await utimes(directory, clock.wallMs() / 1_000, clock.wallMs() / 1_000).catch(absentAsNull)) !== null;
+
+  async function pinOf(order: ToolOrder, name: ToolName, asked: string): Promise<PinnedTool | undefined> {
+    if (order.pins === 'newest') return undefined;
+    const own = order.pins === 'exact' ? null : ((await read(pinFile(order.target, name))) as PinnedTool | null);
+    const pin = [own, ...order.known].find((one) => one?.name === name && one.asked === asked);
+    return pin ? placed(pin) : undefined;
+  }
+
+  async function install(order: ToolOrder, name: ToolName, asked: string, signal: AbortSignal) {
+    await mkdir(root, { recursive: true });
+    await chmod(root, 0o755);
+    await mkdir(join(root, WORK), { recursive: true, mode: 0o700 });
+    // An installer that outlived a crashed daemon still writes to its own directory, never to this one.
+    const draft = await mkdtemp(join(root, WORK, 'draft-'));
+    try {
+      const installer = await openInstaller(join(root, WORK), order, signal);
+      const pinned = await pinOf(order, name, asked);
+      if (pinned === undefined) order.progress({ step: 'tools', text: `looking for ${name} ${asked}` });
+      const found = pinned === undefined ? await installer.resolve(name, asked) : ok(pinned);
+      if (!found.ok) return found;
+      const tool = placed({ name, asked, version: found.value.version, packages: found.value.packages });
+      if (!(await isInstalled(tool))) {
+        order.progress({ step: 'tools', text: `installing ${name} ${tool.version}, once for all services` });
+        const made = await installer.install(tool, join(draft, name));
+        if (!made.ok) return made;
+        await rename(join(draft, name), tool.directory);
+        await chmod(tool.directory, 0o555);
+        await syncPath(root);
+        await isInstalled(tool);
+      }
+      if (order.pins !== 'exact') await note(PINS, basename(pinFile(order.target, name)), tool);
+      return ok(tool);
+    } finally {
+      await removeTree(draft);
+    }
+  }
+
+  async function note(part: string, name: string, value: unknown): Promise<void> {
+    await mkdir(join(root, part), { recursive: true, mode: 0o700 });
+    await writeDurably(join(root, part, name), JSON.stringify(value), 0o600);
+  }
+
+  return {
+    hasCompiler: () => existsSync('/usr/bin/gcc'),
+
+    async provide(order, signal) {
+      const tools: PinnedTool[] = [];
+      let hasWorked = false;
+      for (const [name, asked] of order.asked) {
+        const pinned = await pinOf(order, name, asked);
+        const isReady = pinned !== undefined && (await isInstalled(pinned));
+        hasWorked ||= !isReady;
+        const tool = isReady
+          ? ok(pinned)
+          : await inTurn(WORK, () => inBackground(signal, (stop) => install(order, name, asked, stop)));
+        // After a cancellation the downloads stay, so the next attempt gets further. A full disk needs their room.
+        if (!tool.ok && !signal.aborted) await inTurn(WORK, () => removeTree(join(root, WORK)));
+        if (!tool.ok) return tool;
+        tools.push(tool.value);
+      }
+      if (hasWorked) await inTurn(WORK, () => removeTree(join(root, WORK)));
+      return ok(tools);
+    },
+
+    usedBy: (release, tools) =>
+      note(
+        USES,
+        release,
+        tools.map(({ directory }) => basename(directory)),
+      ),
+
+    async sweep(installed) {
+      const used = new Set<string>();
+      // In this order, because a release is installed before its use is noted.
+      const noted = (await namesIn(USES)).filter(isDigest);
+      const kept = noted.length === 0 ? [] : await installed();
+      for (const release of noted) {
+        if (!kept.includes(release)) await removeTree(join(root, USES, release));
+        else for (const name of (await read(join(root, USES, release))) as string[]) used.add(name);
+      }
+      for (const name of await namesIn('.')) {
+        const isStale = async () => (await stat(join(root, name))).mtimeMs < clock.wallMs() - UNUSED_MS;
+        if (name === PINS || name === USES || used.has(name) || !(await isStale())) continue;
+        await inTurn(WORK, async () => {
+          // Half a tool must not keep its name.
+          await mkdir(join(root, WORK), { recursive: true, mode: 0o700 });
+          if (name !== WORK && (await isStale())) {
+            await chmod(join(root, name), 0o700);
+            await rename(join(root, name), join(await mkdtemp(join(root, WORK, 'old-')), name));
+          }
+          await removeTree(join(root, WORK));
+        });
+      }
+      for (const name of await namesIn(PINS)) {
+        const pin = (await read(join(root, PINS, name))) as PinnedTool | null;
+        if (pin !== null && !existsSync(pin.directory)) await removeTree(join(root, PINS, name));
+      }
+    },
+  };
+}
