@@ -87,6 +87,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** `plan` and `rollbackPlan`, for a target that may be a static release. */
     anyPlan: (...asked: Parameters<typeof anyPlan>) => anyPlan(...asked),
     anyRollbackPlan,
+    /** A plan that pins the newest versions of the tools, also for later plans. */
+    updateTools: (target: string, ref: string | null) => ask('plan', { body: { target, ref, updateTools: true } }),
     /** Lists the releases available for a rollback. Slow, because the daemon verifies each one. */
     releases: call('listReleases'),
     /** The builds that a target uses, and all that are retired or revoked. */

@@ -13,7 +13,13 @@ import {
   withPostgres,
 } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
-import { createDigestMemo, inLocalContainer, releaseDirectory, stagesDirectory } from '@idunn/release';
+import {
+  createDigestMemo,
+  inLocalContainer,
+  type LocalReleaseOptions,
+  releaseDirectory,
+  stagesDirectory,
+} from '@idunn/release';
 import { createAdoption } from './adopt/adoption.ts';
 import { openBackground } from './background.ts';
 import { openBackups } from './backups/backups.ts';

@@ -18,6 +18,12 @@ export interface Manifest {
   readonly devDependencies?: Readonly<Record<string, unknown>>;
 }
 
+export interface InstalledTool {
+  readonly version?: string;
+  /** `access`: a service's user cannot reach it. `program`: it would download the real one at each step. */
+  readonly lacks?: 'pip' | 'access' | 'program';
+}
+
 /** A workspace package. Its path is relative to the inspected directory. */
 export interface WorkspacePackage {
   readonly path: string;
@@ -68,8 +74,8 @@ export interface Facts {
   readonly programs: Readonly<Record<string, string | null>>;
   /** Programs that come earlier on root's path, and that other users cannot reach. */
   readonly closedPrograms?: Readonly<Record<string, string>>;
-  /** The version of `programs.python3`, such as `3.11.2`. */
-  readonly pythonVersion?: string;
+  /** The machine's own languages and package tools, by their names under `[tools]`. */
+  readonly installed?: Readonly<Record<string, InstalledTool>>;
   /** The installation of `programs.node`, if it has the headers that native packages are compiled with. */
   readonly nodeDirectory?: string;
   /** This machine's network settings, from its environment variables. */

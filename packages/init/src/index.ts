@@ -28,6 +28,7 @@ export { readSources } from './read-sources.ts';
 export type { TrialFinding } from './trial/model.ts';
 export { patchedBinding, patchedRecipe, withoutGuessMarks } from './trial/patch.ts';
 export { runTrial, type StartOnce, type TrialResult } from './trial/trial.ts';
+export { toolOf, withTools } from './versions/tools.ts';
 export { findWorkspace } from './workspace.ts';
 export { type BindingResources, bindingText, DAILY_BACKUPS } from './write/binding.ts';
 export { fleetText } from './write/fleet.ts';

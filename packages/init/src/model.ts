@@ -118,6 +118,8 @@ export interface ProposedLaunch {
   readonly kind: 'node' | 'python' | 'go' | 'words' | 'dockerfile';
   readonly name: string;
   readonly steps: readonly BuildStep[];
+  /** The languages and package tools that Idunn installs, each with its version. */
+  readonly tools?: Readonly<Record<string, string>>;
   /** Variables of the steps. */
   readonly buildVariables?: Readonly<Record<string, string>>;
   /** The hosts that the steps download from. */
@@ -172,7 +174,10 @@ export interface Proposal extends ProposedLaunch {
 
 /** The proposal for a static release. */
 export interface ProposedSite
-  extends Pick<Proposal, 'target' | 'steps' | 'buildVariables' | 'registries' | 'artifacts' | 'guesses' | 'doubts'> {
+  extends Pick<
+    Proposal,
+    'target' | 'tools' | 'steps' | 'buildVariables' | 'registries' | 'artifacts' | 'guesses' | 'doubts'
+  > {
   readonly kind: 'static';
   readonly fallback: string | null;
 }

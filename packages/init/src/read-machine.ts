@@ -1,32 +1,33 @@
 import { execFile } from 'node:child_process';
-import { access, constants, readdir, realpath } from 'node:fs/promises';
+import { access, constants, readdir, readFile, realpath } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
-import { NETWORK_VARIABLES, readTextFile } from '@idunn/kernel';
+import { NETWORK_VARIABLES, readTextFile, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
 import { closedDirectory } from './closed.ts';
-import type { Facts } from './facts.ts';
+import type { Facts, InstalledTool } from './facts.ts';
 import { STACKS } from './stacks/index.ts';
 
 const run = promisify(execFile);
 const ANSWER_MS = 20_000;
 const PORTS = { from: 8_080, to: 8_279 };
 /** Programs that commonly run steps and start scripts. */
-const OTHERS = ['perl', 'php', 'hugo', 'deno', 'sh', 'bash'];
+const OTHERS = ['perl', 'php', 'hugo', 'deno', 'sh', 'bash', 'javac'];
 const PROGRAMS = [...STACKS.flatMap(({ programs }) => programs), ...OTHERS];
 
 /** The programs of this machine, and how they reach the network. */
 export async function readMachine(
   variable: (name: string) => string | undefined,
   interpreter?: string,
-): Promise<Pick<Facts, 'programs' | 'closedPrograms' | 'pythonVersion' | 'nodeDirectory' | 'network'>> {
+): Promise<Pick<Facts, 'programs' | 'closedPrograms' | 'installed' | 'nodeDirectory' | 'network'>> {
   const found = await findPrograms(
     [...PROGRAMS, ...(interpreter === undefined ? [] : [interpreter])],
     variable('PATH'),
   );
-  const python = found.programs['python3'];
-  const said = python ? await run(python, ['--version'], { timeout: ANSWER_MS }).catch(() => null) : null;
-  const pythonVersion = /\d+\.\d+\S*/.exec(said?.stdout ?? '')?.[0];
+  const installed = TOOL_NAMES.map(async (name) => {
+    const file = found.programs[TOOL_PROGRAMS[name][0]];
+    return [name, file ? await inspectTool(name, file) : {}] as const;
+  });
   const nodeDirectory = join(found.programs['node'] ?? '/', '../..');
   const hasHeaders = await access(join(nodeDirectory, 'include/node/node.h')).then(
     () => true,
@@ -35,13 +36,39 @@ export async function readMachine(
   return {
     ...found,
     ...(hasHeaders ? { nodeDirectory } : {}),
-    ...(pythonVersion === undefined ? {} : { pythonVersion }),
+    installed: Object.fromEntries(await Promise.all(installed)),
     // A value that contains a password must not end up in any of the fleet's files.
     network: NETWORK_VARIABLES.flatMap((name) => {
       const value = variable(name) ?? '';
       return value === '' || value.includes('@') ? [] : [[name, value] as const];
     }),
   };
+}
+
+/** Where an installation states its version, from its program's directory. These programs are slow to start. */
+const VERSION_FILES: Partial<Record<ToolName, string>> = {
+  java: '../release',
+  pnpm: '../package.json',
+  yarn: '../package.json',
+};
+const HAS_PIP =
+  'import sys; from importlib.util import find_spec as f; print(sys.version, f("pip") and f("ensurepip"))';
+
+async function inspectTool(name: ToolName, file: string): Promise<InstalledTool> {
+  // A repository names no version of these.
+  if (name === 'maven' || name === 'gradle') return {};
+  const real = await realpath(file);
+  if (real.includes('/corepack/')) return { lacks: 'program' };
+  const isStarted = ['python', 'node', 'ruby', 'java', 'bun'].includes(name);
+  if (isStarted && process.geteuid?.() === 0 && (await closedDirectory(file)) !== null) return { lacks: 'access' };
+  const stated = VERSION_FILES[name];
+  const words = name === 'python' ? ['-c', HAS_PIP] : [name === 'go' ? 'version' : '--version'];
+  const said = await (stated === undefined
+    ? run(file, words, { timeout: ANSWER_MS, cwd: '/' }).then(({ stdout }) => stdout)
+    : readFile(join(dirname(real), stated), 'utf8')
+  ).catch(() => '');
+  const version = (stated ? /(?:JAVA_VERSION="(?:1\.)?|"version": *")([\d.]*\d)/ : /(\d+(?:\.\d+)+)/).exec(said)?.[1];
+  return { ...(version && { version }), ...(name === 'python' && said.endsWith('None\n') && { lacks: 'pip' }) };
 }
 
 /** Arguments that make an interpreter print its real path. The one on the PATH may be a version manager's shim. */

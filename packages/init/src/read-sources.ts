@@ -5,6 +5,7 @@ import { CODE, type Facts, type SourceText, type Workspace } from './facts.ts';
 import { FRAMEWORKS } from './frameworks/index.ts';
 import { STACKS } from './stacks/index.ts';
 import { LOCKFILES } from './stacks/node/managers.ts';
+import { VERSION_FILES } from './versions/named.ts';
 import { findWorkspace, WORKSPACE_FILES } from './workspace.ts';
 
 /** Read limits. They are enough to see how a program starts, and prevent reading a whole monorepo. */
@@ -15,7 +16,12 @@ const REQUIREMENTS = { path: /requirements[\w/-]*\.txt$/, fileBytes: 4 * 1024 * 
 const NAMES_DOCKERFILE = /\bdockerfile(?:Path)?[ \t]*[:=][ \t]*["']?([\w./-]+)/g;
 const MANIFESTS: ReadonlySet<string> = new Set(['Procfile', ...STACKS.flatMap(({ manifests }) => manifests)]);
 const SITE_SETTINGS = /^(?:config\/_default\/)?(?:hugo|config)\.(?:toml|ya?ml|json)$/;
-const FURTHER = [SITE_SETTINGS, DEPLOYMENT_FILES, ...[...STACKS, ...FRAMEWORKS].flatMap(({ reads }) => reads ?? [])];
+const FURTHER = [
+  SITE_SETTINGS,
+  VERSION_FILES,
+  DEPLOYMENT_FILES,
+  ...[...STACKS, ...FRAMEWORKS].flatMap(({ reads }) => reads ?? []),
+];
 const NOT_OURS = /(?:^|\/)(?:node_modules|vendor|third_party|dist|\.venv|venv)\//;
 
 /** A work tree or a commit, seen from the program's directory. */

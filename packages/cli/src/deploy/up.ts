@@ -16,6 +16,7 @@ export interface UpOptions extends CommonOptions, FollowOptions {
   readonly operationId?: string;
   /** `false` with `--no-cache`. */
   readonly cache?: boolean;
+  readonly updateTools?: true;
   readonly newState?: true;
   readonly withoutUndo?: true;
   readonly allowBreaking?: Digest;
@@ -37,6 +38,12 @@ export async function up(environment: Environment, target: string, options: UpOp
     artifact === undefined ? null : await (await import('./artifacts.ts')).broughtArtifacts(context, artifact, target);
   if (brought?.ok === false) return reject(context, target, brought.refusal);
   const asked = { target, ref: ref.value, ...(brought && { artifacts: brought.value }) };
+  // This plan moves the pins. The deployment then finds them, as every later one does.
+  if (options.updateTools) {
+    if (options.json !== true) environment.err.write('Looking for newer tools…\n');
+    const planned = await context.client.updateTools(target, ref.value);
+    if (!planned.ok) return reject(context, target, planned.refusal);
+  }
   const request: CommandRequest = {
     kind: 'up',
     operationId,

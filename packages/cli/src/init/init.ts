@@ -15,6 +15,7 @@ import {
   type Store,
   type Wishes,
   withoutMigrations,
+  withTools,
 } from '@idunn/init';
 import { type FleetPlacement, placeInFleet } from '@idunn/install/setup';
 import { exists, makeOwnDirectory, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
@@ -31,7 +32,6 @@ import { styleOf } from '../render/style.ts';
 import { chooseUsers, createUsers, setUpFleet } from '../setup/target-users.ts';
 import { admittedIn, clusterChoicesIn, decidedIn, differencesOf, targetIn, textAt } from './again.ts';
 import { checkNamesFree, domainDoubts, loopbackDoubt, withAuthority } from './domains.ts';
-import { provideLanguage } from './language.ts';
 import { ownUserFindings } from './own-user.ts';
 import { keepProposal, withOwnLines } from './proposed.ts';
 import { type InitReport, renderDifferences, renderInit } from './render.ts';
@@ -54,7 +54,6 @@ export interface InitOptions extends CommonOptions {
   readonly print?: boolean;
   readonly overwrite?: boolean;
   readonly agreeToTerms?: boolean;
-  readonly install?: boolean;
 }
 
 /**
@@ -100,7 +99,7 @@ async function initialise(
 ): Promise<Answer<InitReport>> {
   const variable = (name: string): string | undefined => environment.variable(name);
   const facts = { ...tree.facts, ...(await readPrograms(variable, words[0])) };
-  const { commit = facts.commit, stateRoot, ...earlier } = await decidedBefore(environment, given, tree);
+  const { commit = facts.commit, stateRoot, isElsewhere, ...earlier } = await decidedBefore(environment, given, tree);
   // A server cannot read the laptop's repository.
   const options = { ...earlier, ...given, ...(environment.caller && { push: true }) };
   const site = await setUpFleet(environment, options);
@@ -110,7 +109,7 @@ async function initialise(
   const engine = await readEngine(facts, known.ok ? known.value.directory : null, variable);
   const proposed = await proposeOrAsk(environment, { ...facts, ...groups, ...engine }, wishesOf(words, options));
   if (!proposed.ok) return proposed;
-  const { proposal, start } = proposed.value;
+  const proposal = isElsewhere ? proposed.value : withTools(proposed.value, facts);
   const { domain: domains = [] } = options;
   const fleet = await placeInFleet(
     environment,
@@ -121,17 +120,13 @@ async function initialise(
   const isAlone = options.prefix === undefined && options.port === undefined && options.print !== true;
   const free = await checkNamesFree(fleet.value.directory, proposal.target, isAlone ? domains : []);
   if (!free.ok) return free;
-  const language = await provideLanguage(environment, proposal, facts, options);
-  if (!language.ok) return language;
-  // The proposal depends on the programs' paths and versions.
-  if (language.value === 'installed') return initialise(environment, tree, start, { ...given, install: false });
   const text = domains.length === 0 ? fleet.value.text : await withAuthority(environment, fleet.value, options);
   const createsUsers = site === null ? environment.root : site.unit.manager === 'system';
   const placed = { ...options, ...fleet.value, text, ...(stateRoot !== undefined && { stateRoot }) };
   const again = options.overwrite === true ? 'overwrite' : options.json === true ? 'refuse' : 'show';
   const place = { ...tree, facts: { ...facts, commit }, fleet: placed, createsUsers, again } as const;
   const isUnreachable = environment.caller !== undefined && domains.length === 0 && options.host === undefined;
-  const doubts = [...proposal.doubts, ...language.value, ...(isUnreachable ? [loopbackDoubt(placed.port)] : [])];
+  const doubts = [...proposal.doubts, ...(isUnreachable ? [loopbackDoubt(placed.port)] : [])];
   return writeProposal(environment, { ...proposal, doubts }, place, options.print === true);
 }
 
@@ -140,7 +135,7 @@ async function decidedBefore(
   environment: Environment,
   options: InitOptions,
   { facts: { repository }, recipe }: WorkTree,
-): Promise<ReturnType<typeof decidedIn> & { readonly target?: string }> {
+): Promise<ReturnType<typeof decidedIn> & { readonly target?: string; readonly isElsewhere?: boolean }> {
   const target = options.target ?? targetIn(recipe);
   if (target === null) return {};
   const fleet = await placeInFleet(environment, { ...options, port: 0 }, target);
@@ -150,7 +145,9 @@ async function decidedBefore(
   const keepsPort = port !== undefined && (options.domain === undefined || decided.domain !== undefined);
   const node = fleet.ok ? await boundCluster(fleet.value.directory, target) : undefined;
   const cluster = node && binding && { node, ...clusterChoicesIn(binding) };
-  return { target, ...decided, ...(keepsPort && { port }), ...(cluster && { cluster }) };
+  // Idunn installs no language on another machine.
+  const isElsewhere = /^(?:node *= *"(?!local")|\[region\])/m.test(binding ?? '');
+  return { target, isElsewhere, ...decided, ...(keepsPort && { port }), ...(cluster && { cluster }) };
 }
 
 export interface ProposalPlace extends Pick<WorkTree, 'recipe' | 'writeRecipe'> {
@@ -288,14 +285,9 @@ const wishesOf = (
 });
 
 /** On a terminal, asks once for the start command, and only if the repository does not show it. */
-async function proposeOrAsk(
-  environment: Environment,
-  facts: Facts,
-  wishes: Wishes,
-): Promise<Answer<{ readonly proposal: AnyProposal; readonly start: readonly string[] }>> {
+async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wishes): Promise<Answer<AnyProposal>> {
   const proposed = proposeAny(facts, wishes);
-  if (proposed.ok) return answered({ proposal: proposed.value, start: wishes.start });
-  if (wishes.start.length > 0) return proposed;
+  if (proposed.ok || wishes.start.length > 0) return proposed;
   // Any other refusal is a fault that a start command cannot fix.
   if (proposed.refusal.reason !== NO_START) return proposed;
   const said = await environment.ask(
@@ -306,8 +298,7 @@ async function proposeOrAsk(
     .trim()
     .split(/\s+/)
     .filter((word) => word !== '');
-  const typed = start.length === 0 ? proposed : propose(facts, { ...wishes, start });
-  return typed.ok ? answered({ proposal: typed.value, start }) : typed;
+  return start.length === 0 ? proposed : propose(facts, { ...wishes, start });
 }
 
 /** Replaces existing files. The binding's previous text is kept next to it. */

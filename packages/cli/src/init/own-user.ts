@@ -1,4 +1,4 @@
-import { type AnyProposal, closedDirectory, type Doubt, type Facts, type Guess } from '@idunn/init';
+import { type AnyProposal, closedDirectory, type Doubt, type Facts, type Guess, toolOf } from '@idunn/init';
 
 interface Findings {
   readonly guesses: readonly Guess[];
@@ -20,7 +20,8 @@ export async function ownUserFindings(
       because: 'the daemon runs as root, and no service should',
     },
   ];
-  const name = proposal.service.becomes?.interpreter ?? proposal.service.interpreter ?? '';
+  const runs = proposal.service.becomes?.interpreter ?? proposal.service.interpreter ?? '';
+  const name = proposal.tools?.[toolOf(runs) ?? ''] === undefined ? runs : '';
   const [interpreter = null, passedOver] = [programs[name], closedPrograms[name]];
   if (passedOver !== undefined) {
     guesses.push({ kind: 'declared', what: `${name} is ${interpreter}`, because: `only root can reach ${passedOver}` });

@@ -19,7 +19,7 @@ export function initCommands(idunn: Command, environment: Environment, finish: F
       '--agree-to-terms',
       'with --domain: use Let’s Encrypt, and agree to its terms, if the fleet has no authority',
     )
-    .option('--install', 'as root on Debian or Ubuntu: install Python or Node if the program needs it, without asking')
+    .addOption(new Option('--install', 'has no effect: Idunn installs the language').hideHelp())
     .option('--state <store>', 'a store of persistent data: [ID=]sqlite:FILE or [ID=]files:DIRECTORY', stores)
     .option('--postgres', 'Idunn manages a PostgreSQL database for it (default: if the repository uses one)')
     .option('--no-postgres', 'you manage its database, and give the address with idunn env set')

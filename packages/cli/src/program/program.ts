@@ -84,6 +84,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
       .option('--ref <ref>', 'a commit that the binding’s ref contains, or that ref itself')
       .addOption(artifactOption())
       .option('--no-cache', 'build anew, without earlier builds or caches')
+      .addOption(new Option('--update-tools', 'take the newest patch of each language and tool').conflicts('at'))
       .addOption(allowBreakingOption().conflicts('at'))
       .addOption(
         new Option(
@@ -109,7 +110,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     const first = named ?? (await targetHere(environment, command));
     const subjects = [first, ...others];
     if (isSeveral(subjects) || at !== undefined) {
-      onlyForOne(command, 'artifact', 'allowBreaking', 'newState', 'withoutUndo', 'watch');
+      onlyForOne(command, 'artifact', 'allowBreaking', 'newState', 'withoutUndo', 'watch', 'updateTools');
       const { batchCommand } = await import('../batches/batch.ts');
       return finish(await batchCommand(environment, 'up', subjects, command.optsWithGlobals()));
     }

@@ -13,6 +13,7 @@ import {
   stateRootOf,
   uniqueUser,
   withoutMigrations,
+  withTools,
 } from '@idunn/init';
 import { parseRecipe } from '@idunn/release';
 import { proposalOf } from './from-recipe.ts';
@@ -62,6 +63,11 @@ export function examine(asked: Examination): Answer<Examined> {
   const grants = {
     Source: `reads ${facts.ref} of ${facts.repository}, from ${facts.commit.slice(0, 8)} on`,
     Programs: [...new Set(programs)].map((name) => facts.programs[name] ?? name).join(', '),
+    ...(proposal.tools && {
+      Installs: Object.entries(proposal.tools)
+        .map((tool) => tool.join(' '))
+        .join(', '),
+    }),
     Build: proposal.steps.map(({ argv }) => argv.join(' ')).join('; '),
     User:
       service === null
@@ -108,7 +114,10 @@ function proposalFor({ wishes, facts, committed }: Examination, path: string): A
   const wished = Object.keys(settings).some(namesServer) ? false : undefined;
   const postgres = recipe ? (recipe.state?.store ?? []).some(({ kind }) => kind === 'postgres') : wished;
   let proposed = proposeAny(facts, { target, health, start, stores, postgres, tcp: false, embedded: false });
-  if (recipe) proposed = answered(proposalOf(recipe, facts, proposed.ok ? proposed.value : null));
+  if (recipe) {
+    const own = proposalOf(recipe, facts, proposed.ok ? proposed.value : null);
+    proposed = answered({ ...own, ...(recipe.tools && { tools: recipe.tools }) });
+  } else if (proposed.ok) proposed = answered(withTools(proposed.value, facts));
   if (!proposed.ok || proposed.value.kind === 'static') return proposed;
   const { variables, open } = proposed.value;
   const isLeft = ({ name }: { readonly name: string }): boolean => !Object.hasOwn(settings, name);

@@ -64,22 +64,19 @@ test('commands of the web line that build run in the build, once', () => {
     assert.deepEqual(withoutBuilds(line), { line, builds: [] });
 });
 
-test('a project in Python gets its assets, a known server, a lasting key, and a word on its version', () => {
+test('a project in Python gets its assets, a known server, and a lasting key', () => {
   const files = {
     ...django('SECRET_KEY = get_random_secret_key()', 'uwsgi'),
     'package.json': '{"scripts":{"build":"rollup -c"},"devDependencies":{"rollup":"4"}}',
     'package-lock.json': '{}',
-    'pyproject.toml': '[project]\nrequires-python = ">=3.13"',
   };
-  const proposal = proposedFor(files, {}, { pythonVersion: '3.9.2' });
+  const proposal = proposedFor(files);
   assert.match(stepsOf(proposal), /npm run build[^]*collectstatic[^]*rmSync/);
   const { 'package-lock.json': _, ...unlocked } = files;
   assert.doesNotMatch(stepsOf(proposedFor(unlocked)), /npm/);
   assert.match(doubtsOf(proposedFor(unlocked)), /script build of package.json does not run/);
   assert.match(startOf(proposal), /gunicorn/);
   assert.equal(variableOf(proposal, 'SECRET_KEY'), 'generated');
-  assert.match(doubtsOf(proposal), /needs Python 3\.13, and python3 is 3\.9\.2/);
-  assert.doesNotMatch(doubtsOf(proposedFor(files, {}, { pythonVersion: '3.13.0' })), /needs Python/);
 });
 
 test('a name alone does not make a port, a host, a secret or a database server', () => {

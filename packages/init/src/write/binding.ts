@@ -3,6 +3,7 @@ import { imageRunnerText } from '../dockerfile/write.ts';
 import type { Facts } from '../facts.ts';
 import { type AnyProposal, type Proposal, protocolOf } from '../model.ts';
 import { searchPath } from '../search-path.ts';
+import { toolOf } from '../versions/tools.ts';
 import { RECIPE } from './recipe.ts';
 import { comment, keyOf, listOf, paragraphs, quoted, wordOf } from './toml.ts';
 
@@ -45,13 +46,17 @@ export function bindingText(
     if (found === null) missing.add(name);
     return found ?? `/usr/bin/${name}`;
   };
-  const programs = [...new Set(steps.map(({ argv }) => argv[0]))].map((name) => [name, where(name)] as const);
+  const tools = Object.keys(proposal.tools ?? {});
+  const isOwn = (name: string): boolean => !tools.includes(toolOf(name) ?? '');
+  const programs = [...new Set(steps.map(({ argv }) => argv[0]))]
+    .filter(isOwn)
+    .map((name) => [name, where(name)] as const);
   const further = [...(service?.processes ?? []), ...(service?.releaseCommand ? [service.releaseCommand] : [])];
   const started = service === null ? [] : [service.service, ...further.map(({ program }) => program)];
   const interpreters = [
     ...new Set(started.flatMap((one) => [one.becomes?.interpreter ?? [], one.interpreter ?? []].flat())),
   ];
-  const path = searchPath(facts, [...interpreters, 'node', ...programs.map(([name]) => name)]);
+  const path = searchPath(facts, [...interpreters, 'node', ...programs.map(([name]) => name)].filter(isOwn));
   const environment = [['PATH', path] as const, ...facts.network, ...Object.entries(proposal.buildVariables ?? {})];
   const text = paragraphs([
     comment(
@@ -63,6 +68,9 @@ export function bindingText(
       `target = ${quoted(target)}`,
       ...(cluster === undefined ? [] : [`node = ${quoted(cluster.node)}`]),
       ...(cluster === undefined || cluster.replicas === 1 ? [] : [`replicas = ${cluster.replicas}`]),
+      ...(tools.length === 0
+        ? []
+        : ['# Idunn installs these, in the versions that the recipe names.', `tools = ${listOf(tools)}`]),
       ...(capabilities.length === 0 ? [] : [`capabilities = ${listOf(capabilities.map(({ name }) => name))}`]),
     ].join('\n'),
     [
@@ -71,7 +79,7 @@ export function bindingText(
       `minimum_revision = ${quoted(facts.commit)}`,
       `recipe = ${quoted(posix.join(facts.prefix, RECIPE))}`,
     ].join('\n'),
-    programs.length === 0
+    steps.length === 0
       ? null
       : [
           '# The only programs that steps may start. Steps run on this machine, never as root.',
@@ -80,17 +88,23 @@ export function bindingText(
             : [`# They download from ${registries.join(', ')}. To allow only that, see docs/guides/builds.md.`]),
           '[runner.build]',
           'kind = "host-native"',
-          `allowed_programs = { ${programs.map(([name, file]) => `${keyOf(name)} = ${quoted(file)}`).join(', ')} }`,
+          ...(programs.length === 0
+            ? []
+            : [
+                `allowed_programs = { ${programs.map(([name, file]) => `${keyOf(name)} = ${quoted(file)}`).join(', ')} }`,
+              ]),
           `environment = { ${environment.map(([name, value]) => `${name} = ${quoted(value)}`).join(', ')} }`,
         ].join('\n'),
     service?.image === undefined ? null : imageRunnerText(service.image, facts),
-    ...interpreters.map((name) =>
-      [
-        '# The file that runs the program. The release records its hash, so deploy again after you upgrade it.',
-        `[interpreter.${keyOf(name)}]`,
-        `path = ${quoted(where(name))}`,
-      ].join('\n'),
-    ),
+    ...interpreters
+      .filter(isOwn)
+      .map((name) =>
+        [
+          '# The file that runs the program. The release records its hash, so deploy again after you upgrade it.',
+          `[interpreter.${keyOf(name)}]`,
+          `path = ${quoted(where(name))}`,
+        ].join('\n'),
+      ),
     stores.length === 0 && service?.postgres === undefined
       ? null
       : stateText(place.stateRoot, postgresText(service) ?? migrationsText(proposal)),

@@ -36,6 +36,13 @@ export function recipeText(proposal: AnyProposal, prefix: string): string {
         'init from what it found here: read it, correct it, commit it. All fields: docs/reference/recipe.md.',
     ),
     `schema = "idunn.recipe/v1"\n# The name in every command: idunn up ${target}.\ntarget = ${quoted(target)}`,
+    proposal.tools === undefined
+      ? null
+      : [
+          `# Idunn installs these. For their security updates, run idunn up ${target} --update-tools.`,
+          '[tools]',
+          ...Object.entries(proposal.tools).map(([name, version]) => `${name} = ${quoted(version)}`),
+        ].join('\n'),
     programs.length === 0
       ? null
       : `${comment('Programs that the steps start; the binding says where each is.')}\n` +

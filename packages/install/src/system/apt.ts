@@ -1,8 +1,3 @@
-import { type Answer, answered } from '@idunn/client';
-import { decline } from './decline.ts';
-import { runSystemProgram } from './system-program.ts';
-import { exists } from './write-once.ts';
-
 /**
  * One shell line that installs the packages in `$packages`, and prints only a failure. A new cloud server is often
  * still updating itself, so it waits for apt's lock. A list that cannot be renewed may still have the packages.
@@ -14,12 +9,3 @@ export const APT_INSTALL = [
   'log=$({ $apt update || true; $apt install --no-install-recommends $packages; } 2>&1 < /dev/null) || ' +
     '{ printf %s "$log" | tail -n 12 >&2; exit 1; }',
 ].join('; ');
-
-export const hasApt = (): Promise<boolean> => exists('/usr/bin/apt-get');
-
-export async function installPackages(packages: readonly string[]): Promise<Answer<null>> {
-  const { code, said } = await runSystemProgram(['sh', '-c', `packages=$*; ${APT_INSTALL}`, 'sh', ...packages]);
-  if (code === 0) return answered(null);
-  const detail = { lastOutput: said.split('\n') };
-  return decline('server-install-failed', `apt-get could not install ${packages.join(', ')}.`, { detail });
-}

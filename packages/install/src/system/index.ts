@@ -1,4 +1,4 @@
-export { APT_INSTALL, hasApt, installPackages } from './apt.ts';
+export { APT_INSTALL } from './apt.ts';
 export type { InstallEnvironment } from './context.ts';
 export { becomeDaemon, startDetached, startForeground } from './daemon-process.ts';
 export { decline } from './decline.ts';

@@ -6,6 +6,7 @@ import { compileAnyPlan } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import { parseRecipe } from '../recipe/parse.ts';
+import { assumingTools } from '../service/tools.ts';
 
 /**
  * Why this version would refuse to plan the live commit again, or `null`. It changes nothing, and takes the source, the
@@ -24,15 +25,17 @@ export async function whyNotReplanned(
   const dependencies = plan.launch === undefined ? [] : (plan.graph?.dependencies ?? []);
   // In a region, the values of secrets may have come from another machine.
   const carried = bound.binding.region === undefined ? [] : Object.keys(bound.binding.secret);
-  const planned = compileAnyPlan({
-    fleet,
-    machine: plan.machine,
-    binding: bound,
-    recipe: recipe.value,
-    facts: plan.source,
-    package: plan.package,
-    providers: Object.fromEntries(dependencies.map(({ capability, provider }) => [capability, provider])),
-    hostFacts: { ...(await host.look(hostQuestions(fleet, bound))), signer: seen(plan.signer), carried },
-  });
+  const planned = compileAnyPlan(
+    assumingTools({
+      fleet,
+      machine: plan.machine,
+      binding: bound,
+      recipe: recipe.value,
+      facts: plan.source,
+      package: plan.package,
+      providers: Object.fromEntries(dependencies.map(({ capability, provider }) => [capability, provider])),
+      hostFacts: { ...(await host.look(hostQuestions(fleet, bound))), signer: seen(plan.signer), carried },
+    }),
+  );
   return planned.ok ? null : planned.refusal;
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { digest } from '../common.ts';
 import { secret } from './secret.ts';
 
 export const gitlink = z.object({

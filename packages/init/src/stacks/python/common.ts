@@ -5,7 +5,6 @@ import type { BuildNeeds, Follow, GuessedSteps, Stack, StackBuild } from '../sta
 import { addedPackages, installed } from './added.ts';
 import { pyprojectOf } from './requirements.ts';
 import { hasSourceRoot, pythonStarts } from './starts.ts';
-import { versionDoubts } from './version.ts';
 
 /** Where the packages are installed: by `pip install --target`, or as a virtual environment. */
 type Place = 'packages' | '.venv';
@@ -118,7 +117,7 @@ function build(facts: Facts, place: Place, own: StackBuild, { commands }: BuildN
   return {
     steps: [...own.steps, ...(hasShell ? forShell : [])],
     guesses: own.guesses,
-    doubts: [...versionDoubts(facts), ...own.doubts, ...added],
+    doubts: [...own.doubts, ...added],
     variables,
     buildVariables: {
       // Makes Python validate compiled files by hash. It would otherwise use modification times, which sealing changes.

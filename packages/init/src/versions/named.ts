@@ -1,0 +1,102 @@
+import { posix } from 'node:path';
+import type { ToolName } from '@idunn/kernel';
+import { type Facts, textOf } from '../facts.ts';
+
+export const VERSION_FILES =
+  /(?:^|\/)(?:\.(?:python|node|ruby|java|bun)-version|\.nvmrc|\.tool-versions|\.?mise\.toml|\.yarnrc\.yml|runtime\.txt|Pipfile|system\.properties)$/;
+
+/** A version or a range, and the file that names it. */
+export interface NamedVersion {
+  readonly range: string;
+  readonly file: string;
+}
+
+type Place = readonly [file: string, pattern: RegExp];
+
+const FIRST_LINE = /^(?:[a-z]+-|v)?(\d+(?:\.\d+){0,2})/m;
+const inManifest = (field: string, name: string): Place => [
+  'package.json',
+  new RegExp(String.raw`"${field}"\s*:\s*\{[^}]*"${name}"\s*:\s*"([^"]+)"`),
+];
+const ofManager = (name: string): readonly Place[] => [
+  ['package.json', new RegExp(String.raw`"packageManager"\s*:\s*"${name}@(\d+(?:\.\d+)*)`)],
+  inManifest('volta', name),
+];
+const JAVA_IN_GRADLE =
+  /(?:JavaLanguageVersion\.of\(|jvmToolchain\(|Compatibility\s*=\s*(?:JavaVersion\.VERSION_|["'])?)(?:1[._])?(\d+)/;
+
+/** The files that name one version, as version managers and platforms read them. */
+const PINS: Partial<Record<ToolName, readonly Place[]>> = {
+  python: [
+    ['.python-version', FIRST_LINE],
+    ['runtime.txt', /^python-(\d+(?:\.\d+)*)/m],
+    ['Pipfile', /^python_(?:full_)?version\s*=\s*["']([\d.]+)/m],
+  ],
+  node: [
+    ['.nvmrc', /^(?:v(?=\d)|lts\/(?=[a-z])|(?=\d))([\d.]+|[a-z]+)/m],
+    ['.node-version', FIRST_LINE],
+    inManifest('volta', 'node'),
+  ],
+  ruby: [['.ruby-version', FIRST_LINE]],
+  java: [
+    ['system.properties', /^java\.runtime\.version\s*=\s*(?:[a-z]+-)?(?:1\.)?(\d+)/m],
+    ['pom.xml', /<(?:java\.version|maven\.compiler\.(?:release|target|source)|release)>\s*(?:1\.)?(\d+)/],
+    ['build.gradle', JAVA_IN_GRADLE],
+    ['build.gradle.kts', JAVA_IN_GRADLE],
+    ['.java-version', /^(?:[a-z]+\d*-)?(?:1\.)?(\d+)/m],
+  ],
+  pnpm: ofManager('pnpm'),
+  yarn: [...ofManager('yarn'), ['.yarnrc.yml', /^yarnPath:.*yarn-(\d+(?:\.\d+)*)/m]],
+  bun: [...ofManager('bun'), ['.bun-version', FIRST_LINE]],
+};
+
+const RANGES: Partial<Record<ToolName, readonly Place[]>> = {
+  python: [['pyproject.toml', /^\s*(?:requires-)?python\s*=\s*["']([^"']+)/m]],
+  ruby: [['Gemfile', /^ruby[ (]+((?:["'][^"']+["'],? *)+)/m]],
+  go: [['go.mod', /^go (\d+(?:\.\d+)*)/m]],
+  uv: [['pyproject.toml', /^required-version\s*=\s*["']([^"']+)/m]],
+  ...Object.fromEntries(['node', 'pnpm', 'yarn', 'bun'].map((name) => [name, [inManifest('engines', name)]])),
+};
+
+const NODE_LINES: Readonly<Record<string, string>> = {
+  gallium: '16',
+  hydrogen: '18',
+  iron: '20',
+  jod: '22',
+  krypton: '24',
+};
+/** Other names of a tool, in version managers and as images. */
+const NAMES: Partial<Record<ToolName, string>> = {
+  node: 'node(?:js)?',
+  go: 'go(?:lang)?',
+  java: '(?:java|openjdk|eclipse-temurin)',
+};
+
+/** Every version that the repository names for a tool, the most binding first. `directories` are those of the steps. */
+export function namedVersions(facts: Facts, tool: ToolName, directories: readonly string[]): readonly NamedVersion[] {
+  const name = NAMES[tool] ?? tool;
+  const version = tool === 'java' ? String.raw`(\d+)` : String.raw`(\d+(?:\.\d+){0,2})`;
+  const managed = new RegExp(String.raw`^${name}[ \t=]+[["']*(?:[a-z]+-)?${version}`, 'm');
+  const places: readonly Place[] = [
+    ...(PINS[tool] ?? []),
+    ...['.tool-versions', 'mise.toml', '.mise.toml'].map((file): Place => [file, managed]),
+    ...(RANGES[tool] ?? []),
+    [
+      'Dockerfile',
+      new RegExp(String.raw`^(?:FROM\s+(?:--\S+\s+)?(?:\S+/)?${name}:|ARG ${name}_VERSION="?)${version}`, 'im'),
+    ],
+  ];
+  const root = facts.workspace?.root;
+  const read = (file: string): string =>
+    textOf(facts, file) ??
+    (root && file === posix.join(root.path, 'package.json') ? JSON.stringify(root.manifest) : '');
+  return places.flatMap(([base, pattern]) =>
+    [...new Set([...directories, '.', root?.path ?? '.'])].flatMap((directory) => {
+      const file = posix.join(directory, base);
+      const found = pattern.exec(read(file))?.[1]?.replaceAll(/["']/g, '');
+      return found === undefined
+        ? []
+        : [{ range: base === 'go.mod' ? `>=${found}` : (NODE_LINES[found] ?? found), file }];
+    }),
+  );
+}

@@ -1,0 +1,113 @@
+import { compareToolVersions, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
+import type { Facts } from '../facts.ts';
+import { type AnyProposal, declaredFact } from '../model.ts';
+import { packageManager } from '../stacks/node/managers.ts';
+import { namedVersions } from './named.ts';
+import { satisfies, singleVersion } from './range.ts';
+
+/** The release lines to choose from where the repository leaves a choice, the most widely supported first. */
+const LINES: Readonly<Record<ToolName, string>> = {
+  python: '3.13 3.12 3.14 3.11 3.10 3.9 3.8 3.15',
+  node: '22 24 20 26 18 16 14',
+  ruby: '3.4 3.3 3.2 3.1 4.0',
+  go: '1.26',
+  java: '21 17 25 11 8',
+  uv: '0',
+  poetry: '2 1',
+  pnpm: '10 9 11 8 12',
+  yarn: '1 4 3',
+  bun: '1',
+  maven: '3',
+  gradle: '8 9',
+};
+
+/** The language that a program needs beside its own tool. */
+const RUNS_ON: Readonly<Record<string, ToolName>> = {
+  ...{ pnpm: 'node', yarn: 'node', uv: 'python', poetry: 'python' },
+  ...{ mvn: 'java', mvnw: 'java', gradle: 'java', gradlew: 'java' },
+};
+
+export const toolOf = (program: string): ToolName | undefined =>
+  TOOL_NAMES.find((name) => TOOL_PROGRAMS[name].some((one) => one === program));
+
+/** The programs that a proposal starts, also by a shell's command line. */
+function programsOf(proposal: AnyProposal): readonly string[] {
+  const further = proposal.kind === 'static' ? [] : [...proposal.processes, proposal.releaseCommand ?? []].flat();
+  const started = proposal.kind === 'static' ? [] : [proposal.service, ...further.map(({ program }) => program)];
+  const commands = [
+    ...proposal.steps.map(({ argv }) => argv),
+    ...started.flatMap((one) => [
+      [one.interpreter ?? '', ...(one.interpreterArgs ?? [])],
+      [one.becomes?.interpreter ?? ''],
+    ]),
+  ];
+  const firstWords = (line: string) =>
+    line.split(/[;&|\n]/).map((part) => /^\s*(?:exec |\w+=\S* )*(\S*)/.exec(part)?.[1] ?? '');
+  return commands.flatMap(([name = '', ...words]) => (/^(?:ba)?sh$/.test(name) ? words.flatMap(firstWords) : name));
+}
+
+/**
+ * Adds the tools that Idunn must install: each that the proposal uses, unless the machine has it in a version that the
+ * repository accepts.
+ */
+export function withTools<P extends AnyProposal>(proposal: P, facts: Facts): P {
+  if (proposal.kind === 'dockerfile') return proposal;
+  const used = programsOf(proposal);
+  const tools: Partial<Record<ToolName, string>> = {};
+  const [guesses, doubts] = [[...proposal.guesses], [...proposal.doubts]];
+  for (const name of TOOL_NAMES.filter((one) => used.some((word) => toolOf(word) === one || RUNS_ON[word] === one))) {
+    const named = namedVersions(
+      facts,
+      name,
+      proposal.steps.flatMap(({ cwd }) => cwd ?? []),
+    );
+    const isBerry = name === 'yarn' && packageManager(facts).whole.includes('--immutable');
+    const [first = isBerry ? { range: '>=2', file: 'yarn.lock' } : undefined] = named;
+    const lack = whyNotOwn(facts, name, used, first?.range, proposal);
+    if (lack === null) continue;
+    const lines = LINES[name].split(' ');
+    const version = chosen(first?.range ?? '', [...named.flatMap(({ range }) => singleVersion(range) ?? []), ...lines]);
+    tools[name] = version;
+    const because = first === undefined ? lack : `${first.file} asks for ${first.range}, and ${lack}`;
+    if (lines.some((line) => compareToolVersions(`${line}.9999`, version) >= 0)) {
+      guesses.push(declaredFact(`Idunn installs ${name} ${version}`, because));
+    } else {
+      const remedy = 'The plan says whether it can be had. If not, change it under [tools] of the recipe.';
+      doubts.push({ what: `${name} ${version} is newer than any that Idunn knows; ${because}`, remedy });
+    }
+  }
+  if (Object.keys(tools).length === 0) return proposal;
+  // Those are the headers of the machine's Node.
+  const variables = Object.entries(proposal.buildVariables ?? {}).filter(
+    ([one]) => !tools.node || one !== 'npm_config_nodedir',
+  );
+  return { ...proposal, tools, guesses, doubts, buildVariables: Object.fromEntries(variables) };
+}
+
+function chosen(range: string, candidates: readonly string[]): string {
+  const fitting = candidates.find((one) => satisfies(`${one}.9999`, range));
+  return singleVersion(range) ?? fitting ?? /\d+(?:\.\d+)?/.exec(range)?.[0] ?? '';
+}
+
+/** Why the machine's own program will not do, or `null` if it will. */
+function whyNotOwn(
+  facts: Facts,
+  name: ToolName,
+  used: readonly string[],
+  range: string | undefined,
+  { steps }: AnyProposal,
+) {
+  const [main] = TOOL_PROGRAMS[name];
+  const compiler = name === 'java' && steps.length > 0 ? ['javac'] : [];
+  const needed = [main, ...compiler, ...used.filter((one) => toolOf(one) === name && one in facts.programs)];
+  const missing = needed.find((one) => typeof facts.programs[one] !== 'string');
+  if (missing !== undefined) return `this machine has no ${missing}`;
+  const { version, lacks } = facts.installed?.[name] ?? {};
+  if (lacks === 'pip' && steps.some(({ argv }) => /^python3 -m (?:pip|venv) /.test(argv.join(' ')))) {
+    return `${facts.programs[main]} has no pip`;
+  }
+  if (lacks === 'access') return `only root can reach ${facts.programs[main]}`;
+  if (lacks === 'program') return `${facts.programs[main]} is only a stand-in of Corepack`;
+  if (range === undefined || (version !== undefined && satisfies(version, range))) return null;
+  return `this machine has ${version ?? 'an unknown version'}`;
+}
