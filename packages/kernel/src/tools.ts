@@ -5,7 +5,7 @@
 export const TOOL_PROGRAMS = {
   python: ['python3', 'python', 'pip', 'pip3'],
   node: ['node', 'npm', 'npx'],
-  ruby: ['ruby', 'bundle', 'bundler', 'gem', 'rake', 'irb'],
+  ruby: ['ruby', 'bundle', 'bundler', 'gem', 'irb'],
   go: ['go', 'gofmt'],
   java: ['java', 'javac', 'jar', 'keytool'],
   uv: ['uv', 'uvx'],
