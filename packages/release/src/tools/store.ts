@@ -59,12 +59,12 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
     try {
       const installer = await openInstaller(join(root, WORK), order, signal);
       const pinned = await pinOf(order, name, asked);
-      if (pinned === undefined) order.progress({ step: 'tools', text: `looking for ${name} ${asked}` });
+      if (pinned === undefined) order.progress({ step: `find ${name}`, text: `version ${asked}` });
       const found = pinned === undefined ? await installer.resolve(name, asked) : ok(pinned);
       if (!found.ok) return found;
       const tool = placed({ name, asked, version: found.value.version, packages: found.value.packages });
       if (!(await isInstalled(tool))) {
-        order.progress({ step: 'tools', text: `installing ${name} ${tool.version}, once for all services` });
+        order.progress({ step: `install ${name}`, text: `version ${tool.version}, once for all services` });
         const made = await installer.install(tool, join(draft, name));
         if (!made.ok) return made;
         await rename(join(draft, name), tool.directory);

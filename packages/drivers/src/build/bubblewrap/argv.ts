@@ -42,6 +42,8 @@ export function sandboxWords(context: SandboxContext): string[] {
     ['--json-status-fd', String(DESCRIPTORS.status)],
     filtered ? ['--seccomp', String(DESCRIPTORS.seccomp)] : [],
     ...environmentWords,
+    // First, because the tools of a fleet in /tmp are mounted inside it.
+    ['--bind', stage.temporary, PLACES.temporary],
     directories([...shown.map(({ destination }) => destination), ...Object.keys(MADE_FILES), PLACES.tree]),
     ...shown.map(shownWords),
     ...made,
@@ -51,7 +53,6 @@ export function sandboxWords(context: SandboxContext): string[] {
     ['--remount-ro', '/dev'],
     ['--bind', stage.tree, PLACES.tree],
     ['--bind', stage.home, PLACES.home],
-    ['--bind', stage.temporary, PLACES.temporary],
     ['--ro-bind', stage.inputs, PLACES.inputs],
     ['--remount-ro', '/', '--chdir', directory === '' ? PLACES.tree : `${PLACES.tree}/${directory}`],
   ].flat();

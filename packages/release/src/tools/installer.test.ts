@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtemp, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { systemClock } from '@idunn/kernel';
+import { removeTree } from '../adapters/files.ts';
+import { programsOfTool } from './grants.ts';
+import { openInstaller } from './installer.ts';
+import { createToolStore } from './store.ts';
+
+const EXTENSION = `#include <Python.h>
+static struct PyModuleDef module = {PyModuleDef_HEAD_INIT, "probe"};
+PyMODINIT_FUNC PyInit_probe(void) { return PyModule_Create(&module); }`;
+const COMPILE = `import shlex, subprocess, sysconfig
+subprocess.check_call([*shlex.split(sysconfig.get_config_var('LDSHARED')), '-fPIC',
+  '-I' + sysconfig.get_path('include'), 'probe.c', '-o', 'probe.so'])
+import probe, ssl, sys
+print(sys.version_info[:2], ssl.create_default_context().cert_store_stats()['x509_ca'] > 0)`;
+
+test('Python from conda-forge compiles an extension and has root certificates; Yarn comes from npm', async (t) => {
+  const releases = await mkdtemp(join(tmpdir(), 'idunn-tools-'));
+  t.after(() => removeTree(releases));
+  const store = createToolStore({
+    releases,
+    clock: systemClock(),
+    openInstaller: (work, _order, signal) => openInstaller(work, process.env, signal),
+  });
+  const order = { target: 'app', known: [], pins: 'kept', network: {}, progress() {} } as const;
+  const asked = [['python', '3.12'], ['yarn', '4.5.1']] as const;
+  const tools = await store.provide({ ...order, asked }, t.signal);
+  if (!tools.ok && /ENOTFOUND|EAI_AGAIN/.test(tools.refusal.reason)) return t.skip('conda-forge cannot be reached');
+  assert.ok(tools.ok, JSON.stringify(tools));
+  const PATH = [...tools.value.map(({ directory }) => programsOfTool(directory)), join(process.execPath, '..'), '/usr/bin'].join(':');
+  const run = (name: string, ...words: string[]) => String(execFileSync(name, words, { cwd: releases, env: { PATH } }));
+  await writeFile(join(releases, 'probe.c'), EXTENSION);
+  assert.equal(run('python3', '-B', '-c', COMPILE), '(3, 12) True\n');
+  assert.equal(run('yarn', '--version'), '4.5.1\n');
+
+  // Another machine gets the pinned bytes, or nothing.
+  const [, yarn] = tools.value;
+  assert.ok(yarn);
+  const known = [{ ...yarn, packages: yarn.packages.map(({ file }) => ({ file, hash: 'sha512-AAAA' })) }];
+  const altered = await store.provide({ ...order, asked: [asked[1]], known, pins: 'exact' }, t.signal);
+  assert.match(altered.ok ? '' : altered.refusal.reason, /does not have the pinned digest/);
+});
