@@ -195,6 +195,8 @@ export const SUITES = [
       { folder: DRIVERS, job: 'file', built: true, only: DATABASE_COPIES },
     ],
   },
+  // It downloads from conda-forge and npm.
+  { name: 'tools', tier: 'all', tests: [{ folder: 'packages/release', job: 'file', only: ['src/tools/installer'] }] },
   { name: 'router', tier: 'all', tests: [{ folder: 'tests/router', job: 'file', built: true }] },
   {
     name: 'unit',
@@ -207,7 +209,7 @@ export const SUITES = [
       { folder: INIT, job: 'one-process', built: true },
       ...inEach(BUILT_IN_ONE, { job: 'one-process', built: true, except: [INIT] }),
       { folder: 'packages', job: 'directory', except: [...BUILT, ...BUILT_IN_ONE, ...ONE_PROCESS, SIMULATOR] },
-      ...inEach(ONE_PROCESS, { job: 'one-process' }),
+      ...inEach(ONE_PROCESS, { job: 'one-process', except: ['packages/release/src/tools/installer.test.ts'] }),
       ...inEach(['examples', 'proofs', 'bench', 'scripts'], { job: 'directory' }),
     ],
   },

@@ -74,6 +74,8 @@ export interface Facts {
   readonly programs: Readonly<Record<string, string | null>>;
   /** Programs that come earlier on root's path, and that other users cannot reach. */
   readonly closedPrograms?: Readonly<Record<string, string>>;
+  /** No longer set: see `installed`. */
+  readonly pythonVersion?: string;
   /** The machine's own languages and package tools, by their names under `[tools]`. */
   readonly installed?: Readonly<Record<string, InstalledTool>>;
   /** The installation of `programs.node`, if it has the headers that native packages are compiled with. */

@@ -30,6 +30,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${release}/adapters/artifact-files.ts`, rule: 'write', because: 'copies the files of artifacts' },
   { path: `${release}/adapters/binding-file.ts`, rule: 'write', because: 'writes variables into a binding' },
   { path: `${release}/adapters/release-check.ts`, rule: 'write', because: 'moves added files out of a release' },
+  { path: `${release}/tools/installer.ts`, rule: 'write', because: 'unpacks languages and package tools' },
+  { path: `${release}/tools/store.ts`, rule: 'write', because: 'keeps tools and their pins' },
   { path: `${release}/cache/entries.ts`, rule: 'write', because: 'keeps the results of steps' },
   { path: `${release}/cache/last-build.ts`, rule: 'write', because: 'remembers the last build' },
   { path: `${release}/cache/tool-caches.ts`, rule: 'write', because: 'moves the caches of package tools' },

@@ -13,8 +13,8 @@ const OF_STATE: readonly Feature[] = ['file-store', 'migration', 'release-comman
 const CONTRADICTIONS: Readonly<Partial<Record<TargetPlace, readonly Feature[]>>> = {
   systemd: [...RUNTIMES, ...OF_IMAGE],
   nomad: [...RUNTIMES, ...OF_IMAGE, 'mounts'],
-  container: [...RUNTIMES, 'no-image', 'compiled', 'start-script'],
-  cluster: ['systemd', 'container', 'nomad', 'own-user', 'compiled', 'start-script'],
+  container: [...RUNTIMES, 'no-image', 'tools', 'compiled', 'start-script'],
+  cluster: ['systemd', 'container', 'nomad', 'own-user', 'tools', 'compiled', 'start-script'],
   region: ['region', ...PROXIES],
   // A proxy has some of the route's options. Its own rules refuse the others one by one.
   haproxy: [...PROXIES, 'route-options'],

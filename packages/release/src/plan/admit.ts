@@ -22,9 +22,14 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
   const { recipe } = asked;
   const { binding } = bound;
   const faults: ConfigFault[] = [];
+  const tools = [...new Set([...(binding.tools ?? []), ...Object.keys(recipe.tools ?? {})])];
+  const line = `tools = ["${tools.join('", "')}"]`;
+  const grantTools =
+    tools.length > (binding.tools?.length ?? 0) ? `Write ${line} below target in the binding.` : undefined;
   const not: Not = (path, grant, message, code = 'not-admitted', remedy) => {
     const fault = faultAt(asked.document, path, code, message, bound.document.place(grant));
-    faults.push(remedy === undefined ? fault : { ...fault, remedy });
+    const better = /^(?:interpreter|allowed_programs)$/.test(String(grant.at(-1))) ? grantTools : remedy;
+    faults.push(better === undefined ? fault : { ...fault, remedy: better });
   };
 
   if (recipe.target !== binding.target) {

@@ -28,11 +28,18 @@ test('Python from conda-forge compiles an extension and has root certificates; Y
     openInstaller: (work, _order, signal) => openInstaller(work, process.env, signal),
   });
   const order = { target: 'app', known: [], pins: 'kept', network: {}, progress() {} } as const;
-  const asked = [['python', '3.12'], ['yarn', '4.5.1']] as const;
+  const asked = [
+    ['python', '3.12'],
+    ['yarn', '4.5.1'],
+  ] as const;
   const tools = await store.provide({ ...order, asked }, t.signal);
   if (!tools.ok && /ENOTFOUND|EAI_AGAIN/.test(tools.refusal.reason)) return t.skip('conda-forge cannot be reached');
   assert.ok(tools.ok, JSON.stringify(tools));
-  const PATH = [...tools.value.map(({ directory }) => programsOfTool(directory)), join(process.execPath, '..'), '/usr/bin'].join(':');
+  const PATH = [
+    ...tools.value.map(({ directory }) => programsOfTool(directory)),
+    join(process.execPath, '..'),
+    '/usr/bin',
+  ].join(':');
   const run = (name: string, ...words: string[]) => String(execFileSync(name, words, { cwd: releases, env: { PATH } }));
   await writeFile(join(releases, 'probe.c'), EXTENSION);
   assert.equal(run('python3', '-B', '-c', COMPILE), '(3, 12) True\n');

@@ -62,10 +62,6 @@ export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'ou
   if (build !== null) script('build', build);
   if (test !== null) script('test', test);
   if (prune !== null) step('prune', commandOf(manager, prune), 'build', workspace?.root.path);
-  const wanted = manifest.engines?.['node'];
-  if (typeof wanted === 'string') {
-    guesses.push(declaredFact(`it wants Node ${wanted}`, 'engines.node of package.json'));
-  }
   return {
     steps,
     guesses,

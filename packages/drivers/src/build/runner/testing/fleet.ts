@@ -15,6 +15,7 @@ import {
   createLocalReleaseService,
   type Fleet,
   type InstalledTarget,
+  type LocalReleaseOptions,
   loadFleet,
   type RunnerPort,
   type SourcePort,
@@ -104,6 +105,7 @@ export async function bench(
     id?: string;
     bindings: Readonly<Record<string, string>>;
     installed?: readonly InstalledTarget[];
+    openInstaller?: LocalReleaseOptions['openInstaller'];
     authorizations?: Pick<AuthorizationStore, 'current'>;
   },
 ): Promise<RunnerBench> {
@@ -154,6 +156,7 @@ export async function bench(
     clock: systemClock(),
     ids: randomIds,
     installed,
+    ...(options.openInstaller && { openInstaller: options.openInstaller }),
   });
   return { root, fleet, release, calls };
 }
