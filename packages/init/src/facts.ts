@@ -68,6 +68,8 @@ export interface Facts {
   readonly unread?: readonly string[];
   /** Omitted if the directory is not a workspace package, or has its own lockfile. */
   readonly workspace?: Workspace;
+  /** For an app that `init` found in a subfolder: that folder, and the facts of the directory where it ran. */
+  readonly outer?: { readonly folder: string; readonly facts: Facts };
   /**
    * This machine's programs by name, as absolute paths with shims resolved. `null` for a program that was not found.
    */
@@ -105,6 +107,10 @@ export const sources = ({ texts }: Facts): readonly SourceText[] =>
 
 export const isShell = ({ path, text }: SourceText): boolean =>
   path.endsWith('.sh') || /^#!.*[/ ](?:ba|da|k|z)?sh\b/.test(text);
+
+/** Folders and files for a project's maintainers. What lies there is never the service. */
+export const CHORES =
+  /(?:^|\/)(?:(?:\.\w+|scripts?|tools?|tooling|hack|extra|contrib|docs?|examples?|e2e|tests?|testdata)\/|setup\.py$)/;
 
 export const CODE = /\.(?:[cm]?[jt]sx?|py|go|java|kt|rb|rs|sh)$/;
 const TESTS =

@@ -201,6 +201,8 @@ export interface Wishes {
   readonly asItIs?: boolean;
   /** Defaults to the Dockerfile, if there is one and a container engine responds. */
   readonly builder?: 'dockerfile' | 'stack' | undefined;
+  /** The app's own tests are a step of the build. */
+  readonly tests?: boolean | undefined;
   /** The arguments after `--`. */
   readonly start: readonly string[];
 }

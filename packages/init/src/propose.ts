@@ -3,6 +3,7 @@ import { chooseBuilder } from './dockerfile/propose.ts';
 import type { Facts } from './facts.ts';
 import { frameworksOf, type MergedSettings, settingsOf } from './frameworks/index.ts';
 import { give, unreached, usuallyRead } from './given.ts';
+import { inAppFolder } from './guess/app-folder.ts';
 import { embedsWorkload, guessContract } from './guess/embedded.ts';
 import { readVariables } from './guess/environment.ts';
 import { ANY_ANSWER, forks, guessHealthPath, guessHost, listens } from './guess/health.ts';
@@ -33,8 +34,13 @@ import { stackOf } from './stacks/index.ts';
 import { storesOf } from './stores.ts';
 
 /** Proposes the image of the repository's Dockerfile, or else a build by its stack. */
-export const proposeAny = (facts: Facts, wishes: Wishes): Answer<AnyProposal> =>
-  chooseBuilder(facts, wishes, wishes.target ?? targetName(nameOf(facts), facts), proposeByStack(facts, wishes));
+export function proposeAny(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
+  const target = wishes.target ?? targetName(nameOf(facts), facts);
+  const here = proposeByStack(facts, wishes);
+  const byStack =
+    wishes.start.length > 0 ? here : inAppFolder(facts, here, (app) => propose(app, { ...wishes, target }));
+  return chooseBuilder(facts, wishes, target, byStack);
+}
 
 /** Proposes a static release if the repository is a static site and no service-only option was given. */
 function proposeByStack(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
@@ -51,7 +57,7 @@ function proposeByStack(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
 export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const found = findStart(facts, wishes.start);
   if (!found.ok) return found;
-  const { started, because } = found.value;
+  const { started } = found.value;
   const settings = frameworkSettings(
     facts,
     started,
@@ -68,7 +74,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const launch: ProposedLaunch = {
     kind: wishes.start.length > 0 ? 'words' : (KINDS.find((one) => one === started.language) ?? 'words'),
     name: wishes.start.length > 0 ? '' : (stackOf(facts, started.language)?.nameOf(facts) ?? nameOf(facts)),
-    ...launched(facts, commands, settings, because),
+    ...launched(facts, commands, settings, found.value, wishes.tests),
   };
   const guesses: Guess[] = [...launch.guesses];
   const doubts: Doubt[] = [...launch.doubts];

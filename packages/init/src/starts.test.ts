@@ -107,7 +107,7 @@ test('a server of Python is told what it serves, and a framework is asked under 
   const words = ['--host', { slot: 'endpoint-host' }, '--port', { slot: 'endpoint-port' }, 'api.main:api'];
   assert.deepEqual([fast.service.path, fast.args], ['packages/bin/uvicorn', words]);
   const django = factsOf({ 'manage.py': '', 'site/settings.py': "ALLOWED_HOSTS = ['shop.example', 'x']\n" });
-  assert.match(recipeText(proposed(django), ''), /path = "\/"\nhost = "shop\.example"/);
+  assert.match(recipeText(proposed(django, 'python3', 'manage.py'), ''), /path = "\/"\nhost = "shop\.example"/);
 });
 
 test('a shell that stays beside its program, and a server with workers, are no single process', () => {
@@ -228,8 +228,8 @@ test('a service with state gets daily backups', () => {
 
 test('Django, which does not migrate by itself, gets its command as a migration', () => {
   const facts = factsOf({ 'manage.py': '', 'site/settings.py': "ENGINE = 'django.db.backends.sqlite3'\n" });
-  const proposal = proposed(facts);
+  const proposal = proposed(facts, 'python3', 'manage.py');
   assert.match(recipeText(proposal, ''), /\[\[migration\]\]\npath = "manage.py"/);
   assert.match(bindingText(proposal, facts, { stateRoot: '/srv/state', port: 8080 }).text, /transition = "migrate"/);
-  assert.equal(proposed({ ...facts, runsAsRoot: true }).migrations, 'own');
+  assert.equal(proposed({ ...facts, runsAsRoot: true }, 'python3', 'manage.py').migrations, 'own');
 });

@@ -49,6 +49,7 @@ export interface InitOptions extends CommonOptions {
   readonly health?: string;
   readonly tcp?: boolean;
   readonly embedded?: boolean;
+  readonly tests?: boolean;
   readonly builder?: Wishes['builder'];
   readonly push?: boolean;
   readonly print?: boolean;
@@ -270,7 +271,7 @@ const ifExists = ({ again }: ProposalPlace): string =>
 
 const wishesOf = (
   words: readonly string[],
-  { target, health, tcp, state, postgres, embedded, builder, ...route }: InitOptions,
+  { target, health, tcp, state, postgres, embedded, builder, tests, ...route }: InitOptions,
 ): Wishes => ({
   target: target ?? null,
   health: health ?? null,
@@ -281,6 +282,7 @@ const wishesOf = (
   stripped: route.stripPrefix === true ? (route.prefix ?? []) : [],
   domains: route.domain ?? [],
   builder,
+  tests,
   start: words,
 });
 

@@ -44,6 +44,7 @@ const CASES: Readonly<Record<string, Case>> = {
       }),
       'src/server.js': NODE_SQLITE,
     },
+    words: ['--tests'],
     kind: 'node',
     start: 'gated',
     recipe: [
@@ -75,7 +76,7 @@ const CASES: Readonly<Record<string, Case>> = {
     kind: 'node',
     start: 'overlapping',
     recipe: [
-      /argv = \["npm", "ci"\][^]*argv = \["npm", "run", "build"\][^]*argv = \["npm", "test"\][^]*"prune", "--omit=dev"/,
+      /argv = \["npm", "ci"\][^]*argv = \["npm", "run", "build"\][^]*"prune", "--omit=dev"/,
       /path = "dist\/main\.js"/,
       /path = "\/readyz"/,
     ],
@@ -104,7 +105,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'Python on its standard library': {
     files: { 'almanac.py': PYTHON_SQLITE, 'test_almanac.py': 'import unittest\n' },
-    words: ['--target', 'almanac'],
+    words: ['--target', 'almanac', '--tests'],
     kind: 'python',
     start: 'gated',
     recipe: [
@@ -129,20 +130,7 @@ const CASES: Readonly<Record<string, Case>> = {
     ],
     binding: [/PYTHONPATH = "\{artifact:app\}\/packages"/],
   },
-  'Django without a server of its own': {
-    files: {
-      'requirements.txt': 'django==5.1\n',
-      'manage.py': 'import os\n',
-      'site/wsgi.py': 'application = get_wsgi_application()\n',
-    },
-    words: ['--target', 'site', '--health', '/up'],
-    kind: 'python',
-    start: 'overlapping',
-    recipe: [/args = \["runserver", "--noreload", \{ slot = "endpoint-port" \}\]/],
-    binding: [],
-    doubts: [/server for development/, /works with a database/],
-  },
-  'Go, built to one file': {
+  Go: {
     files: {
       'go.mod': 'module example.org/acme/clock\n\ngo 1.22\n',
       'main.go':
@@ -151,7 +139,7 @@ const CASES: Readonly<Record<string, Case>> = {
     },
     kind: 'go',
     start: 'overlapping',
-    recipe: [/target = "clock"/, /"go", "build", "-trimpath"/, /path = "out\/program"\nkind = "file"/, /"go", "test"/],
+    recipe: [/target = "clock"/, /"go", "build", "-trimpath"/, /path = "out\/program"/],
     binding: [/allowed_programs = \{ go = "\//],
   },
   'a site of files': {
@@ -192,7 +180,7 @@ const CASES: Readonly<Record<string, Case>> = {
       'apps/notes/package.json': manifest({ scripts: { start: 'node main.js', test: 'node --test' } }),
       'apps/notes/main.js': NODE_SQLITE,
     },
-    words: ['--repository', 'apps/notes'],
+    words: ['--repository', 'apps/notes', '--tests'],
     kind: 'node',
     start: 'gated',
     recipe: [/\[\[artifact\]\]\nid = "app"\npath = "apps\/notes"/, /cwd = "apps\/notes"/],

@@ -38,6 +38,7 @@ export function initCommands(idunn: Command, environment: Environment, finish: F
         'stack',
       ]),
     )
+    .option('--tests', 'run the app’s own tests in each build')
     .option('--embedded', 'the program uses the SDK, @idunn/workload')
     .option('--push', 'name no repository: commits are pushed from a clone with up --from')
     .option('--print', 'print the files instead of writing them')

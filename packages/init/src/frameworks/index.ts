@@ -11,6 +11,7 @@ import { flask } from './flask.ts';
 import type { Framework, FrameworkSettings } from './framework.ts';
 import { knex } from './knex.ts';
 import { next } from './next.ts';
+import { nuxt } from './nuxt.ts';
 import { pocketBase } from './pocketbase.ts';
 import { prisma } from './prisma.ts';
 import { rails } from './rails/rails.ts';
@@ -30,6 +31,7 @@ export const FRAMEWORKS: readonly Framework[] = [
   pocketBase,
   astro,
   next,
+  nuxt,
   svelteKit,
   bunServe,
   drizzle,

@@ -5,6 +5,8 @@ import type { Framework } from './framework.ts';
 
 const CONFIGS = ['js', 'mjs', 'cjs', 'ts', 'mts'].map((ending) => `next.config.${ending}`);
 
+const BUILD = ['npm', 'exec', '--no', '--', 'next', 'build'] as const;
+
 const exportsFiles = (facts: Facts): boolean =>
   /\boutput\s*:\s*["']export["']/.test(configText(facts, firstTracked(facts, CONFIGS)));
 
@@ -14,14 +16,19 @@ export const next: Framework = {
   detect: (facts) => (exportsFiles(facts) ? null : dependsOn(facts, 'next')),
   starts(facts) {
     const script = scriptOf(facts, 'start');
-    if (script !== null && !/^next(?: start)?(?: (?:-p|--port)[ =]\S+)?$|^next dev\b/.test(script)) return [];
+    // The standalone server lacks the static files until something copies them.
+    const isUsual = /^[^&;]*\bnext(?: start)?(?: (?:-p|--port)[ =]\S+)?$|^next dev\b|^node \.next\/standalone/;
+    if (script !== null && !isUsual.test(script)) return [];
     // Next.js would listen on every address, and a port in the script would win over PORT.
     const argv = ['node', 'node_modules/next/dist/bin/next', 'start', '--hostname', '{host}', '--port', '{port}'];
     return [{ argv, because: 'next start is the production server of Next.js' }];
   },
   settings: (facts) => ({
     variables: [{ name: 'NEXT_TELEMETRY_DISABLED', value: '1', why: 'Next.js would write and send usage data' }],
-    buildVariables: { NEXT_TELEMETRY_DISABLED: '1' },
+    // The second is how the templates of T3 build without the app's secrets.
+    buildVariables: { NEXT_TELEMETRY_DISABLED: '1', SKIP_ENV_VALIDATION: '1' },
+    // Nx infers the build, so its apps have no script.
+    steps: scriptOf(facts, 'build') === null ? [{ id: 'build', stage: 'build', argv: BUILD, timeoutMs: 600_000 }] : [],
     // Some versions install TypeScript at startup to read the configuration.
     keepsDevelopmentPackages: firstTracked(facts, CONFIGS)?.endsWith('ts') === true,
     scratch: ['.next/cache'],

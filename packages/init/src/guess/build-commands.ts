@@ -3,7 +3,8 @@ import { type BuildStep, declaredFact, type Guess } from '../model.ts';
 /** A command and the `&&` or `;` after it, if it has no other shell syntax. */
 const LEADING = /\s*([\w./:=@ -]+?)\s*(&&|;)\s*/gy;
 /** Words that mark commands which write next to the code. */
-const BUILDS = /(?<= )(?:collectstatic|compilemessages|compress|compile|build|assets:precompile)(?= |$)/;
+const BUILDS =
+  /(?<=^| )(?:collectstatic|compilemessages|compress|compile|build|assets:precompile|tsc|(?<=prisma )generate)(?= |$)/;
 
 export interface BuildCommand {
   readonly command: string;

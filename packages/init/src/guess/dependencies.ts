@@ -18,11 +18,11 @@ const MANIFESTS: readonly (readonly [path: RegExp, ignored: RegExp, names: RegEx
   ],
   [/^go\.mod$/, /^module\b.*/gm, /^(?:require)?[ \t]+([\w.-]+\.\w+\/\S+) v/gm],
   [
-    /^pom\.xml$/,
+    /^(?:[\w-]+\/){0,2}pom\.xml$/,
     /<!--[^]*?-->|<dependency>(?:(?!<\/dependency>)[^])*<scope>test<[^]*?<\/dependency>/g,
     /<dependency>[^]*?<artifactId>\s*([\w.-]+)/g,
   ],
-  [/^(?:[\w-]+\/)?build\.gradle(?:\.kts)?$/, /\/\*[^]*?\*\//g, GRADLE],
+  [/^(?:[\w-]+\/){0,2}build\.gradle(?:\.kts)?$/, /\/\*[^]*?\*\//g, GRADLE],
   [/^gradle\/libs\.versions\.toml$/, /^#.*/gm, /(?:["'][\w.-]+:|\bname\s*=\s*["'])([a-z][\w.-]*)/g],
   [/^Cargo\.toml$/, /^\[(?![^\]\n]*(?<![\w-])dependencies\]).*\n(?:(?!\[).*\n?)*/gm, /^([\w-]+)(?:\.\w+)?\s*=/gm],
 ];

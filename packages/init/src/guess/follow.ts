@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { type Facts, isTracked, textOf } from '../facts.ts';
 import { stacksOf } from '../stacks/index.ts';
 import type { Follow } from '../stacks/stack.ts';
+import { withoutBuilds } from './build-commands.ts';
 import { interpreted, isInterpreter } from './interpreted.ts';
 import { manifestOf } from './manifest.ts';
 import { shellLine } from './shell-line.ts';
@@ -26,15 +27,17 @@ export const startedByLine = (facts: Facts, command: string, file: string): Star
   lineOf(command, file, (line) => startedBy(facts, line));
 
 function lineOf(command: string, file: string, follow: Follow): Started | null {
-  const line = plainWords(command);
-  return line === null ? shellLine(command, file, follow) : follow(line);
+  const { line: rest, builds } = withoutBuilds(command);
+  const line = plainWords(rest);
+  const started = line === null ? shellLine(rest, file, follow) : follow(line);
+  return started && { ...started, builds: [...builds, ...(started.builds ?? [])] };
 }
 
 function resolved(facts: Facts, argv: readonly string[], follow: Follow): Started | null {
   const inner = unwrapped(facts, argv);
   if (inner === 'unknown') return null;
   if (typeof inner === 'object' && inner !== null) {
-    return 'script' in inner ? shellLine(inner.script, 'package.json', follow) : follow(inner);
+    return 'script' in inner ? lineOf(inner.script, 'package.json', follow) : follow(inner);
   }
   for (const stack of stacksOf(facts)) {
     const own = stack.resolve?.(facts, argv, follow) ?? null;

@@ -1,6 +1,15 @@
+import { declaredOf } from '../declared/index.ts';
 import { type Facts, sources } from '../facts.ts';
 import type { MergedSettings } from '../frameworks/index.ts';
-import { type BuildStep, declaredFact, type ProposedLaunch, type ProposedService, type Variable } from '../model.ts';
+import {
+  type BuildStep,
+  declaredFact,
+  type ProposedLaunch,
+  type ProposedService,
+  suspicion,
+  type Variable,
+} from '../model.ts';
+import { BUILD_URL } from '../postgres/logins.ts';
 import { searchPath } from '../search-path.ts';
 import { stackOf } from '../stacks/index.ts';
 import { type BuildNeeds, NO_STEPS, type StackBuild } from '../stacks/stack.ts';
@@ -14,16 +23,23 @@ export function launched(
   facts: Facts,
   commands: BuildNeeds['commands'],
   settings: MergedSettings,
-  because: string,
+  { because, isSuspected }: { readonly because: string; readonly isSuspected?: boolean },
+  tests = false,
 ): Omit<ProposedLaunch, 'kind' | 'name'> {
   const [started] = commands;
   const { service, language, several, brought } = started;
-  const { keepsDevelopmentPackages } = settings;
-  const built: StackBuild = stackOf(facts, language)?.build(facts, { commands, keepsDevelopmentPackages }) ?? NO_STEPS;
+  const needs = { commands, keepsDevelopmentPackages: settings.keepsDevelopmentPackages, tests };
+  const built: StackBuild = stackOf(facts, language)?.build(facts, needs) ?? NO_STEPS;
   const assets = assetsOf(facts, language);
-  const usual = [...assets.steps, ...withSteps(built.steps, settings.steps), ...assets.lastSteps];
-  const moved = stepsOfBuilds(started.builds ?? [], usual, built.programDirectories ?? []);
-  const steps = withSteps(usual, moved.steps);
+  const usual = withSteps(built.steps, settings.steps).filter(({ stage }) => tests || stage !== 'test');
+  const builds = commands.flatMap((one) => one.builds ?? []);
+  const moved = stepsOfBuilds(builds, [...assets.steps, ...usual], built.programDirectories ?? []);
+  // A front end and its server may share a workspace, which is installed once.
+  const isDone = ({ argv, cwd = '.' }: BuildStep): boolean =>
+    assets.steps.some((one) => one.cwd === cwd && one.argv.join() === argv.join());
+  const steps = [...assets.steps, ...withSteps(usual, moved.steps).filter((one) => !isDone(one)), ...assets.lastSteps];
+  const loadsApp = language === 'node' ? steps.some(({ id }) => id !== 'install') : settings.steps.length > 0;
+  const buildVariables = { ...assets.buildVariables, ...built.buildVariables, ...settings.buildVariables };
   const variables = [
     ...started.variables.map(([name, value]): Variable => ({ name, value: wordFrom(value), why: because })),
     ...settings.variables,
@@ -33,9 +49,8 @@ export function launched(
   ];
   return {
     steps,
-    buildVariables:
-      steps.length === 0 ? {} : { ...assets.buildVariables, ...built.buildVariables, ...settings.buildVariables },
-    registries: [...(built.registries ?? []), ...(assets.registries ?? [])],
+    buildVariables: steps.length === 0 ? {} : { ...(loadsApp && placeholders(facts, settings)), ...buildVariables },
+    registries: [...new Set([...(built.registries ?? []), ...(assets.registries ?? [])])],
     artifacts: built.artifacts ?? [{ id: 'app', path: '.', kind: 'directory' }],
     service,
     args: started.args.map(wordFrom),
@@ -43,7 +58,7 @@ export function launched(
     several,
     brought: language === 'node' && sources(facts).length === 0 && !settings.serves ? brought : null,
     guesses: [
-      declaredFact(said(service), because),
+      (isSuspected === true ? suspicion : declaredFact)(said(service), because),
       ...assets.guesses,
       ...built.guesses,
       ...moved.guesses,
@@ -55,6 +70,25 @@ export function launched(
     doubts: [...started.doubts, ...assets.doubts, ...built.doubts, ...settings.doubts],
   };
 }
+
+/** A build that loads the app finds its required variables set, and so needs no secret. */
+function placeholders(facts: Facts, { postgres, generatedSecrets }: MergedSettings): Record<string, string> {
+  const required = declaredOf(facts).variables.filter((one) => one.isRequired || one.isGenerated);
+  const names = [...required, ...(postgres?.variables ?? [])].map(({ name }) => name);
+  return Object.fromEntries(
+    [...names, ...generatedSecrets]
+      // A bundler would write these into the pages.
+      .filter((name) => !/PUBLIC_|^(?:VITE|REACT_APP|VUE_APP)_/.test(name))
+      .map((name) => [name, PLACEHOLDERS.find(([names]) => names.test(name))?.[1] ?? 'only-for-the-build-'.repeat(2)]),
+  );
+}
+
+const PLACEHOLDERS = [
+  [/(?:DATABASE|POSTGRES|DB|DIRECT)\w*_UR[LI]/, BUILD_URL],
+  [/REDIS\w*_UR[LI]$/, 'redis://only-for-the-build.invalid'],
+  [/(?:UR[LI]|ORIGIN)$/, 'http://only-for-the-build.invalid'],
+  [/PORT$/, '1'],
+] as const;
 
 const generatedSecret = (name: string): Variable => ({
   name,

@@ -36,7 +36,7 @@ export function shellLine(command: string, file: string, follow: Follow): Starte
   const shown = (word: string): string =>
     quotedWord(word)
       .replaceAll(MASK, (_, flags, one) => (flags === undefined ? `"${variables[one]}"` : `${variables[flags]}`))
-      .replaceAll(/\{(port|host)\}/g, (_, name: string) => `"$${name.toUpperCase()}"`);
+      .replaceAll(/\{(port|host)\}/g, (_, name) => (name === 'port' ? '"$PORT"' : `"\${HOST:-127.0.0.1}"`));
   const own = inner.variables.map(([name, value]) => `${name}=${shown(value)} `).join('');
   const script = `${before}${own}exec ${wordsOf(inner).map(shown).join(' ')}`;
   const turnsInto = becomes ?? { path, interpreter, ...(module === undefined ? {} : { module }) };

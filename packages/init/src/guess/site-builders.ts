@@ -42,6 +42,7 @@ const BUILDERS = [
   // These two get here only in their static modes. Otherwise they are handled as frameworks.
   { name: 'next', configs: configsOf('next.config'), key: 'distDir', flag: null, output: 'out' },
   { name: '@sveltejs/kit', configs: configsOf('svelte.config'), key: 'pages', flag: null, output: 'build' },
+  { name: 'react-scripts', configs: [], key: 'BUILD_PATH', flag: null, output: 'build' },
   { name: 'vite', configs: configsOf('vite.config'), key: 'outDir', flag: '--outDir', output: 'dist' },
 ] as const;
 
@@ -79,7 +80,8 @@ export function siteBuilder(facts: Facts, stripped: readonly string[]): SiteBuil
     argv: name === 'hugo' ? ['hugo'] : ['npm', 'exec', '--no', '--', ...words],
     output,
     isSinglePage:
-      name === 'vite' && setting(config, 'appType') !== 'mpa' && isTracked(facts, posix.join(root, 'index.html')),
+      name === 'react-scripts' ||
+      (name === 'vite' && setting(config, 'appType') !== 'mpa' && isTracked(facts, posix.join(root, 'index.html'))),
     guesses:
       named === undefined
         ? []

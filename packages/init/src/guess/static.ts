@@ -44,7 +44,7 @@ export function guessSite(
       ...built.guesses,
       ...(fallback === null
         ? []
-        : [declaredFact(`${fallback} answers paths without a file`, 'Vite builds a single-page app')]),
+        : [declaredFact(`${fallback} answers paths without a file`, 'it is a single-page app')]),
     ],
     doubts: [
       ...built.doubts,
@@ -65,10 +65,15 @@ const SUBMODULES: Doubt = {
 };
 
 /** The package.json of a site may name a main file, or start a server for development. */
-function onlyBuildsSite(facts: Facts, { kind, service }: ProposedLaunch, builder: SiteBuilder | null): boolean {
+function onlyBuildsSite(
+  facts: Facts,
+  { kind, service, guesses }: ProposedLaunch,
+  builder: SiteBuilder | null,
+): boolean {
+  const isDeclared = builder === null || guesses[0]?.kind === 'declared';
   if (kind !== 'node' || listens(facts) !== null) return false;
   const hasStart = manifestOf(facts)?.scripts?.['start'] !== undefined;
-  if (!hasStart) return true;
+  if (!hasStart || !isDeclared) return true;
   return builder === null
     ? /^node_modules\/.*\b(?:http-server|serve|sirv|live-server)\b/.test(service.path ?? '')
     : !/^(?:[A-Z_]+=\S+ )*node /.test(String(manifestOf(facts)?.scripts?.['start']));

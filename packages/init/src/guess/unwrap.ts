@@ -1,5 +1,5 @@
 import { type Facts, isTracked } from '../facts.ts';
-import { scriptOf } from './manifest.ts';
+import { dependsOn, scriptOf } from './manifest.ts';
 import { type CommandLine, plainWords, withoutVariables } from './split-command.ts';
 
 /** npm commands that are short for `npm run NAME`. */
@@ -22,8 +22,19 @@ export function unwrapped(
     case 'npx':
     case 'bunx':
       return withoutVariables(argv.slice(1).filter((word, index) => index > 0 || !word.startsWith('-')));
+    case 'dotenv':
+      // Idunn gives the variables, and the file is seldom committed.
+      return argv.includes('--') ? withoutVariables(argv.slice(argv.indexOf('--') + 1)) : null;
+    case 'tsx':
+      return first === 'watch' ? { argv: [program, ...rest], variables: [] } : null;
     case 'nodemon':
-      return /\.[cm]?js$/.test(first) ? { argv: ['node', first, ...rest], variables: [] } : null;
+    case 'ts-node-dev':
+    case 'pm2-runtime': {
+      const at = argv.findIndex((word) => /^(?!.*\.config\.)\S+\.[cm]?[jt]s$/.test(word));
+      const typed = dependsOn(facts, 'tsx') === null ? ['ts-node', '--transpile-only'] : ['tsx'];
+      const runner = argv[at]?.endsWith('ts') === true ? typed : ['node'];
+      return at === -1 ? null : { argv: [...runner, ...argv.slice(at)], variables: [] };
+    }
     case 'bun':
       // Bun runs a script of package.json if there is one of that name, and else a file.
       if (scriptOf(facts, first === 'run' ? (rest[0] ?? '') : first) !== null) break;
@@ -35,6 +46,9 @@ export function unwrapped(
     default:
       return null;
   }
+  // Such a command runs the script of another package.
+  if (argv.some((word) => /^(?:workspace|(?:-[wrFC]|--(?:workspace|filter|prefix|cwd|dir))(?:=.*)?)$/.test(word)))
+    return 'unknown';
   if (first === 'exec') return withoutVariables(rest.filter((word) => word !== '--'));
   const runs = /^run(?:-script)?$/.test(first);
   const name = runs ? (rest[0] ?? '') : first;
@@ -45,7 +59,7 @@ export function unwrapped(
   const command = script ?? (name === 'start' && isTracked(facts, 'server.js') ? 'node server.js' : null);
   // pnpm and Yarn also run the programs of packages.
   if (command === null) return program === 'npm' || runs ? 'unknown' : withoutVariables(argv.slice(1));
-  const before = program === 'npm' || program === 'bun' ? scriptOf(facts, `pre${name}`) : null;
+  const before = scriptOf(facts, `pre${name}`);
   const line = before === null ? plainWords(command) : null;
   if (line !== null) return { ...line, argv: [...line.argv, ...passed] };
   return { script: [...(before === null ? [] : [before, '&&']), command, ...passed].join(' ') };

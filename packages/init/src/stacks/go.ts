@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
-import { evidence, type Facts, isTracked, sources, textOf } from '../facts.ts';
+import { declaredOf } from '../declared/index.ts';
+import { CHORES, evidence, type Facts, isTracked, type SourceText, sources, textOf } from '../facts.ts';
 import { ALONE, type Started } from '../guess/started.ts';
 import { type BuildStep, declaredFact } from '../model.ts';
 import type { BuildNeeds, Stack, StackBuild } from './stack.ts';
@@ -16,17 +17,26 @@ interface MainPackage {
   readonly output: string;
 }
 
-/** The package in the root directory comes first, then one with a name typical of a server. */
+/** The package that the project's own build names comes first, then the root, then a name typical of a server. */
 function mainPackages(facts: Facts): readonly MainPackage[] {
-  const module = /^module\s+(\S+)/m.exec(textOf(facts, 'go.mod') ?? '')?.[1];
+  const module = /^module\s+(\S+)/m.exec(textOf(facts, 'go.mod') ?? '')?.[1]?.replace(/\/v\d+$/, '');
   if (module === undefined) return [];
-  const files = sources(facts).filter(
-    ({ path, text }) => path.endsWith('.go') && /^package main\b/m.test(text) && !/^\/\/go:build ignore/m.test(text),
+  const isMain = ({ path, text }: SourceText): boolean =>
+    path.endsWith('.go') && /^package main\b/m.test(text) && !/^\/\/go:build (?:ignore|tools|mage)/m.test(text);
+  const files = sources(facts).filter((one) => isMain(one) && !CHORES.test(one.path));
+  const built = buildLines(facts).flatMap((line) =>
+    line.split(/\s+/).map((word) => word.replace(/^\.\/|\/(?:\S*\.go)?$/g, '')),
   );
-  const rank = (directory: string): number => (directory === '.' ? 0 : SERVER.test(directory) ? 1 : directory.length);
+  const rank = (directory: string): number =>
+    (built.includes(directory) || directory === '.' ? 0 : 100) +
+    (directory === '.' || SERVER.test(directory)
+      ? 1
+      : module.endsWith(`/${posix.basename(directory)}`)
+        ? 2
+        : directory.length);
   const directories = [...new Set(files.map(({ path }) => posix.dirname(path)))].toSorted((a, b) => rank(a) - rank(b));
   return directories.map((directory, at) => {
-    const name = posix.basename(directory === '.' ? module.replace(/\/v\d+$/, '') : directory);
+    const name = posix.basename(directory === '.' ? module : directory);
     return { directory, name, output: at === 0 ? PROGRAM : `out/${name}` };
   });
 }
@@ -34,17 +44,22 @@ function mainPackages(facts: Facts): readonly MainPackage[] {
 export const go: Stack = {
   language: 'go',
   manifests: ['go.mod'],
+  reads: /^Makefile$/,
   programs: ['go'],
   isUsed: (facts) => isTracked(facts, 'go.mod'),
   nameOf: (facts) => mainPackages(facts)[0]?.name ?? '',
   starts(facts) {
-    const all = mainPackages(facts).map(({ directory }) => directory);
+    const all = mainPackages(facts).flatMap(({ directory }, at) =>
+      at > 0 && /^(?:internal|pkg)\//.test(directory) ? [] : directory,
+    );
     const several = {
       what: `there are several main packages: ${all.join(', ')}`,
       remedy: 'If another one serves, name it: idunn init -- go run ./DIRECTORY.',
     };
-    const because = `go.mod, and package main in ${all[0]}`;
-    return all.length === 0 ? [] : [{ argv: [PROGRAM], because, doubts: all.length > 1 ? [several] : [] }];
+    const { words, where } = subcommand(facts);
+    const because = `go.mod, and package main in ${all[0]}${where === null ? '' : `; ${where} defines ${words[0]}`}`;
+    const start = { argv: [PROGRAM, ...words], because, isSuspected: where !== null || all.length > 1 };
+    return all.length === 0 ? [] : [{ ...start, doubts: all.length > 1 ? [several] : [] }];
   },
   resolve,
   build,
@@ -61,8 +76,7 @@ function resolve(facts: Facts, [program = '', ...rest]: readonly string[]): Star
       : name === posix.basename(program) || output === posix.normalize(program),
   );
   if (main === undefined) return null;
-  const isAlone = main.output === PROGRAM && whyWhole(facts) === null;
-  const service = { artifact: isAlone ? 'program' : 'app', path: isAlone ? null : main.output, interpreter: null };
+  const service = { artifact: 'app', path: main.output, interpreter: null };
   return { ...ALONE, service, args: runs ? rest.slice(2) : rest, language: 'go' };
 }
 
@@ -76,42 +90,43 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
     (main, at): BuildStep => ({
       id: at === 0 ? 'build' : `build-${at + 1}`,
       stage: 'build',
-      argv: ['go', 'build', '-trimpath', '-o', main.output, from(main)],
+      argv: ['go', 'build', '-trimpath', ...flagsOf(facts), '-o', main.output, from(main)],
       timeoutMs: BUILD_MS,
     }),
   );
-  const because = whyWhole(facts);
-  const isAlone = commands.every(({ service }) => service.artifact === 'program');
+  // Go turns cgo off where it finds no compiler, and this driver then fails only at run time.
+  const needsC = /mattn\/go-sqlite3 \S+$|driver\/sqlite /m.test(textOf(facts, 'go.mod') ?? '');
+  const cgo = /CGO_ENABLED=([01])/.exec(buildLines(facts)[0] ?? '')?.[1] ?? (needsC ? '1' : null);
   return {
     steps: [...steps, ...(facts.tracked.some((file) => file.endsWith('_test.go')) ? [TEST] : [])],
-    ...(isAlone ? { artifacts: [{ id: 'program', path: PROGRAM, kind: 'file' }] } : {}),
+    ...(cgo !== null && { buildVariables: { CGO_ENABLED: cgo, ...(cgo === '1' && { CC: 'cc' }) } }),
     registries: isTracked(facts, 'go.sum') ? ['proxy.golang.org', 'sum.golang.org'] : [],
-    guesses: [
-      ...built.map((main) => declaredFact(`go builds ${from(main)} to ${main.output}`, 'it is a main package')),
-      ...(because === null ? [] : [declaredFact('the files beside it are part of the release', because)]),
-    ],
+    guesses: built.map((main) => declaredFact(`go builds ${from(main)} to ${main.output}`, 'it is a main package')),
     doubts: [],
   };
 }
 
-/** Why the release needs more than the binary. `null` if the binary is enough. */
-function whyWhole(facts: Facts): string | null {
-  if (isTracked(facts, 'Procfile')) return 'the commands of the Procfile may need them';
-  const beside = filesBeside(facts);
-  return beside === null ? null : `${beside.where} reads ${beside.path}`;
+/** The tags and linker settings of the project's own build. Those that need a variable are left out. */
+function flagsOf(facts: Facts): readonly string[] {
+  const lines = buildLines(facts);
+  const tags = lines.map((line) => /-tags[ =]+(?:["']([\w, ]+)["']|([\w,]+)(?:\s|$))/.exec(line)).find(Boolean);
+  const values = new Set(lines.flatMap((line) => line.match(/-X [\w./-]+=[\w.-]+(?=["'\s])/g) ?? []));
+  const linker = values.size === 0 ? [] : ['-ldflags', [...values].join(' ')];
+  return [...(tags ? ['-tags', tags[1] ?? tags[2] ?? ''] : []), ...linker];
 }
 
-/** Finds a path that the program opens under its working directory. `null` if it needs only its binary. */
-function filesBeside(facts: Facts): { readonly where: string; readonly path: string } | null {
-  for (const source of sources(facts)) {
-    const found = evidence([source], OPENS);
-    const path = (found?.match[1] ?? '').replace(/^\.\//, '').replace(/[*/].*$/, '');
-    if (found !== null && facts.tracked.some((file) => file === path || file.startsWith(`${path}/`))) {
-      return { where: found.where, path };
-    }
-  }
-  return null;
-}
+/** The `go build` commands of its Dockerfiles, and then of its Makefile. */
+const buildLines = ({ texts }: Facts): readonly string[] =>
+  [/dockerfile(?!.*dev)/i, /^Makefile$/]
+    .flatMap((name) => texts.filter(({ path }) => name.test(path)))
+    .flatMap(({ text }) => text.replaceAll('\\\n', ' ').match(/^(?!\s*#).*\bgo build .*/gm) ?? []);
 
-const OPENS =
-  /(?:ParseFiles|ParseGlob|http\.Dir|os\.(?:Open|ReadFile|ReadDir|DirFS)|ServeFile)\([^)"`]*["`]([^/"`][^"`]*)["`]/;
+/** The command of a program with several: from its deployment files, or else one that its sources define. */
+function subcommand(facts: Facts): { readonly words: readonly string[]; readonly where: string | null } {
+  const { start } = declaredOf(facts);
+  const declared = / (serve|server|web|start|run)(?: |$)/.exec(start?.value ?? '')?.[1];
+  const code = start === null ? sources(facts).filter(({ path }) => path.endsWith('.go')) : [];
+  const found = evidence(code, /\b(?:Use|Name):\s+"(serve|server|web)[" ][^]{0,400}?\b(?:Run|RunE|Action):/);
+  const word = declared ?? found?.match[1];
+  return { words: word === undefined ? [] : [word], where: found?.where ?? null };
+}

@@ -1,44 +1,29 @@
-import { type Facts, firstTracked, isTracked, type Manifest } from '../facts.ts';
-import { manifestOf, nameOf, scriptOf } from '../guess/manifest.ts';
+import { type Facts, firstTracked, isTracked, type Manifest, textOf } from '../facts.ts';
+import { dependsOn, manifestOf, nameOf, scriptOf } from '../guess/manifest.ts';
 import { ALONE, isShellName, isThere, relative, type Started } from '../guess/started.ts';
 import type { Doubt } from '../model.ts';
 import { MANAGERS, packageManager } from './node/managers.ts';
 import { npmSteps } from './node/steps.ts';
 import type { Stack, StartCandidate } from './stack.ts';
 
-const ENTRIES = [
-  'server.js',
-  'server.mjs',
-  'index.js',
-  'index.mjs',
-  'app.js',
-  'main.js',
-  'main.mjs',
-  'src/server.js',
-  'src/index.js',
-  'src/main.js',
-  'src/app.js',
-  'server.ts',
-  'index.ts',
-  'src/server.ts',
-  'src/index.ts',
-  'src/main.ts',
-];
+const ENTRIES = ['js', 'mjs', 'ts'].flatMap((ending) =>
+  ['', 'src/'].flatMap((folder) => ['server', 'index', 'app', 'main'].map((name) => `${folder}${name}.${ending}`)),
+);
 
 /** Programs for Node and Bun. Each package manager has its file in node/. */
 export const node: Stack = {
   language: 'node',
   manifests: ['package.json'],
-  reads: /^yarn\.lock$/,
+  reads: /^(?:yarn\.lock|pnpm-workspace\.yaml|project\.json)$/,
   programs: ['node', ...MANAGERS.map(({ program }) => program)],
   isUsed: (facts) => isTracked(facts, 'package.json'),
   nameOf,
   starts,
-  build(facts, { commands, keepsDevelopmentPackages }) {
+  build(facts, { commands, keepsDevelopmentPackages, tests }) {
     const keeps = keepsDevelopmentPackages || commands.some((one) => mayNeedDevelopmentPackage(facts, one));
     const member = facts.workspace?.member;
     return {
-      ...npmSteps(facts, keeps ? 'all-packages' : 'packages'),
+      ...npmSteps(facts, keeps ? 'all-packages' : 'packages', tests),
       variables: [{ name: 'NODE_ENV', value: 'production', why: 'usual for a server' }],
       programDirectories: [...(member === undefined ? [] : [`${member}/node_modules/.bin`]), 'node_modules/.bin'],
     };
@@ -49,30 +34,44 @@ export const node: Stack = {
  * Whether the command may need a dev dependency, such as `tsx`, `node --import tsx`, `drizzle-kit`, or any shell
  * command line.
  */
-function mayNeedDevelopmentPackage(facts: Facts, { service }: Started): boolean {
+function mayNeedDevelopmentPackage(facts: Facts, { service, builds = [] }: Started): boolean {
   const { path, interpreter, interpreterArgs = [] } = service;
-  if (isShellName(interpreter) && interpreterArgs[0] === '-c') return true;
+  if (builds.length > 0 || (isShellName(interpreter) && interpreterArgs[0] === '-c')) return true;
   const named = [path?.replace(/^node_modules\/(?:\.bin\/)?/, '') ?? '', ...interpreterArgs];
   const packages = Object.keys(manifestOf(facts)?.devDependencies ?? {});
   return packages.some((name) => named.some((word) => `${word}/`.startsWith(`${name}/`)));
 }
 
-/** The start script, else the file that package.json names, else a source file with a usual name. */
+/** A start script, else the output of Nest or Nx, else the file that package.json names, else a usual name. */
 function starts(facts: Facts): readonly StartCandidate[] {
   const manifest = manifestOf(facts);
-  // If both scripts exist, as with NestJS, `start` is for development.
-  const name = scriptOf(facts, 'start:prod') === null ? 'start' : 'start:prod';
-  const script = scriptOf(facts, name);
-  const said = `scripts.${name} of package.json is "${script}"`;
   const { program } = packageManager(facts);
-  const scripted = script === null ? [] : [{ argv: [program, 'run', name], because: said }];
-  const named = manifest === null ? null : mainOf(facts, manifest);
+  const scripted = ['start:prod', 'start:production', 'start'].flatMap((name) => {
+    const script = scriptOf(facts, name);
+    return script === null
+      ? []
+      : { argv: [program, 'run', name], because: `scripts.${name} of package.json is "${script}"` };
+  });
+  const output = builtServer(facts);
+  const named = output ?? (manifest === null ? null : mainOf(facts, manifest));
   const path = named?.path ?? firstTracked(facts, ENTRIES);
-  if (path === null) return scripted;
+  // The src/main.ts of a page is for the browser.
+  if (path === null || (named === null && isTracked(facts, 'src/index.html'))) return scripted;
   const service = { artifact: 'app', path, interpreter: program === 'bun' ? 'bun' : 'node' };
   const started: Started = { ...ALONE, service, args: [], language: 'node' };
-  const doubts = script === null ? [] : [notFollowed(said, path)];
-  return [...scripted, { started, because: named?.because ?? `${path} is there`, doubts }];
+  const doubts = scripted[0] === undefined || output !== null ? [] : [notFollowed(scripted[0].because, path)];
+  return [...scripted, { started, because: named?.because ?? `${path} is there`, doubts, isSuspected: named === null }];
+}
+
+/** Where Nx or the Nest CLI puts the compiled server. */
+function builtServer(facts: Facts): { readonly path: string; readonly because: string } | null {
+  const project = textOf(facts, 'project.json') ?? '';
+  const output = /"@n(?:x|rwl)\/(?:js|node):node"/.test(project) ? /"outputPath":\s*"(.+?)"/.exec(project) : null;
+  if (output !== null) return { path: `${output[1]}/main.js`, because: 'project.json builds it' };
+  if (dependsOn(facts, '@nestjs/cli') === null) return null;
+  // A TypeScript file outside src/ moves the root of the output up.
+  const isNested = facts.tracked.some((path) => /^(?!src\/|test\/).*(?<!\.d|spec)\.ts$/.test(path));
+  return { path: isNested ? 'dist/src/main.js' : 'dist/main.js', because: 'nest build makes it' };
 }
 
 const notFollowed = (said: string, path: string): Doubt => ({

@@ -32,10 +32,12 @@ export type Follow = (line: CommandLine) => Started | null;
  * A way to start the program. Arguments may contain `{port}`, `{host}` and `{state}`. The command may begin with
  * `NAME=value`.
  */
-export type StartCandidate = { readonly because: string; readonly doubts?: readonly Doubt[] } & (
-  | { readonly argv: readonly string[] }
-  | { readonly started: Started }
-);
+export type StartCandidate = {
+  readonly because: string;
+  readonly doubts?: readonly Doubt[];
+  /** Nothing declares it: a file only looks like a server. */
+  readonly isSuspected?: boolean;
+} & ({ readonly argv: readonly string[] } | { readonly started: Started });
 
 /** The commands that will run from the build output. */
 export interface BuildNeeds {
@@ -43,6 +45,8 @@ export interface BuildNeeds {
   readonly commands: readonly [Started, ...Started[]];
   /** Dev dependencies are also needed at run time. */
   readonly keepsDevelopmentPackages: boolean;
+  /** Without this, the steps of the stage `test` are dropped. */
+  readonly tests: boolean;
 }
 
 export interface GuessedSteps {

@@ -7,6 +7,7 @@ import type { Wishes } from '../../model.ts';
 import { ASKED, type FoundDatabase } from '../../postgres/database.ts';
 import { login, loginSlot } from '../../postgres/logins.ts';
 import { gradleProduct } from '../../stacks/java/gradle.ts';
+import { mavenModule } from '../../stacks/java/maven.ts';
 import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
 
 type Property = readonly [key: string, value: string];
@@ -14,17 +15,17 @@ export type SpringSettings = ReadonlyMap<string, { readonly value: string; reado
 
 const ENDINGS = ['yaml', 'yml', 'properties'];
 
-export const resourcesOf = (facts: Facts): string => `${gradleProduct(facts)?.project ?? ''}src/main/resources`;
+export const resourcesOf = (facts: Facts): string =>
+  `${gradleProduct(facts)?.project ?? mavenModule(facts) ?? ''}src/main/resources`;
 
-/** The profile for production, if the project has a file for one. */
-export const springProfile = (facts: Facts): string | null =>
-  ['production', 'prod'].find((name) =>
+/** The profile for production, or else that for PostgreSQL, if the project has a file for one. */
+export const springProfile = (facts: Facts, { postgres }: Wishes): string | null =>
+  ['production', 'prod', ...(postgres === false ? [] : ['postgres', 'postgresql'])].find((name) =>
     ENDINGS.some((ending) => textOf(facts, `${resourcesOf(facts)}/application-${name}.${ending}`) !== null),
   ) ?? null;
 
 /** The properties in production. A placeholder is replaced by its default. Keys are in lower case, without dashes. */
-export function springSettings(facts: Facts): SpringSettings {
-  const profile = springProfile(facts);
+export function springSettings(facts: Facts, profile: string | null): SpringSettings {
   const names = ['application', ...(profile === null ? [] : [`application-${profile}`])];
   const files = names.flatMap((name) => ENDINGS.map((ending) => `${resourcesOf(facts)}/${name}.${ending}`));
   return new Map(
@@ -94,9 +95,11 @@ export function springState(facts: Facts, settings: SpringSettings): SettingsSta
 }
 
 /** The PostgreSQL database of spring.datasource.url, unless that names a server on another machine. */
-export function springDatabase(settings: SpringSettings, { postgres }: Wishes): FoundDatabase | null {
+export function springDatabase(facts: Facts, settings: SpringSettings, { postgres }: Wishes): FoundDatabase | null {
   const url = settings.get('spring.datasource.url')?.value ?? '';
-  const isLocal = /^jdbc:postgresql:\/\/(?:127\.0\.0\.1|[^./:]+)[:/]/.test(url);
+  // A placeholder leaves the server to the deployment, and then the driver shows its kind.
+  const isOpen = /^(?:jdbc:postgresql:\/\/)?\$\{/.test(url) && findDependency(facts, /^postgresql$/) !== null;
+  const isLocal = isOpen || /^jdbc:postgresql:\/\/(?:127\.0\.0\.1|[^./:]+)[:/]/.test(url);
   if (!(postgres ?? isLocal)) return null;
   const why = 'it overrides that property of spring.datasource';
   const value = `jdbc:postgresql://${loginSlot('host')}:${loginSlot('port')}/${loginSlot('database')}`;

@@ -16,7 +16,7 @@ const PORT = { slot: 'endpoint-port' };
 export const springBoot: Framework = {
   name: 'Spring Boot',
   language: 'java',
-  reads: /^(?:[\w-]+\/)?src\/main\/resources\/application(?:-prod(?:uction)?)?\.(?:properties|ya?ml)$/,
+  reads: /(?:^|\/)src\/main\/resources\/application(?:-prod(?:uction)?|-postgres(?:ql)?)?\.(?:properties|ya?ml)$/,
   detect(facts) {
     const found = findDependency(facts, /^spring-boot-starter/);
     return found === null ? null : `${found.where} needs ${found.name}`;
@@ -24,9 +24,9 @@ export const springBoot: Framework = {
   // Maven or Gradle knows the jar.
   starts: () => [],
   settings(facts, wishes) {
-    const settings = springSettings(facts);
+    const profile = springProfile(facts, wishes);
+    const settings = springSettings(facts, profile);
     const state = springState(facts, settings);
-    const profile = springProfile(facts);
     const health = healthOf(facts, settings);
     const variables: Variable[] = [
       { name: 'SERVER_PORT', value: PORT, why: 'where Spring Boot listens' },
@@ -44,7 +44,7 @@ export const springBoot: Framework = {
       variables.push({ name: 'SPRING_PROFILES_ACTIVE', value: profile, why: 'it has this profile' });
     return {
       ...state,
-      postgres: state.stores.length > 0 ? null : springDatabase(settings, wishes),
+      postgres: state.stores.length > 0 ? null : springDatabase(facts, settings, wishes),
       variables: [...variables, ...state.variables],
       ...(health === null ? {} : { health }),
       knowsState: state.stores.length + state.doubts.length > 0,

@@ -1,11 +1,11 @@
-import { type Facts, firstTracked, isTracked, textOf } from '../../facts.ts';
+import { CHORES, type Facts, firstTracked, isTracked, textOf } from '../../facts.ts';
 import { declaredFact } from '../../model.ts';
 import type { Stack } from '../stack.ts';
 import { buildStep, javaBuild, oneJar, type Product, startsOf } from './common.ts';
 
 const MANIFESTS = ['build.gradle', 'build.gradle.kts', 'settings.gradle', 'settings.gradle.kts'];
 /** The build script of the root project, or of a subproject such as the `app` that `gradle init` makes. */
-const SCRIPT = /^((?:[\w-]+\/)?)build\.gradle(?:\.kts)?$/;
+const SCRIPT = /^((?:[\w-]+\/)*)build\.gradle(?:\.kts)?$/;
 
 const nameOf = (facts: Facts): string =>
   /^\s*rootProject\.name\s*=\s*["']([^"']+)/m.exec(
@@ -17,7 +17,7 @@ type GradleProduct = Product & { readonly task: string; readonly project: string
 /** Finds the project's task that builds something runnable, and that task's output. */
 function productOfProject(project: string, name: string, script: string): GradleProduct | null {
   const by = (task: string): string => `the task ${task} of Gradle makes a program that runs`;
-  const inProject = (task: string) => ({ project, task: `${project.replace('/', ':')}${task}` });
+  const inProject = (task: string) => ({ project, task: `${project.replaceAll('/', ':')}${task}` });
   const libraries = `${project}build/libs`;
   if (/["']org\.springframework\.boot["']|plugins\.spring\.?boot/i.test(script))
     return { ...oneJar(libraries, '*.jar', by('bootJar')), ...inProject('bootJar') };
@@ -34,9 +34,9 @@ function productOfProject(project: string, name: string, script: string): Gradle
 export function gradleProduct(facts: Facts): GradleProduct | null {
   const products = facts.texts.flatMap(({ path, text }) => {
     const project = SCRIPT.exec(path)?.[1];
-    if (project === undefined) return [];
+    if (project === undefined || CHORES.test(project) || /^build(?:Src|-logic)/.test(project)) return [];
     const script = text.replaceAll(/^\s*\/\/.*|^.*\bapply[ (]false.*/gm, '');
-    return productOfProject(project, project.slice(0, -1) || nameOf(facts), script) ?? [];
+    return productOfProject(project, project.split('/').at(-2) ?? nameOf(facts), script) ?? [];
   });
   return products.find(({ project }) => project === '') ?? (products.length === 1 ? (products[0] ?? null) : null);
 }
@@ -51,18 +51,11 @@ export const gradle: Stack = {
   starts: (facts) => startsOf(gradleProduct(facts)),
   build(facts, needs) {
     const product = gradleProduct(facts);
-    const hasWrapper = isTracked(facts, 'gradlew') && isTracked(facts, 'gradle/wrapper/gradle-wrapper.jar');
-    const program = hasWrapper ? (['sh', 'gradlew'] as const) : (['gradle'] as const);
     const task = product?.task ?? 'assemble';
     return javaBuild(facts, needs, product, {
-      steps: [buildStep('build', [...program, '--no-daemon', task])],
-      registries: [
-        'repo.maven.apache.org',
-        'plugins.gradle.org',
-        'plugins-artifacts.gradle.org',
-        'services.gradle.org',
-      ],
-      guesses: [declaredFact(`${program.at(-1)} ${task} builds it`, `${firstTracked(facts, MANIFESTS)} is there`)],
+      steps: [buildStep('build', ['gradle', '--no-daemon', task, ...(needs.tests ? ['test'] : [])])],
+      registries: ['repo.maven.apache.org', 'plugins.gradle.org', 'plugins-artifacts.gradle.org'],
+      guesses: [declaredFact(`gradle ${task} builds it`, `${firstTracked(facts, MANIFESTS)} is there`)],
       doubts: [],
     });
   },

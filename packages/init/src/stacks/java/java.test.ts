@@ -9,9 +9,9 @@ const pom = (...names: readonly string[]): string =>
 const PROPERTIES = 'src/main/resources/application.properties';
 const WEB = 'spring-boot-starter-web';
 
-test('Maven and Gradle seal one jar whose name holds no version, and use a committed wrapper', () => {
+test('Maven and Gradle seal one jar whose name holds no version, and use no wrapper', () => {
   const maven = proposedFor({ 'pom.xml': pom(WEB), mvnw: '', '.mvn/wrapper/maven-wrapper.properties': '' });
-  assert.match(stepsOf(maven), /^sh mvnw .* package\nfind target /);
+  assert.match(stepsOf(maven), /^mvn .* package\nfind target /);
   assert.deepEqual([startOf(maven), maven.artifacts[0]?.path], ['app.jar', 'target/sealed']);
   const gradle = proposedFor({
     'build.gradle.kts': `plugins { id("org.springframework.boot") version "3.5.0" }
@@ -19,7 +19,7 @@ test('Maven and Gradle seal one jar whose name holds no version, and use a commi
     gradlew: '',
     'gradle/wrapper/gradle-wrapper.jar': '',
   });
-  assert.match(stepsOf(gradle), /^sh gradlew .* bootJar\nfind build\/libs /);
+  assert.match(stepsOf(gradle), /^gradle .* bootJar\nfind build\/libs /);
   assert.deepEqual(gradle.health, { kind: 'http', path: '/actuator/health' });
 });
 

@@ -1,31 +1,45 @@
-import { type Facts, isTracked, textOf } from '../../facts.ts';
+import { CHORES, type Facts, isTracked, textOf } from '../../facts.ts';
 import { declaredFact } from '../../model.ts';
 import { NO_STEPS, type Stack, type StackBuild } from '../stack.ts';
 import { buildStep, javaBuild, oneJar, type Product, startsOf } from './common.ts';
 
 const FLAGS = ['--batch-mode', '--no-transfer-progress'];
 
-const pomOf = (facts: Facts): string => (textOf(facts, 'pom.xml') ?? '').replaceAll(/<!--[^]*?-->/g, '');
+const pomOf = (facts: Facts, module = ''): string =>
+  (textOf(facts, `${module}pom.xml`) ?? '').replaceAll(/<!--[^]*?-->|<pluginManagement>[^]*?<\/pluginManagement>/g, '');
 
-function productOf(facts: Facts): Product | null {
-  const pom = pomOf(facts);
-  const plugin = /<artifactId>\s*((?:spring-boot|quarkus)-maven|maven-(?:shade|assembly))-plugin/.exec(pom)?.[1];
-  if (plugin === undefined || pom.includes('<modules>')) return null;
-  const because = `${plugin}-plugin in pom.xml makes a jar that runs`;
-  if (plugin === 'maven-assembly') return oneJar('target', '*-with-dependencies.jar', because);
-  if (plugin !== 'quarkus-maven') return oneJar('target', /<packaging>\s*war/.test(pom) ? '*.war' : '*.jar', because);
-  const service = { path: 'quarkus-run.jar', interpreterArgs: ['-jar'] };
-  return { directory: 'target/quarkus-app', service, steps: [], because };
+/** The module that makes a jar which runs, with a final slash. Empty for a project without modules. */
+export function mavenModule(facts: Facts): string | null {
+  const below = (parent: string): string[] =>
+    [...pomOf(facts, parent).matchAll(/<module>\s*(\w[\w/-]*)/g)].flatMap(([, name]) => [
+      `${parent}${name}/`,
+      ...below(`${parent}${name}/`),
+    ]);
+  const runs = ['', ...below('')].filter((one) => !CHORES.test(one) && productOf(facts, one) !== null);
+  const servers = runs.length > 1 ? runs.filter((one) => /(?:server|web|app|api|boot)\w*\/$/.test(one)) : runs;
+  return servers.length === 1 ? (servers[0] ?? null) : null;
 }
 
-function stepsOf(facts: Facts): StackBuild {
+function productOf(facts: Facts, module = mavenModule(facts)): Product | null {
+  const pom = module === null ? '' : pomOf(facts, module);
+  const plugin = /<artifactId>\s*((?:spring-boot|quarkus)-maven|maven-(?:shade|assembly))-plugin/.exec(pom)?.[1];
+  if (plugin === undefined || pom.includes('<modules>')) return null;
+  const [target, because] = [`${module}target`, `${plugin}-plugin in ${module}pom.xml makes a jar that runs`];
+  if (plugin === 'maven-assembly') return oneJar(target, '*-with-dependencies.jar', because);
+  if (plugin !== 'quarkus-maven') return oneJar(target, /<packaging>\s*war/.test(pom) ? '*.war' : '*.jar', because);
+  const service = { path: 'quarkus-run.jar', interpreterArgs: ['-jar'] };
+  return { directory: `${target}/quarkus-app`, service, steps: [], because };
+}
+
+/** The wrapper is not used: it downloads Maven itself, from a host that the repository chooses. */
+function stepsOf(facts: Facts, tests: boolean): StackBuild {
   if (!isTracked(facts, 'pom.xml')) return NO_STEPS;
-  const hasWrapper = isTracked(facts, 'mvnw') && isTracked(facts, '.mvn/wrapper/maven-wrapper.properties');
-  const program = hasWrapper ? (['sh', 'mvnw'] as const) : (['mvn'] as const);
+  const module = mavenModule(facts);
+  const only = module ? ['--projects', module.slice(0, -1), '--also-make'] : [];
   return {
-    steps: [buildStep('build', [...program, ...FLAGS, '-DskipTests', 'package'])],
+    steps: [buildStep('build', ['mvn', ...FLAGS, ...only, ...(tests ? [] : ['-DskipTests']), 'package'])],
     registries: ['repo.maven.apache.org'],
-    guesses: [declaredFact(`${program.at(-1)} package builds it, without its tests`, 'pom.xml is there')],
+    guesses: [declaredFact('mvn package builds it', 'pom.xml is there')],
     doubts: [],
   };
 }
@@ -38,5 +52,5 @@ export const maven: Stack = {
   nameOf: (facts) =>
     /<artifactId>([^<$]+)</.exec(pomOf(facts).replace(/<parent>[^]*?<\/parent>/, ''))?.[1]?.trim() ?? '',
   starts: (facts) => startsOf(productOf(facts)),
-  build: (facts, needs) => javaBuild(facts, needs, productOf(facts), stepsOf(facts)),
+  build: (facts, needs) => javaBuild(facts, needs, productOf(facts), stepsOf(facts, needs.tests)),
 };

@@ -17,7 +17,12 @@ const NOT_IN_A_BUILD = /no test specified|\b(?:playwright|cypress|test:e2e)\b|--
  * Installs from the lockfile, builds, tests, and removes what only the build needs. `sealed` says what the release
  * holds: the `packages` for run time, `all-packages`, or only the build's `output`.
  */
-export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'output' = 'packages'): StackBuild {
+export function npmSteps(
+  facts: Facts,
+  sealed: 'packages' | 'all-packages' | 'output' = 'packages',
+  tests = false,
+  buildScript = 'build',
+): StackBuild {
   const manifest = manifestOf(facts);
   if (manifest === null) return NO_STEPS;
   const steps: BuildStep[] = [];
@@ -28,11 +33,10 @@ export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'ou
   const needs = manifests.some(({ dependencies }) => Object.keys(dependencies ?? {}).length > 0);
   const development = manifests.some(({ devDependencies }) => Object.keys(devDependencies ?? {}).length > 0);
   const siblings = (workspace?.needed ?? []).filter((one) => typeof one.manifest.scripts?.['build'] === 'string');
-  const build = scriptOf(facts, 'build');
-  const test =
-    sealed === 'output' || NOT_IN_A_BUILD.test(scriptOf(facts, 'test') ?? '') ? null : scriptOf(facts, 'test');
+  const build = scriptOf(facts, buildScript);
+  const test = !tests || NOT_IN_A_BUILD.test(scriptOf(facts, 'test') ?? '') ? null : scriptOf(facts, 'test');
   // These scripts run on every install, and often start a development tool.
-  const hooks = ['prepare', 'postinstall'].some((name) => scriptOf(facts, name) !== null);
+  const hooks = manifests.some(({ scripts = {} }) => 'prepare' in scripts || 'postinstall' in scripts);
   const whole =
     development && (sealed !== 'packages' || build !== null || test !== null || hooks || siblings.length > 0);
   const manager = packageManager(facts);
@@ -51,9 +55,10 @@ export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'ou
     guesses.push(declaredFact(`${argv.join(' ')} installs the packages`, 'package.json has dependencies'), guess);
   }
   const script = (id: BuildStep['stage'], command: string): void => {
-    const argv = scriptCommand(facts, manager, id, command);
+    const name = id === 'build' ? buildScript : id;
+    const argv = scriptCommand(facts, manager, name, command);
     step(id, argv, id);
-    guesses.push(declaredFact(`step "${id}" runs ${argv.join(' ')}`, `package.json has scripts.${id}`));
+    guesses.push(declaredFact(`step "${id}" runs ${argv.join(' ')}`, `package.json has scripts.${name}`));
   };
   for (const [index, { path }] of siblings.entries()) {
     step(`build-package-${index + 1}`, commandOf(manager, ['run', 'build']), 'build', path);
@@ -83,6 +88,10 @@ function headers(facts: Facts): Readonly<Record<string, string>> {
 
 function scriptCommand(facts: Facts, manager: PackageManager, name: string, command: string): BuildStep['argv'] {
   const words = plainWords(command);
+  // On Vercel the build also migrates. Here it has no database, and the release command does that.
+  const parts = command.split(/\s*&&\s*/);
+  const own = parts.filter((part) => !/\b(?:prisma (?:migrate|db)|drizzle-kit (?:migrate|push))\b/.test(part));
+  if (own.length < parts.length) return ['sh', '-c', ['PATH="$PWD/node_modules/.bin:$PATH"', ...own].join(' && ')];
   const hasHooks = ['pre', 'post'].some((when) => scriptOf(facts, `${when}${name}`) !== null);
   // A plain `node …` command runs directly, without the package manager.
   if (words?.argv[0] === 'node' && words.variables.length === 0 && !hasHooks) return ['node', ...words.argv.slice(1)];

@@ -3,7 +3,7 @@ import { needed } from './requirements.ts';
 
 const SERVERS = ['gunicorn', 'uvicorn', 'waitress', 'daphne', 'hypercorn'];
 /** `init` knows no command for these, so they count only if a Procfile starts the program. */
-const OTHER_SERVERS = ['granian', 'uwsgi'];
+const OTHER_SERVERS = ['granian'];
 
 /** A package that a new project needs for production but does not list, pinned to an exact version. */
 export interface Added {
@@ -20,10 +20,11 @@ export function addedPackages(facts: Facts): readonly Added[] {
     own.includes(name),
   );
   const code = sources(facts);
-  if (own.includes('fastapi')) return hasServer ? [] : [added('uvicorn', '0.34.0')];
+  if (own.includes('fastapi'))
+    return own.some((name) => /^(?:uvicorn|hypercorn|daphne|granian)$/.test(name)) ? [] : [added('uvicorn', '0.34.0')];
   const gunicorn = hasServer ? [] : [added('gunicorn', '23.0.0')];
   if (!isTracked(facts, 'manage.py') || evidence(code, /DJANGO_SETTINGS_MODULE/) === null)
-    return own.includes('flask') && evidence(code, /\.run\(/) === null ? gunicorn : [];
+    return own.includes('flask') && evidence(code, /socketio\.run\(/) === null ? gunicorn : [];
   // startproject writes no requirements, but it notes its version in the settings.
   const version = evidence(code, /startproject' using Django (\d+\.\d+(?:\.\d+)?)/)?.match[1];
   const servesFiles = !own.includes('whitenoise') && evidence(code, /django\.contrib\.staticfiles/) !== null;

@@ -1,16 +1,27 @@
+import { posix } from 'node:path';
 import { type Facts, isShell, isTracked } from '../../facts.ts';
 import { ALONE, isShellName, preforks, type Started } from '../../guess/started.ts';
+import { liesAtTop, stepIn } from '../../guess/subfolder.ts';
 import type { BuildStep, Variable } from '../../model.ts';
 import type { BuildNeeds, Follow, GuessedSteps, Stack, StackBuild } from '../stack.ts';
 import { addedPackages, installed } from './added.ts';
-import { pyprojectOf } from './requirements.ts';
-import { hasSourceRoot, pythonStarts } from './starts.ts';
+import { projectScripts, pyprojectOf } from './requirements.ts';
+import { hasSourceRoot, listening, pythonStarts } from './starts.ts';
 
 /** Where the packages are installed: by `pip install --target`, or as a virtual environment. */
 type Place = 'packages' | '.venv';
 
 /** Maps a program to its package, where the names differ. */
 const PACKAGES: Readonly<Record<string, string>> = { 'waitress-serve': 'waitress', 'django-admin': 'django' };
+
+/** Programs of packages that are no Python scripts. */
+const BINARIES = /^uwsgi$/;
+
+/** An app in a subfolder may get its packages from the files at the top. They are installed there. */
+const installedIn = (facts: Facts): string =>
+  facts.tracked.some((path) => /^(?:requirements|pyproject|Pipfile|uv\.lock)/.test(path) && liesAtTop(facts, path))
+    ? posix.relative(`/${facts.outer?.folder}`, '/')
+    : '.';
 
 export const installStep = (id: string, argv: BuildStep['argv'], cache?: BuildStep['cache'] | null): BuildStep => ({
   id,
@@ -23,18 +34,18 @@ export const installStep = (id: string, argv: BuildStep['argv'], cache?: BuildSt
 /** What pip, uv and Poetry have in common. `install` makes the steps that fill `place`. */
 export function pythonStack(
   place: Place,
-  own: Pick<Stack, 'programs' | 'isUsed'> & { readonly install: (facts: Facts) => StackBuild },
+  own: Pick<Stack, 'programs' | 'isUsed'> & { readonly install: (facts: Facts, tests: boolean) => StackBuild },
 ): Stack {
   return {
     language: 'python',
-    manifests: ['requirements.txt', 'pyproject.toml'],
-    reads: /^requirements[\w/-]*\.txt$|^alembic\.ini$/,
+    manifests: ['requirements.txt', 'pyproject.toml', 'Pipfile'],
+    reads: /(?:^|\/)(?:requirements[\w/-]*\.txt|alembic\.ini|Pipfile\.lock)$/,
     programs: own.programs,
     isUsed: own.isUsed,
     nameOf: (facts) => pyprojectOf(facts).project?.name ?? pyprojectOf(facts).tool?.poetry?.name ?? '',
     starts: pythonStarts,
     resolve: (facts, argv, follow) => resolve(facts, place, argv, follow),
-    build: (facts, needs) => build(facts, place, own.install(facts), needs),
+    build: (facts, needs) => build(facts, place, own.install(facts, needs.tests), needs),
   };
 }
 
@@ -49,17 +60,19 @@ function resolve(facts: Facts, place: Place, argv: readonly string[], follow: Fo
   const isModule = /^python[\d.]*$/.test(program) && rest[0] === '-m';
   const [name = '', ...args] = isModule ? rest.slice(1) : argv;
   const [top = ''] = name.split('.');
-  if (isTracked(facts, name) || !installed(facts).includes(PACKAGES[name] ?? top.toLowerCase())) return null;
+  const known = [...installed(facts), ...(isModule ? [] : projectScripts(facts))];
+  if (isTracked(facts, name) || !known.includes(PACKAGES[name] ?? top.toLowerCase())) return null;
+  const at = posix.join(installedIn(facts), place);
   // The path of a module in a virtual environment depends on the version of Python.
   const file = place === '.venv' ? 'pyvenv.cfg' : `${name.replaceAll('.', '/')}/__main__.py`;
   const service = isModule
-    ? { path: `${place}/${file}`, interpreterArgs: ['-m'], module: name }
-    : { path: `${place}/bin/${name}` };
+    ? { path: `${at}/${file}`, interpreterArgs: ['-m'], module: name }
+    : { path: `${at}/bin/${name}` };
   const several = preforks(name, args);
   return {
     ...ALONE,
-    service: { artifact: 'app', interpreter: 'python3', ...service },
-    args,
+    service: { artifact: 'app', interpreter: BINARIES.test(name) ? null : 'python3', ...service },
+    args: [...args.filter((word) => word !== '--reload'), ...listening(name, args)],
     language: 'python',
     several,
   };
@@ -97,9 +110,11 @@ const PYTHON = installStep('python', [
 const callsPython = (facts: Facts): boolean =>
   facts.texts.some((one) => (one.path === 'Procfile' || isShell(one)) && /(?<![\w/.-])python\s/.test(one.text));
 
-function build(facts: Facts, place: Place, own: StackBuild, { commands }: BuildNeeds): StackBuild {
+function build(facts: Facts, kind: Place, own: StackBuild, { commands }: BuildNeeds): StackBuild {
   const installs = own.steps.some(({ id }) => id === 'install');
-  const isVenv = place === '.venv';
+  const isVenv = kind === '.venv';
+  const cwd = installedIn(facts);
+  const place = posix.join(cwd, kind);
   const paths = [...(installs && !isVenv ? [place] : []), ...(hasSourceRoot(facts) ? ['src'] : [])];
   const variables: Variable[] = [
     { name: 'PYTHONUNBUFFERED', value: '1', why: 'so that the log comes line by line' },
@@ -110,12 +125,13 @@ function build(facts: Facts, place: Place, own: StackBuild, { commands }: BuildN
     variables.push({ name: 'PYTHONPATH', value, why: 'where Python finds the packages' });
   }
   // A user base has the same layout as a virtual environment, and works with the interpreter that the binding allows.
-  if (isVenv) variables.push({ name: 'PYTHONUSERBASE', value: '{artifact:app}/.venv', why: 'the virtual environment' });
+  if (isVenv)
+    variables.push({ name: 'PYTHONUSERBASE', value: `{artifact:app}/${place}`, why: 'the virtual environment' });
   const hasShell = commands.some(({ service, builds = [] }) => isShellName(service.interpreter) || builds.length > 0);
   const forShell = isVenv ? [RELOCATE] : callsPython(facts) ? [PYTHON] : [];
   const added = saidOfAdded(facts);
   return {
-    steps: [...own.steps, ...(hasShell ? forShell : [])],
+    steps: [...own.steps, ...(hasShell ? forShell : [])].map((step) => (cwd === '.' ? step : stepIn(cwd, step))),
     guesses: own.guesses,
     doubts: [...own.doubts, ...added],
     variables,

@@ -1,5 +1,6 @@
 import { type Facts, isTracked, textOf } from '../../facts.ts';
 import { cached, uncached } from '../../guess/install-cache.ts';
+import { liesAtTop } from '../../guess/subfolder.ts';
 import { type BuildStep, declaredFact } from '../../model.ts';
 import type { GuessedSteps } from '../stack.ts';
 import { addedPackages } from './added.ts';
@@ -7,6 +8,9 @@ import { installStep } from './common.ts';
 import { pyprojectOf, requirementFiles } from './requirements.ts';
 
 type Tool = 'uv' | 'poetry';
+
+/** The project belongs to the uv workspace at the top. */
+export const isUvMember = (facts: Facts): boolean => liesAtTop(facts, 'uv.lock') && !liesAtTop(facts, 'pyproject.toml');
 
 /** If a project also exports a requirements.txt and the machine lacks the project's tool, pip builds it. */
 export function isManagedBy(facts: Facts, tool: Tool): boolean {
@@ -22,9 +26,9 @@ export function isManagedBy(facts: Facts, tool: Tool): boolean {
 export function venvSteps(facts: Facts, tool: Tool, sync: BuildStep['argv'], add: BuildStep['argv']): GuessedSteps {
   const lockfile = `${tool}.lock`;
   const isLocked = isTracked(facts, lockfile);
-  const readsSource = /\b(?:path|workspace|dynamic)\s*=|\.workspace\]|@ *file:/.test(
-    textOf(facts, 'pyproject.toml') ?? '',
-  );
+  const readsSource =
+    isUvMember(facts) ||
+    /\b(?:path|workspace|dynamic)\s*=|\.workspace\]|@ *file:/.test(textOf(facts, 'pyproject.toml') ?? '');
   const { cache, guess } =
     isLocked && !readsSource
       ? cached(['pyproject.toml', lockfile, `${tool}.toml`], '.venv', `${lockfile} pins the packages`)

@@ -1,10 +1,10 @@
-import { evidence, type Facts } from '../../facts.ts';
+import { evidence, type Facts, isTracked } from '../../facts.ts';
 import { cached, type InstallCache, uncached } from '../../guess/install-cache.ts';
 import { type Doubt, declaredFact } from '../../model.ts';
 import type { StackBuild } from '../stack.ts';
 import { addedPackages, installed } from './added.ts';
 import { installStep, pythonStack } from './common.ts';
-import { needed, projectRequirements, pyprojectOf, requirementFiles } from './requirements.ts';
+import { needed, productionSets, projectRequirements, pyprojectOf, requirementFiles } from './requirements.ts';
 
 const PIP = ['python3', '-m', 'pip', 'install', '--target', 'packages'] as const;
 /** `name==1.2`, with extras, a marker or hashes; or an option that only says where packages come from. */
@@ -22,11 +22,16 @@ export const pip = pythonStack('packages', {
   install,
 });
 
-function install(facts: Facts): StackBuild {
+function install(facts: Facts, tests: boolean): StackBuild {
   const [file] = requirementFiles(facts);
-  if (installed(facts).length === 0 && !/^\s*[^#\s]/m.test(file?.text ?? '')) return withoutPackages(facts);
+  if (installed(facts).length === 0 && !/^\s*[^#\s]/m.test(file?.text ?? '')) return withoutPackages(facts, tests);
   const isPackage = pyprojectOf(facts)['build-system'] !== undefined;
-  const own = file === undefined ? (isPackage ? ['.'] : projectRequirements(facts)) : ['-r', file.path];
+  const own =
+    file === undefined
+      ? isPackage
+        ? ['.', ...productionSets(facts).flatMap((one) => one.requirements)]
+        : projectRequirements(facts)
+      : ['-r', file.path];
   const added = addedPackages(facts).map(({ requirement }) => requirement);
   // If one requirement has a hash, pip rejects every requirement that has none.
   const isApart = added.length > 0 && file?.text.includes('--hash') === true;
@@ -43,7 +48,7 @@ function install(facts: Facts): StackBuild {
       ),
       guess,
     ],
-    doubts: file === undefined && own.length > 0 ? [UNPINNED] : [],
+    doubts: file === undefined && own.length > 0 && !isTracked(facts, 'Pipfile.lock') ? [UNPINNED] : [],
   };
 }
 
@@ -63,11 +68,11 @@ function cacheOf(facts: Facts): InstallCache {
   return cached([files[0].path], 'packages', `${files[0].path} names exact versions`);
 }
 
-function withoutPackages({ texts }: Facts): StackBuild {
+function withoutPackages({ texts }: Facts, isTested: boolean): StackBuild {
   const nothing = declaredFact('nothing has to be installed', 'no requirements are named: the standard library');
   const tests = texts.filter(({ path }) => /(?:^|\/)(?:test_\w*|\w*_test|tests?)\.py$/.test(path));
   const unit = evidence(tests, /^\s*(?:import unittest|from unittest)/m);
-  if (unit === null) return { steps: [], guesses: [nothing], doubts: [] };
+  if (unit === null || !isTested) return { steps: [], guesses: [nothing], doubts: [] };
   return {
     steps: [{ ...installStep('test', ['python3', '-m', 'unittest']), stage: 'test' }],
     guesses: [nothing, declaredFact('step "test" runs python3 -m unittest', `${unit.where} imports unittest`)],

@@ -17,7 +17,10 @@ test('uv fills a cached virtual environment, which the admitted interpreter uses
 
 test('a command is followed through uv run and .venv/bin, and a shell gets scripts that it can start', () => {
   for (const first of ['uv run --frozen uvicorn', '.venv/bin/uvicorn'])
-    assert.equal(startOf(proposedFor(UV, { start: [...first.split(' '), 'a:b'] })), '.venv/bin/uvicorn a:b');
+    assert.equal(
+      startOf(proposedFor(UV, { start: [...first.split(' '), 'a:b'] })),
+      '.venv/bin/uvicorn a:b --host {endpoint-host} --port {endpoint-port}',
+    );
   const shell = proposedFor({ ...UV, 'start.sh': 'exec uvicorn app.main:app' }, { start: ['sh', 'start.sh'] });
   assert.equal(shell.steps.at(-1)?.id, 'relocate');
 });

@@ -1,25 +1,44 @@
 import { posix } from 'node:path';
+import { decodeJson } from '@idunn/kernel';
 import { parse } from 'smol-toml';
 import { z } from 'zod';
-import { type Facts, firstTracked, type SourceText, textOf } from '../../facts.ts';
+import { type Facts, firstTracked, isTracked, type SourceText, textOf } from '../../facts.ts';
 
-const FILES = ['requirements.txt', 'requirements/production.txt', 'requirements/prod.txt', 'requirements/base.txt'];
+const FILES = ['/production', '/prod', '-production', '-prod', '', '/base', '/common', '/main', '/requirements'].map(
+  (name) => `requirements${name}.txt`,
+);
 const INCLUDE = /^\s*(?:-r|--requirement)[ =]*(\S+)/gm;
 const REQUIREMENT = /^\s*([A-Za-z0-9][\w.-]*)\s*(?:\[([^\]]*)\])?/;
 
+const Sets = z.record(z.string(), z.array(z.unknown())).optional();
+const Packages = z.record(z.string(), z.unknown()).optional();
 const Pyproject = z.object({
-  project: z.object({ name: z.string().optional(), dependencies: z.array(z.string()).optional() }).optional(),
+  project: z
+    .object({
+      name: z.string().optional(),
+      dependencies: z.array(z.string()).optional(),
+      'optional-dependencies': Sets,
+      scripts: Packages,
+    })
+    .optional(),
+  'dependency-groups': Sets,
   'build-system': z.object({ 'build-backend': z.string().optional() }).optional(),
   tool: z
     .object({
       uv: z.object({}).optional(),
       fastapi: z.object({ entrypoint: z.string().optional() }).optional(),
       poetry: z
-        .object({ name: z.string().optional(), dependencies: z.record(z.string(), z.unknown()).optional() })
+        .object({
+          name: z.string().optional(),
+          dependencies: Packages,
+          group: z.record(z.string(), z.object({ dependencies: Packages })).optional(),
+        })
         .optional(),
     })
     .optional(),
 });
+const Pinned = z.object({ version: z.string().optional(), markers: z.string().optional() });
+const PipfileLock = z.object({ default: z.record(z.string(), Pinned) });
 const WithExtras = z.object({ extras: z.array(z.string()) });
 
 /**
@@ -50,7 +69,39 @@ export function projectRequirements(facts: Facts): readonly string[] {
   const ofPoetry = Object.entries(tool?.poetry?.dependencies ?? {})
     .filter(([name]) => name !== 'python')
     .map(([name, value]) => `${name}[${WithExtras.safeParse(value).data?.extras.join() ?? ''}]`);
-  return [...(project?.dependencies ?? []), ...ofPoetry];
+  const more = productionSets(facts).flatMap(({ requirements }) => requirements);
+  const own = [...(project?.dependencies ?? []), ...ofPoetry, ...more];
+  return own.length > 0 ? own : pipenvRequirements(facts);
+}
+
+/** The pinned packages of Pipfile.lock, or else the names in the Pipfile. pip installs them. */
+function pipenvRequirements(facts: Facts): readonly string[] {
+  const lock = decodeJson(textOf(facts, 'Pipfile.lock') ?? 'null');
+  const locked = Object.entries(PipfileLock.safeParse('value' in lock && lock.value).data?.default ?? {});
+  const table = /^\[packages\]([^]*?)(?=^\[|(?![^]))/m.exec(textOf(facts, 'Pipfile') ?? '')?.[1] ?? '';
+  if (locked.length === 0) return table.match(/(?<=^"?)[\w.-]+(?="?\s*=)/gm) ?? [];
+  return locked.map(([name, { version = '', markers }]) => `${name}${version}${markers ? `; ${markers}` : ''}`);
+}
+
+/** The extras and groups whose names say that a server needs them. */
+export function productionSets(facts: Facts) {
+  const { project, tool, 'dependency-groups': groups } = pyprojectOf(facts);
+  const ofPoetry = Object.entries(tool?.poetry?.group ?? {}).map(
+    ([name, { dependencies = {} }]) => [name, Object.keys(dependencies)] as const,
+  );
+  const sets = (kind: 'extra' | 'group', all: readonly (readonly [string, readonly unknown[]])[]) =>
+    all
+      .filter(([name]) => /^(?:prod|production|deploy|deployment|server)$/.test(name))
+      .map(([name, list]) => ({ kind, name, requirements: list.filter((one) => typeof one === 'string') }));
+  const extras = Object.entries(project?.['optional-dependencies'] ?? {});
+  return [...sets('extra', extras), ...sets('group', [...Object.entries(groups ?? {}), ...ofPoetry])];
+}
+
+/** The programs that installing the project itself provides. */
+export function projectScripts(facts: Facts): readonly string[] {
+  const { project, 'build-system': system } = pyprojectOf(facts);
+  const isInstalled = system !== undefined && requirementFiles(facts).length === 0 && !isTracked(facts, 'poetry.lock');
+  return isInstalled ? Object.keys(project?.scripts ?? {}) : [];
 }
 
 /** The normalised names of the Python packages that the program needs in production. */

@@ -1,16 +1,19 @@
-import { evidence, type Facts, firstTracked, isTracked, sources } from '../../facts.ts';
+import { CHORES, evidence, type Facts, firstTracked, isTracked, type SourceText, sources } from '../../facts.ts';
 import type { StartCandidate } from '../stack.ts';
 import { installed } from './added.ts';
+import { projectScripts } from './requirements.ts';
 
 const ENTRIES = ['app.py', 'main.py', 'server.py', 'wsgi.py', 'run.py', '__main__.py', 'src/main.py', 'src/app.py'];
 
 /** Matches the assignment of an application, created by one of these calls, to a variable. */
 const made = (calls: string): RegExp =>
-  new RegExp(`^(\\w+)(?:\\s*:\\s*\\w+)?\\s*=\\s*(?:\\w+\\.)?(?:${calls})\\(`, 'm');
+  new RegExp(`^(\\w+)(?:\\s*:\\s*\\w+)?\\s*=\\s*(?:\\w+[.(])?(?:${calls})\\(`, 'm');
 const WSGI = made('get_wsgi_application|Flask');
-const ASGI = made('get_asgi_application|FastAPI|Starlette|Quart|Litestar');
+const ASGI = made('get_asgi_application|FastAPI|Starlette|Quart|Litestar|FastHTML|ProtocolTypeRouter');
 const BY_FACTORY = made('(?:create|make|get)_app(?:lication)?');
 const FACTORY = /^def (create_app)\(/m;
+/** The files in which the frameworks' own commands look for the application. */
+const USUAL = /(?:^|\/)(?:[wa]sgi|main|app|api)(?:\/__init__)?\.py$/;
 const BIND = ['--bind', '{host}:{port}'];
 const HOST_AND_PORT = ['--host', '{host}', '--port', '{port}'];
 
@@ -23,17 +26,11 @@ const SERVERS: readonly (readonly [name: string, serves: RegExp, ...command: str
   ['hypercorn', ASGI, 'hypercorn', ...BIND],
 ];
 
-/** For a project whose settings or application cannot be found. */
-const RUNSERVER: StartCandidate = {
-  argv: ['python3', 'manage.py', 'runserver', '--noreload', '{port}'],
-  because: 'manage.py is Django’s',
-  doubts: [
-    {
-      what: 'runserver is Django’s server for development',
-      remedy: 'Name a server for production: idunn init -- gunicorn --bind {host}:{port} PROJECT.wsgi.',
-    },
-  ],
-};
+/** The options that tell a server where to listen, unless it has one. */
+export function listening(program: string, args: readonly string[]): readonly string[] {
+  const [, , , ...own] = SERVERS.find(([name]) => name === program.replace('fastapi', 'uvicorn')) ?? [];
+  return args.some((word) => /^(?:-[bp]|--(?:bind|port|listen))/.test(word)) ? [] : own;
+}
 
 /** Whether the packages under src/ are imported by their own names. */
 export const hasSourceRoot = (facts: Facts): boolean =>
@@ -51,28 +48,33 @@ function moduleOf(facts: Facts, where: string): string {
 /** Commands that run the repository's application under an installed server. */
 export function served(facts: Facts): readonly StartCandidate[] {
   const packages = installed(facts);
-  const code = sources(facts).filter(({ path }) => path.endsWith('.py'));
+  const code = ownCode(facts).toSorted((a, b) => Number(USUAL.test(b.path)) - Number(USUAL.test(a.path)));
   const kind = packages.includes('flask') ? WSGI : ASGI;
   return SERVERS.filter(([server]) => packages.includes(server)).flatMap(([server, serves, ...command]) => {
     const factory = server === 'gunicorn' && kind === WSGI ? evidence(code, FACTORY) : null;
     const found = evidence(code, serves) ?? (serves === kind ? evidence(code, BY_FACTORY) : null) ?? factory;
     if (found === null) return [];
-    const application = `${moduleOf(facts, found.where)}:${found.match[1]}${found === factory ? '()' : ''}`;
-    return [
-      { argv: [...command, application], because: `${found.where} makes the application, and ${server} serves it` },
-    ];
+    // Channels and middleware wrap what Django makes.
+    const name = /^application\s*=/m.test(found.match.input) ? 'application' : found.match[1];
+    const application = `${moduleOf(facts, found.where)}:${name}${found === factory ? '()' : ''}`;
+    const because = `${found.where} makes the application, and ${server} serves it`;
+    return [{ argv: [...command, application], because, isSuspected: !USUAL.test(fileOf(found.where)) }];
   });
 }
 
-/** Start candidates: an application under its server, or a script that is run directly. */
+/** Start candidates: an application under its server, the project's one program, or a script that is run directly. */
 export function pythonStarts(facts: Facts): readonly StartCandidate[] {
   const named = firstTracked(facts, ENTRIES);
-  const scripts = sources(facts).filter(({ path }) => path.endsWith('.py') && path !== 'manage.py');
-  const main = evidence(scripts, /^if __name__ == ["']__main__["']/m);
+  const main = evidence(ownCode(facts), /^if __name__ == ["']__main__["']/m);
+  const script = (path: string, because: string) => [{ argv: ['python3', path], because, isSuspected: true }];
+  const programs = projectScripts(facts).map((name) => ({ argv: [name], because: '[project.scripts] names it' }));
   return [
     ...served(facts),
-    ...(isTracked(facts, 'manage.py') ? [RUNSERVER] : []),
-    ...(named === null ? [] : [{ argv: ['python3', named], because: `${named} is there` }]),
-    ...(main === null ? [] : [{ argv: ['python3', fileOf(main.where)], because: `${main.where} runs itself` }]),
+    ...(programs.length === 1 ? programs : []),
+    ...(named === null ? [] : script(named, `${named} is there`)),
+    ...(main === null ? [] : script(fileOf(main.where), `${main.where} runs itself`)),
   ];
 }
+
+const ownCode = (facts: Facts): readonly SourceText[] =>
+  sources(facts).filter(({ path }) => /(?<!\bmanage)\.py$/.test(path) && !CHORES.test(path));

@@ -1,7 +1,7 @@
 import { isTracked } from '../../facts.ts';
 import { installStep, pythonStack } from './common.ts';
-import { isManagedBy, venvSteps } from './lockfile.ts';
-import { pyprojectOf } from './requirements.ts';
+import { isManagedBy, isUvMember, venvSteps } from './lockfile.ts';
+import { productionSets, pyprojectOf } from './requirements.ts';
 
 export const uv = pythonStack('.venv', {
   programs: ['python3', 'uv'],
@@ -9,7 +9,9 @@ export const uv = pythonStack('.venv', {
   install(facts) {
     // An editable package would point to the directory of the build.
     const locked = isTracked(facts, 'uv.lock') ? ['--locked'] : [];
-    const sync = ['uv', 'sync', ...locked, '--no-dev', '--no-editable'] as const;
+    const member = isUvMember(facts) ? ['--package', pyprojectOf(facts).project?.name ?? ''] : [];
+    const more = productionSets(facts).flatMap(({ kind, name }) => [`--${kind}`, name]);
+    const sync = ['uv', 'sync', ...locked, ...member, '--no-dev', ...more, '--no-editable'] as const;
     const own = venvSteps(
       facts,
       'uv',

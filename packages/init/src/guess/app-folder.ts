@@ -1,0 +1,76 @@
+import { basename, posix } from 'node:path';
+import { type Answer, answered, declined } from '@idunn/schemas/answer';
+import { CHORES, type Facts, isTracked, textOf } from '../facts.ts';
+import { type AnyProposal, declaredFact, type Proposal } from '../model.ts';
+import { STACKS } from '../stacks/index.ts';
+import { scriptOf } from './manifest.ts';
+import { findStart } from './start.ts';
+import { factsIn, stepIn } from './subfolder.ts';
+
+const MAX_FOLDERS = 60;
+const BACK_END = /(?:^|\/)(?:back-?end|server|api)$/;
+const OTHER_LANGUAGES = [
+  ['PHP', /^(?:composer\.json|(?:public\/)?index\.php)$/],
+  ['Elixir', /^mix\.exs$/],
+  ['.NET', /^[^/]+\.(?:[cf]sproj|slnx?)$/],
+  ['Scala', /^build\.sbt$/],
+  ['Clojure', /^(?:deps\.edn|project\.clj)$/],
+] as const;
+
+/** The proposal for the one server app in a subfolder, unless `here`, that for the top, is the better one. */
+export function inAppFolder(
+  facts: Facts,
+  here: Answer<AnyProposal>,
+  propose: (app: Facts) => Answer<Proposal>,
+): Answer<AnyProposal> {
+  const top = findStart(facts, []);
+  const started = top.ok && top.value.isSuspected !== true ? top.value.started : null;
+  const other = OTHER_LANGUAGES.find(([, file]) => facts.tracked.some((path) => file.test(path)))?.[0];
+  if (other !== undefined && (started?.language ?? null) === null) {
+    const reason = `it is written in ${other}, which Idunn builds only from a Dockerfile`;
+    return declined('init-unrecognised', reason, 'Commit one, and run idunn init again: docs/guides/containers.md.');
+  }
+  const command = textOf(facts, 'Procfile') ?? scriptOf(facts, 'start') ?? '';
+  const isNamed = (folder: string): boolean =>
+    command.split(/[\s=]/).some((word) => basename(word) === basename(folder));
+  const isDjango = (folder: string): boolean =>
+    isTracked(facts, `${folder}/manage.py`) && !isTracked(facts, 'manage.py');
+  const isBetter = (folder: string): boolean => {
+    if (started === null) return !here.ok || BACK_END.test(folder) || isDjango(folder) || isNamed(folder);
+    const isFollowed = started.service.interpreterArgs?.[1]?.endsWith('\nexit') !== true;
+    return (started.language === 'python' && isDjango(folder)) || (!isFollowed && isNamed(folder));
+  };
+  const servers = foldersOf(facts).filter((folder) => isBetter(folder) && isServer(factsIn(facts, folder), folder));
+  const [folder, ...others] = servers.some(isNamed) ? servers.filter(isNamed) : servers;
+  if (folder === undefined) return here;
+  if (others.length > 0) {
+    const reason = `there are several programs, in ${servers.slice(0, 10).join(', ')}`;
+    return declined('init-unrecognised', reason, `Run init once for each: idunn init --repository ${folder}.`);
+  }
+  const proposed = propose(factsIn(facts, folder, true));
+  if (!proposed.ok) return proposed;
+  const { steps, artifacts, guesses } = proposed.value;
+  return answered({
+    ...proposed.value,
+    steps: steps.map((step) => stepIn(folder, step)),
+    artifacts: artifacts.map((one) => ({ ...one, path: posix.join(folder, one.path).replace(/\/$/, '') })),
+    guesses: [declaredFact(`the app is in ${folder}/`, 'no other folder has a server to start'), ...guesses],
+  });
+}
+
+function foldersOf({ tracked }: Facts): readonly string[] {
+  const manifests = new Set(['Procfile', 'manage.py', ...STACKS.flatMap((one) => one.manifests)]);
+  const files = tracked.filter((path) => path.includes('/') && manifests.has(basename(path)) && !CHORES.test(path));
+  const folders = [...new Set(files.map((path) => posix.dirname(path)))].slice(0, MAX_FOLDERS);
+  // The packages may be listed one level above Django's project.
+  const projects = folders.filter((one) => tracked.includes(`${one}/manage.py`));
+  return folders.filter((one) => !projects.some((project) => posix.dirname(project) === one));
+}
+
+/** A file or a `main` alone makes a library, except in a folder such as `server/` at the top. */
+function isServer(app: Facts, folder: string): boolean {
+  const found = findStart(app, []);
+  if (!found.ok) return false;
+  const isWeak = found.value.isSuspected === true || found.value.because.startsWith('package.json names');
+  return !isWeak || (BACK_END.test(folder) && !folder.startsWith('packages/'));
+}

@@ -1,0 +1,28 @@
+import { declaredOf } from '../declared/index.ts';
+import type { Facts } from '../facts.ts';
+import type { StartCandidate } from '../stacks/stack.ts';
+import { withoutBuilds } from './build-commands.ts';
+import { startedByLine } from './follow.ts';
+import { wholeShellLine } from './shell-line.ts';
+import type { Started } from './started.ts';
+
+/** The start that the app's deployment files declare, as far as it holds outside their platform. */
+export function declaredStarts(facts: Facts): readonly StartCandidate[] {
+  const { start } = declaredOf(facts);
+  if (start === null) return [];
+  const { value: line, where } = start;
+  const started = startedByLine(facts, line, where);
+  if (where === 'Procfile') return [{ started: started ?? unfollowed(line), because: `Procfile says "web: ${line}"` }];
+  // The stack and the framework know more about the start script. A jar is renamed on its way into an image.
+  if (!started?.language || started.language === 'java' || /^\w+(?: run)? start$/.test(line)) return [];
+  // A program such as nginx, and a file at an absolute path, came with the image.
+  const isInstalled = started.brought === null || /\b(?:np[mx]|pnpm|yarn|bun) /.test(line);
+  return isInstalled && !/[ =]\/(?!dev\/|tmp\b)/.test(line) ? [{ started, because: `${where} starts ${line}` }] : [];
+}
+
+function unfollowed(command: string): Started {
+  const { line, builds } = withoutBuilds(command);
+  const what = 'the web line of the Procfile leads to no program that init knows, so a shell runs it as it is';
+  const remedy = 'Check that a step of the recipe or the machine provides every program that it starts.';
+  return { ...wholeShellLine(line, 'Procfile'), builds, doubts: [{ what, remedy }] };
+}

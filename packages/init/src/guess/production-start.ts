@@ -1,0 +1,31 @@
+import { anyOf } from '../facts.ts';
+import type { Started } from './started.ts';
+
+const DEVELOPMENT = anyOf(
+  /\b(?:nodemon|ts-node-dev|runserver\w*|webpack-dev-server|flask\b.* run)(?: |$)/,
+  /\bvite(?: (?:dev|serve|start|preview|--.*))?$|\b(?:next|nux[ti]|astro|remix|vinxi|fastapi) dev\b/,
+  /\b(?:nest|react-scripts|craco|expo) start\b|\b(?:nx|ng|webpack|vue-cli-service) serve\b/,
+);
+
+/** Why a command that the repository names cannot be the service. `null` if it can. */
+export function unfitness({ service: { interpreterArgs = [], module, path }, args }: Started): string | null {
+  const line = (interpreterArgs[0] === '-c' ? interpreterArgs : [module ?? path, ...args]).join(' ');
+  if (DEVELOPMENT.test(line)) return 'starts a server for development, and is not used';
+  if (/\b(?:turbo|lerna|concurrently|npm-run-all|run-p) /.test(line)) return 'starts other packages, and is not used';
+  return /\buwsgi /.test(line) ? 'is not used: the settings of uWSGI name users, paths and ports of their own' : null;
+}
+
+const FIXED_PORT = /(?<=(?:^|\s)(?:-p|--port)[\s=]|(?:^|[\s=])(?:0\.0\.0\.0|127\.0\.0\.1|\[::\])?:)\d{2,5}(?=\s|$)/g;
+
+/** Two builds run side by side, each on a private port behind the route. */
+export function onOwnPort(started: Started): Started {
+  const { service, args, variables } = started;
+  const own = args.join('\n').replaceAll(FIXED_PORT, '{port}').replaceAll('0.0.0.0', '{host}');
+  const interpreterArgs = service.interpreterArgs?.map((word) => word.replaceAll(FIXED_PORT, '"$PORT"'));
+  return {
+    ...started,
+    service: { ...service, ...(interpreterArgs && { interpreterArgs }) },
+    args: args.length === 0 ? [] : own.split('\n'),
+    variables: variables.filter(([name]) => name !== 'PORT'),
+  };
+}

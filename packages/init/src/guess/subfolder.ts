@@ -1,0 +1,56 @@
+import { posix } from 'node:path';
+import type { Facts } from '../facts.ts';
+import type { BuildStep } from '../model.ts';
+import { LOCKFILES } from '../stacks/node/managers.ts';
+import { findWorkspace } from '../workspace.ts';
+
+const PYTHON = /^(?:requirements[\w/-]*\.txt|pyproject\.toml|Pipfile(?:\.lock)?|(?:uv|poetry)\.lock)$/;
+/** Files at the top that say how the app in a subfolder is run, or in which version of its language. */
+const DEPLOYMENT = /^(?:Procfile|Dockerfile|app\.json|fly\.toml|[\w.-]*(?:compose|render)[\w.-]*\.ya?ml|\.[\w.-]+)$/;
+
+/** The facts of a subfolder. With `isApp`, the deployment files at the top count as its own. */
+export function factsIn(facts: Facts, folder: string, isApp = false): Facts {
+  if (folder === '.') return facts;
+  const isInside = (path: string): boolean => path.startsWith(`${folder}/`);
+  const from = (path: string): string => posix.relative(`/${folder}`, `/${path}`);
+  const own = facts.tracked.filter(isInside).map(from);
+  const workspace = LOCKFILES.some((one) => own.includes(one))
+    ? null
+    : findWorkspace(folder, facts.tracked, facts.texts);
+  const shared = (workspace?.needed ?? []).filter((one) => one.atRunTime).map(({ path }) => posix.join(folder, path));
+  const isMember = facts.texts.some(({ path, text }) => path === 'pyproject.toml' && text.includes('uv.workspace]'));
+  const hasNoPackages = own.includes('manage.py') && !own.some((path) => PYTHON.test(path));
+  const isLent = (path: string): boolean =>
+    hasNoPackages ? PYTHON.test(path) : isMember && path === 'uv.lock' && own.includes('pyproject.toml');
+  const lent = facts.tracked.filter(
+    (path) => (isLent(path) || (isApp && DEPLOYMENT.test(path))) && !own.includes(path),
+  );
+  const literal = folder.replaceAll(/[^\w/-]/g, '\\$&');
+  const name = `(?:\\./)?${literal}`;
+  const entered = new RegExp(`cd ${name}/? *(?:&&|;) *|--(?:chdir|app-dir)[ =]${name}/? `, 'g');
+  const named = new RegExp(`(?<=[\\s"'=])(?:${name}/|\\./${literal}(?![\\w.-]))`, 'g');
+  const texts = facts.texts.flatMap(({ path, text }) => {
+    if (lent.includes(path)) return { path, text: text.replaceAll(entered, '').replaceAll(named, './') };
+    return isInside(path) || shared.some((one) => path.startsWith(`${one}/`)) ? { path: from(path), text } : [];
+  });
+  return {
+    ...facts,
+    prefix: posix.join(facts.prefix, folder),
+    tracked: [...own, ...lent],
+    untracked: facts.untracked.filter(isInside).map(from),
+    texts,
+    ...(workspace && { workspace }),
+    outer: { folder, facts },
+  };
+}
+
+/** Whether a file of the facts really lies at the top, and not in the app's subfolder. */
+export const liesAtTop = ({ outer }: Facts, path: string): boolean =>
+  outer !== undefined && outer.facts.tracked.includes(path) && !outer.facts.tracked.includes(`${outer.folder}/${path}`);
+
+/** A step of a folder, seen from outside it. */
+export function stepIn(folder: string, { cache, ...step }: BuildStep): BuildStep {
+  const at = (path: string): string => posix.join(folder, path).replace(/\/$/, '');
+  const moved = cache && { cache: { inputs: cache.inputs.map(at), outputs: cache.outputs.map(at) } };
+  return { ...step, cwd: at(step.cwd ?? '.'), ...moved };
+}
