@@ -7,12 +7,14 @@ import { observation, type TryRequest } from '@idunn/schemas';
 import { addAttended } from './lib/attended.ts';
 import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
+import { lives } from './lib/lives.ts';
 import { NO_PODMAN, startPodman, writeImageArchive } from './lib/podman.ts';
 import { until } from './lib/until.ts';
 import { IS_ROOT } from './lib/users.ts';
 
 const FILES = {
   'seed.txt': 'seed',
+  'media/logo': '',
   'node_modules/kept/index.js': '',
   'server.mjs': `import * as fs from 'node:fs';
 import { createServer } from 'node:http';
@@ -44,10 +46,9 @@ const STORE = '\n[[state.store]]\nid = "media"\nkind = "files"\npath = "media"\n
 
 async function shop(t: Parameters<typeof makeFleet>[0], { hasState = false } = {}) {
   const fleet = await makeFleet(t);
-  await fleet.daemon();
+  const pid = await fleet.daemon();
   const root = join(fleet.work, 'shop');
   await mkdir(root);
-  await writeFile(join(fleet.repository, '.gitignore'), '');
   await addAttended(fleet, {
     target: 'shop',
     ...(IS_ROOT && { user: 'irc' }),
@@ -58,7 +59,7 @@ async function shop(t: Parameters<typeof makeFleet>[0], { hasState = false } = {
     port: Number(new URL(fleet.url).port) + 18,
     ...(hasState && { recipe: STORE, binding: `[state]\nroot = "${root}"\n` }),
   });
-  return { fleet, root, recipe: await readFile(join(fleet.repository, 'deployment/shop.toml'), 'utf8') };
+  return { fleet, pid, root, recipe: await readFile(join(fleet.repository, 'deployment/shop.toml'), 'utf8') };
 }
 
 async function tried({ client }: Fleet, request: Omit<TryRequest, 'target' | 'ref'>, target = 'shop') {
@@ -127,13 +128,15 @@ test('a trial shows what an app does that was never deployed', { skip: needsGrou
   assert.deepEqual([leftOf(fleet), existsSync('/idunn-test-data')], [[], false]);
 });
 
-test('a trial leaves the live state alone, and ends with its client', { skip: needsGroups }, async (t) => {
-  const { fleet, root, recipe } = await shop(t, { hasState: true });
+test('a trial leaves the live state alone, and ends with its client or its daemon', {
+  skip: needsGroups,
+}, async (t) => {
+  const { fleet, pid, root, recipe } = await shop(t, { hasState: true });
   assert.equal((await fleet.up('shop')).code, 0);
   await writeFile(join(root, 'media/live'), '');
   const commands = [{ name: 'list', args: ['-p', `fs.readdirSync("${root}/media").join()`] }];
   const seen = await tried(fleet, { recipe, commands, variables: { MODE: 'busy', CACHE: '127.0.0.1' } });
-  assert.deepEqual([seen.runs.at(-1)?.output, readdirSync(join(root, 'media'))], ['a\n', ['live']]);
+  assert.deepEqual([seen.runs.at(-1)?.output, existsSync(join(root, 'media/a'))], ['a,logo\n', false]);
 
   const client = new AbortController();
   const variables = { MODE: 'hang', UPLOADS: { slot: 'state-path:media' } };
@@ -143,6 +146,13 @@ test('a trial leaves the live state alone, and ends with its client', { skip: ne
   await until(() => leftOf(fleet).some(hangs), Boolean);
   assert.equal((await fleet.idunn('restart', 'shop')).code, 0);
   client.abort();
+  await until(() => leftOf(fleet).length === 0, Boolean);
+
+  await fleet.client.try({ target: 'shop', ref: null, recipe, variables }, new AbortController().signal);
+  await until(() => leftOf(fleet).some(hangs), Boolean);
+  process.kill(pid, 'SIGKILL');
+  await until(() => !lives(pid), Boolean);
+  await fleet.daemon();
   await until(() => leftOf(fleet).length === 0, Boolean);
 });
 
@@ -171,7 +181,7 @@ while (accept(my $client, $server)) { while (<$client>) { last if /^\\r?$/ } pri
   await writeImageArchive(join(fleet.repository, 'app.tar'), {
     programs: ['/usr/bin/perl'],
     files: { '/usr/bin/serve': server },
-    homes: { '/app': 39, '/data': 39 },
+    homes: { '/app': 39 },
     config: { Cmd: ['serve'], Volumes: { '/data': {} } },
   });
   const service = 'protocol = "http"\nrouted = true';
@@ -189,7 +199,7 @@ while (accept(my $client, $server)) { while (<$client>) { last if /^\\r?$/ } pri
   await fleet.daemon();
   const recipe = (await readFile(join(fleet.repository, 'deployment/shop.toml'), 'utf8'))
     .replace('path = "shop"\nkind = "directory"', 'path = "app.tar"\nkind = "file"')
-    .replace('artifact = "app"', 'image = { artifact = "app" }\nport = 80');
+    .replace('artifact = "app"', 'image = { artifact = "app" }\nport = 80\nscratch = ["/data"]');
   const commands = [{ name: 'sum', args: ['perl', '-e', 'print 1 + 2'] }];
   const seen = await tried(fleet, { recipe: recipe + STORE.replace('mount = "media"', 'mount = "/kept"'), commands });
   assert.deepEqual([seen.runs.map(({ output }) => output).slice(1), seen.pages[0]?.status], [['', '3'], 200]);

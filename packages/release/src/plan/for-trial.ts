@@ -28,7 +28,7 @@ export function forTrial(bound: BindingDocument, asked: RecipeDocument, { variab
     const parts = [value].flat().map((part) => (typeof part === 'object' && 'slot' in part ? `{${part.slot}}` : part));
     environment[name] = parts.every((part) => typeof part === 'string') ? parts.join('') : madeUp(name);
   }
-  const secret = { ...Object.fromEntries(service.secrets.map((name) => [name, { stored: true as const }])) };
+  const secret = Object.fromEntries(service.secrets.map((name) => [name, { stored: true as const }]));
   const hasServer = state?.store.some(({ kind }) => isServerKind(kind)) && binding.state?.own_database !== true;
   const granted: Binding['state'] = state && {
     root: '/nonexistent',

@@ -50,7 +50,7 @@ export interface Staging extends Pick<ProcessContext, 'options' | 'machine'> {
   readonly sandbox: string | null;
   readonly rehearser: readonly [string, ...string[]];
   /** `twin` is the writable release. */
-  readonly trial?: MigrationSight['trial'] & { readonly orders: object; readonly twin: OverlaidCopy | null };
+  readonly trial?: MigrationSight['trial'] & { readonly orders: object; readonly twin: OverlaidCopy };
 }
 
 export interface StagedRehearsal {

@@ -1,9 +1,8 @@
-import { constants, existsSync, realpathSync } from 'node:fs';
+import { constants, lstatSync, realpathSync } from 'node:fs';
 import { chmod, copyFile, mkdir, readdir, readlink, stat, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { LaunchContract, StateContract } from '@idunn/release';
-import type { OverlaidCopy } from '../../../state/trial/overlays.ts';
 import { isDirectory, makeDirectory } from '../../../system/files.ts';
 import { giveTo, letPass } from '../../../system/user/give.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
@@ -14,58 +13,59 @@ export const TRIAL_HOME = '/idunn-home';
 const DEPENDENCIES = new Set(['node_modules', 'site-packages', 'gems']);
 const COPIED_BYTES = 64 * 1_048_576;
 
-/** Makes the empty stores, the sandbox's own `/`, and the file that sends name lookups to the explorer. */
-export async function makeGround(directory: string, { stores }: StateContract, runs: RunsAs | null) {
-  const [state, root, resolver] = [join(directory, 'state'), join(directory, 'root'), join(directory, 'resolv.conf')];
-  const inState = stores.map(({ kind, path }) => join(state, kind === 'files' ? path : dirname(path)));
-  for (const made of [state, ...inState, join(root, TRIAL_HOME)]) await makeDirectory(made);
-  await writeFile(resolver, 'nameserver 127.0.0.1\n');
-  await chmod(resolver, 0o644);
-  if (runs !== null) for (const given of [state, root]) await giveTo(given, runs);
-  for (const passed of [directory, dirname(directory), dirname(dirname(directory))]) await letPass(passed);
-  return { state, root, resolver };
+interface GroundOrder extends Pick<LaunchContract, 'writable'>, Pick<StateContract, 'stores'> {
+  /** The live root, over which the empty stores lie. It need not exist. */
+  readonly root: string;
+  /** The directory of the release that the program may write. An image has none. */
+  readonly tree: string | null;
+  readonly runs: RunsAs | null;
+  readonly isOverlaid: boolean;
 }
 
 /**
- * Makes a writable twin of a directory of the release, with its scratch paths and mounted stores. An overlay keeps the
- * modes of sealed files, so its upper layer begins with every directory and with the app's own files.
+ * Makes all that a trial may write: empty stores, the sandbox's own `/`, and a twin of the release. An overlay keeps
+ * the modes of sealed files, so its upper layer begins with every directory and with the app's own files.
  */
-export async function makeTwin(
-  directory: string,
-  tree: string,
-  { writable, state, runs }: Pick<LaunchContract, 'writable'> & { state: StateContract; runs: RunsAs | null },
-  isOverlaid: boolean,
-): Promise<OverlaidCopy & { readonly twin: string }> {
-  const path = join(directory, 'release');
-  const twin = join(path, basename(tree));
-  await makeDirectory(path);
-  await copyTree(tree, twin, isOverlaid ? COPIED_BYTES : Number.POSITIVE_INFINITY);
-  const { scratch = [], mounts = [] } = writable ?? {};
-  const links = state.stores.flatMap((store) =>
-    mounts.filter((one) => one.store === store.id).map((one) => [one.path, store.path]),
-  );
-  for (const made of scratch) await makeInside(twin, made);
-  for (const [mount = '', store = ''] of links) {
-    await makeInside(twin, dirname(mount));
+export async function makeGround(directory: string, order: GroundOrder) {
+  const { stores, tree, runs, isOverlaid, writable } = order;
+  const at = (name: string): string => join(directory, name);
+  const [state, top, path, resolver] = [at('state'), at('top'), at('release'), at('resolv.conf')];
+  const inState = stores.map((store) => join(state, store.kind === 'files' ? store.path : dirname(store.path)));
+  for (const made of [state, ...inState, path, join(top, TRIAL_HOME)]) await makeDirectory(made);
+  const root = realpathSync(isDirectory(order.root) ? order.root : state);
+  await writeFile(resolver, 'nameserver 127.0.0.1\n');
+  await chmod(resolver, 0o644);
+  const store = basename(tree ?? '');
+  const twin = join(path, store);
+  if (tree !== null) await copyTree(tree, twin, isOverlaid ? COPIED_BYTES : Number.POSITIVE_INFINITY);
+  for (const scratch of writable?.scratch ?? []) await makeInside(twin, scratch);
+  for (const { id, kind, path: inRoot } of stores) {
+    const mount = writable?.mounts.find((one) => one.store === id)?.path;
+    if (mount === undefined) continue;
+    await makeInside(twin, kind === 'files' ? mount : dirname(mount));
+    // As in a deployment, a new store begins with the release's files.
+    if (kind === 'files') await copyTree(join(twin, mount), join(state, inRoot), COPIED_BYTES);
     await removeTree(join(twin, mount));
-    await symlink(join(state.root, store), join(twin, mount));
+    await symlink(join(root, inRoot), join(twin, mount));
   }
-  if (runs !== null) await giveTo(twin, runs);
-  return { path, twin, live: dirname(tree), overlays: isOverlaid ? [{ store: basename(tree), masked: [] }] : [] };
+  if (runs !== null) for (const given of [state, top, twin]) await giveTo(given, runs);
+  for (const passed of [directory, dirname(directory), dirname(dirname(directory))]) await letPass(passed);
+  const overlays = isOverlaid && tree !== null ? [{ store, masked: [] }] : [];
+  const binds = { '/etc/resolv.conf': resolver, ...(tree !== null && { [tree]: twin }) };
+  return { state, root, resolver, sight: { root: top, binds, twin: { path, live: dirname(tree ?? ''), overlays } } };
 }
 
 /** A link of the repository must not lead the daemon out of the twin (I11). */
 async function makeInside(twin: string, path: string): Promise<void> {
   if (path === '.') return;
   await makeInside(twin, dirname(path));
-  const made = join(twin, path);
-  if (existsSync(made) && isDirectory(made) && realpathSync(made) === join(realpathSync(twin), path)) return;
-  await removeTree(made);
-  await mkdir(made);
+  if (lstatSync(join(twin, path), { throwIfNoEntry: false })?.isDirectory()) return;
+  await removeTree(join(twin, path));
+  await mkdir(join(twin, path));
 }
 
 async function copyTree(from: string, to: string, limitBytes: number): Promise<void> {
-  await mkdir(to);
+  await mkdir(to, { recursive: true });
   const isWhole = limitBytes === Number.POSITIVE_INFINITY;
   for (const entry of await readdir(from, { withFileTypes: true })) {
     const [source, copy] = [join(from, entry.name), join(to, entry.name)];

@@ -9,6 +9,7 @@ export interface TrialOrders {
   readonly port: number | undefined;
   readonly speaksHttp: boolean;
   readonly headers: Readonly<Record<string, string>>;
+  readonly healthPath: string | null;
   readonly paths: readonly string[];
   /** A written path belongs to the first that holds it. */
   readonly places: readonly (Pick<ObservedWrite, 'place' | 'store'> & { readonly path: string })[];

@@ -7,12 +7,14 @@ import { messageOf } from '@idunn/kernel';
 import type { ExplorerOrders } from './orders.ts';
 
 const LIMITS = { pageMs: 15_000, allMs: 60_000, characters: 1_048_576, redirects: 5, assets: 12 } as const;
+/** More than is shown, because the daemon redacts a body before it cuts it. */
+const KEPT_CHARACTERS = 16_384;
 const WARMING = { status: 503, tries: 20, pauseMs: 500 } as const;
 
 export type Address = { readonly host: string; readonly port: number } | { readonly socketPath: string };
 type Headers = Readonly<Record<string, string>>;
 
-/** Follows no redirect. `body` is whole, so that the daemon can redact it before it cuts it. */
+/** Follows no redirect. */
 export async function askPage(at: Address, path: string, headers: Headers, timeoutMs: number = LIMITS.pageMs) {
   const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
   const page: Omit<ObservedPage, 'kind'> = { path, status: null, contentType: null, location: null, body: null };
@@ -47,10 +49,12 @@ export async function askPages(at: Address, { probe, trial }: ExplorerOrders, un
       page = await pause(WARMING.pauseMs).then(send);
     }
     endMs ??= performance.now() + LIMITS.allMs;
-    pages.push({ kind, ...page, body: page.status !== null && page.status < 400 ? null : page.body });
+    const isError = (page.status ?? 500) >= 400;
+    pages.push({ kind, ...page, body: (isError && page.body?.slice(0, KEPT_CHARACTERS)) || null });
     return page;
   }
   if (probe.kind === 'http') await ask('health', probe.path, probe.headers);
+  else if (trial.healthPath !== null) await ask('health', trial.healthPath);
   for (const path of trial.paths) await ask('asked', path);
   await ask('unknown', `/${randomUUID()}`);
   let url: URL | null = new URL(`http://${trial.headers['host']}/`);

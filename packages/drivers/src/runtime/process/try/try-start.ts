@@ -15,13 +15,12 @@ import { redactorFor, redactText, tailOf } from '../../activations/log-file.ts';
 import { closeOutput } from '../output.ts';
 import { treeOf } from '../rehearsal/outside-stores.ts';
 import { type Staging, stage } from '../rehearsal/stage.ts';
-import { makeGround, makeTwin, TRIAL_HOME } from './ground.ts';
+import { makeGround, TRIAL_HOME } from './ground.ts';
 import type { Explored, TrialOrders } from './orders.ts';
 import { routedHeaders, trialLaunch } from './trial-launch.ts';
 
-const EXPLORER = fileURLToPath(
-  new URL(import.meta.url.endsWith('.ts') ? './explorer.ts' : './explorer.js', import.meta.url),
-);
+const IS_SOURCE = import.meta.url.endsWith('.ts');
+const EXPLORER = fileURLToPath(new URL(IS_SOURCE ? './explorer.ts' : './explorer.js', import.meta.url));
 /** For the explorer's own start, the pages and the search for written files. */
 const EXPLORING_MS = 240_000;
 const BODY_CHARACTERS = 600;
@@ -49,15 +48,17 @@ export async function tryStart(
   const { options, place } = means;
   const { target, health, launch: planned } = plan;
   const bound = plan.state ?? { ...NO_STORES, root: '' };
-  const [directory, runs] = [join(place.copies, 'copy'), chooseUser(planned, bound, [])];
-  const ground = await makeGround(directory, bound, runs);
-  // A variable may name the live root, so the empty stores lie over it.
-  const state = { ...bound, root: realpathSync(isDirectory(bound.root) ? bound.root : ground.state) };
   const artifact = treeOf(planned, (id) => realpathSync(options.artifactFile(release, id, '')));
   const tree = artifact === null || isDirectory(artifact) ? artifact : dirname(artifact);
-  const twin =
-    tree === null ? null : await makeTwin(directory, tree, { ...planned, state, runs }, overlayUse.isAllowed);
-  if (twin?.overlays[0]) overlayUse.note();
+  const container = planned.manager?.driver === 'container' ? planned.manager : null;
+  // The container's manager makes these, with the image's files.
+  const stores = bound.stores.filter(
+    ({ path }) => !container?.stores.some((one) => `${path}/`.startsWith(`${one.path}/`)),
+  );
+  const order = { ...planned, root: bound.root, stores, tree, runs: chooseUser(planned, bound, []) };
+  const ground = await makeGround(join(place.copies, 'copy'), { ...order, isOverlaid: overlayUse.isAllowed });
+  if (ground.sight.twin.overlays.length > 0) overlayUse.note();
+  const state = { ...bound, root: ground.root };
   const madeUp: string[] = [];
   const reads = planned.secrets.map(async (secret) => {
     const read = await readSecret(secret, options);
@@ -65,13 +66,13 @@ export async function tryStart(
     return { name: secret.name, bytes: read.ok ? read.value : Buffer.from(randomBytes(32).toString('hex')) };
   });
   const { launch, roles } = trialLaunch(plan, commands, ground.resolver);
-  const container = launch.manager?.driver === 'container' ? launch.manager : null;
   const orders: TrialOrders = {
     roles,
     port: container?.port,
     speaksHttp: launch.endpoint?.protocol === 'http',
     headers: routedHeaders(plan),
     paths,
+    healthPath: health.path,
     relayPort: database ? 5_432 : null,
     places: [
       ...state.stores.flatMap(({ id, path }) => {
@@ -90,18 +91,8 @@ export async function tryStart(
     request: { ...build, replay: { requests: [], repeated: 'failing', hidden }, ...(database && { database }) },
     copy: { path: ground.state, live: state.root, overlays: [] },
     secrets: await Promise.all(reads),
-    rehearser: [
-      process.execPath,
-      '--no-warnings',
-      ...(EXPLORER.endsWith('.ts') ? ['--conditions=source'] : []),
-      EXPLORER,
-    ],
-    trial: {
-      orders,
-      twin,
-      root: ground.root,
-      binds: { '/etc/resolv.conf': ground.resolver, ...(twin && { [`${tree}`]: twin.twin }) },
-    },
+    rehearser: [process.execPath, '--no-warnings', ...(IS_SOURCE ? ['--conditions=source'] : []), EXPLORER],
+    trial: { ...ground.sight, orders },
   });
   if (!staged.ok) return staged;
   const limitMs = roles.reduce((sum, { timeoutMs }) => sum + timeoutMs, rehearsal.timeoutMs + EXPLORING_MS);
@@ -114,7 +105,7 @@ export async function tryStart(
   if (result === null) {
     await closeOutput(place.files, options.timers);
     const detail = { lastLines: [...(await tailOf(place.log, 20, redactor))] };
-    const reason = `The trial of ${target} ended without a result${ended.value?.signal ? `, by ${ended.value.signal}` : ''}.`;
+    const reason = `The trial of ${target} ended without a result.`;
     return refused(refusal('rehearsal-failed', reason, { detail, remedy: 'Run idunn doctor, and try again.' }));
   }
   const clean = (key: string, value: unknown): unknown =>
