@@ -167,6 +167,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/runtime/process/try/explorer.ts`, rule: 'write', because: 'writes what a trial showed' },
   { path: `${drivers}/runtime/process/try/explorer.ts`, rule: 'timers', because: 'waits for the programs of a trial' },
   { path: `${drivers}/runtime/process/try/pages.ts`, rule: 'timers', because: 'waits while an app warms up' },
+  { path: `${drivers}/runtime/process/try/explorer.ts`, rule: 'wall-clock', because: 'limits its waits' },
+  { path: `${drivers}/runtime/process/try/pages.ts`, rule: 'wall-clock', because: 'limits its requests' },
   { path: `${drivers}/runtime/process/rehearsal/place.ts`, rule: 'write', because: 'makes the places of rehearsals' },
   { path: `${drivers}/system/user/tree.ts`, rule: 'write', because: 'gives trees that programs wrote to their users' },
   {

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { closeSync, constants, existsSync, fchmodSync, openSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { closeSync, constants, existsSync, fchmodSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -26,7 +26,7 @@ const runs: ObservedRun[] = [];
 
 const decoys = await openDecoys([givenPort, trial.relayPort], () => runs.at(-1)?.name ?? '');
 const listening = () => listeningSockets().filter(({ port }) => ![...decoys.ports, trial.relayPort].includes(port));
-const listWritten = watchWrites(trial.places, statSync(ordersFile).ctimeMs, [dirname(orders.result)]);
+const listWritten = watchWrites(trial.places, performance.timeOrigin, [dirname(orders.result)]);
 
 await runEach('migration');
 const service = begin('service', { ...orders, name: 'service' });

@@ -73,7 +73,7 @@ function onSameHost(link: string, base: URL): URL | null {
 }
 
 /** The paths of the scripts and styles that a page links on its own host. */
-export function assetsOf(html: string, page: URL): readonly string[] {
+function assetsOf(html: string, page: URL): readonly string[] {
   const tags = html.replaceAll(/<!--.{0,20000}?-->/gs, '').match(/<(?:script|link|base)\s[^<>]*>/gi) ?? [];
   const linkOf = (tag = '') => /\s(?:src|href)=["']?([^"'\s>]+)/i.exec(tag)?.[1]?.replaceAll('&amp;', '&');
   const base = URL.parse(linkOf(tags.find((tag) => /^<base/i.test(tag))) ?? '', page.href) ?? page;
