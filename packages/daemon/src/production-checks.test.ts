@@ -11,7 +11,7 @@ function notesOf(bindings: Record<string, object>, more: object = {}, codes: rea
   const fleet = { root: '/etc/idunn', bindings: new Map(bound), ...more } as unknown as Fleet;
   const checks = productionChecks(
     fleet,
-    codes.map((code) => ({ code, detail: code, remedy: 'Mend it.' })),
+    codes.map((code) => ({ code, subject: 'shop', detail: code, remedy: 'Mend it.' })),
   );
   assert.ok(checks.every(({ verdict }) => verdict !== 'bad'));
   return checks.flatMap(({ check, verdict, detail }) =>
@@ -41,4 +41,8 @@ test('a bucket schedules the backups that it covers, and counts only while they 
     'backups: backup-overdue',
     'off-site backups: offsite-failed',
   ]);
+});
+
+test('a service that fails its visitors is a note', () => {
+  assert.deepEqual(notesOf({ shop: limited }, offsite(), ['many-errors', 'disk-low']), ['services: shop']);
 });

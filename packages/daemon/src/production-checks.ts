@@ -5,6 +5,12 @@ import { backupSettings, scheduledSettings } from './backups/settings.ts';
 import { isCovered } from './offsite/settings.ts';
 
 const NAMES_LIMIT = 8;
+const OF_A_SERVICE: ReadonlySet<string> = new Set([
+  'unhealthy',
+  'many-errors',
+  'errors-after-deployment',
+  'process-down',
+]);
 
 const named = (all: readonly string[]): string =>
   all.slice(0, NAMES_LIMIT).join(', ') + (all.length > NAMES_LIMIT ? ` and ${all.length - NAMES_LIMIT} more` : '');
@@ -18,7 +24,7 @@ const note = (check: string, detail: string, remedy: string): DoctorCheck => ({
 
 export function productionChecks(
   fleet: Fleet,
-  incidents: readonly { readonly code: string; readonly detail: string; readonly remedy: string }[],
+  incidents: readonly Readonly<Record<'code' | 'subject' | 'detail' | 'remedy', string>>[],
 ): DoctorCheck[] {
   const bindings = [...fleet.bindings.values()].map(({ binding }) => binding);
   const stateful = bindings.filter(({ state }) => state !== undefined);
@@ -62,5 +68,11 @@ export function productionChecks(
     return note(check, detail, `Add ${line} to [limits] in ${fileOf(first)}, and run idunn up ${first}.`);
   }
 
-  return [backups('backups'), offsite('off-site backups'), limits('memory limits')];
+  const failing = incidents.filter(({ code }) => OF_A_SERVICE.has(code));
+  return [
+    ...failing.map(({ subject, detail }) => note('services', `${subject}: ${detail}`, `Run idunn status ${subject}.`)),
+    backups('backups'),
+    offsite('off-site backups'),
+    limits('memory limits'),
+  ];
 }

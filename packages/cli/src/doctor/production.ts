@@ -2,7 +2,15 @@ import type { DoctorCheck } from '@idunn/client';
 import { good, note, unknown } from './check.ts';
 
 /** The checks whose notes mean that the server is not ready. */
-const NEEDED = ['start at boot', 'backups', 'off-site backups', 'memory limits', 'notifications', 'heartbeat'];
+const NEEDED = [
+  'start at boot',
+  'backups',
+  'off-site backups',
+  'memory limits',
+  'notifications',
+  'heartbeat',
+  'services',
+];
 
 /** The last line of `doctor`, which sums up the others. It never changes the exit code. */
 export function production(checks: readonly DoctorCheck[]): DoctorCheck {

@@ -88,14 +88,14 @@ test('init can be run again: it shows the difference, and writes it only when as
   await writeAll(source, { 'deployment/idunn/recipe.toml': `${await readFile(recipe, 'utf8')}# a note\n` });
   const shown = await init('--port', '8124');
   assert.equal(shown.code, 3);
-  assert.match(shown.out, /^- # a note$[^]*^- listen = .*8123 \}\n\+ listen = .*8124 \}$/m);
+  assert.match(shown.out, /^- listen = .*8123 \}\n\+ listen = .*8124 \}$/m);
   assert.match(shown.err, /--overwrite/);
   assert.equal(await readFile(binding, 'utf8'), first);
 
   assert.equal((await init('--port', '8124', '--overwrite')).code, 0);
   assert.equal(await readFile(binding, 'utf8'), first.replace('8123', '8124'));
   assert.equal(await readFile(`${binding}.old`, 'utf8'), first);
-  assert.doesNotMatch(await readFile(recipe, 'utf8'), /a note/);
+  assert.match(await readFile(recipe, 'utf8'), /a note/);
 
   git(source, 'checkout', '--quiet', '-b', 'feature');
   assert.match((await init('--overwrite')).err, /names another origin or branch/);

@@ -7,11 +7,15 @@ import { setting, type TrialFinding, type TrialStart } from './model.ts';
 import { linesWith, namesIn, prefixOf } from './suspects.ts';
 
 const MARK = 'idunn-settings ';
-/** A key is printed only if no variable holds it. It is then in the repository, or was made for this trial. */
+/**
+ * A key is printed only if no variable holds it. It is then in the repository, or was made for this trial. `os.environ`
+ * would also have what the app has loaded from a committed `.env`.
+ */
 const REPORT = `import json, os
 key = key.decode('latin1') if isinstance(key, bytes) else str(key or '')
+given = [pair.partition('=')[2] for pair in open('/proc/self/environ', errors='replace').read().split(chr(0))]
 inside = lambda path: os.path.realpath(path).startswith(os.path.realpath('.') + '/')
-print('${MARK}' + json.dumps(dict(debug=bool(debug), key=None if key in os.environ.values() else key,
+print('${MARK}' + json.dumps(dict(debug=bool(debug), key=None if key and key in given else key,
   uploads=os.path.relpath(os.path.realpath(uploads)) if uploads and inside(uploads) else None)))`;
 const DJANGO = `from django.conf import settings
 from django.apps import apps

@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { commitAll, git } from '../../scripts/lib/ghostlight-source.mjs';
+import { IDUNN, makeFleet } from './lib/fleet.ts';
+import { needsGroups } from './lib/groups.ts';
+
+/** No file declares what it needs, and its names are put together, so only a start shows them. */
+const SERVER = `import * as fs from 'node:fs';
+import { createServer } from 'node:http';
+import { DatabaseSync } from 'node:sqlite';
+const setting = (name, otherwise) => process.env[name] ?? otherwise ?? fail(name + ' is required');
+const fail = (message) => { console.error(message); process.exit(1); };
+for (const name of ['cookie_secret', 'owner_email']) setting(name.toUpperCase());
+const home = ['kept', 'here'].join('-');
+fs.mkdirSync(home, { recursive: true });
+const database = new DatabaseSync(home + '/' + 'main');
+database.exec('CREATE TABLE IF NOT EXISTS starts (x)');
+createServer(({ url }, response) => {
+  if (url === '/add') fs.appendFileSync(home + '/upload', '+');
+  const status = ['/', '/add', '/healthz'].includes(url) ? 200 : 404;
+  response.writeHead(status).end(url === '/add' ? fs.readFileSync(home + '/upload') : '');
+}).listen(Number(setting('GUESTS_LISTEN_PORT', 8123)), '127.0.0.1');
+process.on('SIGTERM', () => process.exit(0));
+`;
+
+async function guests(t: TestContext) {
+  const fleet = await makeFleet(t);
+  const source = join(fleet.work, 'guests');
+  await mkdir(source);
+  await writeFile(join(source, 'server.mjs'), SERVER);
+  await writeFile(join(source, 'Procfile'), 'web: node server.mjs\n');
+  await writeFile(join(source, 'package.json'), '{ "name": "guests" }\n');
+  git(source, 'init', '--quiet', '--initial-branch=main');
+  commitAll(source, 'Guests');
+  const idunn = (...words: string[]) =>
+    new Promise<{ code: number; out: string; all: string }>((resolve) => {
+      execFile(process.execPath, [IDUNN, '--fleet', fleet.directory, ...words], { cwd: source }, (error, out, err) =>
+        resolve({ code: Number(error?.code ?? 0), out, all: out + err }),
+      );
+    });
+  const port = Number(new URL(fleet.url).port) + 18;
+  const wrote = await idunn('init', '--port', String(port));
+  assert.equal(wrote.code, 0, wrote.all);
+  await fleet.daemon();
+  return { source, idunn, url: `http://127.0.0.1:${port}`, recipe: join(source, 'deployment/idunn/recipe.toml') };
+}
+
+test('one patch of idunn try takes an app live, and init keeps it', { skip: needsGroups }, async (t) => {
+  const { source, idunn, url, recipe } = await guests(t);
+  const before = await readFile(recipe, 'utf8');
+  const shown = await idunn('try');
+  assert.equal(shown.code, 1, shown.all);
+  assert.match(shown.out, /^\+ mount = "kept-here"$[^]*^\+ GUESTS_LISTEN_PORT = [^]* try --apply$/m);
+  assert.equal(await readFile(recipe, 'utf8'), before);
+
+  const tried = await idunn('try', '--apply', '--json');
+  const { works, applied, asked } = JSON.parse(tried.out);
+  assert.deepEqual({ works, applied, asked }, { works: true, applied: true, asked: ['OWNER_EMAIL'] }, tried.all);
+  const patched = await readFile(recipe, 'utf8');
+  assert.match(patched, /^path = "\/healthz"$/m);
+  commitAll(source, 'Say how guests is deployed');
+  assert.match((await idunn('up')).all, /OWNER_EMAIL/);
+  await idunn('env', 'set', 'guests', 'OWNER_EMAIL=owner@example.org');
+  for (const uploads of ['+', '++']) {
+    const up = await idunn('up');
+    assert.equal(up.code, 0, up.all);
+    assert.equal(await (await fetch(`${url}/add`)).text(), uploads);
+    await writeFile(join(source, 'README'), uploads);
+    commitAll(source, 'Another version');
+  }
+  const again = await idunn('init', '--overwrite');
+  assert.equal(again.code, 0, again.all);
+  assert.equal(await readFile(recipe, 'utf8'), patched);
+});
+
+test('a first up says what a trial finds, after a failure or in place of a guess', { skip: needsGroups }, async (t) => {
+  const { source, idunn, recipe } = await guests(t);
+  commitAll(source, 'Say how guests is deployed');
+  const failed = await idunn('up');
+  assert.equal(failed.code, 1, failed.all);
+  assert.match(failed.all, /it needs COOKIE_SECRET[^]*it writes kept-here\/[^]*idunn try/);
+
+  await writeFile(recipe, (await readFile(recipe, 'utf8')).replace('[service]', '# Guess: it listens.\n[service]'));
+  commitAll(source, 'Guess');
+  const refused = await idunn('up', '--json');
+  assert.deepEqual([refused.code, JSON.parse(refused.out).refusal.code], [3, 'guess-unconfirmed'], refused.all);
+});
