@@ -66,6 +66,8 @@ export interface Facts {
   readonly texts: readonly SourceText[];
   /** Manifests and deployment files that exceed those limits, or are missing in the work tree. */
   readonly unread?: readonly string[];
+  /** The paths of the code that the start command reaches, once that is known. */
+  readonly reached?: ReadonlySet<string>;
   /** Omitted if the directory is not a workspace package, or has its own lockfile. */
   readonly workspace?: Workspace;
   /** For an app that `init` found in a subfolder: that folder, and the facts of the directory where it ran. */
@@ -102,8 +104,10 @@ export const firstTracked = (facts: Facts, paths: readonly string[]): string | n
   paths.find((path) => isTracked(facts, path)) ?? null;
 
 /** The program's own source files, excluding tests and non-code files. */
-export const sources = ({ texts }: Facts): readonly SourceText[] =>
-  texts.filter(({ path, text }) => (CODE.test(path) || text.startsWith('#!')) && !TESTS.test(path));
+export const sources = ({ texts, reached }: Facts): readonly SourceText[] =>
+  texts.filter(
+    ({ path, text }) => reached?.has(path) ?? ((CODE.test(path) || text.startsWith('#!')) && !TESTS.test(path)),
+  );
 
 export const isShell = ({ path, text }: SourceText): boolean =>
   path.endsWith('.sh') || /^#!.*[/ ](?:ba|da|k|z)?sh\b/.test(text);

@@ -1,10 +1,9 @@
 import type { ReadVariable } from './guess/environment.ts';
-import { placeOfState } from './guess/state.ts';
+import { placeOfState, storeNamedBy } from './guess/state.ts';
 import {
   type Doubt,
   type Guess,
   type Proposal,
-  type ProposedArgument,
   type ProposedLaunch,
   type Store,
   suspicion,
@@ -15,7 +14,6 @@ interface Given {
   readonly variables: readonly Variable[];
   readonly open: Proposal['open'];
   readonly guesses: readonly Guess[];
-  readonly doubts: readonly Doubt[];
 }
 
 /** Static file and page servers, which store nothing. */
@@ -37,48 +35,34 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
   const given: Variable[] = [];
   const open: Proposal['open'][number][] = [];
   const guesses: Guess[] = [];
-  const doubts: Doubt[] = [];
-  const tell = (name: string, value: ProposedArgument, where: string): void => {
-    const why = `read in ${where}`;
-    given.push({ name, value, why });
-    guesses.push(
-      suspicion(typeof value === 'string' ? `${name} is ${value}` : `${name} tells it ${meaningOf(value.slot)}`, why),
-    );
-  };
   for (const variable of variables) {
     const { name, where, fallback, purpose } = variable;
-    if (launch.variables.some((one) => one.name === name)) continue;
-    switch (purpose) {
-      case 'port':
-        tell(name, { slot: 'endpoint-port' }, where);
-        break;
-      case 'host':
-        tell(name, { slot: 'endpoint-host' }, where);
-        break;
-      case 'state-path':
-      case 'state-root':
-      case 'state-file':
-      case 'state-url': {
-        const place = placeOfState(variable, stores);
-        if (place === null) open.push({ name, where });
-        else tell(name, place, where);
-        break;
-      }
-      case 'secret':
-        doubts.push({
-          what: `${name} (${where}) looks like a secret, and is not written into a file of the fleet`,
-          remedy: `If the program needs it, run idunn env set ${name} --secret.`,
-        });
-        break;
-      case 'other':
-        if (fallback === null) open.push({ name, where });
-        break;
-      case 'known':
-        break;
+    if (purpose === 'known' || launch.variables.some((one) => one.name === name)) continue;
+    const isAddress = purpose === 'port' || purpose === 'host';
+    // One variable is enough for each part of the address.
+    const usual = variables.filter((one) => one.purpose === purpose).toSorted((a, b) => a.name.length - b.name.length);
+    if (isAddress && usual[0] !== variable) continue;
+    const value = isAddress ? { slot: `endpoint-${purpose}` } : placeOfState(variable, stores);
+    const why = `read in ${where}`;
+    if (value === null) {
+      if (fallback === null) open.push({ name, where });
+      continue;
     }
+    // Every service gets PORT.
+    const isGuess = name !== 'PORT';
+    given.push({ name, value, why, isGuess });
+    const meaning = purpose === 'port' ? 'its port' : isAddress ? 'the address to listen on' : 'the place of its data';
+    const isSaid = stores.some(({ id, guess }) => guess !== undefined && id === storeNamedBy({ name, value, why }));
+    if (isGuess && !isSaid) guesses.push(suspicion(`${name} gives it ${meaning}`, why));
   }
-  return { variables: given, open, guesses, doubts };
+  return { variables: given, open, guesses };
 }
+
+/** All arguments and values that the program gets, with each slot in braces. */
+export const wordsGiven = (launch: ProposedLaunch, variables: readonly Variable[]): string =>
+  [...launch.args, ...[...launch.variables, ...variables].map(({ value }) => value)]
+    .map((word) => (typeof word === 'string' ? word : `{${word.slot}}`))
+    .join(' ');
 
 /** Doubts about values that the program needs but does not receive. */
 export function unreached(
@@ -86,8 +70,7 @@ export function unreached(
   variables: readonly Variable[],
   stores: readonly Store[],
 ): readonly Doubt[] {
-  const words = [...launch.args, ...[...launch.variables, ...variables].map(({ value }) => value)];
-  const filled = words.map((word) => (typeof word === 'string' ? word : `{${word.slot}}`)).join(' ');
+  const filled = wordsGiven(launch, variables);
   const doubts: Doubt[] = [];
   if (!filled.includes('{endpoint-port}')) {
     doubts.push({
@@ -103,9 +86,4 @@ export function unreached(
     });
   }
   return doubts;
-}
-
-function meaningOf(slot: string): string {
-  if (slot === 'endpoint-port') return 'the port to listen on';
-  return slot === 'endpoint-host' ? 'the address to listen on' : 'where its data is';
 }

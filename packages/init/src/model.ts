@@ -21,6 +21,8 @@ export const suspicion = (what: string, because: string): Guess => ({ kind: 'sus
 export interface Doubt {
   readonly what: string;
   readonly remedy: string;
+  /** It would go live with a public key, in debug mode or on a server for development. */
+  readonly isUnsafe?: true;
 }
 
 /** A variable whose value only the operator knows. */
@@ -49,6 +51,8 @@ export interface Store {
   readonly path: string;
   /** Where the store appears in the app's directory. */
   readonly mount?: string;
+  /** The evidence, if the store rests on a suspicion. */
+  readonly guess?: string;
 }
 
 export interface ProposedCapability {
@@ -81,6 +85,8 @@ export interface Variable {
   readonly isSecret?: boolean;
   /** The secret gets a random value, unless it has one. */
   readonly isGenerated?: boolean;
+  /** It rests on a suspicion. */
+  readonly isGuess?: boolean;
 }
 
 /** A packaged file, and the interpreter that runs it. */
@@ -104,6 +110,8 @@ export interface ProposedService extends Packaged {
   readonly becomes?: Packaged;
   /** Directories of the artifact that are writable, and vanish with the process. */
   readonly scratch?: readonly string[];
+  /** The evidence, if one of those directories rests on a suspicion. */
+  readonly scratchGuess?: string;
 }
 
 /** `[[process]]` of a recipe. */
@@ -166,6 +174,8 @@ export interface Proposal extends ProposedLaunch {
   readonly asked: readonly AskedVariable[];
   /** Variables that the program reads and that got no value. Listed in a comment in the binding. */
   readonly open: readonly { readonly name: string; readonly where: string }[];
+  /** Why a trial should come before the first deployment, although no single line is a guess. */
+  readonly untried?: string;
   /** The binding says that the program never starts another process. */
   readonly singleProcess: boolean;
   /** What migrates its state for each release: Django's command, or the program at startup. */

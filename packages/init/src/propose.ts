@@ -1,20 +1,25 @@
 import { type Answer, answered } from '@idunn/schemas/answer';
+import { carriedVariables, withAskedVariables } from './asked.ts';
+import { declaredOf } from './declared/index.ts';
 import { chooseBuilder } from './dockerfile/propose.ts';
 import type { Facts } from './facts.ts';
 import { frameworksOf, type MergedSettings, settingsOf } from './frameworks/index.ts';
-import { give, unreached, usuallyRead } from './given.ts';
+import { keptFact } from './frameworks/settings-state.ts';
+import { give, unreached, usuallyRead, wordsGiven } from './given.ts';
 import { inAppFolder } from './guess/app-folder.ts';
-import { embedsWorkload, guessContract } from './guess/embedded.ts';
+import { embedsWorkload, guessContract, sdkHealthPath } from './guess/embedded.ts';
 import { readVariables } from './guess/environment.ts';
-import { ANY_ANSWER, forks, guessHealthPath, guessHost, listens } from './guess/health.ts';
+import { ANY_ANSWER, forks, guessHost } from './guess/health.ts';
 import { launched } from './guess/launched.ts';
 import { manifestFault, nameOf } from './guess/manifest.ts';
 import { guessMigrations } from './guess/migrations.ts';
 import { findReleaseCommand, guessProcesses, guessReleaseCommand } from './guess/processes.ts';
 import { procfileEntry } from './guess/procfile.ts';
+import { reachedBy } from './guess/reach.ts';
 import { CORRECT, findStart } from './guess/start.ts';
-import { isShellName, type Started } from './guess/started.ts';
+import { type Started } from './guess/started.ts';
 import { storeNamedBy } from './guess/state.ts';
+import { serverNotes, sqliteSign } from './guess/state-signs.ts';
 import { guessSite } from './guess/static.ts';
 import { withWholeWorkspace } from './guess/whole-workspace.ts';
 import { withWrittenDirectories } from './guess/written-directories.ts';
@@ -26,12 +31,14 @@ import {
   type Proposal,
   type ProposedHealth,
   type ProposedLaunch,
+  type Store,
+  suspicion,
   type Variable,
   type Wishes,
 } from './model.ts';
 import { decidePostgres, isLoginOf, withDatabase } from './postgres/database.ts';
 import { stackOf } from './stacks/index.ts';
-import { storesOf } from './stores.ts';
+import { storesOf, unkept, withVolumes, withWholeDirectories } from './stores.ts';
 
 /** Proposes the image of the repository's Dockerfile, or else a build by its stack. */
 export function proposeAny(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
@@ -57,18 +64,12 @@ function proposeByStack(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
 export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const found = findStart(facts, wishes.start);
   if (!found.ok) return found;
-  const { started } = found.value;
-  const settings = frameworkSettings(
-    facts,
-    started,
-    decidePostgres(
-      facts,
-      wishes,
-      started.variables.map(([name]) => name),
-    ),
-  );
-  const { postgres } = settings;
+  const { started, because, isSuspected } = found.value;
   const further = guessProcesses(facts, started);
+  const running = reachedBy(facts, [started, ...further.commands]);
+  const names = started.variables.map(([name]) => name);
+  const settings = frameworkSettings(running, started, decidePostgres(running, wishes, names));
+  const { postgres } = settings;
   const release = wishes.asItIs === true ? null : findReleaseCommand(facts, settings.releaseCommand);
   const commands = [started, ...further.commands, ...(release === null ? [] : [release.started])] as const;
   const launch: ProposedLaunch = {
@@ -76,53 +77,70 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
     name: wishes.start.length > 0 ? '' : (stackOf(facts, started.language)?.nameOf(facts) ?? nameOf(facts)),
     ...launched(facts, commands, settings, found.value, wishes.tests),
   };
-  const guesses: Guess[] = [...launch.guesses];
   const doubts: Doubt[] = [...launch.doubts];
   const broken = manifestFault(facts);
   if (broken !== null) doubts.push({ what: broken, remedy: CORRECT });
   const target = wishes.target ?? targetName(launch.name, facts);
-  const hasScripts = commands.some(({ service, language }) => language === null || isShellName(service.interpreter));
-  const variables = [...readVariables(facts, hasScripts), ...usuallyRead(launch)];
-  const health = withHost(facts, settings, healthOf(facts, settings, wishes));
+  const variables = [...readVariables(running), ...usuallyRead(launch)];
+  const health = withHost(running, settings, healthOf(running, settings, wishes));
   const usesSdk = health.value.kind === 'idunn';
   const contract = usesSdk ? guessContract(facts) : null;
-  const kept = contract ?? storesOf(facts, settings, variables, target);
-  const known = { stores: wishes.stores.length > 0 ? wishes.stores : kept.stores, scratch: settings.scratch };
-  const { stores, scratch, ...written } =
-    usesSdk || wishes.asItIs === true
-      ? { ...known, guesses: [] }
-      : withWrittenDirectories(facts, known, wishes.stores.length === 0);
-  if (wishes.stores.length === 0) {
-    // The earlier guesses say that no store was found, which no longer holds.
-    const isOutdated = known.stores.length === 0 && stores.length > 0;
-    guesses.push(...(isOutdated ? [] : kept.guesses));
-    const open = 'doubts' in kept ? kept.doubts : [];
-    doubts.push(...open.filter(({ what }) => stores.length === known.stores.length || !NO_STORE.test(what)));
-  }
-  guesses.push(...written.guesses);
-  const others = variables.filter(({ name }) => !isLoginOf(postgres, name));
+  const isGuessed = wishes.stores.length === 0;
+  const kept = isGuessed
+    ? (contract ?? storesOf(running, settings, variables, target))
+    : { stores: wishes.stores, guesses: [] };
+  const known = { stores: kept.stores, scratch: settings.scratch };
+  const isAsItIs = usesSdk || wishes.asItIs === true;
+  const { scratch, ...written } = isAsItIs
+    ? { ...known, guesses: [] }
+    : withWrittenDirectories(running, known, isGuessed);
+  const state = withWholeDirectories(facts, {
+    stores: written.stores,
+    guesses: [...launch.guesses, ...kept.guesses, ...written.guesses],
+  });
+  const isNew = ({ name }: Variable): boolean => launch.variables.every((one) => one.name !== name);
+  const carried = wishes.asItIs === true ? [] : carriedVariables(facts, state.stores).filter(isNew);
+  const others = variables.filter(
+    ({ name }) => !isLoginOf(postgres, name) && carried.every((one) => one.name !== name),
+  );
   // A program that embeds the workload package gets its port and state from that package.
-  const given = give(usesSdk ? others.filter(({ purpose }) => !PLACES.test(purpose)) : others, launch, stores);
-  guesses.push(...given.guesses);
-  const all = [...launch.variables, ...given.variables];
-  const port = usesSdk || wishes.asItIs === true || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
+  const given = give(usesSdk ? others.filter(({ purpose }) => !PLACES.test(purpose)) : others, launch, state.stores);
+  const all = [...launch.variables, ...carried, ...given.variables];
+  // A store that nothing leads the program to would stay empty.
+  const words = wordsGiven(launch, given.variables);
+  const isUnused = ({ id, mount }: Store): boolean =>
+    isGuessed &&
+    !usesSdk &&
+    mount === undefined &&
+    !words.includes(`{state-path:${id}}`) &&
+    !words.includes('{state-root}');
+  const stores = state.stores.filter((store) => !isUnused(store));
+  const outdated = state.stores.filter(isUnused).map((store) => keptFact(store, '').what);
+  const guesses = [...state.guesses.filter(({ what }) => !outdated.includes(what)), ...given.guesses];
+  if (carried.length > 0)
+    guesses.push(declaredFact(`it is given ${carried.map(({ name }) => name).join(', ')}`, carried[0]?.why ?? ''));
+  const servers = serverNotes(running, stores, postgres !== null, doubts);
+  for (const notes of [servers, ...(isGuessed && !usesSdk ? [unkept(running, stores, settings)] : [])]) {
+    guesses.push(...notes.guesses);
+    doubts.push(...notes.doubts);
+  }
+  const port = isAsItIs || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
   // A Procfile or a framework implies that the program reads PORT.
   const readsPort = settings.serves || procfileEntry(facts, 'web') !== null;
-  const reached = [...given.variables, ...(readsPort ? port : [])];
-  doubts.push(...given.doubts, ...(usesSdk ? [] : unreached(launch, reached, stores)));
+  const reached = [...all, ...(readsPort ? port : [])];
+  if (!usesSdk) doubts.push(...unreached(launch, reached, stores));
   guesses.push(...health.guesses);
-  doubts.push(...health.doubts);
   const { releaseCommand, ...released } = guessReleaseCommand(facts, release, stores.length > 0 || postgres !== null);
   guesses.push(...further.guesses, ...released.guesses);
   doubts.push(...further.doubts, ...released.doubts);
   if (postgres !== null && release !== null && releaseCommand === undefined) doubts.push(NO_TABLES);
-  const forking = forks(facts);
+  const forking = forks(running);
   const several = launch.several ?? (forking === null ? null : `${forking} may start others`);
   const singleProcess = !facts.controlGroups && several === null;
   if (!facts.controlGroups) {
     const what = 'the end of a whole process tree cannot be proven on this machine (no delegated control group)';
     if (singleProcess)
-      guesses.push(declaredFact('single_process: it never starts another process', `no source does; ${what}`));
+      guesses.push(suspicion('single_process: it never starts another process', `no source does; ${what}`));
     else {
       doubts.push({
         what: `${what}, and ${several}`,
@@ -135,11 +153,22 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const mayMigrate = stores.length > 0 && postgres === null && wishes.asItIs !== true && releaseCommand === undefined;
   const migrates = !mayMigrate ? null : guessMigrations(facts, launch);
   if (migrates !== null) guesses.push(declaredFact(migrates.what, migrates.because));
+  const mayLoseData = isGuessed && stores.length === 0 && postgres === null && sqliteSign(running) !== null;
+  const untried = isSuspected === true ? because : mayLoseData ? 'it keeps no data, although it uses SQLite' : null;
   const proposal: Proposal = {
     ...launch,
-    ...(scratch.length === 0 ? {} : { service: { ...launch.service, scratch } }),
+    ...(scratch.length === 0
+      ? {}
+      : {
+          service: {
+            ...launch.service,
+            scratch,
+            ...(scratch.length > settings.scratch.length && { scratchGuess: 'its code writes there' }),
+          },
+        }),
     ...(migrates === null ? {} : { migrations: migrates.migrations }),
     ...(releaseCommand === undefined ? {} : { releaseCommand }),
+    ...(untried !== null && { untried }),
     target,
     processes: further.processes,
     health: health.value,
@@ -153,7 +182,9 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
     guesses,
     doubts,
   };
-  return answered(withWholeWorkspace(facts, withDatabase(proposal, postgres, wishes)));
+  const whole = withWholeWorkspace(facts, withDatabase(proposal, postgres, wishes));
+  // An adopted service brings its own variables.
+  return answered(wishes.asItIs === true ? whole : withAskedVariables(running, whole, wishes));
 }
 
 const NO_TABLES: Doubt = {
@@ -163,8 +194,6 @@ const NO_TABLES: Doubt = {
     'rehearses that on a copy too.',
 };
 const PLACES = /^(?:port|host|state-)/;
-const LENIENT = 'it counts as healthy while / answers, even with a redirect or 404';
-const NO_STORE = /^no state was found|no store for them was found$/;
 const KINDS = ['node', 'python', 'go'] as const;
 const PORT: Variable = { name: 'PORT', value: { slot: 'endpoint-port' }, why: 'where it must listen' };
 
@@ -173,7 +202,7 @@ function frameworkSettings(facts: Facts, { language }: Started, wishes: Wishes):
   const settings = settingsOf(frameworks, facts, wishes);
   // An adopted service brings its own variables, secrets and state.
   if (wishes.asItIs === true) return { ...settings, variables: [], generatedSecrets: [], stores: [] };
-  if (wishes.stores.length === 0) return settings;
+  if (wishes.stores.length === 0) return withVolumes(facts, settings);
   // The user's stores replace the framework's, so the framework's variables must not refer to the replaced ones.
   const isLost = (variable: Variable): boolean => {
     const id = storeNamedBy(variable);
@@ -197,7 +226,6 @@ function targetName(name: string, { repository, prefix }: Facts): string {
 interface HealthGuess {
   readonly value: ProposedHealth;
   readonly guesses: readonly Guess[];
-  readonly doubts: readonly Doubt[];
 }
 
 function withHost(facts: Facts, { health: known }: MergedSettings, health: HealthGuess): HealthGuess {
@@ -209,39 +237,30 @@ function withHost(facts: Facts, { health: known }: MergedSettings, health: Healt
   return { ...health, value: { ...health.value, host }, guesses: [...health.guesses, guess] };
 }
 
-function healthOf(facts: Facts, { health: known, serves }: MergedSettings, wishes: Wishes): HealthGuess {
+function healthOf(facts: Facts, { health: known }: MergedSettings, wishes: Wishes): HealthGuess {
   if (wishes.tcp) {
     const speaks = declaredFact('it is healthy while it accepts connections, in any protocol', 'you said --tcp');
-    return { value: { kind: 'tcp' }, guesses: [speaks], doubts: [] };
+    return { value: { kind: 'tcp' }, guesses: [speaks] };
   }
-  const embedded = wishes.embedded ? 'you said --embedded' : embedsWorkload(facts);
+  const imports = embedsWorkload(facts);
+  const embedded = wishes.embedded ? 'you said --embedded' : imports && `${imports} imports @idunn/workload`;
   const kind = embedded === null ? 'http' : 'idunn';
-  const speaks: Guess =
-    embedded === null
-      ? declaredFact('Idunn probes it over HTTP', 'it does not use Idunn’s SDK')
-      : declaredFact('it reports its own health', wishes.embedded ? embedded : `${embedded} imports @idunn/workload`);
-  if (wishes.health !== null) return { value: { kind, path: wishes.health }, guesses: [speaks], doubts: [] };
-  const found = guessHealthPath(facts);
-  const path = known?.path ?? found?.path;
-  if (path !== undefined) {
-    const because = known?.path === undefined ? `${found?.where} names it` : known.because;
-    const guess = declaredFact(`${path} answers 200 while it is healthy`, because);
-    return { value: { kind, path }, guesses: [speaks, guess], doubts: [] };
+  const speaks = embedded === null ? [] : [declaredFact('it reports its own health', embedded)];
+  const declared = declaredOf(facts).healthPath;
+  const [path, because] = [
+    [wishes.health, 'you said --health'],
+    [declared?.value, `${declared?.where} names it`],
+    [known?.path, known?.because],
+  ].find(([one]) => typeof one === 'string') ?? [null, ''];
+  const answers = (at: string): string => `${at} answers 200 while it is healthy`;
+  if (typeof path === 'string')
+    return { value: { kind, path }, guesses: [...speaks, declaredFact(answers(path), because ?? '')] };
+  if (kind === 'idunn') {
+    const guessed = sdkHealthPath(facts);
+    return { value: { kind, path: guessed }, guesses: [...speaks, suspicion(answers(guessed), NO_PATH)] };
   }
-  return {
-    value: { kind, path: '/', ...(kind === 'http' ? { status: ANY_ANSWER } : {}) },
-    guesses: [speaks],
-    doubts: [
-      !serves && listens(facts) === null
-        ? {
-            what: 'nothing shows that it answers HTTP at all',
-            remedy:
-              'Use --tcp for another protocol, or --health /PATH for a path that answers 200 while it is healthy.',
-          }
-        : {
-            what: `no health path was found, so ${kind === 'http' ? LENIENT : '/ must answer 200 while it is healthy'}`,
-            remedy: 'Name a better one with --health /PATH.',
-          },
-    ],
-  };
+  const lenient = declaredFact('it counts as healthy while / answers, even with a redirect or 404', NO_PATH);
+  return { value: { kind, path: '/', status: ANY_ANSWER }, guesses: [lenient] };
 }
+
+const NO_PATH = 'no health path is declared; --health names one';

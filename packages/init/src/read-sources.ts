@@ -14,7 +14,7 @@ const READ = { files: 600, fileBytes: 256 * 1024, bytes: 16 * 1024 * 1024 };
 const REQUIREMENTS = { path: /requirements[\w/-]*\.txt$/, fileBytes: 4 * 1024 * 1024 };
 /** How a deployment file names a Dockerfile, which may have any name. */
 const NAMES_DOCKERFILE = /\bdockerfile(?:Path)?[ \t]*[:=][ \t]*["']?([\w./-]+)/g;
-const MANIFESTS: ReadonlySet<string> = new Set(['Procfile', ...STACKS.flatMap(({ manifests }) => manifests)]);
+const MANIFESTS: ReadonlySet<string> = new Set(['Procfile', '.env', ...STACKS.flatMap(({ manifests }) => manifests)]);
 const SITE_SETTINGS = /^(?:config\/_default\/)?(?:hugo|config)\.(?:toml|ya?ml|json)$/;
 const FURTHER = [
   SITE_SETTINGS,

@@ -167,7 +167,7 @@ test('Drizzle and Prisma show the database and the release command', () => {
   const named = drizzle("dialect: 'sqlite', dbCredentials: { url: process.env.DB_FILE_NAME! }");
   assert.equal(valueOf(named, 'DB_FILE_NAME'), 'file:{state-path:database}');
   assert.deepEqual([named.releaseCommand?.args, named.steps.at(-1)?.id], [['migrate'], 'build']);
-  assert.equal(drizzle("dialect: 'sqlite', url: 'file:./db/a.db'").stores[0]?.mount, 'db/a.db');
+  assert.equal(drizzle("dialect: 'sqlite', url: 'file:./db/a.db'").stores[0]?.mount, 'db');
   assert.match(doubtsOf(drizzle("dialect: 'sqlite', url: 'a.db'", {})), /drizzle\/ holds no migration/);
   const server = drizzle("dialect: 'mysql', url: process.env.DATABASE_URL");
   assert.deepEqual([server.stores, server.releaseCommand], [[], undefined]);

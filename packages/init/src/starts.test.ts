@@ -106,7 +106,10 @@ test('a server of Python is told what it serves, and a framework is asked under 
   const fast = proposed(factsOf({ 'requirements.txt': 'fastapi\nuvicorn\n', 'api/main.py': 'api = FastAPI()\n' }));
   const words = ['--host', { slot: 'endpoint-host' }, '--port', { slot: 'endpoint-port' }, 'api.main:api'];
   assert.deepEqual([fast.service.path, fast.args], ['packages/bin/uvicorn', words]);
-  const django = factsOf({ 'manage.py': '', 'site/settings.py': "ALLOWED_HOSTS = ['shop.example', 'x']\n" });
+  const django = factsOf({
+    'manage.py': 'import site.settings',
+    'site/settings.py': "ALLOWED_HOSTS = ['shop.example', 'x']\n",
+  });
   assert.match(recipeText(proposed(django, 'python3', 'manage.py'), ''), /path = "\/"\nhost = "shop\.example"/);
 });
 
@@ -140,26 +143,6 @@ test('whatever directory a program is told to write in is a store, whole', () =>
   );
   const url = 'import sqlite3\nurl = os.getenv("DATABASE_URL", "sqlite:///notes.db")';
   assert.equal(stores(url), 'data sqlite notes.db; DATABASE_URL = "sqlite:///{state-path:data}"');
-});
-
-test('what a program writes beside itself is doubted, because no store could hold it', () => {
-  const doubts = (text: string): string => JSON.stringify(proposed(factsOf({ 'server.js': text })).doubts);
-  assert.match(
-    doubts(`fs.appendFileSync('visits.txt', 'x')`),
-    /server\.js:1 writes visits\.txt into the read-only release/,
-  );
-  assert.match(doubts('fs.writeFileSync(place, all)'), /writes a file, and it is not known whether that must be kept/);
-  assert.doesNotMatch(doubts(`fs.appendFileSync(process.env.DATA_DIR + '/visits.txt', 'x')`), /read-only release/);
-});
-
-test('what a build script writes is not doubted, unless the program runs that file too', () => {
-  const doubts = (start: string): string => {
-    const scripts = { build: 'node ./build.js', start };
-    const files = { 'package.json': JSON.stringify({ scripts }), 'build.js': `fs.writeFileSync('out.txt', 'x')` };
-    return JSON.stringify(proposed(factsOf({ ...files, 'server.js': '' })).doubts);
-  };
-  assert.doesNotMatch(doubts('node server.js'), /read-only release/);
-  assert.match(doubts('node build.js'), /read-only release/);
 });
 
 test('a script that cannot be followed is doubted, and so is one that does not end in exec', () => {
@@ -210,7 +193,7 @@ test('a framework with migrations gets a backup in each deployment, where it kee
     const binding = bindingText(proposed(facts, 'node', 'web.js'), facts, { stateRoot: '/srv/state', port: 8080 });
     return binding.text.includes('\nbackup_on_deploy = true\n');
   };
-  const sqlite = "import Database from 'better-sqlite3';";
+  const sqlite = "import Database from 'better-sqlite3'; open('a.db');";
   assert.deepEqual(
     [backsUp({ knex: '3' }, sqlite), backsUp({}, sqlite), backsUp({ knex: '3' }, '')],
     [true, false, false],
@@ -223,11 +206,14 @@ test('a service with state gets daily backups', () => {
     const binding = bindingText(proposed(facts, 'node', 'web.js'), facts, { stateRoot: '/srv/state', port: 8080 });
     return binding.text.includes('\nbackup_schedule = "0 3 * * *"\n');
   };
-  assert.deepEqual([isScheduled("import Database from 'better-sqlite3';"), isScheduled('')], [true, false]);
+  assert.deepEqual(
+    [isScheduled("import Database from 'better-sqlite3'; open('a.db');"), isScheduled('')],
+    [true, false],
+  );
 });
 
 test('Django, which does not migrate by itself, gets its command as a migration', () => {
-  const facts = factsOf({ 'manage.py': '', 'site/settings.py': "ENGINE = 'django.db.backends.sqlite3'\n" });
+  const facts = factsOf({ 'manage.py': 'import site.settings', 'site/settings.py': "import sqlite3\nNAME = 'a.db'\n" });
   const proposal = proposed(facts, 'python3', 'manage.py');
   assert.match(recipeText(proposal, ''), /\[\[migration\]\]\npath = "manage.py"/);
   assert.match(bindingText(proposal, facts, { stateRoot: '/srv/state', port: 8080 }).text, /transition = "migrate"/);

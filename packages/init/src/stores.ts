@@ -1,35 +1,117 @@
+import { posix } from 'node:path';
+import { declaredOf } from './declared/index.ts';
 import type { Facts } from './facts.ts';
 import type { MergedSettings } from './frameworks/index.ts';
+import { keptFact, withStore } from './frameworks/settings-state.ts';
 import type { ReadVariable } from './guess/environment.ts';
-import { existingData, type GuessedState, guessStores } from './guess/state.ts';
-import { serverDoubt, serverSigns, uploadDoubts } from './guess/state-signs.ts';
-import { suspicion } from './model.ts';
+import { existingData, fileOf, type GuessedState, guessStores, holdsFiles, inTree } from './guess/state.ts';
+import { DECLARE, sqliteSign, uploadDoubts } from './guess/state-signs.ts';
+import { type Guess, type Proposal, type Store, suspicion, type Variable } from './model.ts';
 import { isLoginOf } from './postgres/database.ts';
 
-/** A framework defines its own stores. Environment variables may give the program additional directories. */
+/** Declared stores come first. The variables that the code reads may add directories and further databases. */
 export function storesOf(
   facts: Facts,
-  { stores, knowsState, variables: known, postgres }: MergedSettings,
+  { stores: declared, knowsState, variables: known, postgres }: MergedSettings,
   read: readonly ReadVariable[],
   target: string,
 ): GuessedState {
-  // A variable such as DB_NAME then names no file.
-  const variables = read.filter(({ name, purpose }) => purpose === 'state-url' || !isLoginOf(postgres, name));
-  if (stores.length === 0 && !knowsState) return guessStores(facts, variables, target, postgres !== null);
-  const others = variables.filter(({ name }) => known.every((one) => one.name !== name));
-  const directories = guessStores(facts, others, target).stores.filter(
-    ({ id, kind, path }) => kind === 'files' && stores.every((one) => one.id !== id && one.path !== path),
+  const isInStore = (path: string): boolean => declared.some(({ mount }) => isWithin(posix.normalize(path), mount));
+  const variables = read.filter(
+    ({ name, purpose, fallback }) =>
+      (purpose === 'state-url' || !isLoginOf(postgres, name)) &&
+      known.every((one) => one.name !== name) &&
+      !isInStore(fallback ?? ''),
   );
-  const guesses = directories.map(({ path }) => suspicion(`${path}/ is state too`, 'a variable names it'));
-  const all = [...stores, ...directories];
-  // An ORM knows only its database.
-  const unknown = [
-    ...serverSigns(facts).map(serverDoubt),
-    ...(all.some(({ kind }) => kind === 'files') ? [] : uploadDoubts(facts)),
-  ];
-  return {
-    stores: all,
-    guesses,
-    doubts: [...(knowsState ? [] : unknown), ...(postgres ? [] : existingData(facts, all))],
+  const guessed = guessStores(facts, variables, target, postgres !== null);
+  const databases = variables.filter(({ purpose }) => purpose === 'state-path');
+  const hasDatabase =
+    knowsState || declared.some(({ kind }) => kind === 'sqlite') || (declared.length > 0 && databases.length === 0);
+  const state = { stores: [...declared], guesses: [] as Guess[] };
+  for (const store of guessed) {
+    const isTaken = declared.some(({ id, path }) => id === store.id || path === store.path);
+    if (store.kind === 'sqlite' ? !hasDatabase : !isTaken) withStore(state, store, store.guess ?? '');
+  }
+  for (const variable of state.stores.some(({ kind }) => kind === 'sqlite')
+    ? databases.slice(hasDatabase ? 0 : 1)
+    : []) {
+    const [path, guess] = [fileOf(variable), `${variable.name} is read in ${variable.where}`];
+    if (path !== null && state.stores.every((one) => one.path !== path))
+      withStore(state, { kind: 'sqlite', path, guess }, guess);
+  }
+  return state;
+}
+
+const isWithin = (path: string, directory: string | undefined): boolean =>
+  directory !== undefined && `${path}/`.startsWith(`${directory}/`);
+
+/**
+ * Adds the volumes of the app's deployment files, for a build without a container. One outside the app's directory
+ * needs a declared variable that leads there, which then leads to the store.
+ */
+export function withVolumes(facts: Facts, settings: MergedSettings): MergedSettings {
+  const { volumes, variables: declared } = declaredOf(facts);
+  const state = { stores: [] as Store[], guesses: [...settings.guesses] };
+  const variables: Variable[] = [...settings.variables];
+  for (const { value, where } of volumes) {
+    const mount = inTree(value);
+    const path = posix.basename(value);
+    const inside = new RegExp(`^(\\w+:/*?)?${value.replaceAll(/[^\w/-]/g, '.')}(?=/|$)`);
+    const leading = declared.filter(
+      (one) => inside.test(one.value ?? '') && variables.every(({ name }) => name !== one.name),
+    );
+    const isKept = settings.stores.some((one) => isWithin(value, one.mount));
+    if (isKept || (mount === null ? leading.length === 0 : holdsFiles(facts, mount))) continue;
+    const all = {
+      stores: [...settings.stores.filter((one) => !isWithin(one.mount ?? '', value)), ...state.stores],
+      guesses: state.guesses,
+    };
+    const store = withStore(all, { kind: 'files', path, ...(mount !== null && { mount }) }, `${where} names it`);
+    if (!state.stores.includes(store)) state.stores.push(store);
+    for (const { name, value: text, where: at } of mount === null ? leading : [])
+      variables.push({ name, value: (text ?? '').replace(inside, `$1{state-path:${store.id}}`), why: `as in ${at}` });
+  }
+  return { ...settings, guesses: state.guesses, stores: [...settings.stores, ...state.stores], variables };
+}
+
+/** Programs keep uploads beside their database, so a directory that holds one is kept whole. */
+export function withWholeDirectories(facts: Facts, { stores, guesses }: GuessedState): GuessedState {
+  const isInner = (store: Store, mount: string | undefined): boolean =>
+    store.mount !== mount && isWithin(store.mount ?? '', mount);
+  const folders = stores.flatMap((store) => {
+    const mount = posix.dirname(store.mount ?? '');
+    return store.kind === 'sqlite' && !holdsFiles(facts, mount) ? { ...store, mount } : [];
+  });
+  const inner = stores.filter((store) => [...folders, ...stores].some(({ mount }) => isInner(store, mount)));
+  const outdated = new Map(inner.map((store) => [keptFact(store, '').what, store]));
+  const state = {
+    stores: stores.filter((store) => !inner.includes(store)),
+    guesses: guesses.filter(({ what }) => !outdated.has(what)),
   };
+  for (const { mount, path, guess } of folders.toSorted((a, b) => a.mount.length - b.mount.length)) {
+    const source = guesses.find(({ what }) => outdated.get(what)?.path === path)?.because ?? 'its settings name it';
+    const store = { kind: 'files', path: posix.basename(mount), mount, ...(guess !== undefined && { guess }) } as const;
+    withStore(state, store, `it holds the database ${path}: ${source}`);
+  }
+  return state;
+}
+
+/** What may be data, and has no store. */
+export function unkept(
+  facts: Facts,
+  stores: readonly Store[],
+  settings: MergedSettings,
+): Pick<Proposal, 'guesses' | 'doubts'> {
+  const { postgres, knowsState } = settings;
+  const [volume] = declaredOf(facts).volumes;
+  const sign = volume === undefined ? sqliteSign(facts) : `${volume.where} keeps ${volume.value}`;
+  const isEmpty = stores.length === 0 && postgres === null && !knowsState;
+  const remedy = `idunn try shows what it writes. ${DECLARE}`;
+  const doubts = [
+    ...(isEmpty && sign !== null ? [{ what: `${sign}, but nothing tells the program where its data is`, remedy }] : []),
+    ...(knowsState || stores.some(({ kind }) => kind === 'files') ? [] : uploadDoubts(facts)),
+    ...(postgres === null ? existingData(facts, stores) : []),
+  ];
+  const guesses = isEmpty && doubts.length === 0 ? [suspicion('it keeps no files', 'nothing declares any')] : [];
+  return { guesses, doubts };
 }

@@ -54,7 +54,7 @@ test('init makes the fleet, says what it guessed and from what, and names the ne
     /wrote \S+fleet\.toml\n.*wrote \S+deployment\/idunn\/recipe\.toml\n.*wrote \S+bindings\/notes\.toml/,
   );
   assert.match(out, /node runs server\.js\n +scripts\.start of package\.json is "node server\.js"/);
-  assert.match(out, /PORT tells it the port to listen on\n +read in server\.js:1/);
+  assert.match(out, /Is this right\?.*\n +\? it keeps no files/);
   assert.match(
     out,
     /git add deployment\/idunn\/recipe\.toml\n.*git commit[^]*daemon --detach[^]*plan notes[^]*up notes/,
@@ -133,17 +133,15 @@ test('a second target of the fleet gets a port that no binding names', async (t)
   assert.notEqual(port, '8080');
 });
 
-test('what cannot be handed over safely is doubted, never written', async (t) => {
+test('what only the operator knows is asked for, and is no mistake in the files', async (t) => {
   const { report } = await yard(t, {
     'app.py': ['import os, sqlite3', 'key = os.getenv("STRIPE_API_KEY")', 'mode = os.environ["MODE"]'].join('\n'),
   });
-  const { doubts, files } = await report();
+  const { doubts, faults, next } = await report();
   const text = JSON.stringify(doubts);
-  assert.match(text, /STRIPE_API_KEY \(app\.py:2\) looks like a secret/);
   assert.match(text, /nothing tells the program where its data is/);
-  const binding = files.find(({ path }) => path.includes('bindings/'))?.text ?? '';
-  assert.match(binding, /^# MODE = "" {2}\(app\.py:3\)$/m);
-  assert.doesNotMatch(binding, /STRIPE/);
+  assert.deepEqual(faults, []);
+  assert.match(next.join('\n'), / env set \S+ MODE=VALUE\n.* plan /);
 });
 
 test('a project is understood however its files were saved, and a broken one is named at its place', async (t) => {
@@ -231,7 +229,7 @@ test('--domain writes the names on 443 with a redirect and ACME, and says what f
 
 test('init writes a valid PostgreSQL store, and a second run gives none to a service that had none', async (t) => {
   const { report } = await yard(t, {
-    'package.json': '{"name":"notes","scripts":{"start":"node server.js"}}',
+    'package.json': '{"name":"notes","scripts":{"start":"node server.js"},"dependencies":{"pg":"8"}}',
     'server.js': `${SERVER}connect(process.env.DATABASE_URL ?? 'postgres://localhost/notes');\n`,
   });
   const first = await report();

@@ -222,10 +222,12 @@ export async function writeProposal(
   // Users that are only proposed do not exist yet, so they cannot be looked up.
   const checked = written.value ? binding : bindingText(proposal, facts, fleet).text;
   // Without those users, a migration would be refused because it would run as root.
-  const asked = written.value || users.length === 0 ? recipe : withoutMigrations(recipe);
+  const hasUsers = written.value || users.length === 0;
+  // The values that are asked for are no mistakes in the files.
+  const complete = recipeText(proposal.kind === 'static' ? proposal : { ...proposal, asked: [] }, facts.prefix);
   const { faults, start, lacksAuthority } = await checkFiles({
     fleet: { directory: fleet.directory, text: fleet.text },
-    recipe: { file: recipeFile, text: asked },
+    recipe: { file: recipeFile, text: hasUsers ? complete : withoutMigrations(complete) },
     binding: { file: bindingFile, text: checked },
   });
   const lacking = missing.map((name) => ({
@@ -248,7 +250,8 @@ export async function writeProposal(
       ...domainDoubts(fleet.domain ?? [], lacksAuthority === true, fleet.directory),
     ],
     guesses: [...proposal.guesses, ...ofUser.guesses],
-    faults,
+    asked: proposal.kind === 'static' ? [] : proposal.asked,
+    faults: faults.filter(({ code }) => hasUsers || code !== 'container-needs-user'),
     state: stores.length === 0 ? null : fleet.stateRoot,
     ...(stores.length > 0 && { stores: stores.map(({ path }) => join(fleet.stateRoot, path)) }),
     ...(environment.caller && { onServer: true }),
@@ -365,9 +368,13 @@ async function nextWords(
   const flag = fleet.flag === null ? '' : ` --fleet ${pasted(fleet.flag)}`;
   const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const serves = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
+  const asked = proposal.kind === 'static' ? [] : proposal.asked;
+  const { plain = [], secret = [] } = Object.groupBy(asked, ({ isSecret }) => (isSecret ? 'secret' : 'plain'));
   const next = [
     ...(named === '' ? [] : [`git${at} add ${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
     ...(serves ? [] : [`${idunn} daemon --detach`]),
+    ...(plain.length === 0 ? [] : [`${idunn} env set ${target} ${plain.map(({ name }) => `${name}=VALUE`).join(' ')}`]),
+    ...(secret.length === 0 ? [] : [`${idunn} env set ${target} ${secret.map(({ name }) => name).join(' ')} --secret`]),
     'postgres' in proposal ? `${idunn} postgres setup ${target}` : `${idunn} plan ${target}${from}`,
     `${idunn} up ${target}${from}`,
   ];

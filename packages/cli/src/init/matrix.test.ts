@@ -51,7 +51,7 @@ const CASES: Readonly<Record<string, Case>> = {
       /target = "notes"/,
       /argv = \["node", "--test"\]/,
       /path = "src\/server\.js"/,
-      /kind = "http"\npath = "\/healthz"/,
+      /kind = "http"\npath = "\/"/,
       /kind = "sqlite"[^]*path = "notes\.db"/,
       /"LOG_LEVEL"/,
     ],
@@ -78,7 +78,6 @@ const CASES: Readonly<Record<string, Case>> = {
     recipe: [
       /argv = \["npm", "ci"\][^]*argv = \["npm", "run", "build"\][^]*"prune", "--omit=dev"/,
       /path = "dist\/main\.js"/,
-      /path = "\/readyz"/,
     ],
     binding: [/allowed_programs = \{ npm = "\//, /environment = \{ PATH = "\//],
   },
@@ -108,12 +107,7 @@ const CASES: Readonly<Record<string, Case>> = {
     words: ['--target', 'almanac', '--tests'],
     kind: 'python',
     start: 'gated',
-    recipe: [
-      /interpreter = "python3"/,
-      /path = "almanac\.py"/,
-      /argv = \["python3", "-m", "unittest"\]/,
-      /path = "\/health"/,
-    ],
+    recipe: [/interpreter = "python3"/, /path = "almanac\.py"/, /argv = \["python3", "-m", "unittest"\]/],
     binding: [/\[interpreter\.python3\]\npath = "\//, /DATABASE_PATH = \{ slot = "state-path:data" \}/],
   },
   'Flask under gunicorn': {

@@ -1,4 +1,4 @@
-import { type AnyProposal, DAILY_BACKUPS, type Doubt, type Guess, RECIPE } from '@idunn/init';
+import { type AnyProposal, type AskedVariable, DAILY_BACKUPS, type Doubt, type Guess, RECIPE } from '@idunn/init';
 import type { CheckAnswer } from '../edge/check-files.ts';
 import { plural } from '../render/format.ts';
 import { renderFault } from '../render/refusal.ts';
@@ -20,6 +20,7 @@ export interface InitReport {
   readonly unchanged?: readonly string[];
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
+  readonly asked: readonly AskedVariable[];
   readonly faults: CheckAnswer['faults'];
   /** The directory of the state; `null` without state. */
   readonly state: string | null;
@@ -35,7 +36,10 @@ export interface InitReport {
 /** The human-readable report: files, guesses with their evidence, doubts with their remedies, and the next commands. */
 export function renderInit(report: InitReport, style: Style): string[] {
   const signs = signsOf(style);
-  const { written, files, guesses, doubts, faults, state, next, differences = [], unchanged = [] } = report;
+  const { written, files, guesses, doubts, faults, state, next, asked, differences = [], unchanged = [] } = report;
+  const { suspected = [], known = [] } = Object.groupBy(guesses, ({ kind }) =>
+    kind === 'suspected' ? 'suspected' : 'known',
+  );
   const machine = report.onServer ? 'the server' : 'this machine';
   const placeOf = (path: string): string => (report.onServer && !path.endsWith(RECIPE) ? ' on the server' : '');
   return [
@@ -48,15 +52,15 @@ export function renderInit(report: InitReport, style: Style): string[] {
     ...renderDifferences(differences, style),
     '',
     style.bold('Guessed, and why'),
-    ...guesses.flatMap(({ kind, what, because }) => [
-      `  ${kind === 'suspected' ? signs.doubt : signs.yes} ${what}`,
-      style.dim(`      ${because}`),
-    ]),
+    ...known.flatMap(({ what, because }) => [`  ${signs.yes} ${what}`, style.dim(`      ${because}`)]),
+    ...renderSuspicions(suspected, style),
     ...(doubts.length === 0 ? [] : ['', style.bold('Uncertain; check these')]),
-    ...doubts.flatMap(({ what, remedy }) => [
-      `  ${style.note(signs.doubt)} ${what}`,
-      ...remedy.split('\n').map((line) => `      ${line}`),
-    ]),
+    ...[...doubts.filter(({ isUnsafe }) => isUnsafe), ...doubts.filter(({ isUnsafe }) => !isUnsafe)].flatMap(
+      ({ what, remedy, isUnsafe }) => [
+        isUnsafe ? style.bad(`  ${signs.no} unsafe: ${what}`) : `  ${style.note(signs.doubt)} ${what}`,
+        ...remedy.split('\n').map((line) => `      ${line}`),
+      ],
+    ),
     '',
     ...(faults.length === 0
       ? [`${style.good(signs.yes)} both files are valid on ${machine}${startText(report)}`]
@@ -64,12 +68,27 @@ export function renderInit(report: InitReport, style: Style): string[] {
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(state === null ? [] : [`  its data is kept in ${report.stores?.join(', ') ?? state}`]),
     ...(state === null && report.postgres === undefined ? [] : [`  its data is backed up ${DAILY_BACKUPS}`]),
+    ...(asked.length === 0 ? [] : ['', style.bold('It needs these values from you')]),
+    ...asked.map(({ name, why }) => `  ${name}  ${style.dim(why)}`),
     '',
     style.bold('Next'),
     ...next.map((words) => `  ${words}`),
     ...renderDatabase(report, style),
   ];
 }
+
+/** More questions than these are not read. The files mark every guess. */
+const SHOWN_SUSPICIONS = 4;
+
+const renderSuspicions = (suspected: readonly Guess[], style: Style): string[] => [
+  ...(suspected.length === 0 ? [] : ['', style.bold('Is this right? Nothing declares it, and idunn try checks it')]),
+  ...suspected
+    .slice(0, SHOWN_SUSPICIONS)
+    .flatMap(({ what, because }) => [`  ${signsOf(style).doubt} ${what}`, style.dim(`      ${because}`)]),
+  ...(suspected.length > SHOWN_SUSPICIONS
+    ? [`  and ${suspected.length - SHOWN_SUSPICIONS} more; --json lists all`]
+    : []),
+];
 
 const renderDatabase = ({ postgres, onServer }: InitReport, style: Style): string[] =>
   postgres === undefined

@@ -53,7 +53,7 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
       .command('set')
       .description('set variables, and deploy the commit that serves with them')
       .argument('[target]', `a service ${OR_HERE}`)
-      .argument('[variables...]', 'NAME=VALUE; with --secret, a single NAME reads its value from standard input')
+      .argument('[variables...]', 'NAME=VALUE; with --secret, a NAME alone reads its value from standard input')
       .option('--secret', 'store the values encrypted, and never show them'),
   ).action(async (_target, _words, { secret }: { secret?: boolean }, command: Command) => {
     const [target, words] = await targetAndWords(environment, command);
@@ -62,7 +62,9 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
       return at === -1 ? { name: word } : { name: word.slice(0, at), value: word.slice(at + 1) };
     });
     const bare = variables.findIndex(({ value }) => value === undefined);
-    if (bare !== -1 && (secret !== true || variables.length > 1)) {
+    // Beside a name, any other word may be a value that lacks its "=".
+    const areNames = words.length === 1 || words.every((word) => /^[A-Z][A-Z0-9_]*$/.test(word));
+    if (bare !== -1 && (secret !== true || !areNames)) {
       command.error(`error: variable ${bare + 1} has no "=": write NAME=VALUE, and quote a value that has spaces`);
     }
     checkNames(

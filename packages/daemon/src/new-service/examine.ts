@@ -54,6 +54,8 @@ export function examine(asked: Examination): Answer<Examined> {
   const users = service === null || user.uid !== 0 ? [] : [own, ...(overlaps ? [`${own}-2`] : [])];
   const stateRoot = stateRootOf(fleet, target);
   const recipe = committed ?? recipeText(proposal, facts.prefix);
+  // The values that are asked for are no mistakes in the files.
+  const complete = committed ?? recipeText(service === null ? proposal : { ...service, asked: [] }, facts.prefix);
   const { text, missing } = bindingText(proposal, facts, { stateRoot, port, users });
   const programs = [...proposal.steps.map(({ argv }) => argv[0]), service?.service.interpreter ?? []].flat();
   const kept = [
@@ -89,13 +91,20 @@ export function examine(asked: Examination): Answer<Examined> {
     recipe: { path, text: recipe, committed: committed !== null },
     binding: committed === null ? text + fallbackText(recipe, path) : text,
     checked: {
-      recipe: users.length === 0 ? recipe : withoutMigrations(recipe),
+      recipe: users.length === 0 ? complete : withoutMigrations(complete),
       binding: bindingText(proposal, facts, { stateRoot, port }).text,
     },
-    guesses: proposal.guesses.map(({ what, because }) => ({ what, because })),
+    guesses: proposal.guesses.map(({ kind, what, because }) => ({
+      what: kind === 'suspected' ? `probably ${what}` : what,
+      because,
+    })),
     doubts: [
       ...(postgres ? [needsServer(target)] : []),
       ...proposal.doubts.map(({ what, remedy }) => ({ what, remedy: onPage(remedy) })),
+      ...(service?.asked ?? []).map(({ name, why }) => ({
+        what: `it needs ${name}: ${why}`,
+        remedy: `Add ${name}=… to “Settings”.`,
+      })),
       ...unset,
     ],
     grants: Object.entries(grants).flatMap(([what, value]) => (value === '' ? [] : [{ what, value }])),

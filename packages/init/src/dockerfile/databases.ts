@@ -1,5 +1,5 @@
 import { placeOfState, storeNamedBy } from '../guess/state.ts';
-import { declaredFact, type Store, type Variable } from '../model.ts';
+import { declaredFact, type Store, suspicion, type Variable } from '../model.ts';
 import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
 
@@ -28,7 +28,7 @@ export function databasesOf({
   return {
     value: { stores: databases.map(({ store }) => store), variables: databases.flatMap(({ variables }) => variables) },
     guesses: databases.map(({ store, variables }) =>
-      declaredFact(
+      (store.guess === undefined ? declaredFact : suspicion)(
         `its SQLite file ${store.path} is kept`,
         `it takes the file's place from ${variables.map(({ name }) => name).join(' and ')}`,
       ),

@@ -2,7 +2,7 @@ import { type Described, tcpPort } from '../declared/described.ts';
 import { LOCAL_URL, pathOf } from '../declared/index.ts';
 import type { Stated } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
-import { ANY_ANSWER, guessHealthPath, guessHost } from '../guess/health.ts';
+import { ANY_ANSWER, guessHost } from '../guess/health.ts';
 import { type Doubt, declaredFact, type Guess, type ProposedHealth, type Wishes } from '../model.ts';
 import type { Findings } from './find.ts';
 import type { Known } from './known.ts';
@@ -79,12 +79,10 @@ export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings 
   const http = { kind: 'http', ...(host === undefined ? {} : { host }) } as const;
   const { healthPath } = found.declared;
   const url = healthPath?.value ?? pathOf(check?.value ?? '') ?? null;
-  const named = guessHealthPath(facts);
   const [path, because] = [
     [wishes.health, 'you said --health'],
     [url, `the health check of ${(healthPath ?? check)?.where} asks for it`],
     [settings.health?.path, settings.health?.because],
-    [named?.path, `${named?.where} names it`],
   ].find(([one]) => typeof one === 'string') ?? [null, ''];
   if (typeof path === 'string') {
     // As for curl --fail, a redirect passes a health check.

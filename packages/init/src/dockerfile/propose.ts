@@ -1,9 +1,11 @@
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
+import { withAskedVariables } from '../asked.ts';
 import { deploymentOf } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { frameworksOf, settingsOf } from '../frameworks/index.ts';
 import { readVariables } from '../guess/environment.ts';
-import { serverDoubt, serverSigns } from '../guess/state-signs.ts';
+import { reachedBy } from '../guess/reach.ts';
+import { serverNotes } from '../guess/state-signs.ts';
 import { withWrittenDirectories } from '../guess/written-directories.ts';
 import { type AnyProposal, type Doubt, declaredFact, type Guess, type Proposal, type Wishes } from '../model.ts';
 import { decidePostgres, withDatabase } from '../postgres/database.ts';
@@ -74,7 +76,7 @@ export function chooseBuilder(
   if (against !== null && !isAsked) {
     return stack([declaredFact(`${path} is not used`, `${against}; --builder dockerfile uses it`)]);
   }
-  const proposal = proposeImage(facts, wishes, target, findingsOf(deployment, dockerfile, image));
+  const proposal = proposeImage(reachedBy(facts, []), wishes, target, findingsOf(deployment, dockerfile, image));
   const rivals = usable
     .slice(1)
     .filter((one) => one.image?.ports.length)
@@ -132,7 +134,8 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
   ];
   const hasState = stores.length > 0 || postgres !== null;
   const tasks = tasksOf(facts, known, start.value, hasState);
-  const parts = [port, health, databases, volumes, variables];
+  const servers = serverNotes(facts, stores, postgres !== null, settings.doubts);
+  const parts = [port, health, databases, volumes, variables, servers];
   const proposal: Proposal = {
     kind: 'dockerfile',
     name: target,
@@ -164,11 +167,10 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
       ...parts.flatMap((part) => part.doubts),
       ...stateDoubts(hasState, wishes),
       ...settings.doubts,
-      ...(settings.knowsState ? [] : serverSigns(facts).map(serverDoubt)),
       ...tasks.doubts,
     ],
   };
-  return withDatabase(proposal, postgres, wishes);
+  return withAskedVariables(facts, withDatabase(proposal, postgres, wishes), wishes, image.environment);
 }
 
 function stateDoubts(hasState: boolean, wishes: Wishes): readonly Doubt[] {

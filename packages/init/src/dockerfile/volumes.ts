@@ -2,11 +2,12 @@ import { posix } from 'node:path';
 import { TEMPORARY, TOOL_CACHE } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { purposeOf } from '../guess/environment.ts';
-import { type Doubt, declaredFact, type Store, type Wishes } from '../model.ts';
+import { type Doubt, declaredFact, type Store, suspicion, type Wishes } from '../model.ts';
 import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
 
 const BY_PROGRAM = 'the program';
+const BY_CODE = 'its code';
 
 export interface Volumes {
   readonly stores: readonly Store[];
@@ -28,10 +29,12 @@ export function volumesOf(
     ...found.declared.volumes.map(({ value, where }) => ({ value: at(value), where })),
   ];
   const implied = [
-    ...usual.flatMap(({ kind, mount }) => {
+    ...usual.flatMap(({ kind, mount, guess }) => {
       const directory = kind === 'files' ? mount : posix.dirname(mount ?? '');
       const hidesSource = kind === 'sqlite' && holdsSource(facts, directory ?? '');
-      return directory === undefined || hidesSource ? [] : { value: at(directory), where: BY_PROGRAM };
+      return directory === undefined || hidesSource
+        ? []
+        : { value: at(directory), where: guess === undefined ? BY_PROGRAM : BY_CODE };
     }),
     ...[...image.environment].flatMap(([name, { value, where }]) => {
       const path = value.replace(/^(?:file:|sqlite\d?:(?:\/\/\/)?)/, '');
@@ -49,7 +52,7 @@ export function volumesOf(
   );
   const kept = all.filter(({ value }) => !TEMPORARY.test(value));
   const stores = [...databases];
-  for (const { value: mount } of kept) {
+  for (const { value: mount, where } of kept) {
     const name =
       posix
         .basename(mount)
@@ -57,20 +60,24 @@ export function volumesOf(
         .replaceAll(/[^a-z0-9]+/g, '-')
         .replaceAll(/^-|-$/g, '') || 'data';
     const id = stores.some((one) => one.id === name) ? `${name}-${stores.length + 1}` : name;
-    stores.push({ id, kind: 'files', path: id, mount });
+    stores.push({ id, kind: 'files', path: id, mount, ...(where === BY_CODE && { guess: `${BY_CODE} names it` }) });
   }
+  // A volume that the image, the compose file or the user names probably holds a database whose place is not declared.
+  const hasVolume = kept.some(({ where }) => where !== BY_PROGRAM && where !== BY_CODE);
   const lost = usual.filter(
-    ({ kind, mount }) =>
-      kind === 'sqlite' && mount !== undefined && !kept.some((one) => isWithin(at(mount), one.value)),
+    ({ kind, mount, guess }) =>
+      kind === 'sqlite' &&
+      !(hasVolume && guess !== undefined) &&
+      mount !== undefined &&
+      !kept.some((one) => isWithin(at(mount), one.value)),
   );
-  // A volume that the image, the compose file or the user names probably holds such a database.
-  const unplaced = kept.every(({ where }) => where === BY_PROGRAM)
+  const unplaced = !hasVolume
     ? usual.filter(({ id, kind, mount }) => kind === 'sqlite' && !mount && databases.every((one) => one.id !== id))
     : [];
   return {
     value: { stores, scratch: all.map(({ value }) => value).filter((path) => TEMPORARY.test(path) && path !== '/tmp') },
     guesses: kept.map(({ value, where }) =>
-      declaredFact(`all that it writes to ${value} is kept`, `${where} names it`),
+      (where === BY_CODE ? suspicion : declaredFact)(`all that it writes to ${value} is kept`, `${where} names it`),
     ),
     doubts: [...lost.map(lostDatabase), ...unplaced.map(unplacedDatabase)],
   };

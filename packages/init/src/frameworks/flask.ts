@@ -2,7 +2,6 @@ import { isTracked } from '../facts.ts';
 import { needed } from '../stacks/python/requirements.ts';
 import { served } from '../stacks/python/starts.ts';
 import { keepsDatabase } from './alembic.ts';
-import { secretKeyOf } from './fastapi.ts';
 import type { Framework } from './framework.ts';
 
 export const flask: Framework = {
@@ -14,6 +13,6 @@ export const flask: Framework = {
     const application = start !== undefined && 'argv' in start ? ['--app', start.argv.at(-1) ?? ''] : [];
     const migrates = needed(facts).includes('flask-migrate') && isTracked(facts, 'migrations/env.py');
     const releaseCommand = { argv: ['flask', ...application, 'db', 'upgrade'], because: 'it uses Flask-Migrate' };
-    return { ...secretKeyOf(facts), ...(migrates && keepsDatabase(facts, wishes) ? { releaseCommand } : {}) };
+    return migrates && keepsDatabase(facts, wishes) ? { releaseCommand } : {};
   },
 };

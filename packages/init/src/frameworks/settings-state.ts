@@ -1,4 +1,4 @@
-import { type Doubt, declaredFact, type Guess, type Store, type Variable } from '../model.ts';
+import { type Doubt, declaredFact, type Guess, type Store, suspicion, type Variable } from '../model.ts';
 
 /** The state that a framework's settings name, and the variables that point the framework to it. */
 export interface SettingsState {
@@ -13,18 +13,23 @@ export const emptyState = (): SettingsState => ({ stores: [], variables: [], gue
 /** Adds a store with a free id and path, unless one is already mounted there. Returns the store that holds the path. */
 export function withStore(
   { stores, guesses }: Pick<SettingsState, 'stores' | 'guesses'>,
-  store: Omit<Store, 'id'>,
+  store: Omit<Store, 'id'> & { readonly id?: string },
   because: string,
 ): Store {
   const { kind, mount } = store;
   const holder = stores.find((one) => one.mount !== undefined && `${mount}/`.startsWith(`${one.mount}/`));
   if (holder !== undefined) return holder;
-  const base = kind === 'sqlite' ? 'data' : store.path.toLowerCase().replaceAll(/[^a-z0-9]/g, '') || 'files';
+  const base =
+    store.id || (kind === 'sqlite' ? 'data' : store.path.toLowerCase().replaceAll(/[^a-z0-9]/g, '') || 'files');
   const id = stores.some((one) => one.id === base) ? `${base}-${stores.length + 1}` : base;
   const path = stores.some((one) => one.path === store.path) ? `${id}-${store.path}` : store.path;
   const added = { ...store, id, path };
   stores.push(added);
-  const what = kind === 'sqlite' ? `the SQLite file ${mount ?? path}` : `the directory ${mount ?? path}/`;
-  guesses.push(declaredFact(`${what} is state, and is kept across deployments`, because));
+  guesses.push(keptFact(added, because));
   return added;
+}
+
+export function keptFact({ kind, path, mount = path, guess }: Store, because: string): Guess {
+  const what = kind === 'sqlite' ? `the SQLite file ${mount}` : `the directory ${mount}/`;
+  return (guess === undefined ? declaredFact : suspicion)(`${what} is state, and is kept across deployments`, because);
 }

@@ -24,11 +24,13 @@ const django = (settings: string, more = ''): Files => ({
   'site/settings.py': `BASE_DIR = Path(__file__).parent.parent\nAPPS = ['django.contrib.staticfiles']\n${settings}`,
 });
 
-test('every SQLite file at a fixed path is a store', () => {
+test('every SQLite file at a fixed path is a store, with its directory unless that holds committed files', () => {
   const source = "require('sqlite3')\nstore({ db: 's.db', dir: './var' })\nopen('./var/a.db')\nopen('var/a.db')";
-  assert.deepEqual(storesOf(proposedFor(node(source))), ['sqlite s.db at var/s.db', 'sqlite a.db at var/a.db']);
+  assert.deepEqual(storesOf(proposedFor(node(source))), ['files var at var']);
+  const amongCode = proposedFor({ ...node(source), 'var/seed.sql': '' });
+  assert.deepEqual(storesOf(amongCode), ['sqlite s.db at var/s.db', 'sqlite a.db at var/a.db']);
   const queue = proposedFor(django('QUEUE = {"filename": BASE_DIR / "var" / "tasks.sqlite3"}'));
-  assert.deepEqual(storesOf(queue), ['sqlite tasks.sqlite3 at var/tasks.sqlite3']);
+  assert.deepEqual(storesOf(queue), ['files var at var']);
   assert.match(stepsOf(queue), /makedirs.* var\n.*collectstatic/);
 });
 

@@ -19,6 +19,10 @@ const CAPABILITY = /name:\s*["']([\w./-]+)["'],\s*schema:\s*["']([\w./-]+)["']/g
 export const embedsWorkload = (facts: Facts): string | null =>
   evidence(sources(facts), /["'](?:@idunn\/workload|#workload)["']/)?.where ?? null;
 
+/** Such a program has no lenient health check, so it needs a path. */
+export const sdkHealthPath = (facts: Facts): string =>
+  evidence(sources(facts), /["'`](?:GET )?(\/healthz?)["'`]/)?.match[1] ?? '/';
+
 /** Stores by the ids under which they are opened, the state schema, and the capabilities that it will claim. */
 export function guessContract(facts: Facts): Contract {
   const texts = sources(facts);

@@ -1,4 +1,6 @@
-import { type Facts, isShell, placeOf, sources } from '../facts.ts';
+import { posix } from 'node:path';
+import { type Facts, isShell, placeOf, sources, textOf } from '../facts.ts';
+import { nameOf } from './manifest.ts';
 
 /** A variable that the program reads, where it reads it, and its default value. */
 export interface ReadVariable {
@@ -6,23 +8,22 @@ export interface ReadVariable {
   readonly where: string;
   readonly fallback: string | null;
   readonly purpose: Purpose;
+  /** Whether the program does not load without it, or reads it only for an optional feature. Omitted if unknown. */
+  readonly need?: 'required' | 'conditional' | undefined;
 }
 
 const NAME = '([A-Za-z_][A-Za-z0-9_]*)';
 const FALLBACK = `(?:\\s*(?:\\?\\?|\\|\\|)\\s*["'\`]([^"'\`\\n]*)["'\`])?`;
+const DEFAULT = `(?:\\s*,\\s*(?:default\\s*=\\s*)?["']([^"'\\n]*)["'])?`;
 const READS: readonly RegExp[] = [
-  new RegExp(`\\bprocess\\.env\\.${NAME}${FALLBACK}`, 'g'),
-  new RegExp(`\\bprocess\\.env\\[["']${NAME}["']\\]${FALLBACK}`, 'g'),
-  new RegExp(`\\bos\\.environ\\[["']${NAME}["']\\]`, 'g'),
+  new RegExp(`\\b(?:process|Bun)\\.env\\.${NAME}${FALLBACK}`, 'g'),
+  new RegExp(`\\benv\\.([A-Z][A-Z0-9_]+)\\b${FALLBACK}`, 'g'),
+  new RegExp(`\\b(?:env|environ|ENV)\\[["']${NAME}["']\\](?!\\s*=[^=])${FALLBACK}`, 'g'),
+  // Each language's own call, and the helpers that libraries and apps name after it.
   new RegExp(
-    `\\b(?:os\\.environ\\.get|os\\.getenv|environ\\.get|getenv)\\(\\s*["']${NAME}["'](?:\\s*,\\s*["']([^"'\\n]*)["'])?`,
+    `\\b(?:\\w*(?:[Ee]nv|ENV)\\w*(?:\\.(?!set)\\w+|::var\\w*)?|config)\\(\\s*["']([A-Z][A-Z0-9_]+)["']${DEFAULT}`,
     'g',
   ),
-  new RegExp(`\\bos\\.(?:Getenv|LookupEnv)\\("${NAME}"\\)`, 'g'),
-  new RegExp(`\\benv::var(?:_os)?\\("${NAME}"\\)`, 'g'),
-  new RegExp(`\\bBun\\.env\\.${NAME}${FALLBACK}`, 'g'),
-  new RegExp(`\\bSystem\\.getenv\\("${NAME}"\\)`, 'g'),
-  new RegExp(`\\bENV(?:\\.fetch\\(|\\[)["']${NAME}["'](?:\\s*,\\s*["']([^"'\\n]*)["'])?`, 'g'),
 ];
 /** The variables that a shell script needs, recognized by names that show their purpose. */
 const IN_SHELL: readonly RegExp[] = [
@@ -37,35 +38,96 @@ const TAKEN_APART = /\{([^{}]*)\}\s*=\s*process\.env\b/g;
 const SQLITE_DEFAULT =
   /^(?:[^\n;]|(?<=(?:[\\(,]|\bor|\|\||\?\?)\r?)\n)*?(?:\bor|\|\||\?\?|,)[\s\\]*f?["'`](sqlite(?:\+\w+)?:[^"'`\n]*)/;
 
-/**
- * Every environment variable that the sources read, once each, with its first location. Without `withScripts`, shell
- * scripts are ignored, because they then only install or develop the program.
- */
-export function readVariables(facts: Facts, withScripts = true): readonly ReadVariable[] {
+/** A class of pydantic-settings, and one of its fields. */
+const SETTINGS_CLASS = /^class \w+\(.*BaseSettings.*\):\r?\n((?:[ \t].*\n|\r?\n)*)/gm;
+const FIELD = /^ {4}(\w+): ([^=\n#]+)(=\s*(?:["']([^"'\n]*))?)?/gm;
+
+/** Every environment variable that the sources read, once each, with its first location. */
+export function readVariables(facts: Facts): readonly ReadVariable[] {
   const found = new Map<string, ReadVariable>();
-  const add = (name: string, where: string, fallback: string | null): void => {
-    const known = found.get(name);
-    if (known === undefined) found.set(name, { name, where, fallback, purpose: purposeOf(name) });
-    else if (known.fallback === null && fallback !== null) found.set(name, { ...known, fallback });
-  };
+  const own = ownPrefix(facts);
   for (const source of sources(facts)) {
     const { path, text } = source;
-    if (!withScripts && isShell(source)) continue;
+    const add = (name: string, index: number, written: string | null = null, need?: ReadVariable['need']): void => {
+      const known = found.get(name);
+      const later = purposeOf(name) === 'state-url' && !written ? SQLITE_DEFAULT.exec(text.slice(index)) : null;
+      const fallback = known?.fallback ?? later?.[1] ?? written;
+      const line = text.slice(text.lastIndexOf('\n', index) + 1).split('\n', 1)[0] ?? '';
+      const purpose = shownPurpose(name.toUpperCase().replace(own, ''), fallback, line);
+      found.set(name, {
+        name,
+        where: known?.where ?? placeOf(path, text, index),
+        fallback,
+        purpose: purpose === 'other' ? (known?.purpose ?? purpose) : purpose,
+        need: known?.need === 'required' ? known.need : need,
+      });
+    };
     for (const pattern of isShell(source) ? IN_SHELL : READS) {
-      for (const { 1: name = '', 2: fallback = null, index } of text.matchAll(pattern)) {
-        const later = purposeOf(name) === 'state-url' && !fallback ? SQLITE_DEFAULT.exec(text.slice(index)) : null;
-        add(name, placeOf(path, text, index), later?.[1] ?? fallback);
+      for (const { 1: name = '', 2: fallback, index } of text.matchAll(pattern))
+        add(name, index, fallback, path.endsWith('.py') ? needInPython(name, text, index) : undefined);
+    }
+    for (const { 1: body = '', index } of text.matchAll(SETTINGS_CLASS)) {
+      const prefix = /\benv_prefix\s*=\s*["'](\w+)/.exec(body)?.[1] ?? '';
+      for (const { 1: name = '', 2: type = '', 3: assigned, 4: fallback } of body.matchAll(FIELD)) {
+        if (name === 'model_config' || /Settings|Config|ClassVar/.test(type)) continue;
+        const isRequired = assigned === undefined && !/None|Optional/.test(type);
+        add(`${prefix}${name}`.toUpperCase(), index, fallback, isRequired ? 'required' : undefined);
       }
     }
-    for (const match of text.matchAll(TAKEN_APART)) {
-      for (const part of (match[1] ?? '').split(',')) {
+    for (const { 1: parts = '', index } of text.matchAll(TAKEN_APART)) {
+      for (const part of parts.split(',')) {
         const [, name, fallback] =
           /^\s*([A-Za-z_]\w*)(?:\s*:\s*\w+)?(?:\s*=\s*["'`]?([^"'`]*)["'`]?)?\s*$/.exec(part) ?? [];
-        if (name !== undefined) add(name, placeOf(path, text, match.index), fallback ?? null);
+        if (name !== undefined) add(name, index, fallback);
       }
     }
   }
   return [...found.values()].filter(({ name }) => !name.startsWith('IDUNN_'));
+}
+
+/** Python fails on a variable that it reads without a default, and under no condition, while it loads a module. */
+function needInPython(name: string, text: string, index: number): ReadVariable['need'] {
+  const start = [...text.slice(0, index + 1).matchAll(/^\w/gm)].at(-1)?.index ?? 0;
+  const statement = text.slice(start, index) + text.slice(index).split('\n', 1)[0];
+  if (/^(?:el)?if\b/.test(statement)) return 'conditional';
+  const isPlain = /^(?:environ\[|(?:env(?:\.\w+)?|config)\(\s*["']\w+["']\s*\))/.test(text.slice(index));
+  // The app's own helper, or a scheme of django-environ, may have a default.
+  const defaults = new RegExp(`\\bdef (?:env|config)\\(|\\b${name}\\s*=\\s*\\(|setdefault\\(\\s*["']${name}["']`);
+  const isGuarded = /\b(?:if|else|try|except|def|lambda|for|or)\b|#.*\benv/.test(statement);
+  return isPlain && !isGuarded && !defaults.test(text) ? 'required' : undefined;
+}
+
+/** Matches the prefix of a variable that is about the app itself: its name, or its framework's. */
+export function ownPrefix(facts: Facts): RegExp {
+  const module = /^module\s+(\S+)/m.exec(textOf(facts, 'go.mod') ?? '')?.[1]?.replace(/\/v\d+$|\.\w+(?:\/v\d+)?$/, '');
+  const names = [nameOf(facts), module ?? '', facts.repository].map((name) =>
+    posix
+      .basename(name)
+      .toUpperCase()
+      .replaceAll(/[^A-Z0-9]+/g, '_'),
+  );
+  return new RegExp(`^(?:${[...names, 'APP', 'DJANGO', 'FLASK', 'NUXT'].join('|')})_`);
+}
+
+const SQLITE_FILE = /^(?!\w+:)[^\n]*\w\.(?:db|sqlite3?)$/;
+const NAMES_DATABASE = /^(?:(?:CACHE|SESSIONS?|QUEUE)_)?(?:DB|DATABASE)_?(?:PATH|FILE(?:NAME)?)$|SQLITE/;
+const OPENS_DATABASE = /sqlite|Database(?:Sync)?\(/;
+
+/**
+ * A name such as `STATSD_HOST` or `DB` may mean anything. It stands for the program's own address or file only if it
+ * can mean nothing else, or if its default or the line that reads it shows that.
+ */
+function shownPurpose(name: string, fallback: string | null, line: string): Purpose {
+  const purpose = purposeOf(name);
+  if (SQLITE_FILE.test(fallback ?? '')) return purpose === 'state-url' ? purpose : 'state-path';
+  const listens =
+    /^(?:(?:HTTP|SERVER|WEB|LISTEN|BIND)_)?(?:PORT|HOST|ADDRESS)$|^BIND$/.test(name) || /listen/i.test(line);
+  if (purpose === 'port') return listens ? purpose : 'other';
+  if (purpose === 'host') return listens && /^(?:localhost|[\d.:]*)$/.test(fallback ?? '') ? purpose : 'other';
+  if (purpose === 'state-path') return NAMES_DATABASE.test(name) || OPENS_DATABASE.test(line) ? purpose : 'other';
+  if (purpose === 'state-url')
+    return /^(?:SQLALCHEMY_|SQLITE_)?[A-Z]+_UR[LI]$/.test(name) || fallback?.includes('sqlite') ? purpose : 'other';
+  return purpose.startsWith('state-') && /^(?:S3|AWS|GCS|AZURE|GEO)/.test(name) ? 'other' : purpose;
 }
 
 /** What a variable is for, by its name. */
@@ -80,17 +142,13 @@ export type Purpose =
   | 'known'
   | 'other';
 
-/** The address of a server that the program connects to. */
-const OF_A_SERVER = /(?:^|_)(?:DB|DATABASE|SQL|PG|POSTGRES(?:QL)?|MYSQL|MONGO(?:DB)?|REDIS|SMTP|E?MAIL)_(?:HOST|PORT)$/;
-/** A flag, or an address that the program does not listen on. */
-const NOT_TO_LISTEN =
-  /(?:^|_)(?:USE|FORWARDED|PROXY|ALLOWED|TRUSTED|PUBLIC|EXTERNAL|REMOTE|UPSTREAM|ASSET|CDN)_(?:\w+_)?(?:HOST|PORT)$/;
 /** A setting that concerns a secret but is not one. */
-const ABOUT_A_SECRET = /_(?:ENDPOINT|TTL|LIFETIME|EXPIRY|EXPIRES_IN|TIMEOUT|LENGTH|ALGORITHM|ENABLED)$/;
+const ABOUT_A_SECRET =
+  /_(?:ENDPOINT|TTL|LIFETIME|EXPIRY|EXPIRES_IN|TIMEOUT|LENGTH|ALGORITHM|ENABLED|HEADER|TYPE)$|EXPIRE/;
 
 export function purposeOf(name: string): Purpose {
   const upper = name.toUpperCase();
-  if ([OF_A_SERVER, NOT_TO_LISTEN, ABOUT_A_SECRET].some((one) => one.test(upper))) return 'other';
+  if (ABOUT_A_SECRET.test(upper)) return 'other';
   if (/^(?:[A-Z]+_)*PORT$/.test(upper)) return 'port';
   if (/^(?:(?:[A-Z]+_)*HOST|BIND(?:_ADDRESS)?|LISTEN_ADDRESS)$/.test(upper)) return 'host';
   if (/(?:^|_)(?:DATABASE|DB|SQLITE)_URL$/.test(upper)) return 'state-url';
@@ -98,21 +156,8 @@ export function purposeOf(name: string): Purpose {
   if (/(?:^|_)(?:DATA|STATE|STORAGE|UPLOADS?)_?(?:DIR|DIRECTORY|PATH|ROOT)$/.test(upper)) return 'state-root';
   if (/(?:^|_)(?:DATA|STATE|STORAGE|STORE)_?(?:FILE|FILENAME)$/.test(upper)) return 'state-file';
   if (/SECRET|TOKEN|PASSWORD|PASSWD|API_?KEY|PRIVATE_?KEY|CREDENTIAL/.test(upper)) return 'secret';
-  return KNOWN.has(upper) ? 'known' : 'other';
+  return KNOWN.test(upper) ? 'known' : 'other';
 }
 
 /** Variables that Idunn sets itself, or that a program can do without. */
-const KNOWN: ReadonlySet<string> = new Set([
-  'NODE_ENV',
-  'NODE_OPTIONS',
-  'PYTHONPATH',
-  'PYTHONUNBUFFERED',
-  'PATH',
-  'HOME',
-  'USER',
-  'TZ',
-  'LANG',
-  'CI',
-  'NO_COLOR',
-  'TMPDIR',
-]);
+const KNOWN = /^(?:NODE_ENV|NODE_OPTIONS|PYTHON\w+|PATH|HOME|USER|TZ|LANG|CI|NO_COLOR|TMPDIR)$/;

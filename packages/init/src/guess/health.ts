@@ -1,18 +1,7 @@
 import { anyOf, evidence, type Facts, sources } from '../facts.ts';
 
-const PATHS = ['healthz', 'health', 'livez', 'readyz', 'api/health', 'status', 'up', 'ping'];
-
 /** The statuses that count as healthy when no health path is known. `/` may redirect or ask for a password. */
 export const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
-
-/** A path in the sources whose name suggests a health endpoint. */
-export function guessHealthPath(facts: Facts): { readonly path: string; readonly where: string } | null {
-  for (const name of PATHS) {
-    const found = evidence(sources(facts), new RegExp(`["'\`](?:[A-Z]+ )?/${name}/?["'\`]`));
-    if (found !== null) return { path: `/${name}`, where: found.where };
-  }
-  return null;
-}
 
 const LISTENS = anyOf(
   /\.listen\(|createServer\(|\bexpress\(|fastify\(|\bHono\(/,

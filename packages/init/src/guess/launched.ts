@@ -1,3 +1,4 @@
+import { generatedSecret } from '../asked.ts';
 import { declaredOf } from '../declared/index.ts';
 import { type Facts, sources } from '../facts.ts';
 import type { MergedSettings } from '../frameworks/index.ts';
@@ -43,7 +44,7 @@ export function launched(
   const variables = [
     ...started.variables.map(([name, value]): Variable => ({ name, value: wordFrom(value), why: because })),
     ...settings.variables,
-    ...settings.generatedSecrets.map(generatedSecret),
+    ...settings.generatedSecrets.map((name) => generatedSecret(name, 'a random value, generated once')),
     ...searchVariable(facts, commands, built),
     ...(built.variables ?? []),
   ];
@@ -89,14 +90,6 @@ const PLACEHOLDERS = [
   [/(?:UR[LI]|ORIGIN)$/, 'http://only-for-the-build.invalid'],
   [/PORT$/, '1'],
 ] as const;
-
-const generatedSecret = (name: string): Variable => ({
-  name,
-  value: '',
-  why: 'a random value, generated once',
-  isSecret: true,
-  isGenerated: true,
-});
 
 /** A framework's `generate` step produces code for the build. Its other steps come before `test` and `prune`. */
 function withSteps(own: readonly BuildStep[], added: readonly BuildStep[]): readonly BuildStep[] {

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import type { FrameworkSettings } from '../frameworks/framework.ts';
-import { suspicion } from '../model.ts';
+import { declaredFact } from '../model.ts';
 
 /** How an ORM's configuration names its database: by a variable, by a literal, or by a variable with a default. */
 interface Named {
@@ -15,7 +15,7 @@ interface Named {
 export function sqliteFile({ variable, literal, prefix, where }: Named): FrameworkSettings | null {
   const path = posix.normalize((literal ?? 'app.db').replace(/^file:/, ''));
   const store = { id: 'database', kind: 'sqlite', path: path.includes(':') ? 'app.db' : posix.basename(path) } as const;
-  const guesses = [suspicion(`its database is one SQLite file, ${store.path}`, `${where} says so`)];
+  const guesses = [declaredFact(`its database is one SQLite file, ${store.path}`, `${where} says so`)];
   if (variable !== undefined) {
     return {
       stores: [store],

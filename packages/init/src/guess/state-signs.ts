@@ -1,5 +1,6 @@
+import { declaredOf } from '../declared/index.ts';
 import { anyOf, evidence, type Facts, type SourceText, sources, textOf } from '../facts.ts';
-import type { Doubt } from '../model.ts';
+import { type Doubt, type Proposal, type Store, suspicion } from '../model.ts';
 import { dependenciesOf, findDependency } from './dependencies.ts';
 
 /** Matches package names in any language. `*` matches any text. */
@@ -14,48 +15,19 @@ const SQLITE_CODE = anyOf(
   /["'`](?:jdbc:)?sqlite(?:\+\w+)?:|^sqlalchemy\.url\s*=\s*sqlite|^\s*adapter:\s*sqlite3/,
 );
 
-const SERVERS: readonly (readonly [name: string, drivers: RegExp, scheme: string])[] = [
+const SERVERS: readonly (readonly [name: string, drivers: RegExp, declaredAs: RegExp])[] = [
   [
     'PostgreSQL',
     packages('pg pg-promise postgres *postgresql psycopg* asyncpg tokio-postgres */lib/pq */pgx* @neondatabase/*'),
-    'postgres(?:ql)?',
+    /^postg/,
   ],
-  ['MySQL', packages('*mysql* mariadb* trilogy @planetscale/database'), '(?:mysql|mariadb)'],
-  ['MongoDB', packages('*mongo* motor'), 'mongodb'],
-  ['Redis', packages('*redis *redis/* redis-* valkey sidekiq bull bullmq'), 'rediss?'],
-  ['SQL Server', packages('*mssql* tedious tiny_tds'), '(?:mssql|sqlserver)'],
+  ['MySQL', packages('*mysql* mariadb* trilogy @planetscale/database'), /^(?:mysql|mariadb)/],
+  ['MongoDB', packages('*mongo* motor'), /^mongo/],
+  ['Redis', packages('*redis *redis/* redis-* valkey sidekiq bull bullmq'), /^(?:redis|valkey)/],
+  ['SQL Server', packages('*mssql* tedious tiny_tds'), /^mssql/],
 ];
 
-/** Packages that indicate state without saying where it is. */
-const SIGNS: readonly (readonly [does: string, packages: RegExp])[] = [
-  [
-    'works with a database',
-    packages(
-      'drizzle-orm prisma @prisma/client knex kysely sequelize typeorm @mikro-orm/core',
-      '*sqlalchemy sqlmodel peewee tortoise-orm django rails activerecord sequel',
-      'gorm.io/gorm entgo.io/ent */sqlx sqlx diesel sea-orm *-data-jpa *-jdbc hibernate-core',
-    ),
-  ],
-  [
-    'keeps data in files',
-    packages(
-      'level classic-level lmdb lowdb *nedb @electric-sql/pglite duckdb tinydb diskcache chromadb',
-      '*/bbolt */badger* */pocketbase sled redb rocksdb h2 hsqldb derby',
-    ),
-  ],
-];
 const UPLOADS = packages('multer formidable express-fileupload @fastify/multipart carrierwave shrine flask-uploads');
-const UPLOADS_CODE = /\bUploadFile\b|\brequest\.files\b|\bMultipartFile\b|\.FormFile\(/;
-
-/** Packages that are known to store nothing. */
-const STATELESS = packages(
-  'express fastify koa hono @hono/node-server ws cors helmet morgan debug ejs pug cookie-parser http-errors zod dotenv',
-  'next react react-dom svelte vue astro @astrojs/node http-server serve sirv sirv-cli',
-  'flask fastapi starlette gunicorn uvicorn waitress jinja2 pydantic requests httpx sinatra puma rack rackup',
-);
-/** The languages in which `guessStores` looks for file writes. */
-const SEARCHED = /\.(?:[cm]?[jt]sx?|py|go)$/;
-
 const code = (facts: Facts): readonly SourceText[] => [
   ...sources(facts),
   ...facts.texts.filter(({ path }) => /(?:\.prisma|^alembic\.ini|^config\/database\.yml)$/.test(path)),
@@ -84,15 +56,37 @@ function isIndirect(facts: Facts, drivers: RegExp): boolean {
     );
 }
 
-/** The database servers that the program has a driver or an address for, with the evidence for each. */
-export function serverSigns(facts: Facts): readonly { readonly name: string; readonly because: string }[] {
-  return SERVERS.flatMap(([name, drivers, scheme]) => {
-    const address = new RegExp(`["'\`](?:jdbc:)?${scheme}(?:\\+\\w+)?://|^\\s*provider\\s*=\\s*"${scheme}"`, 'm');
-    const found = evidence(code(facts), address);
-    const driver = isIndirect(facts, drivers) ? null : named(facts, drivers);
-    const because = driver ?? (found === null ? null : `${found.where} names it`);
-    return because === null ? [] : [{ name, because }];
+/** The database servers that the program has a driver for, or that its deployment files declare. */
+export function serverSigns(facts: Facts): readonly { name: string; because: string; isDeclared: boolean }[] {
+  const { servers } = declaredOf(facts);
+  return SERVERS.flatMap(([name, drivers, declaredAs]) => {
+    const declared = servers.find(({ value }) => declaredAs.test(value));
+    const because = declared ? `${declared.where} names it` : isIndirect(facts, drivers) ? null : named(facts, drivers);
+    return because === null ? [] : [{ name, because, isDeclared: declared !== undefined }];
   });
+}
+
+/** A driver shows a need only if the program has no other place for its data. It may just support that server. */
+export function serverNotes(
+  facts: Facts,
+  stores: readonly Store[],
+  hasPostgres: boolean,
+  said: readonly Doubt[],
+): Pick<Proposal, 'guesses' | 'doubts'> {
+  const signs = serverSigns(facts).filter(({ name }) => !hasPostgres || name !== 'PostgreSQL');
+  const isOnly = stores.length === 0 && !hasPostgres && signs.filter(({ name }) => name !== 'Redis').length <= 1;
+  const unsaid = signs.filter(({ name }) => !said.some(({ what }) => what.startsWith(`it uses a ${name} server`)));
+  const hasSqlite = stores.some(({ kind }) => kind === 'sqlite');
+  const optional = isOnly
+    ? []
+    : unsaid.filter(({ name, isDeclared }) => !isDeclared || (hasSqlite && name.includes('SQL')));
+  const names = optional.map(({ name }) => name).join(' or ');
+  return {
+    guesses: optional
+      .slice(0, 1)
+      .map(({ because }) => suspicion(`it runs without a server for ${names}`, `${because}, but it may be optional`)),
+    doubts: unsaid.filter((one) => !optional.includes(one)).map(serverDoubt),
+  };
 }
 
 export const serverDoubt = ({ name, because }: { readonly name: string; readonly because: string }): Doubt => ({
@@ -109,31 +103,9 @@ export const isPostgresDoubt = ({ remedy }: Doubt): boolean => remedy.endsWith(M
 
 export const DECLARE = 'Declare it with --state files:DIRECTORY or --state sqlite:FILE; otherwise nothing is kept.';
 
-/** A warning about a package that stores data, for a program in which neither a store nor a server was found. */
-export function unplacedState(facts: Facts): readonly Doubt[] {
-  return SIGNS.flatMap(([does, names]) => {
-    const because = named(facts, names);
-    return because === null ? [] : [{ what: `${because}, which ${does}, but nothing shows where`, remedy: DECLARE }];
-  }).slice(0, 1);
-}
-
 export function uploadDoubts(facts: Facts): readonly Doubt[] {
-  const where = findDependency(facts, UPLOADS)?.where ?? evidence(sources(facts), UPLOADS_CODE)?.where;
+  const where = findDependency(facts, UPLOADS)?.where;
   if (where === undefined) return [];
   const remedy = 'If it saves them, let it take the directory from UPLOADS_DIR, and run idunn init again.';
   return [{ what: `it accepts uploads (${where}), and no store for them was found`, remedy }];
-}
-
-/** Why `init` cannot conclude that the program is stateless. `null` if everything that it runs was inspected. */
-export function unseen(facts: Facts): string | null {
-  const unknown = dependenciesOf(facts).filter(({ name }) => !STATELESS.test(name));
-  const more = unknown.length > 1 ? ` and ${unknown.length - 1} more` : '';
-  if (unknown[0] !== undefined) return `init does not know what ${unknown[0].name}${more} may store`;
-  const read = sources(facts);
-  const other = read.find(({ path }) => !SEARCHED.test(path));
-  if (other !== undefined) return `init cannot tell what ${other.path} writes`;
-  const paths = new Set(facts.texts.map(({ path }) => path));
-  const unread = facts.tracked.find((path) => SEARCHED.test(path) && !paths.has(path));
-  if (unread !== undefined) return `init did not read ${unread}`;
-  return read.length === 0 && dependenciesOf(facts).length === 0 ? 'init found no source to read' : null;
 }

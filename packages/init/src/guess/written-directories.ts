@@ -2,14 +2,13 @@ import { posix } from 'node:path';
 import { type Facts, placeOf, sources } from '../facts.ts';
 import { withStore } from '../frameworks/settings-state.ts';
 import { type Guess, type Store, suspicion } from '../model.ts';
-import { inTree, isNotOfBuild } from './state.ts';
+import { holdsFiles, inTree } from './state.ts';
 
 const PATH = String.raw`\s*["'\`]([\w./-]+)["'\`]\s*[,)}\r\n]`;
 const MAKES = String.raw`\b(?:mkdir(?:Sync|p(?:\.sync)?)?|makedirs|ensureDir(?:Sync)?|Mkdir(?:All)?)\(`;
 const UPLOADS_TO = String.raw`\bmulter\(\s*\{\s*dest:|\bUPLOAD_FOLDER(?:["']\])?\s*=`;
 /** A directory at a fixed relative path that the program creates or stores uploads in, or a log file. */
 const WRITTEN = new RegExp(String.raw`(?:${MAKES}|${UPLOADS_TO}|(\w*FileHandler\())${PATH}`, 'g');
-const TOOLING = /^(?:scripts?|tools)\/|\.config\.\w+$|\.sh$/;
 const PASSING = /^\.?(?:logs?|te?mp|cache|pids)$/;
 const KEPT = /^(?:uploads?|media|attachments|storage|data)$/;
 
@@ -28,20 +27,22 @@ export function withWrittenDirectories(
   const [stores, scratch] = [[...known.stores], [...known.scratch]];
   const guesses: Guess[] = [];
   const overlaps = (a: string, b: string): boolean => `${a}/`.startsWith(`${b}/`) || b.startsWith(`${a}/`);
-  const running = sources(facts).filter(isNotOfBuild(facts));
-  for (const { path, text } of running.filter((one) => !TOOLING.test(one.path))) {
+  for (const { path, text } of sources(facts)) {
     for (const { 1: ofFile, 2: written = '', index } of text.matchAll(WRITTEN)) {
       const mount = inTree(ofFile === undefined ? written : posix.dirname(written));
       const taken = [...scratch, ...stores.flatMap((one) => one.mount ?? [])];
       if (mount === null || taken.some((one) => overlaps(one, mount))) continue;
       const [name, because] = [posix.basename(mount), `${placeOf(path, text, index)} writes there`];
-      // A store would hide the committed files.
-      const holdsFiles = facts.tracked.some((one) => one.startsWith(`${mount}/`) && !/\/\.\w+$/.test(one));
       if (PASSING.test(name)) {
         scratch.push(mount);
         guesses.push(suspicion(`${mount}/ is writable, and is not kept`, because));
-      } else if (addsStores && KEPT.test(name) && !holdsFiles && stores.every((one) => one.path !== name)) {
-        withStore({ stores, guesses }, { kind: 'files', path: name, mount }, because);
+      } else if (
+        addsStores &&
+        KEPT.test(name) &&
+        !holdsFiles(facts, mount) &&
+        stores.every((one) => one.path !== name)
+      ) {
+        withStore({ stores, guesses }, { kind: 'files', path: name, mount, guess: because }, because);
       }
     }
   }

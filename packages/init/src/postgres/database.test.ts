@@ -55,12 +55,25 @@ test('a database that the user names, or that Idunn could give no login for, sta
     proposedFor(node('prisma', '', PRISMA), { postgres: false }),
     proposedFor(node('pg', URL), { asItIs: true }),
     proposedFor(node('pg', "new Pool({ host: 'db.example.com' })")),
-    proposedFor(node('pg mysql2', URL)),
     proposedFor(node('drizzle-kit @neondatabase/serverless', URL, DRIZZLE)),
   ]) {
     assert.deepEqual([proposal.postgres, loginsOf(proposal), releaseOf(proposal)], [undefined, '', undefined]);
-    assert.match(doubtsOf(proposal), /PostgreSQL server.*does not fence/);
+    assert.match(doubtsOf(proposal), /PostgreSQL server.*does not fence|neither keeps/);
   }
+});
+
+test('drivers for several servers choose none, and are one question', () => {
+  const proposal = proposedFor(node('pg mysql2 mongodb', URL));
+  assert.deepEqual([proposal.postgres, doubtsOf(proposal)], [undefined, '']);
+  assert.match(JSON.stringify(proposal.guesses), /"suspected","what":"[^"]*PostgreSQL or MySQL or MongoDB"/);
+});
+
+test('the URL names the driver that SQLAlchemy would not choose', () => {
+  const url = (driver: string): string =>
+    loginsOf(proposedFor({ 'requirements.txt': `sqlalchemy\n${driver}`, 'app.py': 'os.getenv("DATABASE_URL")' }));
+  assert.equal(url('psycopg[binary]'), 'DATABASE_URL=postgresql+psycopg://user:password@host:port/database');
+  assert.match(url('asyncpg'), /=postgresql\+asyncpg:/);
+  assert.equal(url('psycopg2-binary'), 'DATABASE_URL=url');
 });
 
 test('--postgres replaces the SQLite file that a URL defaults to', () => {

@@ -5,7 +5,7 @@ import { readVariables } from '../guess/environment.ts';
 import { defaultsToSqlite } from '../guess/state.ts';
 import { isPostgresDoubt, serverSigns, sqliteSign } from '../guess/state-signs.ts';
 import { declaredFact, type Guess, type Proposal, protocolOf, type Variable, type Wishes } from '../model.ts';
-import { BUILD_URL, login, loginPartOf, loginSlot, loginsOf, POSTGRES_STORE } from './logins.ts';
+import { BUILD_URL, login, loginPartOf, loginSlot, loginsOf, POSTGRES_STORE, urlLogin } from './logins.ts';
 
 /** The evidence that a program uses PostgreSQL, and the variables that give it a login. */
 export interface FoundDatabase {
@@ -32,10 +32,10 @@ export function decidePostgres(facts: Facts, wishes: Wishes, given: readonly str
 export const namesServer = (variable: string): boolean =>
   variable === 'SPRING_DATASOURCE_URL' || ['url', 'host'].includes(loginPartOf(variable) ?? '');
 
-/** The evidence of a driver or an address for PostgreSQL, unless the program has one for another SQL server too. */
+/** The evidence for PostgreSQL: a deployment file names it, or it is the only SQL server with a driver. */
 export function postgresSign(facts: Facts): string | null {
   const [first, other] = serverSigns(facts).filter(({ name }) => name.includes('SQL'));
-  return first?.name === 'PostgreSQL' && other === undefined ? first.because : null;
+  return first?.name === 'PostgreSQL' && (first.isDeclared || other === undefined) ? first.because : null;
 }
 
 /** The database of a program whose framework does not say where its data is. */
@@ -44,10 +44,11 @@ export function findDatabase(facts: Facts, { postgres }: Wishes): FoundDatabase 
   if (postgres === false || because === null) return null;
   const variables = loginsOf(facts);
   if (postgres === true)
-    return { because, variables: variables.length > 0 ? variables : [login('DATABASE_URL', 'url', ASKED)] };
+    return { because, variables: variables.length > 0 ? variables : [urlLogin(facts, 'DATABASE_URL', ASKED)] };
   // With drivers for both, SQLite wins unless the program needs a URL that has no SQLite default.
   const urls = readVariables(facts).filter(({ purpose }) => purpose === 'state-url');
-  const isSqlite = sqliteSign(facts) !== null && (urls.length === 0 || urls.some(defaultsToSqlite));
+  const isDeclared = serverSigns(facts)[0]?.isDeclared === true;
+  const isSqlite = !isDeclared && sqliteSign(facts) !== null && (urls.length === 0 || urls.some(defaultsToSqlite));
   return isSqlite || variables.length === 0 ? null : { because, variables };
 }
 

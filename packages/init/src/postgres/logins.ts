@@ -1,5 +1,7 @@
+import { declaredOf } from '../declared/index.ts';
 import { evidence, type Facts, sources } from '../facts.ts';
-import { readVariables } from '../guess/environment.ts';
+import { findDependency } from '../guess/dependencies.ts';
+import { ownPrefix, readVariables } from '../guess/environment.ts';
 import type { Variable } from '../model.ts';
 
 /** The id of the store that `init` proposes for PostgreSQL. */
@@ -12,7 +14,7 @@ export const LOGIN_PARTS = ['host', 'port', 'user', 'password', 'database'] as c
 
 const PREFIX = '(?:(?:DB|DATABASE|POSTGRES(?:QL)?|SQL)_|PG_?)';
 const NAMES: readonly (readonly [LoginPart, RegExp])[] = [
-  ['url', new RegExp(`^(?:(?:SQLALCHEMY_)?${PREFIX}(?:UR[LI]|DSN|CONNECTION_STRING)|DSN)$`)],
+  ['url', new RegExp(`^(?:(?:SQLALCHEMY_|JDBC_)?${PREFIX}(?:UR[LI]|DSN|CONNECTION_STRING)|DSN)$`)],
   ['host', new RegExp(`^${PREFIX}(?:HOST(?:NAME)?|SERVER)$`)],
   ['port', new RegExp(`^${PREFIX}PORT$`)],
   ['user', new RegExp(`^${PREFIX}USER(?:NAME)?$`)],
@@ -20,7 +22,7 @@ const NAMES: readonly (readonly [LoginPart, RegExp])[] = [
   ['database', new RegExp(`^${PREFIX}(?:DATABASE|DB|(?:DB)?NAME)$`)],
 ];
 /** Libraries for settings read variables in ways of their own. */
-const USUAL_URL = /\bDATABASE_URL\b|^\s+database_url\s*:/m;
+const USUAL_URL = /\bDATABASE_URL\b/;
 /** Without an address, these drivers read libpq's variables. */
 const NO_ADDRESS = /\bnew (?:pg\.)?Pool\(\s*\)|\bpostgres\(\s*\)|\bpgx(?:pool)?\.(?:New|Connect)\(.*,\s*""\)/;
 
@@ -35,17 +37,39 @@ export const login = (name: string, part: LoginPart, why: string): Variable => (
 export const libpqLogin = (part: LoginPart): Variable =>
   login(`PG${part.toUpperCase()}`, part, 'its PostgreSQL driver reads it');
 
-/** The variables from which the sources take a login. Empty if Idunn could not give the program one. */
+/** SQLAlchemy takes a plain URL to mean psycopg2, and JDBC has a form of its own. */
+export function urlLogin(facts: Facts, name: string, why: string, fallback: string | null = null): Variable {
+  const has = (names: RegExp): boolean => findDependency(facts, names) !== null;
+  const named = evidence(sources(facts), /\bpostgresql\+(psycopg|asyncpg)\b/)?.match[1];
+  const installed = has(/^psycopg2/) ? undefined : ['asyncpg', 'psycopg'].find((one) => has(new RegExp(`^${one}`)));
+  const driver = named ?? (has(/sqlalchemy|^sqlmodel$/) ? installed : undefined);
+  const [user, password] = [loginSlot('user'), loginSlot('password')];
+  const place = `${loginSlot('host')}:${loginSlot('port')}/${loginSlot('database')}`;
+  if (driver !== undefined) return { name, value: `postgresql+${driver}://${user}:${password}@${place}`, why };
+  if (fallback?.startsWith('jdbc:') !== true && !name.includes('JDBC')) return login(name, 'url', why);
+  return { name, value: `jdbc:postgresql://${place}?user=${user}&password=${password}`, why };
+}
+
+/** The variables from which the program takes a login. Empty if Idunn could not give it one. */
 export function loginsOf(facts: Facts): readonly Variable[] {
-  const read = readVariables(facts, false).flatMap(({ name, where }) => {
-    const part = loginPartOf(name);
-    return part === null ? [] : [login(name, part, `read in ${where}`)];
+  const own = ownPrefix(facts);
+  const declared = declaredOf(facts).variables.map(({ name, written, where }) => ({ name, where, fallback: written }));
+  const all = new Map([...declared, ...readVariables(facts)].map((one) => [one.name, one]));
+  const parts = new Set<LoginPart>();
+  const read = [...all.values()].flatMap(({ name, where, fallback }) => {
+    const isUrl = /^(?:jdbc:)?postgres(?:ql)?[+:]/.test(fallback ?? '') && !name.includes('TEST');
+    const part = isUrl ? 'url' : loginPartOf(name.replace(own, ''));
+    if (part === null) return [];
+    parts.add(part);
+    return part === 'url'
+      ? urlLogin(facts, name, `named in ${where}`, fallback)
+      : login(name, part, `named in ${where}`);
   });
-  const has = (part: LoginPart): boolean => read.some(({ value }) => value === loginSlot(part));
+  const has = (part: LoginPart): boolean => parts.has(part);
   if (has('url')) return read;
   if (LOGIN_PARTS.every((part) => part === 'port' || has(part)))
     return has('port') ? read : [...read, libpqLogin('port')];
   const usual = evidence(sources(facts), USUAL_URL);
-  if (usual !== null) return [login('DATABASE_URL', 'url', `named in ${usual.where}`)];
+  if (usual !== null) return [urlLogin(facts, 'DATABASE_URL', `named in ${usual.where}`)];
   return evidence(sources(facts), NO_ADDRESS) === null ? [] : LOGIN_PARTS.map(libpqLogin);
 }

@@ -5,7 +5,7 @@ import { type AnyProposal, type Proposal, protocolOf } from '../model.ts';
 import { searchPath } from '../search-path.ts';
 import { toolOf } from '../versions/tools.ts';
 import { RECIPE } from './recipe.ts';
-import { comment, keyOf, listOf, paragraphs, quoted, wordOf } from './toml.ts';
+import { comment, guessLine, keyOf, listOf, paragraphs, quoted, wordOf } from './toml.ts';
 
 /** What the machine and the fleet add to a proposal. */
 export interface BindingResources {
@@ -112,16 +112,13 @@ export function bindingText(
       ? null
       : [
           '[environment]',
-          ...variables.flatMap(({ name, value, why, isSecret }) => [
-            comment(why),
+          ...variables.flatMap(({ name, value, why, isSecret, isGuess }) => [
+            ...(isGuess === true ? guessLine(why) : [comment(why)]),
             `${name} = ${isSecret === true ? `{ secret = ${quoted(name)} }` : wordOf(value)}`,
           ]),
           ...(open.length === 0
             ? []
-            : [
-                "# The program reads these, but they are not set. To set one, add it here and to the recipe's " +
-                  'required_environment.',
-              ]),
+            : ['# The program may read these too. Set one with idunn env set, and a password or key with --secret.']),
           ...open.map(({ name, where: read }) => comment(`${name} = ""  (${read})`)),
         ].join('\n'),
     ...variables

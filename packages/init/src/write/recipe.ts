@@ -9,7 +9,7 @@ import {
   type ProposedSite,
   protocolOf,
 } from '../model.ts';
-import { comment, listOf, paragraphs, quoted } from './toml.ts';
+import { comment, guessLine, listOf, paragraphs, quoted } from './toml.ts';
 
 /** The recipe's path, relative to the program's directory. */
 export const RECIPE = 'deployment/idunn/recipe.toml';
@@ -71,10 +71,12 @@ const siteText = ({ fallback }: ProposedSite): string =>
   ].join('\n');
 
 function serviceText(proposal: Proposal, prefix: string): readonly (string | null)[] {
-  const { service, args, health, stores, postgres, schema, capabilities, variables } = proposal;
+  const { service, args, health, stores, postgres, schema, capabilities } = proposal;
+  const variables = [...proposal.variables, ...proposal.asked];
   return [
     [
       '# How it is started. There is no shell: arguments are passed as written.',
+      ...guessLine(proposal.untried),
       '[service]',
       ...(proposal.image ? imageLines(proposal.image, prefix) : [`artifact = ${quoted(service.artifact)}`]),
       ...(service.path === null ? [] : [`path = ${quoted(service.path)}`]),
@@ -102,7 +104,11 @@ function serviceText(proposal: Proposal, prefix: string): readonly (string | nul
           ]),
       ...(service.scratch === undefined
         ? []
-        : ['# Writable directories; their files vanish with the process.', `scratch = ${listOf(service.scratch)}`]),
+        : [
+            '# Writable directories; their files vanish with the process.',
+            ...guessLine(service.scratchGuess),
+            `scratch = ${listOf(service.scratch)}`,
+          ]),
       '# A private port for each start, and one stable route that is moved from build to build.',
       `protocol = "${protocolOf(health)}"`,
       'routed = true',
@@ -132,8 +138,9 @@ function serviceText(proposal: Proposal, prefix: string): readonly (string | nul
           ...(postgres === undefined
             ? []
             : ['', '[[state.store]]', `id = ${quoted(postgres.id)}`, 'kind = "postgres"']),
-          ...stores.flatMap(({ id, kind, path, mount }) => [
+          ...stores.flatMap(({ id, kind, path, mount, guess }) => [
             '',
+            ...guessLine(guess),
             `[[state.store]]`,
             `id = ${quoted(id)}`,
             `kind = ${quoted(kind)}`,

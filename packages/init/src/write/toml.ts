@@ -18,6 +18,10 @@ export const comment = (text: string): string =>
 /** Begins the comment line directly above a key or table header that rests on a suspicion. */
 export const GUESS_MARK = '# Guess:';
 
+/** The line that marks what follows as a guess. Empty without a suspicion. */
+export const guessLine = (evidence: string | undefined): readonly string[] =>
+  evidence === undefined ? [] : [`${GUESS_MARK} ${evidence.replaceAll('\n', ' ')}`];
+
 /** Joins the paragraphs of a file, omitting empty ones. */
 export const paragraphs = (parts: readonly (string | null)[]): string =>
   `${parts.filter((part) => part !== null && part !== '').join('\n\n')}\n`;

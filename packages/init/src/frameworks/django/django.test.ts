@@ -86,14 +86,17 @@ test('the module for production counts, with what it imports and the variables t
     [variableOf(proposal, 'DJANGO_KEY'), variableOf(proposal, 'ALLOWED_HOSTS')],
     ['generated', undefined],
   );
-  assert.match(doubtsOf(proposal), /the settings need MAIL_KEY/);
+  assert.deepEqual(
+    proposal.asked.map(({ name }) => name),
+    ['MAIL_KEY'],
+  );
 });
 
-test('a database server is named and gets no release command, and a key of the project is kept', () => {
+test('a database server is named and gets no release command, and a key of the project is replaced', () => {
   const settings = SETTINGS.replace('backends.sqlite3', 'backends.mysql').replace('django-insecure-', '');
   const proposal = proposedFor(project(`${settings}MEDIA_ROOT = BASE_DIR / 'media'\n`));
   assert.deepEqual([storesOf(proposal), releaseOf(proposal)], [['files media at media'], undefined]);
-  assert.match(doubtsOf(proposal), /holds the SECRET_KEY[^]*MySQL server/);
+  assert.match(doubtsOf(proposal), /SECRET_KEY in \S+ is public[^]*MySQL server/);
 });
 
 test('a database that is taken from DATABASE_URL is SQLite unless a driver shows a server', () => {

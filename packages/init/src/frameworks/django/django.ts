@@ -1,13 +1,23 @@
 import { posix } from 'node:path';
+import { publicKey } from '../../asked.ts';
 import { evidence, type Facts, isTracked } from '../../facts.ts';
-import { type Doubt, declaredFact, type Variable, type Wishes } from '../../model.ts';
+import { declaredFact, type Variable, type Wishes } from '../../model.ts';
 import { isLoginOf } from '../../postgres/database.ts';
 import { BUILD_URL } from '../../postgres/logins.ts';
 import { installStep } from '../../stacks/python/common.ts';
 import { served } from '../../stacks/python/starts.ts';
 import type { Framework, FrameworkSettings } from '../framework.ts';
 import { djangoDatabase } from './postgres.ts';
-import { allowedHosts, debug, type Production, redirects, secretKey, staticFiles, uploads } from './production.ts';
+import {
+  allowedHosts,
+  debug,
+  keyVariable,
+  type Production,
+  redirects,
+  secretKey,
+  staticFiles,
+  uploads,
+} from './production.ts';
 import { type DjangoSettings, djangoSettings, settingOf, variableOf } from './settings.ts';
 import { djangoState } from './state.ts';
 
@@ -43,22 +53,27 @@ function inImage(facts: Facts, settings: DjangoSettings, wishes: Wishes): Framew
   const postgres = djangoDatabase(facts, settings, wishes);
   const { migrates, ...state } = djangoState(facts, settings, postgres !== null);
   const health = healthOf(facts, settings);
-  const isRead = (key: string): boolean => variableOf(settingOf(settings, key)) !== null;
-  const hosts = isRead('ALLOWED_HOSTS') ? (allowedHosts(settings, wishes).variables ?? []) : [];
-  const debugs = settingOf(settings, 'DEBUG');
+  const readsHosts = variableOf(settingOf(settings, 'ALLOWED_HOSTS')) !== null;
+  const hosts = readsHosts ? (allowedHosts(settings, wishes).variables ?? []) : [];
+  const [debugs, key, name] = [settingOf(settings, 'DEBUG'), settingOf(settings, 'SECRET_KEY'), keyVariable(settings)];
   const shows = {
     what: `${debugs?.where} turns DEBUG on, and its error pages show code and settings to everybody`,
     remedy: 'Turn it off and commit, or use --builder stack, which adds settings for production.',
-  };
+    isUnsafe: true,
+  } as const;
   return {
     ...state,
     variables: [...hosts, ...state.variables],
-    generatedSecrets: isRead('SECRET_KEY') ? (secretKey(settings).generatedSecrets ?? []) : [],
+    generatedSecrets: name === null ? [] : [name],
     ...(health === null ? {} : { health }),
     ...(migrates ? { releaseCommand: MIGRATE } : {}),
     postgres,
     knowsState: migrates || state.stores.length + state.doubts.length > 0,
-    doubts: [...(debugs?.value === 'True' ? [shows] : []), ...state.doubts],
+    doubts: [
+      ...(debugs?.value === 'True' ? [shows] : []),
+      ...(key !== null && name === null && /^["']/.test(key.value) ? [publicKey(key.where)] : []),
+      ...state.doubts,
+    ],
   };
 }
 
@@ -85,7 +100,11 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   ];
   const given = [...generatedSecrets, ...[...variables, ...(postgres?.variables ?? [])].map(({ name }) => name)];
   const url = (name: string): string => (isLoginOf(postgres, name) ? BUILD_URL : 'sqlite://');
-  const required = settings.files.flatMap(({ text }) => [...text.matchAll(REQUIRED)].map(([, a, b]) => a ?? b ?? ''));
+  const text = settings.files.map((file) => file.text).join('\n');
+  // A value would turn on a feature that the settings use only if its variable is set.
+  const required = [...text.matchAll(REQUIRED)]
+    .map(([, a, b]) => a ?? b ?? '')
+    .filter((name) => !new RegExp(`["']${name}["'] in `).test(text));
   // Loading the project may open its databases.
   const folders = new Set(
     state.stores.flatMap(({ kind, mount = '.' }) => (kind === 'sqlite' ? posix.dirname(mount) : [])),
@@ -115,30 +134,14 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
       ...parts.flatMap((one) => one.guesses ?? []),
       ...state.guesses,
     ],
-    doubts: [
-      ...parts.flatMap((one) => one.doubts ?? []),
-      ...state.doubts,
-      ...unset([...new Set(required)].filter((name) => !given.includes(name))),
-    ],
+    doubts: [...parts.flatMap((one) => one.doubts ?? []), ...state.doubts],
   };
 }
 
-const unset = (names: readonly string[]): readonly Doubt[] =>
-  names.length === 0
-    ? []
-    : [
-        {
-          what: `the settings need ${names.join(', ')}`,
-          remedy: 'Give each a value with idunn env set before idunn up.',
-        },
-      ];
-
-/** A route of the main URL table that is named for health, or else the login page of the admin site. */
+/** The login page of the admin site, unless a language comes before each path. */
 function healthOf(facts: Facts, settings: DjangoSettings): { readonly path: string; readonly because: string } | null {
   const file = `${settingOf(settings, 'ROOT_URLCONF')?.value.slice(1, -1).replaceAll('.', '/')}.py`;
-  const urls = facts.texts.filter(({ path }) => path === file);
-  const own = evidence(urls, /^[^#\n]*\bpath\(\s*["']((?:healthz?|health[_-]?check|ht|livez|readyz|up|ping)\/?)["']/m);
-  if (own !== null) return { path: `/${own.match[1]}`, because: `${own.where} names it` };
+  const urls = facts.texts.filter(({ path, text }) => path === file && !text.includes('i18n_patterns'));
   const admin = evidence(urls, /^[^#\n]*\bpath\(\s*["']([\w/-]*)["'],\s*admin\.site\.urls/m);
   return admin && { path: `/${admin.match[1]}login/`, because: `${admin.where} adds the admin site` };
 }

@@ -1,6 +1,7 @@
-import type { Facts } from '../../facts.ts';
+import { publicKey } from '../../asked.ts';
+import { evidence, type Facts } from '../../facts.ts';
 import { type Doubt, declaredFact, type Guess, type Variable, type Wishes } from '../../model.ts';
-import { type DjangoSettings, settingOf, variableOf } from './settings.ts';
+import { type DjangoSettings, settingOf, valuesAfter, variableOf } from './settings.ts';
 
 /** What production needs in addition to the project's settings. */
 export interface Production {
@@ -19,17 +20,28 @@ export function debug(settings: DjangoSettings): Production {
   return { lines: ['DEBUG = False'], guesses: [declaredFact('DEBUG is off', because)] };
 }
 
+/** The variable that the settings take their key from. */
+export const keyVariable = ({ files }: DjangoSettings): string | null =>
+  valuesAfter(files, /^[ \t]*SECRET_KEY[ \t]*(?::[^=\n]+)?=\s*/gm)
+    .flatMap((one) => variableOf(one) ?? [])
+    .at(-1) ?? null;
+
+/** The key never comes from the repository, and never changes with a start, which would end all sessions. */
 export function secretKey(settings: DjangoSettings): Production {
-  const found = settingOf(settings, 'SECRET_KEY');
-  const name = variableOf(found);
-  if (name !== null) return { lines: [], generatedSecrets: [name] };
-  // A key generated at each start would end all sessions on every deployment.
-  if (found === null || /^["']django-insecure-|^(?:get_random_secret_key|secrets\.token_\w+)\(/.test(found.value))
-    return { lines: ["SECRET_KEY = os.environ['SECRET_KEY']"], generatedSecrets: ['SECRET_KEY'] };
-  if (!/^["']/.test(found.value)) return { lines: [] };
-  // Do not replace the key, because existing data may be signed or encrypted with it.
-  const what = `${found.where} holds the SECRET_KEY, so whoever reads the repository can forge sessions`;
-  return { lines: [], doubts: [{ what, remedy: 'Read it from os.environ["SECRET_KEY"], and run idunn init again.' }] };
+  const [found, read] = [settingOf(settings, 'SECRET_KEY'), keyVariable(settings)];
+  const name = read ?? 'SECRET_KEY';
+  const isFixed = found !== null && read === null && /^["'](?!django-insecure-)/.test(found.value);
+  const replaced = {
+    what: `the SECRET_KEY in ${found?.where} is public, so a random one replaces it`,
+    remedy: 'If existing data is signed or encrypted with the old key, store that first with idunn secret set.',
+  };
+  // The wrapping module comes too late for a setting that copies the key.
+  const copy = read === null ? evidence(settings.files, /[=:][ \t]*SECRET_KEY\b/) : null;
+  return {
+    lines: [`SECRET_KEY = os.environ['${name}']`],
+    generatedSecrets: [name],
+    doubts: [...(isFixed ? [replaced] : []), ...(copy === null ? [] : [publicKey(copy.where)])],
+  };
 }
 
 export function allowedHosts(settings: DjangoSettings, { domains = [] }: Wishes): Production {
@@ -40,9 +52,10 @@ export function allowedHosts(settings: DjangoSettings, { domains = [] }: Wishes)
     '',
   );
   if (found !== null && read === null && own !== '') {
-    const missing = own.includes('*') ? [] : domains.filter((name) => !own.includes(name));
+    const missing = own.includes('*') || !/^["']/.test(own) ? [] : domains.filter((name) => !own.includes(name));
     const remedy = 'Add it there and commit; Django answers 400 for other hosts.';
-    return { lines: [], doubts: missing.map((name) => ({ what: `${found.where} does not name ${name}`, remedy })) };
+    const lines = ["ALLOWED_HOSTS = [*ALLOWED_HOSTS, 'localhost', '127.0.0.1']"];
+    return { lines, doubts: missing.map((name) => ({ what: `${found.where} does not name ${name}`, remedy })) };
   }
   const name = read ?? 'ALLOWED_HOSTS';
   const any: Doubt = {

@@ -19,7 +19,7 @@ const NAMES_MODULE = /["']DJANGO_SETTINGS_MODULE["']\s*[,\]]\s*=?\s*["']([\w.]+)
 const STRING = /"""[^]*?"""|'''[^]*?'''|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/g;
 const STRING_OR_COMMENT = new RegExp(`(${STRING.source})|#.*`, 'g');
 const TOKEN = new RegExp(`${STRING.source}|[^]`, 'g');
-const READS_VARIABLE = /\b(?:environ(?:\.get)?|getenv|env(?:\.\w+)?|config)\s*[([]\s*["']([A-Z]\w*)["']/;
+const READS_VARIABLE = /\b(?!Path\b|join\b)\w+\s*[([]\s*["']([A-Z][A-Z0-9_]+)["']/;
 /** How deeply one setting may refer to others. */
 const DEPTH = 8;
 

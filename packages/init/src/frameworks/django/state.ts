@@ -23,7 +23,7 @@ export function djangoState(
   hasPostgres: boolean,
 ): SettingsState & { readonly migrates: boolean } {
   const state = emptyState();
-  const servers = new Map(serverSigns(facts).map(({ name, because }) => [name, because]));
+  const servers = new Map<string, string>();
   const [byUrl] = valuesAfter(settings.files, BY_URL);
   const names = valuesAfter(settings.files, NAME);
   for (const [index, engine] of valuesAfter(settings.files, ENGINE).entries()) {
@@ -35,7 +35,7 @@ export function djangoState(
   }
   if (byUrl !== undefined && !hasPostgres && state.stores.length === 0) {
     const call = settingOf(settings, 'DATABASES')?.value ?? byUrl.value;
-    const hasServer = [...servers.keys()].some((name) => name !== 'Redis');
+    const hasServer = servers.size > 0 || serverSigns(facts).some(({ name }) => name !== 'Redis');
     if (call.includes('sqlite:') || !hasServer) {
       const name = /["']([A-Z_]*_URL)["']/.exec(call)?.[1] ?? 'DATABASE_URL';
       const { id } = withStore(state, { kind: 'sqlite', path: 'db.sqlite3' }, `${byUrl.where} takes it from ${name}`);
@@ -51,7 +51,8 @@ export function djangoState(
     const what = 'a model has a file field and MEDIA_ROOT is not set, so uploads would go into the read-only release';
     state.doubts.push({ what, remedy: 'Set MEDIA_ROOT = BASE_DIR / "media", commit it, and run idunn init again.' });
   }
-  state.doubts.push(...[...servers].map(([name, because]) => serverDoubt({ name, because })));
+  // Beside a database that Idunn keeps, other engines are options.
+  if (!migrates) state.doubts.push(...[...servers].map(([name, because]) => serverDoubt({ name, because })));
   return { ...state, migrates };
 }
 

@@ -69,7 +69,7 @@ export function railsPostgres(facts: Facts, { postgres }: Wishes): RailsDatabase
 /** The databases of config/database.yml and the files of Active Storage, in production. */
 export function railsState(facts: Facts, hasPostgres: boolean): SettingsState & { readonly migrates: boolean } {
   const state = emptyState();
-  const servers = new Map(serverSigns(facts).map(({ name, because }) => [name, because]));
+  const servers = new Map<string, string>();
   const directory = (mount: string, because: string) =>
     withStore(state, { kind: 'files', path: posix.basename(mount), mount }, because);
   const uploads = uploadsOf(facts);
@@ -81,7 +81,8 @@ export function railsState(facts: Facts, hasPostgres: boolean): SettingsState & 
     const [name, { adapter, database, url }] = entry;
     if (!isSqlite(entry)) {
       const server = Object.entries(SERVERS).find(([part]) => (adapter ?? url ?? '').startsWith(part))?.[1];
-      if (server !== undefined || servers.size === 0) servers.set(server ?? 'database', `${DATABASES} names it`);
+      if (server !== undefined || serverSigns(facts).length === 0)
+        servers.set(server ?? 'database', `${DATABASES} names it`);
       continue;
     }
     const named = inTree((url ?? database ?? '').replace(/^sqlite3:/, ''));

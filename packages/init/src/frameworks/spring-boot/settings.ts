@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { yamlOf } from '../../declared/documents.ts';
 import { type Facts, textOf } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
-import { serverDoubt, serverSigns, uploadDoubts } from '../../guess/state-signs.ts';
+import { uploadDoubts } from '../../guess/state-signs.ts';
 import type { Wishes } from '../../model.ts';
 import { ASKED, type FoundDatabase } from '../../postgres/database.ts';
 import { login, loginSlot } from '../../postgres/logins.ts';
@@ -73,7 +73,6 @@ export function springState(facts: Facts, settings: SpringSettings): SettingsSta
   const lead = (url: string) => state.variables.push({ name: 'SPRING_DATASOURCE_URL', value: url, why: because });
   const [, sqlite, query = ''] = /^jdbc:sqlite:(?:file:)?([^:?]+)(\?.*)?$/.exec(value) ?? [];
   const [, h2, options = ''] = /^jdbc:h2:(?:file:)?([^:;]+)(;.*)?$/.exec(value) ?? [];
-  const servers = serverSigns(facts);
   if (sqlite !== undefined) {
     const { id } = withStore(state, { kind: 'sqlite', path: posix.basename(sqlite) }, because);
     lead(`jdbc:sqlite:{state-path:${id}}${query}`);
@@ -90,7 +89,7 @@ export function springState(facts: Facts, settings: SpringSettings): SettingsSta
       remedy: 'To keep it, name a file in spring.datasource.url, commit it, and run idunn init again.',
     });
   }
-  state.doubts.push(...servers.map(serverDoubt), ...uploadDoubts(facts));
+  state.doubts.push(...uploadDoubts(facts));
   return state;
 }
 

@@ -1,0 +1,155 @@
+import { posix } from 'node:path';
+import { parseEnv } from 'node:util';
+import { declaredOf } from './declared/index.ts';
+import type { Stated } from './declared/model.ts';
+import { evidence, type Facts, isTracked, sources, textOf } from './facts.ts';
+import { ownPrefix, purposeOf, readVariables } from './guess/environment.ts';
+import {
+  type AskedVariable,
+  type Doubt,
+  declaredFact,
+  type Proposal,
+  type Store,
+  type Variable,
+  type Wishes,
+} from './model.ts';
+import { loginPartOf } from './postgres/logins.ts';
+
+/** Keys that only the app itself checks, so that any random value will do. Not so `STRIPE_SECRET_KEY`. */
+const SIGNS = '(?:JWT|SESSION|COOKIE|CSRF|(?:NEXT_?|BETTER_)?AUTH|(?:JWT_)?(?:ACCESS|REFRESH)(?:_TOKEN)?|TOKEN)';
+const SIGNING_KEY = new RegExp(`^(?:SECRET(?:_KEY(?:_BASE)?)?|${SIGNS}_(?:SECRET(?:_KEY)?|SIGNING_KEY))$`);
+const KEY_NAME = String.raw`\b(?:secret_key|(?:jwt|session)_?secret|secret(?=:))(?:["']\])?`;
+const FIXED_KEY = new RegExp(String.raw`^(?!.*\benv)[^#/\n]*${KEY_NAME} *:?[=:] *b?["'][^"'\s]{3,}["'][,;)\s]*$`, 'im');
+const OWN_ADDRESS =
+  /^(?:(?:(?:SITE|BASE|PUBLIC|ROOT|NEXTAUTH|AUTH|BETTER_AUTH)_)?URL|SITE_ROOT|ORIGIN|(?:DEFAULT_)?DOMAIN)$/;
+const LOCAL = /^(https?:\/\/)?(?:localhost|127\.0\.0\.1)(?::\d+)?(\/?)$/;
+/** For each way to turn development on, the opposite in the same spelling. */
+const OFF: Readonly<Record<string, string>> = {
+  True: 'False',
+  true: 'false',
+  1: '0',
+  on: 'off',
+  yes: 'no',
+  development: 'production',
+};
+const MODE = /^(?:DEBUG|(?:NODE_|RAILS_|RACK_)?ENV|ENVIRONMENT)$/;
+const FOR_DEVELOPMENT =
+  /\b(?:runserver|nodemon|ts-node-dev|(?:next|nuxt|fastapi|astro) dev|flask(?: \S+)* run)\b|--(?:reload|debug|watch)\b/;
+const DEBUGGER = /^[^#\n]*\.run\(.*\bdebug\s*=\s*True/m;
+
+export const generatedSecret = (name: string, why: string): Variable => ({
+  name,
+  value: '',
+  why,
+  isSecret: true,
+  isGenerated: true,
+});
+
+/** The values that the deployment files give to a server, for a build without a container. */
+export const carriedVariables = (facts: Facts, stores: readonly Store[]): readonly Variable[] =>
+  declaredOf(facts).variables.flatMap(({ name, value, isSecret, where }) => {
+    if (value === null || isSecret || !/^[A-Za-z_]\w*$/.test(name)) return [];
+    // A path or a local server of the earlier machine does not hold here.
+    const isPath = /^(?:file:|sqlite\w*:\/*)?(?:\/\w|\.(?:\/|$))|\.(?:db|sqlite3?)$/.test(value);
+    const isThere =
+      isTracked(facts, posix.normalize(value)) || stores.some(({ mount }) => mount && value.includes(mount));
+    const isLocal = /\$|:\/\/[^.]*(?:\/|$)/.test(value) && !LOCAL.test(value);
+    return (isPath ? !isThere : isLocal) ? [] : { name, value, why: `as in ${where}` };
+  });
+
+/**
+ * Settles the variables that are left: keys are generated, development is turned off, and what only the operator knows
+ * is asked for. `preset` holds the values that an image has by itself.
+ */
+export function withAskedVariables(
+  facts: Facts,
+  proposal: Proposal,
+  { domains: [domain] = [] }: Wishes,
+  preset: ReadonlyMap<string, Stated<string>> = new Map(),
+): Proposal {
+  const own = ownPrefix(facts);
+  const variables = new Map(proposal.variables.map((one) => [one.name, one]));
+  const asked = new Map(proposal.asked.map((one) => [one.name, one]));
+  const guesses = [...proposal.guesses];
+  // Many programs load a committed .env by themselves.
+  const committed = parseEnv(textOf(facts, '.env') ?? '');
+  const [declared, read] = [declaredOf(facts).variables, readVariables(facts)];
+  for (const name of new Set([...declared, ...read].map((one) => one.name).concat([...preset.keys()]))) {
+    const [inFile, inCode] = [declared.find((one) => one.name === name), read.find((one) => one.name === name)];
+    const { value: given, isSecret: isStored = false } = variables.get(name) ?? {};
+    if (isStored || typeof given === 'object' || given?.includes('{') === true) continue;
+    const { value, where } = [
+      { value: given, where: inFile?.where ?? 'its start command' },
+      preset.get(name),
+      { value: committed[name], where: '.env' },
+      { value: inCode?.fallback, where: inCode?.where },
+    ].find((one): one is Stated<string> => typeof one?.value === 'string') ?? {
+      value: '',
+      where: (inFile ?? inCode)?.where,
+    };
+    const bare = name.replace(own, '');
+    const isSecret = inFile?.isSecret === true || purposeOf(name) === 'secret';
+    const local = OWN_ADDRESS.test(bare) ? LOCAL.exec(value) : null;
+    const set = (variable: Variable, what: string): void => {
+      variables.set(name, variable);
+      asked.delete(name);
+      guesses.push({ ...declaredFact(what, variable.why), ...(variable.isGuess === true && { kind: 'suspected' }) });
+    };
+    const ask = (why: AskedVariable['why']): void => {
+      variables.delete(name);
+      asked.set(name, { name, why, isSecret: isSecret || /(?:DATABASE|DB|REDIS|MONGO\w*)_UR[LI]$/.test(name) });
+    };
+    if (inFile?.isGenerated === true || SIGNING_KEY.test(bare)) {
+      set(generatedSecret(name, `${where} names it as a key`), `${name} gets a random value once, as a secret`);
+    } else if (MODE.test(bare) && Object.hasOwn(OFF, value)) {
+      set({ name, value: OFF[value] ?? '', why: `${where} would make it ${value}` }, `${name} is set to ${OFF[value]}`);
+    } else if (local !== null && domain !== undefined) {
+      const address = `${local[1] === undefined ? '' : 'https://'}${domain}${local[2]}`;
+      set({ name, value: address, why: `${where} would make it ${value}`, isGuess: true }, `${name} is ${address}`);
+    } else if (local !== null) ask(`its public address; ${where} would make it ${value}`);
+    else if (isSecret && value !== '' && loginPartOf(bare) === null && inCode?.need !== 'conditional')
+      ask(`its value in ${where} is public`);
+    else if (
+      given === undefined &&
+      !preset.has(name) &&
+      (inFile?.isRequired === true || (inCode?.need === 'required' && value === ''))
+    )
+      ask(`${inFile?.isRequired === true ? inFile.where : inCode?.where} requires it`);
+  }
+  const isSettled = ({ name }: { readonly name: string }): boolean => variables.has(name) || asked.has(name);
+  return {
+    ...proposal,
+    variables: [...variables.values()],
+    asked: [...asked.values()].filter(({ name }) => !variables.has(name)),
+    open: proposal.open.filter((one) => !isSettled(one)),
+    guesses,
+    doubts: [...unsafe(facts, proposal), ...proposal.doubts],
+  };
+}
+
+/** What is unsafe, and no variable can change. */
+function unsafe(facts: Facts, { service, args, doubts }: Proposal): readonly Doubt[] {
+  const start = [service.module ?? service.path, ...(service.interpreterArgs ?? []), ...args].join(' ');
+  const server = doubts.some(({ what }) => what.includes('for development')) ? null : FOR_DEVELOPMENT.exec(start);
+  const debugs = evidence(
+    sources(facts).filter(({ path }) => path === service.path),
+    DEBUGGER,
+  );
+  // Django's settings are judged with the module that wraps them.
+  const key = evidence(
+    sources(facts).filter(({ path }) => !/settings.*\.py$/.test(path)),
+    FIXED_KEY,
+  );
+  const serve = 'Name a server for production: idunn init -- PROGRAM ARGUMENT…';
+  return [
+    server && { what: `it is started with ${server[0]}, which is for development`, remedy: serve },
+    debugs && { what: `${debugs.where} starts a debugger, which lets visitors run code`, remedy: serve },
+    key && publicKey(key.where),
+  ].flatMap((doubt) => (doubt === null ? [] : { ...doubt, isUnsafe: true }));
+}
+
+export const publicKey = (where: string): Doubt => ({
+  what: `${where} holds a secret key, so whoever reads the repository can forge sessions`,
+  remedy: 'Read it from the variable SECRET_KEY, commit that, and run idunn init again.',
+  isUnsafe: true,
+});

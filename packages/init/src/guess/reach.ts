@@ -1,0 +1,109 @@
+import { posix } from 'node:path';
+import { type Facts, isShell, type SourceText, sources, textOf } from '../facts.ts';
+import type { Started } from './started.ts';
+
+/** Code that a server does not run, unless a command or an import names it. */
+const ASIDE = new RegExp(
+  '(?:^|/)(?:docs?|examples?|demos?|samples?|e2e|tests?[_-]\\w+|cypress|fixtures|bench(?:marks?)?|\\.[\\w-]+)/|' +
+    '^(?:scripts?|tools|extra|contrib|hack|dev|packaging|public|static)/|^(?!next\\.)[^/]+\\.config\\.\\w+$',
+);
+/** Files that a server or a tool for migrations loads by their names. */
+const LOADED = /(?:^|\/)(?:knexfile\.\w+|gunicorn\.conf\.py|manage\.py|(?:alembic|migrations)\/env\.py)$/;
+const LOADS_BUILD = /["'`](?:(?:\.\.?\/)+(?:build|dist)\/\S*(?:server|handler|entry|index\.[cm]?js)|virtual:|next["'])/;
+const FILES = {
+  node: /\.[cm]?[jt]sx?$/,
+  python: /\.py$/,
+  go: /\.go$/,
+  ruby: /\.rb$/,
+  java: /\.(?:java|kt)$/,
+  rust: /\.rs$/,
+};
+const JS_ENDINGS = ['', '/index'].flatMap((name) =>
+  ['js', 'ts', 'mjs', 'cjs', 'mts', 'tsx', 'jsx'].map((one) => `${name}.${one}`),
+);
+
+/**
+ * Narrows `sources` to the code that these commands reach through imports. If they start a framework's program or a
+ * build's output, all code counts that does not lie aside.
+ */
+export function reachedBy(facts: Facts, commands: readonly Started[]): Facts {
+  const all = new Map(sources(facts).map((one) => [one.path, one]));
+  const language = commands[0]?.language ?? null;
+  const usual = [...all.values()].filter(
+    (one) => !ASIDE.test(one.path) && !isShell(one) && (language === null || FILES[language].test(one.path)),
+  );
+  const directories = Map.groupBy(all.keys(), (path) => posix.dirname(path));
+  const inside = (directory: string): readonly string[] => directories.get(directory) ?? [];
+  const named = commands.map(({ service: { path, module, becomes, interpreterArgs = [], cwd = '.' }, args }) =>
+    namedIn([path, module, becomes?.path, becomes?.module, ...interpreterArgs, ...args].join(' '), cwd),
+  );
+  const mains = usual.filter(({ text }) => language === 'go' && /^package main\b/m.test(text));
+  const reached = new Set<string>();
+  const follow = (paths: readonly string[]): void => {
+    const open = new Set(paths);
+    for (const path of open) {
+      const source = all.get(path);
+      if (source === undefined || reached.has(path)) continue;
+      reached.add(path);
+      for (const next of importsOf(facts, source, inside)) open.add(next);
+    }
+  };
+  follow([...(named[0] ?? []), ...mains.map(({ path }) => path)]);
+  const code = [...reached].flatMap((path) => (/\.(?:[cm]?[jt]sx?|py|go)$/.test(path) ? (all.get(path) ?? []) : []));
+  const isFollowed = code.length > 0 && !code.some(({ text }) => LOADS_BUILD.test(text));
+  // The packages of a workspace are imported by their names.
+  const further = usual.filter(({ path }) => !isFollowed || LOADED.test(path) || path.startsWith('../'));
+  follow([...named.flat(), ...further.map(({ path }) => path)]);
+  return { ...facts, reached };
+}
+
+/** The files that the words of a command may name. */
+const namedIn = (line: string, cwd: string): readonly string[] =>
+  line.split(/[\s"'=;:]+/).flatMap((word) => [...jsFiles(posix.join(cwd, word)), ...pythonFiles([cwd, 'src'], word)]);
+
+/** TypeScript imports a file by the name of its output. */
+const jsFiles = (path: string): readonly string[] => [
+  path,
+  ...JS_ENDINGS.map((ending) => posix.normalize(path.replace(/\.[cm]?js$/, '') + ending)),
+];
+
+/** Importing a module also runs each package above it. */
+const pythonFiles = (roots: readonly string[], module: string): readonly string[] =>
+  module
+    .split('.')
+    .flatMap((_, index, parts) =>
+      roots
+        .map((root) => posix.join(root, ...parts.slice(0, index + 1)))
+        .flatMap((path) => [`${path}.py`, `${path}/__init__.py`, `${path}/__main__.py`]),
+    );
+
+function importsOf(facts: Facts, source: SourceText, inside: (directory: string) => readonly string[]): string[] {
+  const { path, text } = source;
+  const here = posix.dirname(path);
+  if (isShell(source)) return [...namedIn(text, '.')];
+  if (path.endsWith('.go')) {
+    const module = `${/^module\s+(\S+)/m.exec(textOf(facts, 'go.mod') ?? '')?.[1]}/`;
+    const imported = [...text.matchAll(/"([\w./-]+)"/g)].filter(([, name]) => `${name}/`.startsWith(module));
+    return [here, ...imported.map(([, name = '']) => name.slice(module.length) || '.')].flatMap(inside);
+  }
+  if (path.endsWith('.py')) {
+    const roots = ['.', 'src', here, posix.dirname(here), path.split('/')[0] ?? '.'];
+    const imports = text.matchAll(/^[ \t]*(?:from (\.*)([\w.]*) )?import[ \t]+(\([^)]*\)|.*)/gm);
+    // Frameworks load settings, apps and routes by the names of their modules.
+    const strings = [...text.matchAll(/["']([a-z_]\w*(?:\.\w+)*)(?::\w+)?["']/g)]
+      .flatMap(([name = '', module = '']) => (/[.:]/.test(name) || /settings/.test(path) ? module : []))
+      .flatMap((module) => pythonFiles(['.', 'src'], module));
+    return [
+      ...[...imports].flatMap(([, dots = '', from = '', names = '']) =>
+        (names.match(/[\w.*]+/g) ?? []).flatMap((name) =>
+          pythonFiles(dots === '' ? roots : [posix.join(path, '../'.repeat(dots.length))], `${from}.${name}`),
+        ),
+      ),
+      ...strings.flatMap((file) => (file.endsWith('/__init__.py') ? inside(posix.dirname(file)) : file)),
+    ];
+  }
+  return [...text.matchAll(/\b(?:from|import|require)\s*\(?\s*["'`]([^"'`\n]+)/g)].flatMap(([, name = '']) => {
+    const roots = name.startsWith('.') ? [here] : ['.', 'src'];
+    return roots.flatMap((root) => jsFiles(posix.join(root, name.replace(/^[@~#$]\/?/, ''))));
+  });
+}
