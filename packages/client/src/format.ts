@@ -199,3 +199,4 @@ export { matchesAny, SENTENCES } from './sentences.ts';
 export const roomText = (room: { readonly freeMemoryBytes: number; readonly freeDiskBytes: number | null }): string =>
   `${bytes(room.freeMemoryBytes)} memory${room.freeDiskBytes === null ? '' : `, ${bytes(room.freeDiskBytes)} disk`}`;
 export { errorLineOf } from './error-line.ts';
+export { howToKeep, refusedWrite } from './writes-text.ts';

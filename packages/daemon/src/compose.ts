@@ -53,6 +53,7 @@ import { TenantSockets } from './tenants/sockets.ts';
 import { triedCommits } from './tried-commits.ts';
 import { composeSampler } from './usage/compose.ts';
 import { composeWatching, type DaemonWatches } from './watch/compose.ts';
+import { writeChecks, writeNotes } from './writes.ts';
 
 export interface Daemon {
   /** Resumes unfinished transactions, starts the observer, and listens on the operator's socket. */
@@ -162,6 +163,8 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     backups: backups.parts,
     offsite: backups.offsite,
     usage: sampler,
+    writes: (target: string, activation?: string) =>
+      writeNotes(drivers.hosts.on(engine.machineOf(target)), context.machine.timers, target, activation),
     drafting: { context, drivers },
     ending,
   };
@@ -176,6 +179,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     ...(await tenants.doctor(context)),
     ...productionChecks(context.fleet.last.fleet, engine.incidents()),
     ...(await notify.doctor()),
+    ...(await writeChecks(await targets(), parts.writes)),
   ];
   const machines = machineParts(context, drivers.agents, engine, drivers.hosts.clusters);
   const served: ApiParts = { ...parts, adopt, adoptions, region, doctor, machines, polling, watching: watching.parts };

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  alsoRefused,
   type BootstrapCorrelator,
   CommitSubjects,
   checkReadable,
@@ -10,6 +11,7 @@ import {
   type ObserverDriver,
   type Reading,
   readSecret,
+  whyUnset,
 } from '@idunn/drivers';
 import { type HostOptions, linuxSystem, openClusterHost, openHost, openLinuxRuntime, openSource } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
@@ -19,10 +21,12 @@ import {
   accessTo,
   type BindingDocument,
   type BuildShelf,
+  boundSecrets,
   buildsInContainers,
   createAuthorizationStore,
   createBuildShelf,
   type Fleet,
+  faultsOf,
   fleetOn,
   onlyService,
   type PackageSource,
@@ -30,6 +34,7 @@ import {
   type ReleaseMover,
   type ReleaseService,
   type SecretGrant,
+  serverStoreOf,
   stagesDirectory,
 } from '@idunn/release';
 import { admitDrivers } from './admit-drivers.ts';
@@ -170,12 +175,19 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
   const runners = [...fleet.last.fleet.bindings.values()].map(({ binding }) => binding.runner);
   if (runners.some(buildsInContainers)) host.endLeftoverBuilds();
   const local = host.release;
+  /** Adds the secrets that the next attempt would be refused for. */
+  async function withUnset<T>(why: Outcome<T>, { target }: { readonly target: string }): Promise<Outcome<T>> {
+    const binding = fleet.last.fleet.bindings.get(target)?.binding;
+    if (binding === undefined || binding.region !== undefined) return why;
+    const asked = boundSecrets(binding).filter(({ name }) => binding.secret[name]?.generate !== true);
+    return alsoRefused(why, await whyUnset(target, asked, secrets, serverStoreOf(binding.state)?.secret));
+  }
   // Reloads the bindings first, so that the plan uses the files as they are now.
   const planAny: typeof local.planAny = async (request, signal) => {
     const admitted = await admitBindings(context, request.target);
     if (lacksGit(fleet.last.fleet.bindings.get(request.target))) return gitMissing();
     const planned = admitted.ok ? await local.planAny(request, signal) : admitted;
-    if (!planned.ok) return planned;
+    if (!planned.ok) return faultsOf(planned.refusal).length > 0 ? withUnset(planned, request) : planned;
     const { plan } = planned.value;
     // A trial makes up the program's secrets. Its build is reused, and so needs the real ones.
     if (request.trial !== undefined) {
@@ -188,7 +200,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     const checked = cluster && (await checkPlanInCluster(context.store, cluster, plan));
     if (checked?.ok === false) return checked;
     const usable = await admitDrivers(context, hosts.on(plan.machine), plan, request.retained === undefined);
-    if (!usable.ok) return usable;
+    if (!usable.ok) return withUnset(usable, request);
     // An agent has checked its secrets when it accepted the plan.
     if (!hosts.hasFilesHere(plan.machine)) return planned;
     // A retained release is not built again.

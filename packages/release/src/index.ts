@@ -212,5 +212,6 @@ export type { PlannedCapability as Capability, PlannedStep as Step } from './mod
 export { buildsInContainers, featuresOfPlan, type PlanParts } from './plan/features.ts';
 export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
 export { runsOnWindows } from './plan/windows.ts';
+export { loadUntar } from './prebuilt/files.ts';
 export type { DraftFile as Draft } from './service/draft.ts';
 export { toolsDirectory } from './tools/store.ts';

@@ -143,6 +143,8 @@ export const targetStatus = z.object({
   symptom: z.exactOptional(z.object({ health: z.enum(['degraded', 'unhealthy']), detail: z.string() })),
   /** Only in the status of one target that is up. */
   lastHour: z.exactOptional(usageFigures),
+  /** Only in the status of one target: what it writes outside its stores, or fails to. */
+  writes: z.exactOptional(z.array(z.object({ detail: z.string(), remedy: z.string() }))),
   /**
    * The URL for clients. Omitted while nothing is routed. The host is `0.0.0.0` or `[::]` if the route listens on every
    * address.

@@ -35,6 +35,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${release}/cache/entries.ts`, rule: 'write', because: 'keeps the results of steps' },
   { path: `${release}/cache/last-build.ts`, rule: 'write', because: 'remembers the last build' },
   { path: `${release}/cache/tool-caches.ts`, rule: 'write', because: 'moves the caches of package tools' },
+  { path: `${drivers}/state/store/seed.ts`, rule: 'write', because: 'fills a new store' },
+  { path: `${drivers}/runtime/process/writable/view.ts`, rule: 'write', because: 'copies sealed files for a store' },
   { path: `${release}/compiled/entries.ts`, rule: 'write', because: 'keeps compiled files' },
   { path: `${release}/contracts/workbench.ts`, rule: 'write', because: 'makes the stage of a checker or a compiler' },
   { path: `${release}/cache/listing.ts`, rule: 'write', because: 'copies the inputs and outputs of steps' },

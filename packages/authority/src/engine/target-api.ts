@@ -18,6 +18,7 @@ type AddedByDaemon =
   | 'poll'
   | 'symptom'
   | 'lastHour'
+  | 'writes'
   | 'watch'
   | 'attended'
   | 'dependencies'

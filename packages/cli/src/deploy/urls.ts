@@ -3,6 +3,7 @@ import type { Context } from '../context.ts';
 import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
+import { writeLines } from '../status/target-notes.ts';
 
 /** A route on all addresses has no host name of its own. Use the host by which the user reaches its machine. */
 export const reachable = (url: string, { server }: Pick<Context, 'server'>): string =>
@@ -17,6 +18,10 @@ export async function printUrls(context: Context, targets: readonly string[], is
   if (targets.length === 0) return;
   const status = await client.status(targets.length === 1 ? targets[0] : undefined);
   if (!status.ok) return;
+  printLines(
+    environment.out,
+    status.value.targets.flatMap((one) => writeLines(one, style)),
+  );
   const rows = status.value.targets.flatMap(({ target, url, maintenance, pods }) => {
     if (url === undefined || !targets.includes(target)) return [];
     const closed = maintenance === undefined ? '' : `  ${style.note(`503 until idunn maintenance off ${target}`)}`;

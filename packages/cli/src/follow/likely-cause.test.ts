@@ -8,7 +8,11 @@ const causeOf = (code: string, line: string): string =>
 test('output that shows a cause outside the source is explained', () => {
   for (const [code, line, cause] of [
     ['candidate-exited', "PermissionError: [Errno 13] Permission denied: 'logs'", /open logs,.*scratch/],
-    ['rehearsal-failed', "Error: EROFS: read-only file system, mkdir './out'", /open \.\/out,/],
+    ['rehearsal-failed', "Error: EROFS: read-only file system, mkdir './out'", /open out,[^]*mount = "out"/],
+    ['candidate-exited', `open /r/${'a'.repeat(64)}/app/data/a.db: read-only file system`, /mount = "data"/],
+    ['candidate-exited', "OSError: [Errno 30] Read-only file system: 'media/photo'", /mount = "media"/],
+    ['candidate-exited', 'Errno::EACCES: Permission denied @ dir_s_mkdir - tmp/pids', /"tmp\/pids" to scratch/],
+    ['candidate-exited', 'java.io.FileNotFoundException: app.log (Permission denied)', /directory of its own/],
     ['rehearsal-failed', 'SQLITE_CANTOPEN: unable to open database file', /mount/],
     ['rehearsal-failed', 'Procfile: 1: convert: not found', /^convert is not on/],
     ['step-failed', 'failed, reason: getaddrinfo EAI_AGAIN example.org', /reach example\.org\./],

@@ -1,17 +1,11 @@
 import type { DeepReadonly, RefusalAnswer } from '@idunn/client';
+import { refusedWrite } from '@idunn/client/words';
 
 const OF_A_START = /^(?:candidate-exited|rehearsal-failed)$/;
 const OF_A_STEP = /^step-failed$/;
 
 /** Output patterns for common failures whose cause is in the recipe or the machine, not in the source. */
 const CAUSES: readonly (readonly [codes: RegExp, printed: RegExp, cause: (found: string) => string])[] = [
-  [
-    OF_A_START,
-    /(?:Permission denied|Read-only file system): '([^']+)'|E(?:ACCES|ROFS): [^,]+, \w+ '([^']+)'/,
-    (path) =>
-      `It could not write or open ${path}, and a release is read-only. In the recipe, add a directory for logs or ` +
-      'caches to scratch under [service], or keep data in a store with a mount: docs/reference/recipe.md#writable-paths.',
-  ],
   [
     OF_A_START,
     /(unable to open database file|attempt to write a readonly database)/,
@@ -42,6 +36,8 @@ const textsOf = (value: unknown): string[] =>
 /** The cause that a failed step's or start's output shows, with a remedy. `null` if it shows none. */
 export function likelyCause({ code, detail }: DeepReadonly<RefusalAnswer>): string | null {
   const lastFirst = textsOf(detail).toReversed().join('\n');
+  const write = OF_A_START.test(code) ? refusedWrite(lastFirst) : null;
+  if (write !== null) return `It could not write or open ${write.path}, and a release is read-only. ${write.remedy}`;
   for (const [codes, printed, cause] of CAUSES) {
     const found = codes.test(code) ? printed.exec(lastFirst) : null;
     if (found !== null) return cause(found[1] ?? found[2] ?? '');

@@ -16,7 +16,7 @@ export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style
     `${style.bad(refusal.code)}: ${refusal.reason.split('\n').map(printable).join('\n')}`,
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(faults.length > 0 ? [''] : renderDetail(refusal.detail, '  ', style)),
-    ...(cause === null ? [] : [`  ${style.bold('likely cause:')} ${printable(cause)}`]),
+    ...(cause === null ? [] : [`  ${style.bold('likely cause:')} ${cause.split('\n').map(printable).join('\n  ')}`]),
     `${style.bold('what to do:')} ${refusal.remedy}`,
   ];
 }

@@ -10,7 +10,7 @@ import { healthMark, type Style, signsOf } from '../render/style.ts';
 import { fit, table, widthOf } from '../render/table.ts';
 import { isWindowWait } from '../rollouts/render.ts';
 import { branchLines, fleetLines, isStopping, targetsHere } from './render.ts';
-import { lastHourLines, serverLines } from './target-notes.ts';
+import { lastHourLines, serverLines, writeLines } from './target-notes.ts';
 
 export interface BriefOptions {
   /** The target that was asked for by name. */
@@ -34,6 +34,7 @@ export function renderBriefStatus(status: Status, options: BriefOptions): string
     ...(named === undefined ? [] : targets.flatMap(factLines).map((line) => style.dim(`  ${line}`))),
     ...(isEmpty && named === undefined ? ['No service yet. Run idunn init in its repository, and then idunn up.'] : []),
     ...targets.flatMap((one) => troubleLines(one, nowMs, style)),
+    ...targets.flatMap((one) => writeLines(one, style)),
     ...fleetLines(hasMachineAway ? status : rest, nowMs, style),
     '',
     style.dim(`fleet ${status.fleet} on ${status.machine}; --verbose shows more`),

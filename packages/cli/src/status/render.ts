@@ -27,6 +27,7 @@ import {
   serverLines,
   trialLines,
   watchLines,
+  writeLines,
 } from './target-notes.ts';
 
 /**
@@ -168,6 +169,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
     ...detail(authorityLines(target, signsOf(style))),
     ...detail(serverLines(target)),
     ...detail(lastHourLines(target)),
+    ...writeLines(target, style),
     ...routeTroubleLines(target),
     ...certificates.flatMap((one) => detail([certificateLine(one)], one.expiresAt === null)),
     ...detail(replicaLines(target, style), target.health !== 'healthy'),

@@ -1,4 +1,4 @@
-import type { DeploymentWatch, TargetStatus } from '@idunn/client';
+import type { DeepReadonly, DeploymentWatch, TargetStatus } from '@idunn/client';
 import { writersText } from '@idunn/client/database-words';
 import { SERVER_NAMES, serverStoreOf } from '@idunn/schemas/traits';
 import { ago, bytes, duration, plural, short } from '../render/format.ts';
@@ -35,6 +35,12 @@ export function lastHourLines({ lastHour, lease, static: site }: TargetStatus): 
   ];
   return [`last hour: ${traffic.join('; ')}`, ...(site === null ? [`last hour: ${used.join('; ')}`] : [])];
 }
+
+export const writeLines = ({ writes = [] }: Pick<DeepReadonly<TargetStatus>, 'writes'>, style: Style): string[] =>
+  writes.flatMap(({ detail, remedy }) => [
+    `${style.note('warning')} ${printable(detail)}.`,
+    ...remedy.split('\n').map((line) => `  ${printable(line)}`),
+  ]);
 
 const isBehind = ({ poll, admitted, static: site }: TargetStatus): boolean =>
   poll?.state === 'watching' && poll.head !== (admitted ?? site)?.revision;

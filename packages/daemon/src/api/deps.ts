@@ -170,6 +170,10 @@ export interface ApiParts {
   };
   readonly polling?: Pick<Poller, 'statusOf'>;
   readonly usage: Pick<Sampler, 'history' | 'lastHour' | 'symptomOf'>;
+  writes?(
+    target: string,
+    activation?: string,
+  ): Promise<readonly { readonly detail: string; readonly remedy: string }[]>;
   readonly region?: RegionParts;
   readonly machines?: MachineParts;
   ladder(): Promise<Outcome<LadderAnswer>>;

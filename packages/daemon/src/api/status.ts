@@ -44,7 +44,12 @@ export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepRe
     const stateVersion = await parts.engine.stateVersion();
     const bound = await parts.fleet(target);
     const [read, lastHour] = await Promise.all([readTargets(parts, [target]), parts.usage.lastHour(target)]);
-    const targets = read.map((one) => ({ ...one, ...(lastHour && { lastHour }) }));
+    const writes = (read[0] && (await parts.writes?.(target, read[0].admitted?.activation))) ?? [];
+    const targets = read.map((one) => ({
+      ...one,
+      ...(lastHour && { lastHour }),
+      ...(writes.length > 0 && { writes }),
+    }));
     const fleet = await readFleetStatus(parts, bound, targets);
     const isWeakest = targets.some(isService) && fleet.separation === 'same-user';
     return { ...fleet, ...(isWeakest ? {} : { separation: await separation() }), stateVersion, targets };

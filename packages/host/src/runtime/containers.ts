@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DriverTrial, ProcessManager } from '@idunn/drivers';
-import type { ReleaseImages } from '@idunn/drivers/containers';
+import type { ContainerWrites, ReleaseImages } from '@idunn/drivers/containers';
 import { releaseDirectory } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 
@@ -13,6 +13,9 @@ export interface Containers {
   images(): Promise<ReleaseImages>;
   /** Removes the images of releases that are gone. */
   collectImages(): Promise<void>;
+  writes(target: string): Promise<readonly ContainerWrites[]>;
+  /** Removes the target's containers that were kept for their files. */
+  forget(target: string): Promise<void>;
 }
 
 export function createContainers({ name: fleet, directories, environment, settings, timers }: HostOptions): Containers {
@@ -38,6 +41,9 @@ export function createContainers({ name: fleet, directories, environment, settin
     open: async () => (await loaded()).manager,
     trial: async () => (await loaded()).trial(),
     images: async () => (await loaded()).images,
+    // Only an image that Idunn built is writable, and it leaves that directory.
+    writes: async (target) => (existsSync(directory) ? (await loaded()).manager.writes(target) : []),
+    forget: async (target) => (existsSync(directory) ? (await loaded()).manager.forget(target) : undefined),
     async collectImages() {
       if (existsSync(directory)) await (await loaded()).images.collect();
     },

@@ -1,4 +1,5 @@
 import type { DriverTrial, Headroom, TreeUsage } from '@idunn/drivers';
+import type { ContainerWrites } from '@idunn/drivers/containers';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
 import type { AnyPlan, AuditCheck, LaunchContract, MachineManager, StateContract } from '@idunn/release';
@@ -90,6 +91,8 @@ export interface HostUpkeep {
   readonly usage?: (activations: readonly string[]) => Promise<MachineUsage>;
   /** The size of all stores of a state; `null` if one cannot be measured. Absent on an older agent. */
   readonly dataBytes?: (target: string, state: StateContract, signal: AbortSignal) => Promise<number | null>;
+  /** What the target's containers wrote outside their stores. Absent on Windows, and on an older agent. */
+  readonly containerWrites?: (target: string) => Promise<readonly ContainerWrites[]>;
   /** The free memory, and the disks of Idunn's directories. Absent on an older agent. */
   readonly headroom?: () => Promise<Headroom>;
   releaseDirectory(target: string, release: Digest): Promise<string>;

@@ -38,6 +38,7 @@ export async function removeTargetBuilds(
 ): Promise<void> {
   const { keyId } = key.record;
   await removeBuilds({ target, directories, recorded: new Set(releases), keyId, inputs, runner, clock });
+  await linux?.containers.forget(target);
   await linux?.containers.collectImages();
 }
 
@@ -91,6 +92,7 @@ export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): Ho
         trees: await usageOfActivations(directories.runtime, activations),
       }),
     }),
+    ...(linux && { containerWrites: (target) => linux.containers.writes(target) }),
     async dataBytes(_target, state, signal) {
       const sizes = await Promise.all(storesFor(servers, state).map((store) => store.bytes(state, signal)));
       return sizes.reduce((sum, bytes) => (sum === null || bytes === null ? null : sum + bytes));

@@ -101,6 +101,12 @@ export const upkeep: CallRows<UpkeepPort> = {
     long: 'own',
     optional: true,
   },
+  containerWrites: {
+    args: z.tuple([name]),
+    answer: list(object({ container: text, isKept: z.boolean(), places: list(text) })),
+    about: (target) => ({ target }),
+    optional: true,
+  },
   headroom: {
     args: z.tuple([]),
     answer: object({

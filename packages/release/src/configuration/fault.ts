@@ -50,9 +50,8 @@ export function faultsRefusal(faults: readonly ConfigFault[]): Refusal {
   const shown = faults.slice(0, FAULT_LIMIT).map(faultJson);
   const where = `${first.file}:${first.line}:${first.column}: ${first.message}`;
   const reason = faults.length === 1 ? `${where}.` : `${faults.length} faults, the first at ${where}.`;
-  const remedies = new Set(faults.map(({ remedy }) => remedy));
-  const remedy = remedies.has(undefined) ? {} : { remedy: [...remedies].join(' ') };
-  return refusal(same ? first.code : 'configuration-invalid', reason, { ...remedy, detail: { faults: shown } });
+  const whole = refusal(same ? first.code : 'configuration-invalid', reason, { detail: { faults: shown } });
+  return { ...whole, remedy: [...new Set(faults.map(({ remedy = whole.remedy }) => remedy))].join(' ') };
 }
 
 export const refusedFaults = (faults: readonly ConfigFault[]): Outcome<never> => refused(faultsRefusal(faults));

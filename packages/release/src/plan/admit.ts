@@ -126,11 +126,13 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
     port: service.port,
     secrets: service.secrets,
   };
+  const unset = service.required_environment.filter((name) => own(binding.environment, name) === undefined);
+  const values = unset.map((name) => `${name}=VALUE`).join(' ');
   service.required_environment.forEach((name, index) => {
     const value = own(binding.environment, name);
     const path = ['service', 'required_environment', index];
     if (value === undefined) {
-      const remedy = `Run idunn env set ${binding.target} ${name}=VALUE --no-restart, and deploy again.`;
+      const remedy = `Run idunn env set ${binding.target} ${values} --no-restart.`;
       not(path, ['environment'], `[environment] of the binding gives no value to ${name}`, 'not-admitted', remedy);
       return;
     }

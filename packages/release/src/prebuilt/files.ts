@@ -96,3 +96,5 @@ function ofArtifact(why: Refusal): Refusal {
   if (why.code !== 'input-unreachable') return why;
   return { ...why, reason, remedy: 'Check the URL from the server. Upload a file that needs a login instead.' };
 }
+
+export const loadUntar = async () => (await import('./untar.ts')).untar;

@@ -18,6 +18,7 @@ import type { SourcePort, StageId } from '../ports/source-port.ts';
 import { parseRecipe } from '../recipe/parse.ts';
 import { withCredentials } from '../source/access.ts';
 import { NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
+import { PUSHED_ORIGIN } from '../source/origin.ts';
 import { selectSource, sourceRequest } from '../source/selection.ts';
 import { stageId, targetOf } from '../source/stage-paths.ts';
 import { toolWarnings } from '../tools/grants.ts';
@@ -86,12 +87,15 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     if (seen.ungranted !== undefined) return refused(seen.ungranted);
     const hostFacts = portsTaken === true ? withPortsFreed(seen) : seen;
     const faults = checkHost(fleet, bound, machine, hostFacts);
-    if (faults.length > 0) return refusedFaults(faults);
+    // A source on this machine costs no download, so what the recipe lacks is named together with these.
+    const isNear = bound.binding.source.origin === PUSHED_ORIGIN || bound.binding.source.origin?.startsWith('/');
+    const mayWait = isNear && faults.every(({ code }) => code === 'host-program-missing' || code === 'secret-unusable');
+    if (faults.length > 0 && !mayWait) return refusedFaults(faults);
 
     const resolved: Outcome<ResolvedPackage> = await (request.value === null
       ? resolvePackage(ports, bound, ref, signal)
       : sourceOf(target).resolve({ ...request.value, ...(trial && { triedRecipe: trial.recipe }) }, signal));
-    if (!resolved.ok) return resolved;
+    if (!resolved.ok) return faults.length > 0 ? refusedFaults(faults) : resolved;
     const { recipe: bytes, fetchMs } = resolved.value;
     const facts = withCredentials(bound.binding, resolved.value.facts);
     const recipe = parseRecipe(Buffer.from(bytes, 'base64'), facts.recipePath);

@@ -31,7 +31,13 @@ test('I10: the schema comes from the rows; unread rows wait, and an empty state 
   );
 });
 
-test('a migration that comes with other stores is refused', () => {
+test('a migration may come with an added store of files, but with no other change of the stores', () => {
+  const uploads = { id: 'uploads', kind: 'files', path: 'uploads' } as const;
+  const before = NEW.plan.state && { ...NEW.plan.state, stores: [...NEW.plan.state.stores, uploads] };
+  const plan = planWith([stepOf(1, 2)]);
+  const added = plan.state && { ...plan.state, stores: [...plan.state.stores, uploads] };
+  assert.equal(planned(seen(rows(4, 'act-old')), OLD.plan.state, { ...plan, state: added }), 'events-v1');
+  assert.equal(planned(seen(rows(4, 'act-old')), before, plan), 'migration-unsupported');
   const state = OLD.plan.state && { ...OLD.plan.state, stores: [] };
   assert.equal(planned(seen(rows(4, 'act-old')), state), 'migration-unsupported');
 });

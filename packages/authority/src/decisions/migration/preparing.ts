@@ -80,7 +80,7 @@ export function migrationFor(
   if (chosen.value === null || found === null || plan.state === null) return ok(null);
   // One backup must fit both the old build and the new build.
   const migration = { ...chosen.value, from: found.schema };
-  if (layoutOf(found.state) === layoutOf(plan.state)) return ok(migration);
+  if (layoutOf(found.state) === layoutOf(withoutAdded(plan.state, found.state))) return ok(migration);
   // A plan with PostgreSQL cannot leave out its every-release step. Its backup has every store that it can change.
   const hasDatabase = traitsOf(plan.state).comparesEveryRelease;
   if (hasDatabase && found.state.lease === plan.state.lease && keepsSchema(plan, migration)) return ok(migration);
@@ -103,6 +103,13 @@ function emptyState({ state, transition }: Plan): FoundState | null {
   return state === null || (run === null && !traitsOf(state).comparesEveryRelease)
     ? null
     : { schema: state.schema, state };
+}
+
+/** The backup holds an added store too, unless that store is to carry a lease row which it does not have yet. */
+function withoutAdded(state: StateContract, before: StateContract): StateContract {
+  const counts = ({ kind, path }: StateContract['stores'][number]): boolean =>
+    before.stores.some((one) => one.path === path) || (kind === 'sqlite' && state.lease === 'rows');
+  return { ...state, stores: state.stores.filter(counts) };
 }
 
 const layoutOf = (state: StateContract): string => {

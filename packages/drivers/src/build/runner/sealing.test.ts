@@ -121,7 +121,10 @@ test('F1: whatever can refuse is asked before the origin is', async (context) =>
   const good = bindingText(repository.path, first);
   const { release, calls, fleet } = await bench(context, {
     bindings: {
-      app: good.replace(/\[interpreter.node\]\npath = .*/, '[interpreter.node]\npath = "/nowhere/node"'),
+      app: bindingText('https://git.invalid/app.git', first).replace(
+        /\[interpreter.node\]\npath = .*/,
+        '[interpreter.node]\npath = "/nowhere/node"',
+      ),
       far: good.replace('target = "app"', 'target = "far"\nnode = "elsewhere"'),
     },
   });

@@ -8,6 +8,7 @@ import {
   type Container,
   type ContainerImage,
   type ContainerSpec,
+  changesSchema,
   containerSchema,
   type EngineSecurity,
   imageListSchema,
@@ -167,6 +168,31 @@ export class ContainerEngine {
     const query = { stream: 'true', stdout: 'true', stderr: 'true' };
     const asked: Call = { method: 'POST', path: `/containers/${container}/attach`, query, signal };
     return call(this.socket, asked, async (answer) => ({ read: readFrames(answer, take).catch(() => undefined) }));
+  }
+
+  /** The paths at which a container differs from its image. */
+  changes(container: string): Promise<Outcome<z.infer<typeof changesSchema>>> {
+    return this.#read({ method: 'GET', path: `/containers/${container}/changes` }, changesSchema);
+  }
+
+  /** Gives `read` the tar stream of a path in a container, unless nothing is there. */
+  archive(container: string, path: string, signal: AbortSignal, read: (tar: Readable) => Promise<unknown>) {
+    const asked: Call = {
+      method: 'GET',
+      path: `/containers/${container}/archive`,
+      query: { path },
+      allow: [404],
+      signal,
+    };
+    return call(this.socket, asked, (answer) => (answer.statusCode === 404 ? textOf(answer) : read(answer)));
+  }
+
+  /** Kills the container, and gives it another name once it has ended. */
+  async endAs(container: string, name: string): Promise<Outcome<unknown>> {
+    const path = `/containers/${container}`;
+    await call(this.socket, { method: 'POST', path: `${path}/kill` }, textOf);
+    const ended = await call(this.socket, { method: 'POST', path: `${path}/wait` }, textOf);
+    return ended.ok ? call(this.socket, { method: 'POST', path: `${path}/rename`, query: { name } }, textOf) : ended;
   }
 
   /** Kills the container and removes it with its volumes. Safe to repeat. */

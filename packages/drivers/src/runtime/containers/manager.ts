@@ -2,8 +2,22 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { Exit } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, pause, seen, type Timers, unknown } from '@idunn/kernel';
+import {
+  absent,
+  type Evidence,
+  messageOf,
+  type Outcome,
+  ok,
+  pause,
+  refusal,
+  refused,
+  seen,
+  type Timers,
+  unknown,
+} from '@idunn/kernel';
 import type { ContainerContract } from '@idunn/release';
+import { inspectRoot } from '../../state/sqlite-lease/store-file.ts';
+import { seedStore } from '../../state/store/seed.ts';
 import { readArgv } from '../../system/linux/proc.ts';
 import { managedFiles } from '../process/join/joined-files.ts';
 import { notStartable } from '../process/program-file.ts';
@@ -11,6 +25,7 @@ import type { ImagePrograms, ManagedStart, ManagedState, ProcessManager } from '
 import type { StartRequest } from '../supervisor/start-request.ts';
 import type { ContainerEngine } from './engine.ts';
 import type { ReleaseImages } from './images.ts';
+import { keptContainers, PASSING } from './kept.ts';
 import type { Container } from './model.ts';
 import { ownNode } from './own-node.ts';
 import { changeOf, LOG_INSIDE, STREAMS_INSIDE, specOf, variablesOf } from './spec.ts';
@@ -32,7 +47,9 @@ export interface ContainerManagerOptions {
 type Start = ManagedStart<ContainerContract>;
 
 /** Runs each process of an image in a container of its own. */
-export function createContainerManager(options: ContainerManagerOptions): ProcessManager<ContainerContract> {
+export function createContainerManager(
+  options: ContainerManagerOptions,
+): ProcessManager<ContainerContract> & Pick<ReturnType<typeof keptContainers>, 'writes' | 'forget'> {
   const { engine, images, fleet, runtime, timers } = options;
   const node = ownNode();
   const unitOf = (name: string): string => `idunn-${fleet}-${name}`;
@@ -40,6 +57,7 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
   /** Label by runtime directory: two fleets may have the same id, but never the same directory. */
   const ofFleet = { 'idunn.runtime': runtime };
   const daemon = randomUUID();
+  const kept = keptContainers(engine, ofFleet, daemon, timers);
 
   /**
    * Removes containers that a dead daemon requested. The engine may create one after the next daemon already found none
@@ -58,7 +76,8 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
     if (!named.ok || named.value !== null) return named;
     const listed = await engine.list(labelsOf(name));
     if (!listed.ok) return listed;
-    return listed.value[0] === undefined ? ok(null) : engine.inspect(listed.value[0].Id);
+    const found = listed.value[0] === undefined ? ok(null) : await engine.inspect(listed.value[0].Id);
+    return found.ok && found.value !== null && kept.isKept(found.value) ? ok(null) : found;
   }
 
   async function find(name: string): Promise<Evidence<ManagedState>> {
@@ -73,13 +92,36 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
     return seen(hasEnded ? { kind: 'ended', exit: exitOf(State.ExitCode) } : { kind: 'starting' });
   }
 
+  async function seedStores({ contract, request, isolation }: Start, image: string): Promise<Outcome<unknown>> {
+    if (request.state === null) return ok(null);
+    const where = { root: request.state.root, copy: isolation?.copy };
+    const owner = inspectRoot(where.copy ?? where.root);
+    if (!owner.ok) return owner;
+    for (const { path, mount } of contract.stores) {
+      const fill = (draft: string) => kept.copy(request.target, image, mount, draft);
+      const why = await seedStore(where, path, owner.value, fill).catch(messageOf);
+      if (why)
+        return refused(refusal('store-unusable', `The files at ${mount} cannot be copied into their store: ${why}`));
+    }
+    return ok(null);
+  }
+
   async function begin(start: Start): Promise<Outcome<string>> {
     const { name, request, runs } = start;
     const [image] = await Promise.all([images.ensure(request.release, request.launch), removeUnstarted()]);
     if (!image.ok) return image;
     const user = await engine.userOf(runs ?? { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
     if (!user.ok) return user;
-    const labels = { ...labelsOf(name), ...ofFleet, 'idunn.daemon': daemon, 'idunn.target': request.target };
+    const seeded = await seedStores(start, image.value.Id);
+    if (!seeded.ok) return seeded;
+    const passing = (start.isolation ?? start.attached) === undefined ? {} : { [PASSING]: 'true' };
+    const labels = {
+      ...labelsOf(name),
+      ...ofFleet,
+      'idunn.daemon': daemon,
+      'idunn.target': request.target,
+      ...passing,
+    };
     const { output } = managedFiles(runtime, name);
     const spec = await specOf(start, image.value, { labels, user: user.value, node, output });
     const made = spec.ok ? await engine.create(unitOf(name), spec.value) : spec;
@@ -130,12 +172,14 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
       const ended = begun.ok ? await engine.wait(begun.value, signal) : begun;
       return ended.ok ? ok(exitOf(ended.value)) : ended;
     },
+    writes: kept.writes,
+    forget: kept.forget,
     writesToFifo: true,
     isolates: true,
     find,
     async remove(name) {
       const found = await locate(name);
-      const removed = found.ok && found.value !== null ? await engine.remove(found.value.Id) : found;
+      const removed = found.ok && found.value !== null ? await kept.remove(found.value) : found;
       return removed.ok ? ok('removed') : removed;
     },
     // No events are needed: the supervisor watches the container's control group, which empties when its first process

@@ -57,7 +57,9 @@ export const containerSchema = z.object({
     OOMKilled: z.boolean(),
     StartedAt: z.string(),
   }),
-  Config: z.object({ Labels: z.record(z.string(), z.string()).nullish() }),
+  Name: z.string().optional(),
+  Mounts: z.array(z.object({ Destination: z.string() })).nullish(),
+  Config: z.object({ Labels: z.record(z.string(), z.string()).nullish(), WorkingDir: z.string().nullish() }),
   HostConfig: z.record(z.string(), z.unknown()),
 });
 export type Container = z.infer<typeof containerSchema>;
@@ -90,5 +92,7 @@ export const stacksApparmor = ({ hasApparmor, isPodmanWithCrun, isRootless }: En
 export const listSchema = z.array(
   z.object({ Id: z.string(), State: z.string(), Labels: z.record(z.string(), z.string()) }),
 );
+
+export const changesSchema = z.array(z.object({ Path: z.string(), Kind: z.int() })).nullable();
 
 export const storeSchema = z.object({ DockerRootDir: z.string() });

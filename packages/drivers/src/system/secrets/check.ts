@@ -10,16 +10,34 @@ export async function checkReadable(
   sources: SecretSources,
   state?: StateContract | null,
 ): Promise<Outcome<'readable'>> {
+  const unset = await whyUnset(target, secrets, sources, serverStoreOf(state)?.secret.name);
+  if (unset !== null) return unset;
+  const gathered = await gatherSecrets(secrets, sources);
+  return gathered.ok ? ok('readable') : gathered;
+}
+
+/** Names every stored secret that has no value. `server` is the one with the PostgreSQL server's URL. */
+export async function whyUnset(
+  target: string,
+  secrets: readonly SecretGrant[],
+  sources: SecretSources,
+  server?: string,
+) {
   const asked = withCommandSecrets(secrets).flatMap((secret) =>
     'storedFor' in secret && secret.storedFor === target ? [secret.name] : [],
   );
   const stored = asked.length === 0 ? [] : ((await sources.secretStore?.list(target)) ?? []);
   const missing = [...new Set(asked)].filter((name) => !stored.some((one) => one.name === name));
-  const server = serverStoreOf(state)?.secret.name;
-  if (server !== undefined && missing.includes(server)) return noServer(target, server);
-  if (missing.length > 0) return notSet(target, missing);
-  const gathered = await gatherSecrets(secrets, sources);
-  return gathered.ok ? ok('readable') : gathered;
+  const others = missing.filter((name) => name !== server);
+  const values = others.length === 0 ? null : notSet(target, others);
+  return server !== undefined && missing.includes(server) ? alsoRefused(noServer(target, server), values) : values;
+}
+
+/** One refusal for two causes, under the code of the first. */
+export function alsoRefused<T>(first: Outcome<T>, second: Outcome<never> | null): Outcome<T> {
+  if (first.ok || second?.ok !== false) return first;
+  const [one, other] = [first.refusal, second.refusal];
+  return refused({ ...one, reason: `${one.reason}\n${other.reason}`, remedy: `${one.remedy}\n${other.remedy}` });
 }
 
 /** The secret with Idunn's URL of a PostgreSQL server is not set. */

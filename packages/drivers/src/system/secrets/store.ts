@@ -131,6 +131,6 @@ export function createSecretStore({ records, keyFile, clock }: SecretStoreOption
 }
 
 export function notSet(target: string, names: readonly string[]): Outcome<never> {
-  const remedy = `Run idunn secret set ${target} ${names.length === 1 ? names.join() : 'NAME for each'}.`;
+  const remedy = `Run ${names.map((name) => `idunn secret set ${target} ${name}`).join(' && ')}.`;
   return refused(refusal('secret-not-set', `${target} has no stored value for ${names.join(', ')}.`, { remedy }));
 }

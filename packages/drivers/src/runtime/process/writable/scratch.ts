@@ -75,7 +75,7 @@ export async function removeScratch(roots: Roots, activation: string): Promise<v
   if (existsSync(own)) await turns.take(own, () => removeTree(own));
 }
 
-async function copyEntries(from: string, to: string): Promise<void> {
+export async function copyEntries(from: string, to: string): Promise<void> {
   for (const entry of await readdir(from, { withFileTypes: true })) {
     const [source, copy] = [join(from, entry.name), join(to, entry.name)];
     if (entry.isSymbolicLink()) {

@@ -1,16 +1,18 @@
 import { lstatSync, realpathSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { inspectRoot, makeStoreDirectory } from '../../../state/sqlite-lease/store-file.ts';
+import { seedStore } from '../../../state/store/seed.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { type Place, type View, viewWords } from './mounts.ts';
 import { type Namespace, openNamespace, unavailable } from './namespace.ts';
-import { makeScratch } from './scratch.ts';
+import { copyEntries, makeScratch } from './scratch.ts';
 
 export type ViewOptions = Pick<ProcessDriverOptions, 'roots' | 'artifactFile' | 'bubblewrap'>;
 
@@ -42,7 +44,7 @@ export async function prepareView(
       places.push({ path, kind: 'directory', source });
     }
     for (const { path, store } of mounts) {
-      const source = storePath(state, store, copy);
+      const source = await storePath(state, store, { copy, sealed: join(top, path) });
       if (!source.ok) return source;
       places.push({ path, kind: 'link', source: source.value });
     }
@@ -78,12 +80,23 @@ function blockingOn(top: string, directory: string): string | null {
 }
 
 /** Creates the store's directory, because a program can create a file through a dangling link but not a directory. */
-function storePath(state: StateContract | null, id: string, copy: string | undefined): Outcome<string> {
+async function storePath(
+  state: StateContract | null,
+  id: string,
+  { copy, sealed }: { readonly copy: string | undefined; readonly sealed: string },
+): Promise<Outcome<string>> {
   const store = state?.stores.find((one) => one.id === id);
   if (state === null || store === undefined) throw new TypeError(`the plan mounts a store ${id} that it does not have`);
   const root = copy ?? state.root;
   const owner = inspectRoot(root);
   if (!owner.ok) return owner;
+  if (store.kind === 'files' && lstatSync(sealed, { throwIfNoEntry: false })?.isDirectory() === true) {
+    await seedStore({ root: state.root, copy }, store.path, owner.value, async (draft) => {
+      await mkdir(join(draft, 'files'), { mode: 0o700 });
+      await copyEntries(sealed, join(draft, 'files'));
+      return join(draft, 'files');
+    });
+  }
   makeStoreDirectory(root, store.kind === 'files' ? store.path : dirname(store.path), owner.value)?.[Symbol.dispose]();
   return ok(join(state.root, store.path));
 }

@@ -1,0 +1,136 @@
+import { randomUUID } from 'node:crypto';
+import { lstatSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { type Outcome, ok, type Timers, Turns } from '@idunn/kernel';
+import { loadUntar } from '@idunn/release';
+import { confined } from './confined.ts';
+import type { ContainerEngine } from './engine.ts';
+import type { Container } from './model.ts';
+import { placesOfData } from './written.ts';
+
+/** Ends the name of a container that has ended, and stays only for its files. */
+const KEPT = '-kept';
+/** Marks a rehearsal, a migration or an operator's command, whose files nobody expects to last. */
+export const PASSING = 'idunn.passing';
+/** Each holds on to its image. The oldest stays too, so that a crash loop does not push the real data out. */
+const NEWEST_KEPT = 2;
+/** A handover waits this long for an ended container to be judged, and then leaves that to the background. */
+const JUDGE_MS = 1_000;
+const COPY_MS = 600_000;
+
+export interface ContainerWrites {
+  readonly container: string;
+  readonly isKept: boolean;
+  readonly places: readonly string[];
+}
+
+/** Keeps a container that wrote data outside its stores, in place of deleting it. */
+export function keptContainers(
+  engine: ContainerEngine,
+  ofFleet: Readonly<Record<string, string>>,
+  daemon: string,
+  timers: Timers,
+) {
+  const turns = new Turns();
+  const isKept = ({ Name = '' }: Container): boolean => Name.endsWith(KEPT);
+  const mayHoldData = ({ Config, HostConfig }: Container): boolean =>
+    HostConfig['ReadonlyRootfs'] === false && Config.Labels?.[PASSING] === undefined;
+
+  /** The target's writable containers, oldest first. */
+  async function containersOf(target: string): Promise<Outcome<readonly Container[]>> {
+    const listed = await engine.list({ ...ofFleet, 'idunn.target': target });
+    if (!listed.ok) return listed;
+    const found = await Promise.all(listed.value.map(({ Id }) => engine.inspect(Id)));
+    const all = found.flatMap((one) => (one.ok && one.value !== null && mayHoldData(one.value) ? one.value : []));
+    return ok(all.toSorted((a, b) => Date.parse(a.State.StartedAt) - Date.parse(b.State.StartedAt)));
+  }
+
+  /** `null` if the engine does not say (I10). */
+  async function placesOf({ Id, Mounts, HostConfig, Config }: Container): Promise<readonly string[] | null> {
+    const changes = await engine.changes(Id);
+    const mounts = [...(Mounts ?? []).map(({ Destination }) => Destination), ...Object.keys(HostConfig['Tmpfs'] ?? {})];
+    return changes.ok ? placesOfData(changes.value ?? [], mounts, Config.WorkingDir ?? '/') : null;
+  }
+
+  /** It judges all that are kept, so it also finishes the work of a daemon that died. */
+  async function tidy(target: string): Promise<void> {
+    const all = await containersOf(target);
+    const kept: Container[] = [];
+    for (const one of all.ok ? all.value.filter(isKept) : []) {
+      if ((await placesOf(one))?.length === 0) await engine.remove(one.Id);
+      else kept.push(one);
+    }
+    for (const { Id } of kept.slice(1, -NEWEST_KEPT)) await engine.remove(Id);
+  }
+
+  async function copyOut(container: string, path: string, draft: string): Promise<string | null> {
+    const [top, signal] = [join(draft, randomUUID()), AbortSignal.timeout(COPY_MS)];
+    const untar = await loadUntar();
+    const copied = await engine.archive(container, path, signal, (tar) => untar(tar, top, Infinity, signal));
+    if (!copied.ok) throw new Error(copied.refusal.reason);
+    const files = join(top, basename(path));
+    return lstatSync(files, { throwIfNoEntry: false })?.isDirectory() === true ? files : null;
+  }
+
+  return {
+    isKept,
+
+    async remove(container: Container): Promise<Outcome<unknown>> {
+      const { Id, Name = '', Config } = container;
+      if (!mayHoldData(container) || container.State.Status === 'created') return engine.remove(Id);
+      const renamed = await engine.endAs(Id, `${Name.replace('/', '')}${KEPT}`);
+      if (!renamed.ok) return renamed;
+      const target = Config.Labels?.['idunn.target'] ?? '';
+      await new Promise<void>((resolve) => {
+        const cancel = timers.after(JUDGE_MS, resolve);
+        void turns
+          .take(target, () => tidy(target))
+          .then(cancel, cancel)
+          .then(resolve);
+      });
+      return renamed;
+    },
+
+    async writes(target: string): Promise<readonly ContainerWrites[]> {
+      const all = await containersOf(target);
+      const judged = (all.ok ? all.value : []).map(async (one) => {
+        return {
+          container: one.Name?.replace('/', '') ?? one.Id,
+          isKept: isKept(one),
+          places: (await placesOf(one)) ?? [],
+        };
+      });
+      return (await Promise.all(judged)).filter(({ places }) => places.length > 0);
+    },
+
+    async forget(target: string): Promise<void> {
+      const all = await turns.take(target, () => containersOf(target));
+      for (const { Id } of all.ok ? all.value.filter(isKept) : []) await engine.remove(Id);
+    },
+
+    /** Copies what the service's last container has at the path, or else what the image has. */
+    async copy(target: string, Image: string, path: string, draft: string): Promise<string | null> {
+      const all = await turns.take(target, () => containersOf(target));
+      if (!all.ok) throw new Error(all.refusal.reason);
+      const last = all.value.findLast(
+        ({ Config, Mounts, State }) =>
+          State.Status !== 'created' &&
+          !Config.Labels?.['idunn.activation']?.includes('.') &&
+          !Mounts?.some(({ Destination }) => Destination === path),
+      );
+      const own = last === undefined ? null : await copyOut(last.Id, path, draft);
+      if (own !== null) return own;
+      const HostConfig = confined({ network: 'none', mounts: [], devices: [], limits: {} });
+      const unstarted = {
+        Entrypoint: ['never-started'],
+        Env: [],
+        User: '0:0',
+        Healthcheck: { Test: ['NONE'] },
+      } as const;
+      const Labels = { ...ofFleet, 'idunn.daemon': daemon };
+      const made = await engine.create(`idunn-${randomUUID()}`, { ...unstarted, Image, Labels, HostConfig });
+      if (!made.ok) throw new Error(made.refusal.reason);
+      return copyOut(made.value, path, draft).finally(() => engine.remove(made.value));
+    },
+  };
+}

@@ -1,0 +1,42 @@
+import { mkdir, rename } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { Turns } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import { isThere, OWN_FILES, pinDirectory } from '@idunn/kernel/state-files';
+import { giveTo } from '../../system/user/give.ts';
+import { syncRemaining } from '../migration/stores.ts';
+import { makeStoreDirectory, type Owner } from '../sqlite-lease/store-file.ts';
+
+const DRAFT = `${OWN_FILES}new-store`;
+const turns = new Turns();
+
+/**
+ * Makes a store that does not exist yet from the files that its mount would hide. `fill` writes below the directory
+ * that it is given, and returns the store's directory there, or `null` for none. A store appears whole or not at all.
+ */
+export function seedStore(
+  { root, copy }: { readonly root: string; readonly copy?: string | null | undefined },
+  path: string,
+  owner: Owner,
+  fill: (draft: string) => Promise<string | null>,
+): Promise<void> {
+  const top = copy ?? root;
+  return turns.take(top, async () => {
+    if (isThere(join(root, path)) || isThere(join(top, path))) return;
+    await removeTree(join(top, DRAFT));
+    await mkdir(join(top, DRAFT), { mode: 0o700 });
+    try {
+      // The program's user owns the root, and could put a link in the draft's place.
+      using draft = pinDirectory(top, DRAFT);
+      if (draft === null || draft.status.uid !== process.geteuid?.()) throw new Error(`${DRAFT} is not Idunn’s own`);
+      const filled = await fill(draft.path);
+      if (filled === null) return;
+      if (process.geteuid?.() === 0) await giveTo(filled, owner);
+      if (top === root) await syncRemaining(['-f'], [top]);
+      using above = makeStoreDirectory(top, dirname(path), owner);
+      if (above !== null) await rename(filled, join(above.path, basename(path)));
+    } finally {
+      await removeTree(join(top, DRAFT));
+    }
+  });
+}
