@@ -218,3 +218,18 @@ test('a file that is malformed or too large is named', async () => {
     assert.match(doubtsOf(await proposed({ ...NODE, [file]: text })), new RegExp(`${file} is not used: \\w`));
   }
 });
+
+test("a ready image's file gives its stage and its login, and its unused command is named", async () => {
+  const parts = ['host: db', 'user: a', 'password: b', 'database: c'].map((one) => `SHOP_db__${one}`);
+  const files = {
+    ...NODE,
+    Dockerfile: 'FROM node AS shop\nCMD node server.js\nFROM shop AS extras',
+    'compose.yml': `services:
+      db: { image: postgres }
+      app: { image: "acme/shop:1", command: [sh, -c, /opt/x/setup && /opt/x/serve], environment: { ${parts.join()} } }`,
+  };
+  assert.equal((await proposed(files)).image?.stage, 'shop');
+  const proposal = await proposed(files, { builder: 'stack' });
+  assert.partialDeepStrictEqual(proposal.variables, [{ name: 'SHOP_db__host', value: '{state-host:db}' }]);
+  assert.match(doubtsOf(proposal), /compose.yml starts setup && .* is not carried over/);
+});

@@ -56,12 +56,14 @@ export function dockerfilesOf(facts: Facts, platform: DeploymentFile | null): re
     .slice(0, CANDIDATES)
     .map(({ path, text }) => {
       const { laptop, start, build: own = {} } = (path === named && platform) || {};
+      // The project publishes the stage that is named like its ready image.
+      const stage = own.stage ?? stagesOf(text).find((name) => platform?.image?.includes(`/${name}:`));
       // A laptop's stage and arguments are for development.
       return examine(
         facts,
         path,
         text,
-        laptop === undefined ? own : { context: own.context },
+        laptop === undefined ? { ...own, stage } : { context: own.context },
         laptop ? undefined : start,
       );
     })
@@ -122,9 +124,12 @@ function examine(
   }
 }
 
+const stagesOf = (text: string): readonly string[] =>
+  [...text.matchAll(/^FROM[ \t].*[ \t]AS[ \t]+([\w.-]+)/gim)].map(([, name = '']) => name);
+
 /** The stage that a server's file names, else the last. Another one if that is for development or starts nothing. */
 function stageOf(path: string, text: string, named: string | undefined, args: ReadonlyMap<string, string>) {
-  const names = [...text.matchAll(/^FROM[ \t].*[ \t]AS[ \t]+([\w.-]+)/gim)].map(([, name = '']) => name).toReversed();
+  const names = stagesOf(text).toReversed();
   const at = (stage: string | undefined) => {
     const read = readDockerfile(text, { stage, args, architecture: process.arch });
     const image = describe(read, path, args);

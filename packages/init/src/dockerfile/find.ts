@@ -2,7 +2,7 @@ import type { Described } from '../declared/described.ts';
 import type { FoundDockerfile } from '../declared/dockerfile.ts';
 import { type ExistingDeployment, merged, serverOf } from '../declared/index.ts';
 import type { Declared, DeploymentFile } from '../declared/model.ts';
-import type { Doubt } from '../model.ts';
+import type { AnyProposal, Doubt } from '../model.ts';
 
 /** What the repository declares about the app in its image. */
 export interface Findings {
@@ -24,6 +24,14 @@ export function findingsOf(
   const { file, build, ports = [], volumes = [] } = platform;
   const service = build?.dockerfile === dockerfile.path ? { file, ports, volumes } : null;
   return { dockerfile, image, service, declared: merged(service === null ? files : [...files, service]) };
+}
+
+/** A declared command that does more than serve, and that a build by the stack could not take over. */
+export function unusedStart({ start }: Declared, { guesses }: AnyProposal): readonly Doubt[] {
+  const doesMore = start !== null && start.where !== 'Procfile' && /&&|\b(?:uwsgi|supervisord)\b/.test(start.value);
+  if (!doesMore || guesses.some(({ because }) => because.includes(start.value))) return [];
+  const what = `${start.where} starts ${start.value}, and what that runs besides the server is not carried over`;
+  return [{ what, remedy: 'Add its setup to [release_command] of the recipe, and each worker as a [[process]].' }];
 }
 
 /** The laptop's settings, and the services that nothing replaces. */

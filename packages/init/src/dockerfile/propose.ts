@@ -11,7 +11,7 @@ import { type AnyProposal, type Doubt, declaredFact, type Guess, type Proposal, 
 import { decidePostgres, withDatabase } from '../postgres/database.ts';
 import { storesOf } from '../stores.ts';
 import { databasesOf } from './databases.ts';
-import { type Findings, findingsOf, leftOut } from './find.ts';
+import { type Findings, findingsOf, leftOut, unusedStart } from './find.ts';
 import { healthOf, portOf } from './port.ts';
 import { tasksOf, wordsInImage } from './tasks.ts';
 import { settledVariables, variablesOf } from './variables.ts';
@@ -48,7 +48,13 @@ export function chooseBuilder(
     return answered({
       ...value,
       guesses: [...guesses, ...value.guesses],
-      doubts: [...doubts, ...value.doubts, ...declared.doubts, ...leftOut(deployment, 'postgres' in value)],
+      doubts: [
+        ...doubts,
+        ...value.doubts,
+        ...declared.doubts,
+        ...unusedStart(declared, value),
+        ...leftOut(deployment, 'postgres' in value),
+      ],
     });
   };
   const mayUseStack = !isAsked && (byStack.ok || wishes.start.length > 0 || wishes.builder === 'stack');

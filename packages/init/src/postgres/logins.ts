@@ -54,11 +54,12 @@ export function urlLogin(facts: Facts, name: string, why: string, fallback: stri
 export function loginsOf(facts: Facts): readonly Variable[] {
   const own = ownPrefix(facts);
   const declared = declaredOf(facts).variables.map(({ name, written, where }) => ({ name, where, fallback: written }));
-  const all = new Map([...declared, ...readVariables(facts)].map((one) => [one.name, one]));
+  const valued = declared.filter(({ fallback }) => fallback !== null);
+  const all = new Map([...declared, ...readVariables(facts), ...valued].map((one) => [one.name, one]));
   const parts = new Set<LoginPart>();
   const read = [...all.values()].flatMap(({ name, where, fallback }) => {
     const isUrl = /^(?:jdbc:)?postgres(?:ql)?[+:]/.test(fallback ?? '') && !name.includes('TEST');
-    const part = isUrl ? 'url' : loginPartOf(name.replace(own, ''));
+    const part = isUrl ? 'url' : loginPartOf(name.toUpperCase().replaceAll('__', '_').replace(own, ''));
     if (part === null) return [];
     parts.add(part);
     return part === 'url'
