@@ -115,11 +115,11 @@ test('no server for development is started, and nothing compiles at the start', 
   const project = json({ build: { outputPath: 'dist/api' }, serve: { executor: '@nx/js:node' } });
   for (const [files, start] of [
     [node({ start: 'nest start' }, { '@nestjs/cli': '11' }), 'dist/main.js'],
-    [node({ start: 'nx serve' }, { nx: '21' }, { 'project.json': project }), 'dist/api/main.js'],
+    [node({ start: 'nx serve' }, { nx: '21' }, { 'apps/api/project.json': project }), 'dist/api/main.js'],
     [node({ start: 'nuxt dev' }, { nuxt: '4' }), '.output/server/index.mjs'],
     [node({ start: 'ts-node-dev --respawn a.ts' }, { tsx: '4' }), 'node_modules/.bin/tsx a.ts'],
     [
-      { Procfile: 'web: flask run', 'requirements.txt': 'flask', 'app.py': 'app = Flask(__name__)\napp.run()' },
+      { Procfile: 'web: python app.py', 'requirements.txt': 'flask', 'app.py': 'app = Flask(__name__)\napp.run()' },
       `packages/bin/gunicorn --bind ${LISTENS} app:app`,
     ],
   ] as const) {
@@ -127,7 +127,7 @@ test('no server for development is started, and nothing compiles at the start', 
   }
   assert.match(refusal(node({ start: 'ng serve' }, { ng: '1' })), /"ng serve", which starts a server for development/);
   const compiled = proposed(node({ 'prestart:prod': 'tsc', 'start:prod': 'node dist/a.js' }, { typescript: '6' }));
-  assert.match(`${stepsOf(compiled)} | ${startOf(compiled)}`, /^\.: npm ci\n.*; tsc \| dist\/a\.js$/);
+  assert.match(`${stepsOf(compiled)} | ${startOf(compiled)}`, /^\.: npm install\n.*; tsc \| dist\/a\.js$/);
 });
 
 test('a file that only looks like a server is a suspicion', () => {

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { CHORES, evidence, type Facts, firstTracked, sources } from '../facts.ts';
-import { type BuildStep, type Doubt, declaredFact, type Language } from '../model.ts';
+import { type BuildStep, declaredFact, type Language } from '../model.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
 import { NO_STEPS, type StackBuild } from '../stacks/stack.ts';
 import { manifestOf, scriptOf } from './manifest.ts';
@@ -47,8 +47,6 @@ export function assetsOf(facts: Facts, language: Language | null): Assets {
   }
   const script = buildScript(front) ?? '';
   const own = npmSteps(front, 'output', false, script);
-  // The app's assets may be committed, and without a lockfile the installation would fail.
-  if (own.doubts.length > 0) return { ...NONE, doubts: own.doubts.map(unbuilt) };
   const isBuiltLater = language === 'node' && scriptOf(facts, 'build')?.includes(posix.basename(folder)) === true;
   const steps = own.steps.filter(({ id }) => id === 'install' || !isBuiltLater);
   const code = sources(facts).filter(({ path }) => /\.(?:py|go)$/.test(path));
@@ -81,8 +79,3 @@ function copyStep(top: Facts, app: string, from: string): readonly BuildStep[] {
   const isThere = to === built || (from === '.' && source.endsWith(`/${to}`));
   return to === '' || to.startsWith('..') || isThere ? [] : [nodeStep('node-copy', COPY, built, to)];
 }
-
-const unbuilt = ({ what, remedy }: Doubt): Doubt => ({
-  what: `the script build of package.json does not run: ${what}`,
-  remedy: `${remedy} Then run idunn init again.`,
-});

@@ -80,7 +80,7 @@ function placeholders(facts: Facts, { postgres, generatedSecrets }: MergedSettin
     [...names, ...generatedSecrets]
       // A bundler would write these into the pages.
       .filter((name) => !/PUBLIC_|^(?:VITE|REACT_APP|VUE_APP)_/.test(name))
-      .map((name) => [name, PLACEHOLDERS.find(([names]) => names.test(name))?.[1] ?? 'only-for-the-build-'.repeat(2)]),
+      .map((name) => [name, PLACEHOLDERS.find(([names]) => names.test(name))?.[1] ?? '0']),
   );
 }
 
@@ -88,7 +88,7 @@ const PLACEHOLDERS = [
   [/(?:DATABASE|POSTGRES|DB|DIRECT)\w*_UR[LI]/, BUILD_URL],
   [/REDIS\w*_UR[LI]$/, 'redis://only-for-the-build.invalid'],
   [/(?:UR[LI]|ORIGIN)$/, 'http://only-for-the-build.invalid'],
-  [/PORT$/, '1'],
+  [/SECRET|KEY|TOKEN|PASSWORD|SALT/, 'only-for-the-build-only-for-the-build'],
 ] as const;
 
 /** A framework's `generate` step produces code for the build. Its other steps come before `test` and `prune`. */

@@ -1,4 +1,4 @@
-import { anyOf } from '../facts.ts';
+import { anyOf, type Facts, textOf } from '../facts.ts';
 import type { Started } from './started.ts';
 
 const DEVELOPMENT = anyOf(
@@ -8,9 +8,13 @@ const DEVELOPMENT = anyOf(
 );
 
 /** Why a command that the repository names cannot be the service. `null` if it can. */
-export function unfitness({ service: { interpreterArgs = [], module, path }, args }: Started): string | null {
+export function unfitness(
+  facts: Facts,
+  { service: { interpreterArgs = [], module, path }, args }: Started,
+): string | null {
   const line = (interpreterArgs[0] === '-c' ? interpreterArgs : [module ?? path, ...args]).join(' ');
-  if (DEVELOPMENT.test(line)) return 'starts a server for development, and is not used';
+  const isFlask = /^\w+ *= *Flask\([^]*\bapp\.run\(/m.test(textOf(facts, path ?? '') ?? '');
+  if (isFlask || DEVELOPMENT.test(line)) return 'starts a server for development, and is not used';
   if (/\b(?:turbo|lerna|concurrently|npm-run-all|run-p) /.test(line)) return 'starts other packages, and is not used';
   return /\buwsgi /.test(line) ? 'is not used: the settings of uWSGI name users, paths and ports of their own' : null;
 }
@@ -21,7 +25,9 @@ const FIXED_PORT = /(?<=(?:^|\s)(?:-p|--port)[\s=]|(?:^|[\s=])(?:0\.0\.0\.0|127\
 export function onOwnPort(started: Started): Started {
   const { service, args, variables } = started;
   const own = args.join('\n').replaceAll(FIXED_PORT, '{port}').replaceAll('0.0.0.0', '{host}');
-  const interpreterArgs = service.interpreterArgs?.map((word) => word.replaceAll(FIXED_PORT, '"$PORT"'));
+  const interpreterArgs = service.interpreterArgs?.map((word) =>
+    word.replace(/\bexec .*$/, (last) => last.replaceAll(FIXED_PORT, '"$PORT"')),
+  );
   return {
     ...started,
     service: { ...service, ...(interpreterArgs && { interpreterArgs }) },

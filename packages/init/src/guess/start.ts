@@ -50,9 +50,9 @@ function shown(facts: Facts): Answer<FoundStart> {
     ...frameworks.flatMap((one) => one.starts?.(facts) ?? []),
     ...(obstacle === undefined ? stacksOf(facts).flatMap((one) => one.starts(facts)) : []),
   ].flatMap((one) => followed(facts, one) ?? []);
-  const fit = all.filter(({ started }) => unfitness(started) === null);
+  const fit = all.filter(({ started }) => unfitness(facts, started) === null);
   const found = fit.find(({ isSuspected }) => isSuspected !== true) ?? fit[0];
-  const unfit = all[0] === undefined ? null : unfitness(all[0].started);
+  const unfit = all[0] === undefined ? null : unfitness(facts, all[0].started);
   const passed = unfit === null ? [] : [{ what: `${all[0]?.because}, which ${unfit}`, remedy: GIVE }];
   if (found !== undefined)
     return answered({

@@ -44,7 +44,7 @@ function mainPackages(facts: Facts): readonly MainPackage[] {
 export const go: Stack = {
   language: 'go',
   manifests: ['go.mod'],
-  reads: /^Makefile$/,
+  reads: /(?:^|\/)(?:Makefile|main\.go)$/,
   programs: ['go'],
   isUsed: (facts) => isTracked(facts, 'go.mod'),
   nameOf: (facts) => mainPackages(facts)[0]?.name ?? '',

@@ -1,9 +1,10 @@
-import { type Facts, firstTracked, isTracked, type Manifest, textOf } from '../facts.ts';
+import { posix } from 'node:path';
+import { type Facts, firstTracked, isTracked, type Manifest } from '../facts.ts';
 import { dependsOn, manifestOf, nameOf, scriptOf } from '../guess/manifest.ts';
 import { ALONE, isShellName, isThere, relative, type Started } from '../guess/started.ts';
 import type { Doubt } from '../model.ts';
 import { MANAGERS, packageManager } from './node/managers.ts';
-import { npmSteps } from './node/steps.ts';
+import { npmSteps, nxServer } from './node/steps.ts';
 import type { Stack, StartCandidate } from './stack.ts';
 
 const ENTRIES = ['js', 'mjs', 'ts'].flatMap((ending) =>
@@ -14,7 +15,7 @@ const ENTRIES = ['js', 'mjs', 'ts'].flatMap((ending) =>
 export const node: Stack = {
   language: 'node',
   manifests: ['package.json'],
-  reads: /^(?:yarn\.lock|pnpm-workspace\.yaml|project\.json)$/,
+  reads: /^yarn\.lock$|(?:^|\/)(?:pnpm-workspace\.yaml|project\.json)$/,
   programs: ['node', ...MANAGERS.map(({ program }) => program)],
   isUsed: (facts) => isTracked(facts, 'package.json'),
   nameOf,
@@ -65,9 +66,9 @@ function starts(facts: Facts): readonly StartCandidate[] {
 
 /** Where Nx or the Nest CLI puts the compiled server. */
 function builtServer(facts: Facts): { readonly path: string; readonly because: string } | null {
-  const project = textOf(facts, 'project.json') ?? '';
-  const output = /"@n(?:x|rwl)\/(?:js|node):node"/.test(project) ? /"outputPath":\s*"(.+?)"/.exec(project) : null;
-  if (output !== null) return { path: `${output[1]}/main.js`, because: 'project.json builds it' };
+  const nx = nxServer(facts);
+  const output = nx && (/"outputPath":\s*"(.+?)"/.exec(nx.text)?.[1] ?? `dist/${posix.dirname(nx.path)}`);
+  if (nx !== undefined) return { path: `${output}/main.js`, because: `${nx.path} builds it` };
   if (dependsOn(facts, '@nestjs/cli') === null) return null;
   // A TypeScript file outside src/ moves the root of the output up.
   const isNested = facts.tracked.some((path) => /^(?!src\/|test\/).*(?<!\.d|spec)\.ts$/.test(path));

@@ -1,5 +1,5 @@
 import { whyInstallReadsSource } from '@idunn/kernel';
-import { type Facts, firstTracked, isTracked, textOf } from '../../facts.ts';
+import { type Facts, firstTracked, isTracked, type SourceText, textOf } from '../../facts.ts';
 import { cached, type InstallCache, uncached } from '../../guess/install-cache.ts';
 import { manifestOf, scriptOf } from '../../guess/manifest.ts';
 import { plainWords } from '../../guess/split-command.ts';
@@ -33,7 +33,8 @@ export function npmSteps(
   const needs = manifests.some(({ dependencies }) => Object.keys(dependencies ?? {}).length > 0);
   const development = manifests.some(({ devDependencies }) => Object.keys(devDependencies ?? {}).length > 0);
   const siblings = (workspace?.needed ?? []).filter((one) => typeof one.manifest.scripts?.['build'] === 'string');
-  const build = scriptOf(facts, buildScript);
+  const project = /"name":\s*"([\w@/.-]+)"/.exec(nxServer(facts)?.text ?? '')?.[1];
+  const build = scriptOf(facts, buildScript) ?? (project === undefined ? null : `nx build ${project}`);
   const test = !tests || NOT_IN_A_BUILD.test(scriptOf(facts, 'test') ?? '') ? null : scriptOf(facts, 'test');
   // These scripts run on every install, and often start a development tool.
   const hooks = manifests.some(({ scripts = {} }) => 'prepare' in scripts || 'postinstall' in scripts);
@@ -46,7 +47,8 @@ export function npmSteps(
   const installs = needs || whole;
   if (installs) {
     const { cache, guess } = installCache(facts, manager, prune !== null);
-    const argv = commandOf(manager, whole ? manager.whole : manager.serving);
+    const words = whole ? manager.whole : manager.serving;
+    const argv = commandOf(manager, manager.locked || words[0] !== 'ci' ? words : words.with(0, 'install'));
     const more = {
       ...(workspace === undefined ? {} : { cwd: workspace.root.path }),
       ...(cache === null ? {} : { cache }),
@@ -76,6 +78,10 @@ export function npmSteps(
   };
 }
 
+/** The project that Nx runs with Node. It may have no package.json and no script. */
+export const nxServer = ({ texts }: Facts): SourceText | undefined =>
+  texts.find(({ path, text }) => path.endsWith('project.json') && /"@n(?:x|rwl)\/(?:js|node):node"/.test(text));
+
 /** Packages that node-gyp compiles where it gets no prebuilt file. */
 const NATIVE = /^(?:(?:better-|connect-)?sqlite3|bcrypt|argon2|canvas|node-pty|re2|leveldown)$/;
 const isNative = (facts: Facts): boolean =>
@@ -91,7 +97,8 @@ function scriptCommand(facts: Facts, manager: PackageManager, name: string, comm
   // On Vercel the build also migrates. Here it has no database, and the release command does that.
   const parts = command.split(/\s*&&\s*/);
   const own = parts.filter((part) => !/\b(?:prisma (?:migrate|db)|drizzle-kit (?:migrate|push))\b/.test(part));
-  if (own.length < parts.length) return ['sh', '-c', ['PATH="$PWD/node_modules/.bin:$PATH"', ...own].join(' && ')];
+  if (own.length < parts.length || scriptOf(facts, name) === null)
+    return ['sh', '-c', ['PATH="$PWD/node_modules/.bin:$PATH"', ...own].join(' && ')];
   const hasHooks = ['pre', 'post'].some((when) => scriptOf(facts, `${when}${name}`) !== null);
   // A plain `node …` command runs directly, without the package manager.
   if (words?.argv[0] === 'node' && words.variables.length === 0 && !hasHooks) return ['node', ...words.argv.slice(1)];
@@ -100,7 +107,7 @@ function scriptCommand(facts: Facts, manager: PackageManager, name: string, comm
 }
 
 const unlocked = (manager: PackageManager): Doubt => ({
-  what: `no lockfile is committed, and ${commandOf(manager, manager.whole.slice(0, 1)).join(' ')} needs one`,
+  what: 'no lockfile is committed, so a build may get other packages, or fail',
   remedy: `Run ${manager.program} install and commit ${manager.lockfiles[0]}.`,
 });
 
