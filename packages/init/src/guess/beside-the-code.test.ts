@@ -75,8 +75,8 @@ test('a project in Python gets its assets, a known server, and a lasting key', (
   const proposal = proposedFor(files);
   assert.match(stepsOf(proposal), /npm run build[^]*collectstatic[^]*rmSync/);
   const { 'package-lock.json': _, ...unlocked } = files;
-  assert.doesNotMatch(stepsOf(proposedFor(unlocked)), /npm/);
-  assert.match(doubtsOf(proposedFor(unlocked)), /script build of package.json does not run/);
+  assert.match(stepsOf(proposedFor(unlocked)), /^npm install\n/);
+  assert.match(doubtsOf(proposedFor(unlocked)), /no lockfile is committed/);
   assert.match(startOf(proposal), /gunicorn/);
   assert.equal(variableOf(proposal, 'SECRET_KEY'), 'generated');
 });

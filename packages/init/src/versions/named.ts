@@ -45,6 +45,8 @@ const PINS: Partial<Record<ToolName, readonly Place[]>> = {
     ['build.gradle.kts', JAVA_IN_GRADLE],
     ['.java-version', /^(?:[a-z]+\d*-)?(?:1\.)?(\d+)/m],
   ],
+  // A plugin seldom works with another major version than the wrapper's.
+  gradle: [['gradle/wrapper/gradle-wrapper.properties', /gradle-(\d+)\./]],
   pnpm: ofManager('pnpm'),
   yarn: [...ofManager('yarn'), ['.yarnrc.yml', /^yarnPath:.*yarn-(\d+(?:\.\d+)*)/m]],
   bun: [...ofManager('bun'), ['.bun-version', FIRST_LINE]],

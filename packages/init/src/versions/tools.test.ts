@@ -30,7 +30,7 @@ const node = (more: object = {}) => ({
 const GO = { 'main.go': 'package main' };
 const RACK = { 'config.ru': '', Gemfile: 'gem "puma"' };
 const pom = (properties: string) => `${properties}<artifactId>spring-boot-maven-plugin</artifactId>`;
-const GRADLE = { gradlew: '', 'gradle/wrapper/gradle-wrapper.jar': '' };
+const GRADLE = { 'gradle/wrapper/gradle-wrapper.properties': 'distributionUrl=gradle-9.1.0-bin.zip' };
 
 const CASES: readonly (readonly [Files, Record<string, string> | undefined])[] = [
   [FLASK, undefined],
@@ -62,7 +62,10 @@ const CASES: readonly (readonly [Files, Record<string, string> | undefined])[] =
     { 'pom.xml': pom(''), 'system.properties': 'java.runtime.version=1.8' },
     { java: '8', maven: '3' },
   ],
-  [{ ...GRADLE, 'build.gradle': 'id "org.springframework.boot"\nJavaLanguageVersion.of(21)' }, { java: '21' }],
+  [
+    { ...GRADLE, 'build.gradle': 'id "org.springframework.boot"\nJavaLanguageVersion.of(21)' },
+    { java: '21', gradle: '9' },
+  ],
 ];
 
 test('init asks for a tool only where the machine lacks what the repository names', () => {

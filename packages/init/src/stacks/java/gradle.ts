@@ -44,7 +44,7 @@ export function gradleProduct(facts: Facts): GradleProduct | null {
 export const gradle: Stack = {
   language: 'java',
   manifests: MANIFESTS,
-  reads: /^gradle\/libs\.versions\.toml$/,
+  reads: /(?:^|\/)gradle\/(?:libs\.versions\.toml|wrapper\/gradle-wrapper\.properties)$/,
   programs: ['java', 'gradle', 'find'],
   isUsed: (facts) => firstTracked(facts, MANIFESTS) !== null && !isTracked(facts, 'pom.xml'),
   nameOf,
