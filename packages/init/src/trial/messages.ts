@@ -1,4 +1,5 @@
 // What an app's errors say that it lacks: variables, tables, or built assets.
+import { posix } from 'node:path';
 import { hasFailed, setting, storesOfRecipe, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
 import { linesWith, namesIn } from './suspects.ts';
 
@@ -81,7 +82,7 @@ function missingTables(start: TrialStart, errors: string): readonly TrialFinding
   });
   const own = service.path === undefined ? {} : { path: service.path };
   const subcommands = service.interpreter !== undefined || service.image !== undefined ? [] : ['migrate', '-migrate'];
-  const django = { path: 'manage.py', interpreter: service.interpreter, args: ['migrate', '--noinput'] };
+  const django = { path: manageFile(start), interpreter: service.interpreter, args: ['migrate', '--noinput'] };
   return [
     {
       id: 'tables',
@@ -98,8 +99,13 @@ function missingTables(start: TrialStart, errors: string): readonly TrialFinding
   ];
 }
 
+/** An app in a subfolder runs there. */
+export const manageFile = ({ recipe }: Pick<TrialStart, 'recipe'>): string =>
+  posix.join(recipe.service?.cwd ?? '', 'manage.py');
+
 export const isDjango = ({ recipe, facts }: Omit<TrialStart, 'seen'>): boolean =>
-  facts.tracked.includes('manage.py') && (recipe.service?.interpreter !== undefined || !!recipe.service?.image);
+  facts.tracked.includes(manageFile({ recipe })) &&
+  (recipe.service?.interpreter !== undefined || !!recipe.service?.image);
 
 function missingAssets({ recipe }: TrialStart, errors: string): readonly TrialFinding[] {
   const collect = recipe.step?.find(({ argv }) => argv.includes('collectstatic'));

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import type { ObservedWrite, TryRequest } from '@idunn/schemas';
 import { z } from 'zod';
-import { generating, isDjango } from './messages.ts';
+import { generating, isDjango, manageFile } from './messages.ts';
 import { setting, type TrialFinding, type TrialStart } from './model.ts';
 import { linesWith, namesIn, prefixOf } from './suspects.ts';
 
@@ -35,7 +35,7 @@ export function settingsCommands(start: Omit<TrialStart, 'seen'>): NonNullable<T
     // Django's shell runs its code in a scope that lambdas cannot see.
     const words = ['shell', '-c', `exec(${JSON.stringify(`${DJANGO}\n${REPORT}`)}, {})`];
     const command =
-      image === undefined ? { file: 'manage.py', args: words } : { args: ['python', 'manage.py', ...words] };
+      image === undefined ? { file: manageFile(start), args: words } : { args: ['python', 'manage.py', ...words] };
     return [{ name: 'Django', ...command }];
   }
   const app = args.find((word) => typeof word === 'string' && /^[a-z_][\w.]*:[a-z_]\w*(?:\(.*\))?$/i.test(word));
