@@ -91,7 +91,7 @@ export function withWholeDirectories(facts: Facts, { stores, guesses }: GuessedS
   for (const { mount, path, guess } of folders.toSorted((a, b) => a.mount.length - b.mount.length)) {
     const source = guesses.find(({ what }) => outdated.get(what)?.path === path)?.because ?? 'its settings name it';
     const store = { kind: 'files', path: posix.basename(mount), mount, ...(guess !== undefined && { guess }) } as const;
-    withStore(state, store, `it holds the database ${path}: ${source}`);
+    withStore(state, store, `${source}, for the database ${mount}/${path}`);
   }
   return state;
 }

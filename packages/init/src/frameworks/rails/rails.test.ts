@@ -49,7 +49,7 @@ test('database.yml is read through its ERB, and a variable names the file where 
   for (const [production, store, name, url] of [
     [one('database: db/production.sqlite3'), 'files db at db'],
     [one('database: <%= Rails.root.join("db", "a.sqlite3") %>'), 'files db at db'],
-    [one('database: db/<%= Rails.env %>.sqlite3'), 'sqlite production.sqlite3 at db/production.sqlite3'],
+    [one('database: db/<%= Rails.env %>.sqlite3'), 'files db at db'],
     [one('# database: path/to/production.sqlite3'), STORAGE, 'DATABASE_URL', 'sqlite3:storage/production.sqlite3'],
     [one("url: <%= ENV['MY_URL'] %>"), STORAGE, 'MY_URL', 'sqlite3:storage/production.sqlite3'],
     [named('cache', 'database: /mnt/c.db'), STORAGE, 'CACHE_DATABASE_URL', 'sqlite3:storage/production_cache.sqlite3'],

@@ -1,4 +1,4 @@
-import { evidence, type Facts, isTracked, sources } from '../../facts.ts';
+import { type Facts, isTracked } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import type { Variable } from '../../model.ts';
 import type { Framework } from '../framework.ts';
@@ -67,8 +67,5 @@ function healthOf(facts: Facts, settings: SpringSettings): { readonly path: stri
   }
   if (isTracked(facts, `${resourcesOf(facts)}/static/index.html`))
     return { path: `${context}/`, because: 'static/index.html is there' };
-  // A class-level mapping would prefix the path.
-  const plain = sources(facts).filter(({ text }) => !text.includes('@RequestMapping'));
-  const mapped = evidence(plain, /@GetMapping\("(\/(?:healthz?|ping|status)?)"\)/);
-  return mapped && { path: `${context}${mapped.match[1]}`, because: `${mapped.where} maps it` };
+  return null;
 }
