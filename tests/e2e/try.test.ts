@@ -58,7 +58,11 @@ test('one patch of idunn try takes an app live, and init keeps it', { skip: need
 
   const tried = await idunn('try', '--apply', '--json');
   const { works, applied, asked } = JSON.parse(tried.out);
-  assert.deepEqual({ works, applied, asked }, { works: true, applied: true, asked: ['OWNER_EMAIL'] }, tried.all);
+  assert.deepEqual(
+    { works, applied, asked },
+    { works: true, applied: true, asked: [{ name: 'OWNER_EMAIL', isSecret: false }] },
+    tried.all,
+  );
   const patched = await readFile(recipe, 'utf8');
   assert.match(patched, /^path = "\/healthz"$/m);
   commitAll(source, 'Say how guests is deployed');
@@ -80,7 +84,7 @@ test('a first up says what a trial finds, after a failure or in place of a guess
   const { source, idunn, recipe } = await guests(t);
   commitAll(source, 'Say how guests is deployed');
   const failed = await idunn('up');
-  assert.equal(failed.code, 1, failed.all);
+  assert.equal(failed.code, 5, failed.all);
   assert.match(failed.all, /it needs COOKIE_SECRET[^]*it writes kept-here\/[^]*idunn try/);
 
   await writeFile(recipe, (await readFile(recipe, 'utf8')).replace('[service]', '# Guess: it listens.\n[service]'));

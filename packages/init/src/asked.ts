@@ -17,7 +17,7 @@ import { loginPartOf } from './postgres/logins.ts';
 
 /** Keys that only the app itself checks, so that any random value will do. Not so `STRIPE_SECRET_KEY`. */
 const SIGNS = '(?:JWT|SESSION|COOKIE|CSRF|(?:NEXT_?|BETTER_)?AUTH|(?:JWT_)?(?:ACCESS|REFRESH)(?:_TOKEN)?|TOKEN)';
-const SIGNING_KEY = new RegExp(`^(?:SECRET(?:_KEY(?:_BASE)?)?|${SIGNS}_(?:SECRET(?:_KEY)?|SIGNING_KEY))$`);
+export const SIGNING_KEY = new RegExp(`^(?:SECRET(?:_KEY(?:_BASE)?)?|${SIGNS}_(?:SECRET(?:_KEY)?|SIGNING_KEY))$`);
 const KEY_NAME = String.raw`\b(?:secret_key|(?:jwt|session)_?secret|secret(?=:))(?:["']\])?`;
 const FIXED_KEY = new RegExp(String.raw`^(?!.*\benv)[^#/\n]*${KEY_NAME} *:?[=:] *b?["'][^"'\s]{3,}["'][,;)\s]*$`, 'im');
 const OWN_ADDRESS =
@@ -36,6 +36,10 @@ const MODE = /^(?:DEBUG|(?:NODE_|RAILS_|RACK_)?ENV|ENVIRONMENT)$/;
 const FOR_DEVELOPMENT =
   /\b(?:runserver|nodemon|ts-node-dev|(?:next|nuxt|fastapi|astro) dev|flask(?: \S+)* run)\b|--(?:reload|debug|watch)\b/;
 const DEBUGGER = /^[^#\n]*\.run\(.*\bdebug\s*=\s*True/m;
+
+/** A server's URL usually has a password in it. */
+export const holdsSecret = (name: string): boolean =>
+  purposeOf(name) === 'secret' || /(?:DATABASE|DB|REDIS|MONGO\w*)_UR[LI]$/.test(name);
 
 export const generatedSecret = (name: string, why: string): Variable => ({
   name,
@@ -97,7 +101,7 @@ export function withAskedVariables(
     };
     const ask = (why: AskedVariable['why']): void => {
       variables.delete(name);
-      asked.set(name, { name, why, isSecret: isSecret || /(?:DATABASE|DB|REDIS|MONGO\w*)_UR[LI]$/.test(name) });
+      asked.set(name, { name, why, isSecret: isSecret || holdsSecret(name) });
     };
     if (inFile?.isGenerated === true || SIGNING_KEY.test(bare)) {
       set(generatedSecret(name, `${where} names it as a key`), `${name} gets a random value once, as a secret`);

@@ -26,7 +26,7 @@ export { propose, proposeAny } from './propose.ts';
 export { freePort, isFreePort, readMachine, stateRootOf } from './read-machine.ts';
 export { readSources } from './read-sources.ts';
 export type { TrialFinding } from './trial/model.ts';
-export { patchedBinding, patchedRecipe, withoutGuessMarks } from './trial/patch.ts';
+export { patchedBinding, patchedRecipe, withoutAsked, withoutGuessMarks } from './trial/patch.ts';
 export { runTrial, type StartOnce, type TrialResult } from './trial/trial.ts';
 export { toolOf, withTools } from './versions/tools.ts';
 export { findWorkspace } from './workspace.ts';

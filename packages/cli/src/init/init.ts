@@ -14,6 +14,7 @@ import {
   recipeText,
   type Store,
   type Wishes,
+  withoutAsked,
   withoutMigrations,
   withTools,
 } from '@idunn/init';
@@ -35,6 +36,7 @@ import { checkNamesFree, domainDoubts, loopbackDoubt, withAuthority } from './do
 import { ownUserFindings } from './own-user.ts';
 import { keepProposal, withOwnLines } from './proposed.ts';
 import { type InitReport, renderDifferences, renderInit } from './render.ts';
+import { valueCommands } from './value-commands.ts';
 import { openWorkTree, type WorkTree } from './work-tree.ts';
 
 export interface InitOptions extends CommonOptions {
@@ -223,8 +225,7 @@ export async function writeProposal(
   const checked = written.value ? binding : bindingText(proposal, facts, fleet).text;
   // Without those users, a migration would be refused because it would run as root.
   const hasUsers = written.value || users.length === 0;
-  // The values that are asked for are no mistakes in the files.
-  const complete = recipeText(proposal.kind === 'static' ? proposal : { ...proposal, asked: [] }, facts.prefix);
+  const complete = withoutAsked(recipe, checked);
   const { faults, start, lacksAuthority } = await checkFiles({
     fleet: { directory: fleet.directory, text: fleet.text },
     recipe: { file: recipeFile, text: hasUsers ? complete : withoutMigrations(complete) },
@@ -369,12 +370,10 @@ async function nextWords(
   const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const serves = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
   const asked = proposal.kind === 'static' ? [] : proposal.asked;
-  const { plain = [], secret = [] } = Object.groupBy(asked, ({ isSecret }) => (isSecret ? 'secret' : 'plain'));
   const next = [
     ...(named === '' ? [] : [`git${at} add ${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
     ...(serves ? [] : [`${idunn} daemon --detach`]),
-    ...(plain.length === 0 ? [] : [`${idunn} env set ${target} ${plain.map(({ name }) => `${name}=VALUE`).join(' ')}`]),
-    ...(secret.length === 0 ? [] : [`${idunn} env set ${target} ${secret.map(({ name }) => name).join(' ')} --secret`]),
+    ...valueCommands(idunn, target, asked),
     'postgres' in proposal ? `${idunn} postgres setup ${target}` : `${idunn} plan ${target}${from}`,
     `${idunn} up ${target}${from}`,
   ];

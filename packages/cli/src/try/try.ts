@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { patchedBinding, patchedRecipe, RECIPE, type TrialResult, withoutGuessMarks } from '@idunn/init';
+import { patchedBinding, patchedRecipe, RECIPE, type TrialResult, withoutAsked, withoutGuessMarks } from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
+import { shellQuoted } from '@idunn/install/shell';
 import { replaceFile } from '@idunn/install/system';
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import { push } from '../deploy/push.ts';
@@ -9,8 +10,9 @@ import { checkFiles } from '../edge/check-files.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
-import { type Difference, differencesOf, targetIn, textAt } from '../init/again.ts';
+import { differencesOf, targetIn, textAt } from '../init/again.ts';
 import { renderDifferences } from '../init/render.ts';
+import { valueCommands } from '../init/value-commands.ts';
 import { openWorkTree, type WorkTree } from '../init/work-tree.ts';
 import { someFiles } from '../render/format.ts';
 import { printJson, printLines } from '../render/print.ts';
@@ -39,8 +41,7 @@ export async function refToTry(context: Context, tree: WorkTree): Promise<Answer
   if (target === null) {
     return declined('recipe-missing', `${join(tree.directory, RECIPE)} names no service`, 'Run idunn init first.');
   }
-  const pushes = await context.client.pushes(target);
-  if (!pushes.ok || pushes.value.hasOrigin !== false) return answered(null);
+  if (!(await hasNoOrigin(context.client, target))) return answered(null);
   // The laptop has pushed it.
   if (context.environment.caller !== undefined) return answered(tree.facts.commit);
   return push(context, target, { from: tree.directory, preview: true, mayHaveChanges: true });
@@ -63,12 +64,11 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
   if (!files.ok) return files;
   const [newRecipe, newBinding] = files.value;
   const patch = differencesOf(files.value);
-  const fleet = { directory: located.directory, text: null };
-  const asked = ({ path, text }: PatchedFile): { file: string; text: string } => ({ file: path, text });
-  const { faults } =
-    patch.length === 0
-      ? { faults: [] }
-      : await checkFiles({ fleet, recipe: asked(newRecipe), binding: asked(newBinding) });
+  const { faults } = await checkFiles({
+    fleet: { directory: located.directory, text: null },
+    recipe: { file: newRecipe.path, text: withoutAsked(newRecipe.text, newBinding.text) },
+    binding: { file: newBinding.path, text: newBinding.text },
+  });
   if (!json) {
     const shown = [
       ...renderDifferences(patch, style, 'patch'),
@@ -81,7 +81,7 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
   if (applied && newBinding.text !== newBinding.before) await replaceFile(newBinding.path, newBinding.text, true);
   if (applied && newRecipe.text !== newRecipe.before) await tree.writeRecipe(newRecipe.text);
   const works = faultsOf(result).length === 0 && (applied || !result.corrections.some(({ isNeeded }) => isNeeded));
-  const next = nextCommands(context, tree, result, applied ? [] : patch, applied);
+  const next = await nextCommands(context, tree, result, applied);
   if (json)
     printJson(environment, { schema: 'idunn.try/v1', target, works, applied, patch, faults, next, ...shownOf(result) });
   else {
@@ -126,25 +126,30 @@ async function agrees({ environment, json }: Context): Promise<boolean> {
   return /^y(?:es)?$/i.test(answer?.trim() ?? '');
 }
 
-function nextCommands(
-  { environment, located }: Context,
+async function nextCommands(
+  { environment, located, client }: Context,
   { recipe, facts }: WorkTree,
   result: TrialResult,
-  open: readonly Difference[],
   isApplied: boolean,
-): readonly string[] {
-  const idunn =
-    environment.caller?.idunn ?? (located.by === '--fleet' ? `idunn --fleet ${located.directory}` : 'idunn');
-  const target = targetIn(recipe) ?? '';
+): Promise<readonly string[]> {
+  const flag = located.by === '--fleet' ? ` --fleet ${shellQuoted(located.directory)}` : '';
+  const [idunn, target] = [environment.caller?.idunn ?? `idunn${flag}`, targetIn(recipe) ?? ''];
+  if (!isApplied && result.corrections.length > 0) return [`${idunn} try --apply`];
+  const values = valueCommands(idunn, target, result.asked);
+  if (faultsOf(result).length > 0) return [...values, `${idunn} try`];
+  const known = await client.secrets(target);
+  const lacksLogin = known.ok && known.value.secrets.some(({ name, version }) => name === 'postgres' && !version);
   const isCommitted = !isApplied && facts.tracked.includes(RECIPE) && facts.changed?.includes(RECIPE) !== true;
-  const values = result.asked.filter((name) => name === name.toUpperCase()).map((name) => `${name}=…`);
-  const given = values.length === 0 ? [] : [`${idunn} env set ${target} ${values.join(' ')}`];
-  if (open.length > 0 && result.corrections.length > 0) return [`${idunn} try --apply`];
-  if (faultsOf(result).length > 0) return [...given, `${idunn} try`];
+  const pushes = environment.caller === undefined && (await hasNoOrigin(client, target));
   return [
-    ...given,
-    ...(result.asked.includes('postgres') ? [`${idunn} postgres setup ${target}`] : []),
+    ...values,
+    ...(lacksLogin ? [`${idunn} postgres setup ${target}`] : []),
     ...(isCommitted ? [] : [`git add ${RECIPE}`, `git commit -m "Say how ${target} is deployed"`]),
-    `${idunn} up ${target}`,
+    `${idunn} up ${target}${pushes ? ' --from .' : ''}`,
   ];
+}
+
+async function hasNoOrigin(client: Context['client'], target: string): Promise<boolean> {
+  const pushes = await client.pushes(target);
+  return pushes.ok && pushes.value.hasOrigin === false;
 }

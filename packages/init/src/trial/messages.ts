@@ -1,15 +1,14 @@
 // What an app's errors say that it lacks: variables, tables, or built assets.
 import { posix } from 'node:path';
+import { SIGNING_KEY } from '../asked.ts';
 import { hasFailed, setting, storesOfRecipe, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
-import { linesWith, namesIn } from './suspects.ts';
+import { linesWith, namesIn, prefixOf } from './suspects.ts';
 
 const LACKS = /missing|required|not (?:set|defined|found|configured|provided)|must|undefined|empty|unset/i;
 /** Python, django-environ, Spring, and Pydantic, which names the field on the line before. */
 const NAMED = /KeyError: '([A-Z]\w+)'|Set the (\w+) env|resolve placeholder '([A-Z]\w+)'|^(\w+)\n +Field required/gm;
 const NO_VARIABLE = /^(?:ERR|ERROR|E[A-Z]+$|MODULE_NOT|FATAL|WARN|INFO|DEBUG|NULL|NOT$|SQL|JSON|URL$|API$|HTTP$|TLS$)/;
 const VARIABLES_LIMIT = 24;
-const SIGNS = /(?:^|_)(?:SECRET(?:_KEY)?(?:_BASE)?|(?:SIGNING|ENCRYPTION|JWT|SESSION|APP)_KEY|SALT)$/;
-const OF_ANOTHER_SERVICE = /CLIENT|AWS|S3|STRIPE|OAUTH|OIDC|WEBHOOK|API_SECRET|CAPTCHA|GITHUB|GOOGLE|CLOUDINARY/;
 const NO_TABLES =
   /no such table|relation "[^"]+" does not exist|[Tt]able .* does(?:n't| not) exist|unapplied migration|not up to date/;
 const ASSET_STEPS: readonly (readonly [message: RegExp, id: string, args: readonly string[]])[] = [
@@ -56,9 +55,9 @@ export const generating = (name: string): TrialAttempt => ({
   edits: [{ kind: 'generated', name }],
 });
 
-function valueFor({ recipe }: TrialStart, name: string): TrialAttempt {
-  if (SIGNS.test(name) && !OF_ANOTHER_SERVICE.test(name)) return generating(name);
-  const server = storesOfRecipe(recipe).find(({ kind }) => kind === 'postgres');
+function valueFor(start: TrialStart, name: string): TrialAttempt {
+  if (SIGNING_KEY.test(name.replace(new RegExp(`^(?:${prefixOf(start)}|APP|DJANGO)_`), ''))) return generating(name);
+  const server = storesOfRecipe(start.recipe).find(({ kind }) => kind === 'postgres');
   const part = /(?:^|_)(?:DATABASE|DB|POSTGRES(?:QL)?|PG)_?([A-Z]+)$/.exec(name)?.[1] ?? '';
   const slot = Object.entries(LOGIN).find(([, names]) => names.test(part))?.[0];
   return server === undefined || slot === undefined ? asking(name) : setting(name, `{state-${slot}:${server.id}}`);

@@ -58,6 +58,15 @@ export function patchedBinding(text: string, corrections: readonly TrialCorrecti
   return corrections.length === 0 ? text : textOfSections(sections);
 }
 
+/** For a check of both files: a value that the operator has yet to give is no mistake in them. */
+export function withoutAsked(recipe: string, binding: string): string {
+  const [sections, bound] = [sectionsOf(recipe), sectionsOf(binding)];
+  const required = valueIn(sections, 'service', 'required_environment');
+  if (!Array.isArray(required)) return recipe;
+  const given = required.filter((name: string) => valueIn(bound, 'environment', name) !== undefined);
+  return textOfSections(withKey(sections, 'service', 'required_environment', given, ''));
+}
+
 /** Replaces the marks of the guesses, once a trial has passed with them. */
 export const withoutGuessMarks = (text: string): string => text.replaceAll(GUESS_MARK, '# Tried:');
 

@@ -76,7 +76,14 @@ async function tried(app: App, files: Record<string, string> = {}, recipe = RECI
   const text = patchedRecipe(recipe, corrections);
   const open = findings.filter(({ kind }) => kind !== 'seen').map(({ id }) => id);
   const binding = plain(patchedBinding(BINDING, corrections, '/srv/shop'));
-  return { ...result.value, open, text, recipe: plain(text), binding };
+  return {
+    ...result.value,
+    asked: result.value.asked.map(({ name }) => name),
+    open,
+    text,
+    recipe: plain(text),
+    binding,
+  };
 }
 
 test('an app that works needs one start and no patch', async () => {

@@ -1,6 +1,8 @@
 import type { Observation, TryRequest } from '@idunn/schemas';
 import { type Answer, answered } from '@idunn/schemas/answer';
 import { parse } from 'smol-toml';
+import { holdsSecret } from '../asked.ts';
+import type { AskedVariable } from '../model.ts';
 import { messageFindings } from './messages.ts';
 import { hasAnswered, hasFailed, type TrialFinding, type TrialStart, type TriedRecipe } from './model.ts';
 import { pageFindings, USUAL_HEALTH_PATHS } from './pages.ts';
@@ -28,7 +30,7 @@ export interface TrialResult {
   /** Of the last start, which had exactly these corrections. */
   readonly findings: readonly TrialFinding[];
   /** The variables that the operator must give. */
-  readonly asked: readonly string[];
+  readonly asked: readonly Pick<AskedVariable, 'name' | 'isSecret'>[];
 }
 
 type Tried = TrialResult['corrections'][number] & { readonly id: string };
@@ -97,7 +99,7 @@ export async function runTrial(
     starts,
     corrections: kept,
     findings: findings.filter(({ kind }) => kind !== 'hint'),
-    asked: [...new Set([...required, ...seen.placeholders])],
+    asked: [...new Set([...required, ...seen.placeholders])].map((name) => ({ name, isSecret: holdsSecret(name) })),
   });
 }
 
