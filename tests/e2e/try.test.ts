@@ -82,12 +82,14 @@ test('one patch of idunn try takes an app live, and init keeps it', { skip: need
 
 test('a first up says what a trial finds, after a failure or in place of a guess', { skip: needsGroups }, async (t) => {
   const { source, idunn, recipe } = await guests(t);
+  const certain = (await readFile(recipe, 'utf8')).replaceAll('# Guess:', '#');
+  await writeFile(recipe, certain);
   commitAll(source, 'Say how guests is deployed');
   const failed = await idunn('up');
   assert.equal(failed.code, 5, failed.all);
   assert.match(failed.all, /it needs COOKIE_SECRET[^]*it writes kept-here\/[^]*idunn try/);
 
-  await writeFile(recipe, (await readFile(recipe, 'utf8')).replace('[service]', '# Guess: it listens.\n[service]'));
+  await writeFile(recipe, certain.replace('[service]', '# Guess: it listens.\n[service]'));
   commitAll(source, 'Guess');
   const refused = await idunn('up', '--json');
   assert.deepEqual([refused.code, JSON.parse(refused.out).refusal.code], [3, 'guess-unconfirmed'], refused.all);

@@ -3,7 +3,8 @@ import { type Answer, answered, declined } from '@idunn/client';
 import { patchedBinding, patchedRecipe, RECIPE, type TrialResult, withoutAsked, withoutGuessMarks } from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
 import { shellQuoted } from '@idunn/install/shell';
-import { replaceFile } from '@idunn/install/system';
+import { makeOwnDirectory, replaceFile } from '@idunn/install/system';
+import { messageOf } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import { push } from '../deploy/push.ts';
 import { checkFiles } from '../edge/check-files.ts';
@@ -60,10 +61,12 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
   const tried = await observe(context, { target, ref: ref.value, recipe, facts: tree.facts });
   if (!tried.ok) return tried;
   const result = tried.value;
-  const files = await patchedFiles(context, tree, result);
-  if (!files.ok) return files;
-  const [newRecipe, newBinding] = files.value;
-  const patch = differencesOf(files.value);
+  const fleet = await placeInFleet(environment, { fleet: located.directory, port: 0 }, target);
+  if (!fleet.ok) return fleet;
+  const { stateRoot } = fleet.value;
+  const files = await patchedFiles(join(located.directory, 'bindings', `${target}.toml`), stateRoot, tree, result);
+  const [newRecipe, newBinding] = files;
+  const patch = differencesOf(files);
   const { faults } = await checkFiles({
     fleet: { directory: located.directory, text: null },
     recipe: { file: newRecipe.path, text: withoutAsked(newRecipe.text, newBinding.text) },
@@ -77,9 +80,8 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
     printLines(environment.out, [...renderTrial(result, style), ...shown, '']);
   }
   const applied = patch.length > 0 && faults.length === 0 && (options.apply ?? (await agrees(context)));
-  // The binding comes first: a grant that nothing asks for does no harm.
-  if (applied && newBinding.text !== newBinding.before) await replaceFile(newBinding.path, newBinding.text, true);
-  if (applied && newRecipe.text !== newRecipe.before) await tree.writeRecipe(newRecipe.text);
+  const written = applied ? await write(tree, files, stateRoot) : answered(null);
+  if (!written.ok) return written;
   const works = faultsOf(result).length === 0 && (applied || !result.corrections.some(({ isNeeded }) => isNeeded));
   const next = await nextCommands(context, tree, result, applied);
   if (json)
@@ -104,21 +106,33 @@ interface PatchedFile {
   readonly before: string;
 }
 
+type PatchedFiles = readonly [recipe: PatchedFile, binding: PatchedFile];
+
 async function patchedFiles(
-  { environment, located }: Context,
+  path: string,
+  stateRoot: string,
   tree: WorkTree,
   result: TrialResult,
-): Promise<Answer<readonly [recipe: PatchedFile, binding: PatchedFile]>> {
-  const [target, recipe] = [targetIn(tree.recipe) ?? '', tree.recipe ?? ''];
-  const fleet = await placeInFleet(environment, { fleet: located.directory, port: 0 }, target);
-  if (!fleet.ok) return fleet;
-  const path = join(located.directory, 'bindings', `${target}.toml`);
-  const binding = (await textAt(path)) ?? '';
+): Promise<PatchedFiles> {
+  const [recipe, binding] = [tree.recipe ?? '', (await textAt(path)) ?? ''];
   const settled = (text: string): string => (faultsOf(result).length === 0 ? withoutGuessMarks(text) : text);
-  return answered([
+  return [
     { path: join(tree.directory, RECIPE), before: recipe, text: settled(patchedRecipe(recipe, result.corrections)) },
-    { path, before: binding, text: settled(patchedBinding(binding, result.corrections, fleet.value.stateRoot)) },
-  ]);
+    { path, before: binding, text: settled(patchedBinding(binding, result.corrections, stateRoot)) },
+  ];
+}
+
+/** The binding comes first: a grant that nothing asks for does no harm. */
+async function write(tree: WorkTree, [recipe, binding]: PatchedFiles, stateRoot: string): Promise<Answer<null>> {
+  try {
+    if (binding.text.includes(stateRoot) && !binding.before.includes(stateRoot)) await makeOwnDirectory(stateRoot);
+    if (binding.text !== binding.before) await replaceFile(binding.path, binding.text, true);
+    if (recipe.text !== recipe.before) await tree.writeRecipe(recipe.text);
+    return answered(null);
+  } catch (error) {
+    const remedy = 'Correct the permissions or free some space, and run idunn try --apply again.';
+    return declined('init-not-written', messageOf(error), remedy);
+  }
 }
 
 async function agrees({ environment, json }: Context): Promise<boolean> {

@@ -68,7 +68,8 @@ export function withoutAsked(recipe: string, binding: string): string {
 }
 
 /** Replaces the marks of the guesses, once a trial has passed with them. */
-export const withoutGuessMarks = (text: string): string => text.replaceAll(GUESS_MARK, '# Tried:');
+export const withoutGuessMarks = (text: string): string =>
+  text.replaceAll(GUESS_MARK, '# Guessed; a trial passed with it:');
 
 /** The values that stand in for the binding's new lines during a trial. */
 export function trialVariables(corrections: readonly TrialCorrection[]): NonNullable<TryRequest['variables']> {

@@ -75,7 +75,9 @@ export async function runTrial(
     const added = last.findings
       .flatMap(({ id, kind, what, attempts = [] }) => {
         const attempt = attempts.find(({ change }) => !spent.has(keyOf({ id, change })));
-        return attempt === undefined ? [] : [{ ...attempt, id, what, isNeeded: kind !== 'hint' || !isWorking(last) }];
+        return attempt === undefined
+          ? []
+          : [{ ...attempt, id, what, isNeeded: kind !== 'hint' || id.startsWith('variable ') }];
       })
       .slice(0, atOnce);
     if (added.length === 0) break;
@@ -103,7 +105,6 @@ export async function runTrial(
   });
 }
 
-const isWorking = ({ findings }: Judged): boolean => findings.every(({ kind }) => kind !== 'fault');
 /** Any other refusal, such as a lost daemon or an interrupt, ends the trial. */
 const isAboutFiles = (code: string): boolean => !/^(?:daemon-|host-|try-|interrupted)/.test(code);
 
