@@ -78,7 +78,7 @@ export function unreached(
       remedy: 'Let it read PORT from the environment, or pass it: idunn init -- node server.js {port}.',
     });
   }
-  if (stores.some(({ mount }) => mount === undefined) && !filled.includes('{state-')) {
+  if (stores.length > 0 && stores.every(({ mount }) => mount === undefined) && !filled.includes('{state-')) {
     doubts.push({
       what: 'nothing tells the program where its data is; a path of its own would be inside the read-only release',
       remedy:

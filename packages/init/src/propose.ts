@@ -38,7 +38,7 @@ import {
 } from './model.ts';
 import { decidePostgres, isLoginOf, withDatabase } from './postgres/database.ts';
 import { stackOf } from './stacks/index.ts';
-import { storesOf, unkept, withVolumes, withWholeDirectories } from './stores.ts';
+import { isWithin, storesOf, unkept, withVolumes, withWholeDirectories } from './stores.ts';
 
 /** Proposes the image of the repository's Dockerfile, or else a build by its stack. */
 export function proposeAny(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
@@ -108,10 +108,11 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const all = [...launch.variables, ...carried, ...given.variables];
   // A store that nothing leads the program to would stay empty.
   const words = wordsGiven(launch, given.variables);
-  const isUnused = ({ id, mount }: Store): boolean =>
+  const isUnused = ({ id, mount, path }: Store): boolean =>
     isGuessed &&
     !usesSdk &&
     mount === undefined &&
+    !state.stores.some((one) => one.path !== path && isWithin(path, one.path)) &&
     !words.includes(`{state-path:${id}}`) &&
     !words.includes('{state-root}');
   const stores = state.stores.filter((store) => !isUnused(store));

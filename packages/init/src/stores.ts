@@ -42,7 +42,7 @@ export function storesOf(
   return state;
 }
 
-const isWithin = (path: string, directory: string | undefined): boolean =>
+export const isWithin = (path: string, directory: string | undefined): boolean =>
   directory !== undefined && `${path}/`.startsWith(`${directory}/`);
 
 /**
@@ -92,6 +92,15 @@ export function withWholeDirectories(facts: Facts, { stores, guesses }: GuessedS
     const source = guesses.find(({ what }) => outdated.get(what)?.path === path)?.because ?? 'its settings name it';
     const store = { kind: 'files', path: posix.basename(mount), mount, ...(guess !== undefined && { guess }) } as const;
     withStore(state, store, `${source}, for the database ${mount}/${path}`);
+  }
+  // A copy of a directory may catch a database in the middle of a write, unless that is a store of its own.
+  for (const { kind, mount = '' } of inner.filter((store) => store.kind === 'sqlite')) {
+    const { path = '', mount: folder = '' } = state.stores.find((one) => isWithin(mount, one.mount)) ?? {};
+    withStore(
+      { ...state, guesses: [] },
+      { id: 'database', kind, path: posix.join(path, posix.relative(folder, mount)) },
+      '',
+    );
   }
   return state;
 }

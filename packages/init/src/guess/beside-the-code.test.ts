@@ -26,11 +26,11 @@ const django = (settings: string, more = ''): Files => ({
 
 test('every SQLite file at a fixed path is a store, with its directory unless that holds committed files', () => {
   const source = "require('sqlite3')\nstore({ db: 's.db', dir: './var' })\nopen('./var/a.db')\nopen('var/a.db')";
-  assert.deepEqual(storesOf(proposedFor(node(source))), ['files var at var']);
+  assert.deepEqual(storesOf(proposedFor(node(source))), ['files var at var', 'sqlite var/s.db', 'sqlite var/a.db']);
   const amongCode = proposedFor({ ...node(source), 'var/seed.sql': '' });
   assert.deepEqual(storesOf(amongCode), ['sqlite s.db at var/s.db', 'sqlite a.db at var/a.db']);
   const queue = proposedFor(django('QUEUE = {"filename": BASE_DIR / "var" / "tasks.sqlite3"}'));
-  assert.deepEqual(storesOf(queue), ['files var at var']);
+  assert.deepEqual(storesOf(queue), ['files var at var', 'sqlite var/tasks.sqlite3']);
   assert.match(stepsOf(queue), /makedirs.* var\n.*collectstatic/);
 });
 

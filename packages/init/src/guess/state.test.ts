@@ -38,8 +38,8 @@ test('a driver for SQLite in any manifest is a doubt, and no file is invented fo
 test('a database at a fixed path of the program appears there, unless that path is put together', () => {
   for (const [files, store] of [
     [python('', 'import sqlite3\nsqlite3.connect("notes.db")'), 'sqlite notes.db at notes.db'],
-    [python('sqlalchemy', 'create_engine("sqlite:///./data/a.db")'), 'files data at data'],
-    [python('Flask_SQLAlchemy', 'URI = "sqlite:///a.db"'), 'files instance at instance'],
+    [python('sqlalchemy', 'create_engine("sqlite:///./data/a.db")'), 'files data at data,sqlite data/a.db'],
+    [python('Flask_SQLAlchemy', 'URI = "sqlite:///a.db"'), 'files instance at instance,sqlite instance/a.db'],
     [
       { ...node(['sqlite3'], "require('./lib/db')"), 'lib/db.js': "open(join(__dirname, '../a.db'))" },
       'sqlite a.db at a.db',

@@ -110,9 +110,7 @@ function doubtOf(lying: string, stores: readonly Store[]): Doubt {
   if (stores.length === 0) {
     return { what: `${lying} looks like persistent data of an unknown kind`, remedy: DECLARE };
   }
-  const place =
-    database?.path ??
-    `${(stores.find(({ mount }) => mount === posix.dirname(lying)) ?? stores[0])?.path}/${basename(lying)}`;
+  const place = database?.path ?? `${stores[0]?.path}/${basename(lying)}`;
   return {
     what: `${lying} may be its existing data`,
     remedy: `Stop the program and copy it to the state’s directory as ${place} before the first idunn up.`,

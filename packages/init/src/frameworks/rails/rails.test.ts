@@ -47,15 +47,19 @@ test('Rails with several databases under storage/ keeps that directory', () => {
 test('database.yml is read through its ERB, and a variable names the file where it names none', () => {
   const STORAGE = 'files storage at storage';
   for (const [production, store, name, url] of [
-    [one('database: db/production.sqlite3'), 'files db at db'],
-    [one('database: <%= Rails.root.join("db", "a.sqlite3") %>'), 'files db at db'],
-    [one('database: db/<%= Rails.env %>.sqlite3'), 'files db at db'],
+    [one('database: db/production.sqlite3'), 'files db at db,sqlite db/production.sqlite3'],
+    [one('database: <%= Rails.root.join("db", "a.sqlite3") %>'), 'files db at db,sqlite db/a.sqlite3'],
+    [one('database: db/<%= Rails.env %>.sqlite3'), 'files db at db,sqlite db/production.sqlite3'],
     [one('# database: path/to/production.sqlite3'), STORAGE, 'DATABASE_URL', 'sqlite3:storage/production.sqlite3'],
     [one("url: <%= ENV['MY_URL'] %>"), STORAGE, 'MY_URL', 'sqlite3:storage/production.sqlite3'],
     [named('cache', 'database: /mnt/c.db'), STORAGE, 'CACHE_DATABASE_URL', 'sqlite3:storage/production_cache.sqlite3'],
   ] as const) {
     const proposal = proposedFor(project(production));
-    assert.deepEqual([storesOf(proposal), variableOf(proposal, name ?? 'DATABASE_URL')], [[store], url], production);
+    assert.deepEqual(
+      [storesOf(proposal).join(), variableOf(proposal, name ?? 'DATABASE_URL')],
+      [store, url],
+      production,
+    );
   }
 });
 
