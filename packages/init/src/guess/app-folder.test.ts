@@ -122,6 +122,10 @@ test('no server for development is started, and nothing compiles at the start', 
       { Procfile: 'web: python app.py', 'requirements.txt': 'flask', 'app.py': 'app = Flask(__name__)\napp.run()' },
       `packages/bin/gunicorn --bind ${LISTENS} app:app`,
     ],
+    [
+      node({ start: 'webpack -w' }, { webpack: '5' }, { 'go.mod': 'module a', 'main.go': 'package main' }),
+      'out/program',
+    ],
   ] as const) {
     assert.equal(startOf(proposed(files)), start);
   }

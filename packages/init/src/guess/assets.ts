@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { CHORES, evidence, type Facts, firstTracked, sources } from '../facts.ts';
+import { next } from '../frameworks/next.ts';
 import { type BuildStep, declaredFact, type Language } from '../model.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
 import { NO_STEPS, type StackBuild } from '../stacks/stack.ts';
@@ -41,7 +42,8 @@ export function assetsOf(facts: Facts, language: Language | null): Assets {
   const mentions = (one: Facts, name: string): boolean =>
     sources(one).some(({ text }) => text.split(/["'/]/).includes(posix.basename(name)));
   const isBeside = from.startsWith('../') && folder !== '.';
-  if (isBeside && copy.length === 0 && !mentions(facts, folder) && !mentions(front, `${app}`)) {
+  const isUnused = isBeside && copy.length === 0 && !mentions(facts, folder) && !mentions(front, app);
+  if (isUnused || next.detect(front) !== null) {
     const remedy = `Deploy it as a service of its own: idunn init --repository ${folder}.`;
     return { ...NONE, doubts: [{ what: `nothing shows that the app serves the front end in ${folder}/`, remedy }] };
   }

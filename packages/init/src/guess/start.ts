@@ -51,7 +51,10 @@ function shown(facts: Facts): Answer<FoundStart> {
     ...(obstacle === undefined ? stacksOf(facts).flatMap((one) => one.starts(facts)) : []),
   ].flatMap((one) => followed(facts, one) ?? []);
   const fit = all.filter(({ started }) => unfitness(facts, started) === null);
-  const found = fit.find(({ isSuspected }) => isSuspected !== true) ?? fit[0];
+  const sure = fit.filter(({ isSuspected }) => isSuspected !== true);
+  // Beside a server in another language, a program from npm only builds its assets.
+  const other = sure[0]?.started.brought ? sure.find(({ started }) => started.language !== 'node') : undefined;
+  const found = other ?? sure[0] ?? fit[0];
   const unfit = all[0] === undefined ? null : unfitness(facts, all[0].started);
   const passed = unfit === null ? [] : [{ what: `${all[0]?.because}, which ${unfit}`, remedy: GIVE }];
   if (found !== undefined)
