@@ -68,7 +68,6 @@ const CASES: Readonly<Record<string, Case>> = {
         scripts: { build: 'tsc -p .', test: 'vitest run' },
         dependencies: { fastify: '5' },
         devDependencies: { typescript: '7' },
-        engines: { node: '>=22' },
       }),
       'package-lock.json': '{}',
       'src/main.ts': `fastify().get('/readyz', () => '').listen({ port: Number(process.env.PORT) });`,

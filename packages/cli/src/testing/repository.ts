@@ -45,6 +45,8 @@ export async function programs(root: string, names: readonly string[]): Promise<
     await writeAll(directory, { [name]: '#!/bin/sh\n' });
     await chmod(join(directory, name), 0o755);
   }
+  // Under root, init passes over a program that other users cannot reach.
+  await chmod(root, 0o755);
   return directory;
 }
 

@@ -25,7 +25,7 @@ export function targetTrier(context: DaemonContext, { hosts }: Drivers, engine: 
     const barred = binding && whyNotTried(binding, by, hosts.hasFilesHere(binding.node));
     if (barred) return refused(barred);
     const order = { target, ...(ref !== null && { ref }), portsTaken: true, trial: { recipe, variables } } as const;
-    const planned = await release.planAny(order, signal);
+    const planned = await release.planAny({ ...order, progress }, signal);
     if (!planned.ok) return planned;
     const { plan } = planned.value;
     const revoked = whySourceRevoked(engine.releases, plan);

@@ -3,7 +3,7 @@ import type { ToolName } from '@idunn/kernel';
 import { type Facts, textOf } from '../facts.ts';
 
 export const VERSION_FILES =
-  /(?:^|\/)(?:\.(?:python|node|ruby|java|bun)-version|\.nvmrc|\.tool-versions|\.?mise\.toml|\.yarnrc\.yml|runtime\.txt|Pipfile|system\.properties)$/;
+  /(?:^|\/)(?:\.[a-z]+-versions?|\.nvmrc|\.?mise\.toml|\.yarnrc\.yml|runtime\.txt|Pipfile|system\.properties)$/;
 
 /** A version or a range, and the file that names it. */
 export interface NamedVersion {

@@ -71,7 +71,7 @@ export function withTools<P extends AnyProposal>(proposal: P, facts: Facts): P {
     const because = first === undefined ? lack : `${first.file} asks for ${first.range}, and ${lack}`;
     if (lines.some((line) => compareToolVersions(`${line}.9999`, version) >= 0)) {
       const nearest = version.split('.').length > 2 ? ', or the nearest that can be had' : '';
-      guesses.push(declaredFact(`Idunn installs ${name} ${version}${nearest}`, because));
+      guesses.push(declaredFact(`Idunn installs ${version === '0' ? name : `${name} ${version}`}${nearest}`, because));
     } else {
       const remedy = 'The plan says whether it can be had. If not, change it under [tools] of the recipe.';
       doubts.push({ what: `${name} ${version} is newer than any that Idunn knows; ${because}`, remedy });
