@@ -83,7 +83,8 @@ const leftOf = ({ work }: Fleet): string[] =>
 
 test('a trial shows what an app does that was never deployed', { skip: needsGroups }, async (t) => {
   const { fleet, recipe } = await shop(t);
-  const more = `[release_command]\n${byNode('fails.mjs', 'release')}[[process]]\nid = "worker"\n${byNode('fails.mjs', 'worker')}`;
+  const worker = `[[process]]\nid = "worker"\n${byNode('fails.mjs', 'worker')}`;
+  const more = `[release_command]\n${byNode('fails.mjs', 'release')}${worker}`;
   const asking = recipe.replace('routed = true', 'routed = true\nrequired_environment = ["KEY"]');
   const commands = [{ name: 'settings', args: ['-p', 'process.env.URL + " " + process.env.SALT.length'] }];
   const URL = ['file:', { slot: 'state-path:media' }];
@@ -126,6 +127,11 @@ test('a trial shows what an app does that was never deployed', { skip: needsGrou
   assert.deepEqual([crashed.ends[2], crashed.ends[4], crashed.pages], ['service: 1', 'settings: 0', []]);
   assert.match(crashed.runs[2]?.output ?? '', /Error: no start with (?![\da-f]{64})/);
   assert.deepEqual([leftOf(fleet), existsSync('/idunn-test-data')], [[], false]);
+
+  const mounts = { name: 'mounts', args: ['-p', 'fs.readFileSync("/proc/mounts", "utf8")'] };
+  const plain = await tried(fleet, { recipe, commands: [mounts] });
+  assert.match(plain.runs.at(-1)?.output ?? '', /\/app overlay rw/);
+  assert.deepEqual([plain.writes, plain.askedPort], [[], plain.givenPort]);
 });
 
 test('a trial leaves the live state alone, and ends with its client or its daemon', {
@@ -177,7 +183,10 @@ test('a trial of an image shows what it wrote in its layer and its volumes', { s
 open(my $file, ">>", $_) or die "$_: $!\\n" for "/app/new", "/data/notes", "/kept/one";
 gethostbyname("cache");
 socket(my $server, 2, 1, 0); bind($server, pack("Sna4x8", 2, 80, "\\0\\0\\0\\0")) or die "$!\\n"; listen($server, 8);
-while (accept(my $client, $server)) { while (<$client>) { last if /^\\r?$/ } print $client "HTTP/1.0 200 OK\\r\\n\\r\\n"; }`;
+while (accept(my $client, $server)) {
+  while (<$client>) { last if /^\\r?$/ }
+  print $client "HTTP/1.0 200 OK\\r\\n\\r\\n";
+}`;
   await writeImageArchive(join(fleet.repository, 'app.tar'), {
     programs: ['/usr/bin/perl'],
     files: { '/usr/bin/serve': server },

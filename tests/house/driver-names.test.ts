@@ -42,6 +42,8 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'drivers/runtime/process/database-relay/addresses.ts': 1,
     'drivers/runtime/process/gate/launcher-birth.ts': 1,
     'drivers/runtime/process/rehearsal/outside-stores.ts': 1,
+    'drivers/runtime/process/try/trial-launch.ts': 1,
+    'drivers/runtime/process/try/try-start.ts': 1,
     'release/binding/in-cluster.ts': 1,
     'release/fleet/region.ts': 2,
     'release/model/own-user.ts': 1,

@@ -56,7 +56,7 @@ export function targetTrier(context: DaemonContext, { hosts }: Drivers, engine: 
 }
 
 /** The recipe comes with the request, so whoever may try may run any program with the target's secrets. */
-function whyNotTried({ target, node, source, prebuilt }: Binding, by: Requester, isHere: boolean) {
+export function whyNotTried({ target, node, source, prebuilt }: Binding, by: Requester, isHere: boolean) {
   const not = (because: string, remedy = 'Deploy it with idunn up.'): Refusal =>
     refusal('feature-not-yet-supported', `${target} cannot be tried: ${because}.`, { remedy });
   if (!isHere) return not(`it runs on the machine ${node}`, 'Try it in a fleet on your own machine, or run idunn up.');
