@@ -78,7 +78,7 @@ test('of a workspace, the one server is chosen, or the one that the start script
   });
   assert.equal(startOf(proposed({ ...top('turbo start'), ...member('shop') })), 'apps/shop/a.js');
   const two = { ...member('shop'), ...member('admin') };
-  assert.equal(refusal({ ...top('turbo start'), ...two }), 'there are several programs, in apps/shop, apps/admin');
+  assert.equal(refusal({ ...top('turbo start'), ...two }), 'there are several programs in apps/shop, apps/admin');
   assert.equal(startOf(proposed({ ...top('npm start -w apps/admin'), ...two })), 'apps/admin/a.js');
 });
 

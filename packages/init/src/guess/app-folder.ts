@@ -44,7 +44,7 @@ export function inAppFolder(
   const [folder, ...others] = servers.some(isNamed) ? servers.filter(isNamed) : servers;
   if (folder === undefined) return here;
   if (others.length > 0) {
-    const reason = `there are several programs, in ${servers.slice(0, 10).join(', ')}`;
+    const reason = `there are several programs in ${servers.slice(0, 10).join(', ')}`;
     return declined('init-unrecognised', reason, `Run init once for each: idunn init --repository ${folder}.`);
   }
   const proposed = propose(factsIn(facts, folder, true));

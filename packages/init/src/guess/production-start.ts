@@ -26,7 +26,9 @@ export function onOwnPort(started: Started): Started {
   const { service, args, variables } = started;
   const own = args.join('\n').replaceAll(FIXED_PORT, '{port}').replaceAll('0.0.0.0', '{host}');
   const interpreterArgs = service.interpreterArgs?.map((word) =>
-    word.replace(/\bexec .*$/, (last) => last.replaceAll(FIXED_PORT, '"$PORT"')),
+    word.replace(/\bexec .*$/, (last) =>
+      last.replaceAll(FIXED_PORT, '"$PORT"').replaceAll('0.0.0.0', `"\${HOST:-127.0.0.1}"`),
+    ),
   );
   return {
     ...started,
