@@ -8,6 +8,7 @@ export { purposeOf, type ReadVariable, readVariables } from './guess/environment
 export { forks } from './guess/health.ts';
 export { isInterpreter } from './guess/interpreted.ts';
 export { NO_START } from './guess/start.ts';
+export { storesIn, withKeptStores } from './kept-stores.ts';
 export type { ProposedLaunch } from './model.ts';
 export {
   type AnyProposal,

@@ -14,6 +14,7 @@ import {
   recipeText,
   type Store,
   type Wishes,
+  withKeptStores,
   withoutAsked,
   withoutMigrations,
   withTools,
@@ -34,7 +35,7 @@ import { chooseUsers, createUsers, setUpFleet } from '../setup/target-users.ts';
 import { admittedIn, clusterChoicesIn, decidedIn, differencesOf, targetIn, textAt } from './again.ts';
 import { checkNamesFree, domainDoubts, loopbackDoubt, withAuthority } from './domains.ts';
 import { ownUserFindings } from './own-user.ts';
-import { keepProposal, withOwnLines } from './proposed.ts';
+import { keepProposal, storesWithData, withOwnLines } from './proposed.ts';
 import { type InitReport, renderDifferences, renderInit } from './render.ts';
 import { valueCommands } from './value-commands.ts';
 import { openWorkTree, type WorkTree } from './work-tree.ts';
@@ -112,7 +113,8 @@ async function initialise(
   const engine = await readEngine(facts, known.ok ? known.value.directory : null, variable);
   const proposed = await proposeOrAsk(environment, { ...facts, ...groups, ...engine }, wishesOf(words, options));
   if (!proposed.ok) return proposed;
-  const proposal = isElsewhere ? proposed.value : withTools(proposed.value, facts);
+  const kept = given.state === undefined ? await storesWithData(tree.recipe, stateRoot) : [];
+  const proposal = withKeptStores(isElsewhere ? proposed.value : withTools(proposed.value, facts), kept);
   const { domain: domains = [] } = options;
   const fleet = await placeInFleet(
     environment,

@@ -1,5 +1,7 @@
 // The last proposal is kept beside the binding. It tells the lines that `init` wrote from those that a person added.
-import { mergedText } from '@idunn/init';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { mergedText, type Store, storesIn } from '@idunn/init';
 import { exists, replaceFile, writeOnce } from '@idunn/install/system';
 import { textAt } from './again.ts';
 
@@ -31,4 +33,15 @@ export async function withOwnLines(
 export async function keepProposal({ recipe, binding }: ProposedTexts, bindingFile: string): Promise<void> {
   const [file, text] = [fileOf(bindingFile), `${recipe}${SEPARATOR}${binding}`];
   await ((await exists(file)) ? replaceFile(file, text, false) : writeOnce(file, text));
+}
+
+/** All the stores of the recipe, if one of them holds data or cannot be read. */
+export async function storesWithData(recipe: string | null, stateRoot?: string): Promise<readonly Store[]> {
+  const stores = stateRoot === undefined ? [] : storesIn(recipe ?? '');
+  const holdsData = ({ path }: Store): Promise<boolean> =>
+    readdir(join(stateRoot ?? '', path)).then(
+      (names) => names.length > 0,
+      ({ code }: NodeJS.ErrnoException) => code !== 'ENOENT',
+    );
+  return (await Promise.all(stores.map(holdsData))).includes(true) ? stores : [];
 }
