@@ -6,7 +6,7 @@ export const VERSION_FILES =
   /(?:^|\/)(?:\.[a-z]+-versions?|\.nvmrc|\.?mise\.toml|\.yarnrc\.yml|runtime\.txt|Pipfile|system\.properties)$/;
 
 /** A version or a range, and the file that names it. */
-export interface NamedVersion {
+interface NamedVersion {
   readonly range: string;
   readonly file: string;
 }

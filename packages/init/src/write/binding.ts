@@ -51,6 +51,7 @@ export function bindingText(
   const programs = [...new Set(steps.map(({ argv }) => argv[0]))]
     .filter(isOwn)
     .map((name) => [name, where(name)] as const);
+  const allowed = programs.map(([name, file]) => `${keyOf(name)} = ${quoted(file)}`).join(', ');
   const further = [...(service?.processes ?? []), ...(service?.releaseCommand ? [service.releaseCommand] : [])];
   const started = service === null ? [] : [service.service, ...further.map(({ program }) => program)];
   const interpreters = [
@@ -88,11 +89,7 @@ export function bindingText(
             : [`# They download from ${registries.join(', ')}. To allow only that, see docs/guides/builds.md.`]),
           '[runner.build]',
           'kind = "host-native"',
-          ...(programs.length === 0
-            ? []
-            : [
-                `allowed_programs = { ${programs.map(([name, file]) => `${keyOf(name)} = ${quoted(file)}`).join(', ')} }`,
-              ]),
+          ...(allowed === '' ? [] : [`allowed_programs = { ${allowed} }`]),
           `environment = { ${environment.map(([name, value]) => `${name} = ${quoted(value)}`).join(', ')} }`,
         ].join('\n'),
     service?.image === undefined ? null : imageRunnerText(service.image, facts),
