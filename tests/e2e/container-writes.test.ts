@@ -16,7 +16,8 @@ while (accept(my $client, $server)) {
   open(my $file, ">", $path) if $path;
   opendir(my $uploads, "uploads");
   my $body = join(" ", sort grep { !/^\\./ } readdir $uploads);
-  syswrite($client, "HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: " . length($body) . "\\r\\n\\r\\n$body");
+  my $head = "HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: " . length($body);
+  syswrite($client, "$head\\r\\n\\r\\n$body");
   close($client);
 }
 `;

@@ -94,7 +94,7 @@ protocol = "http"\nrouted = true\nscratch = ["tmp", ".next/cache"]`,
     rows: first,
     files: first,
     scratch: 'sealed web worker',
-    storage: ['roles'],
+    storage: ['.keep', 'roles'],
   });
   assert.deepEqual(await readdir(join(root, 'data')), ['shop.db', 'shop.db-shm', 'shop.db-wal']);
 
