@@ -125,7 +125,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   Go: {
     files: {
-      'go.mod': 'module example.org/acme/clock\n\ngo 1.22\n',
+      'go.mod': 'module example.org/acme/clock\n',
       'main.go':
         'package main\nimport ("net/http"; "os")\nfunc main() { http.HandleFunc("/healthz", nil); http.ListenAndServe("127.0.0.1:"+os.Getenv("PORT"), nil) }\n',
       'main_test.go': 'package main\n',

@@ -8,8 +8,8 @@ import { NO_STEPS, type StackBuild } from '../stack.ts';
 import { commandOf, type PackageManager } from './manager.ts';
 import { packageManager } from './managers.ts';
 
-const BUILD_MS = 600_000;
-const COMPILE_MS = 1_800_000;
+/** A build yields to the services, and a small server may have to compile packages. */
+const BUILD_MS = 1_800_000;
 /** Test runners that need a browser, or that wait for changes. */
 const NOT_IN_A_BUILD = /no test specified|\b(?:playwright|cypress|test:e2e)\b|--watch\b/;
 
@@ -53,7 +53,7 @@ export function npmSteps(
       ...(workspace === undefined ? {} : { cwd: workspace.root.path }),
       ...(cache === null ? {} : { cache }),
     };
-    steps.push({ id: 'install', stage: 'build', argv, timeoutMs: isNative(facts) ? COMPILE_MS : BUILD_MS, ...more });
+    steps.push({ id: 'install', stage: 'build', argv, timeoutMs: BUILD_MS, ...more });
     guesses.push(declaredFact(`${argv.join(' ')} installs the packages`, 'package.json has dependencies'), guess);
   }
   const script = (id: BuildStep['stage'], command: string): void => {
