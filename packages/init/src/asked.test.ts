@@ -7,7 +7,7 @@ const flask = (source: string): Files => ({
   'requirements.txt': 'flask\ngunicorn',
   'app.py': `app = Flask(__name__)\n${source}`,
 });
-const askedOf = (files: Files): string[] => proposedFor(files).asked.map(({ name }) => name);
+const askedOf = (files: Files): string[] => (proposedFor(files).asked ?? []).map(({ name }) => name);
 
 test('a key of the app is generated, and one of another service is not', () => {
   const proposal = proposedFor(flask('a = setting_env("JWT_SECRET", "abc")\nb = os.getenv("STRIPE_SECRET_KEY")'));

@@ -73,7 +73,7 @@ export function withAskedVariables(
 ): Proposal {
   const own = ownPrefix(facts);
   const variables = new Map(proposal.variables.map((one) => [one.name, one]));
-  const asked = new Map(proposal.asked.map((one) => [one.name, one]));
+  const asked = new Map(proposal.asked?.map((one) => [one.name, one]));
   const guesses = [...proposal.guesses];
   // Many programs load a committed .env by themselves.
   const committed = parseEnv(textOf(facts, '.env') ?? '');

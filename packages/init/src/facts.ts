@@ -78,7 +78,7 @@ export interface Facts {
   readonly programs: Readonly<Record<string, string | null>>;
   /** Programs that come earlier on root's path, and that other users cannot reach. */
   readonly closedPrograms?: Readonly<Record<string, string>>;
-  /** No longer set: see `installed`. */
+  /** The version of `python` in `installed`, under its released name. */
   readonly pythonVersion?: string;
   /** The machine's own languages and package tools, by their names under `[tools]`. */
   readonly installed?: Readonly<Record<string, InstalledTool>>;

@@ -14,6 +14,8 @@ interface Given {
   readonly variables: readonly Variable[];
   readonly open: Proposal['open'];
   readonly guesses: readonly Guess[];
+  /** One for each secret that got no value. */
+  readonly doubts: readonly Doubt[];
 }
 
 /** Static file and page servers, which store nothing. */
@@ -35,6 +37,7 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
   const given: Variable[] = [];
   const open: Proposal['open'][number][] = [];
   const guesses: Guess[] = [];
+  const doubts: Doubt[] = [];
   for (const variable of variables) {
     const { name, where, fallback, purpose } = variable;
     if (purpose === 'known' || launch.variables.some((one) => one.name === name)) continue;
@@ -46,6 +49,7 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
     const why = `read in ${where}`;
     if (value === null) {
       if (fallback === null) open.push({ name, where });
+      if (purpose === 'secret') doubts.push(unsetSecret(variable));
       continue;
     }
     // Every service gets PORT.
@@ -55,8 +59,13 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
     const isSaid = stores.some(({ id, guess }) => guess !== undefined && id === storeNamedBy({ name, value, why }));
     if (isGuess && !isSaid) guesses.push(suspicion(`${name} gives it ${meaning}`, why));
   }
-  return { variables: given, open, guesses };
+  return { variables: given, open, guesses, doubts };
 }
+
+const unsetSecret = ({ name, where }: ReadVariable): Doubt => ({
+  what: `${name} (${where}) looks like a secret, and is not written into a file of the fleet`,
+  remedy: `If the program needs it, run idunn env set ${name} --secret.`,
+});
 
 /** All arguments and values that the program gets, with each slot in braces. */
 export const wordsGiven = (launch: ProposedLaunch, variables: readonly Variable[]): string =>

@@ -31,7 +31,7 @@ export { patchedBinding, patchedRecipe, withoutAsked, withoutGuessMarks } from '
 export { runTrial, type StartOnce, type TrialResult } from './trial/trial.ts';
 export { toolOf, withTools } from './versions/tools.ts';
 export { findWorkspace } from './workspace.ts';
-export { type BindingResources, bindingText, DAILY_BACKUPS } from './write/binding.ts';
+export { type BindingResources, bindingText, DAILY_BACKUPS, SERVER_SECRET } from './write/binding.ts';
 export { fleetText } from './write/fleet.ts';
 export { mergedText } from './write/merge.ts';
 export { DJANGO_MIGRATION, RECIPE, recipeText, withoutMigrations } from './write/recipe.ts';

@@ -7,9 +7,9 @@ export type ProposedArgument = string | { readonly slot: string };
 export interface Guess {
   /**
    * `declared`: by a flag, a deployment file, a manifest or a framework's convention. `observed`: in a trial.
-   * `suspected`: from other text, and never ticked.
+   * `suspected`: from other text, and never ticked. That is also the default.
    */
-  readonly kind: 'declared' | 'observed' | 'suspected';
+  readonly kind?: 'declared' | 'observed' | 'suspected';
   readonly what: string;
   readonly because: string;
 }
@@ -171,7 +171,7 @@ export interface Proposal extends ProposedLaunch {
   readonly schema: string;
   readonly capabilities: readonly ProposedCapability[];
   /** All that the operator must give. The recipe requires each, so that a plan without one is refused. */
-  readonly asked: readonly AskedVariable[];
+  readonly asked?: readonly AskedVariable[];
   /** Variables that the program reads and that got no value. Listed in a comment in the binding. */
   readonly open: readonly { readonly name: string; readonly where: string }[];
   /** Why a trial should come before the first deployment, although no single line is a guess. */

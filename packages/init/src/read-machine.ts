@@ -19,12 +19,12 @@ const PROGRAMS = [...STACKS.flatMap(({ programs }) => programs), ...OTHERS];
 export async function readMachine(
   variable: (name: string) => string | undefined,
   interpreter?: string,
-): Promise<Pick<Facts, 'programs' | 'closedPrograms' | 'installed' | 'nodeDirectory' | 'network'>> {
+): Promise<Pick<Facts, 'programs' | 'closedPrograms' | 'installed' | 'pythonVersion' | 'nodeDirectory' | 'network'>> {
   const found = await findPrograms(
     [...PROGRAMS, ...(interpreter === undefined ? [] : [interpreter])],
     variable('PATH'),
   );
-  const installed = TOOL_NAMES.map(async (name) => {
+  const inspected = TOOL_NAMES.map(async (name) => {
     const file = found.programs[TOOL_PROGRAMS[name][0]];
     return [name, file ? await inspectTool(name, file) : {}] as const;
   });
@@ -33,10 +33,13 @@ export async function readMachine(
     () => true,
     () => false,
   );
+  const installed: Record<string, InstalledTool> = Object.fromEntries(await Promise.all(inspected));
+  const pythonVersion = installed['python']?.version;
   return {
     ...found,
     ...(hasHeaders ? { nodeDirectory } : {}),
-    installed: Object.fromEntries(await Promise.all(installed)),
+    installed,
+    ...(pythonVersion === undefined ? {} : { pythonVersion }),
     // A value that contains a password must not end up in any of the fleet's files.
     network: NETWORK_VARIABLES.flatMap((name) => {
       const value = variable(name) ?? '';

@@ -1,3 +1,4 @@
+export type { ObservedPage, ObservedRun, ObservedWrite, TrialObservation, TryRequest } from '@idunn/schemas';
 export { accountOf, groupOf, loginOf, uidOf } from './adapters/accounts.ts';
 export { artifactDifference, copyOne } from './adapters/artifact-files.ts';
 export { atOnce, FILES_AT_ONCE } from './adapters/at-once.ts';
@@ -67,7 +68,7 @@ export type { NotifierFile } from './fleet/schema.ts';
 export type { TenantSocket } from './fleet/tenants.ts';
 export { companionLaunch, joinedNames, longestSettleMs } from './model/companion.ts';
 export type * from './model/drivers.ts';
-export { PROTECTIONS } from './model/drivers.ts';
+export { containerOf, PROTECTIONS } from './model/drivers.ts';
 export type * from './model/graph.ts';
 export { isLoopback, nodeOf } from './model/graph.ts';
 export { loginVariables } from './model/login.ts';

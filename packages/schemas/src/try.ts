@@ -101,7 +101,7 @@ export const tryEvent = z.discriminatedUnion('schema', [
 ]);
 
 export type TryRequest = z.infer<typeof tryRequest>;
-export type Observation = z.infer<typeof observation>;
+export type TrialObservation = z.infer<typeof observation>;
 export type ObservedRun = z.infer<typeof run>;
 export type ObservedWrite = z.infer<typeof written>;
 export type ObservedPage = z.infer<typeof page>;

@@ -165,7 +165,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/sqlite-lease/exchange.ts`, rule: 'write', because: 'exchanges the stores of a state' },
   { path: 'packages/host/src/backups/archives.ts', rule: 'write', because: 'writes the backup of a fleet' },
   { path: 'packages/host/src/backups/backups.ts', rule: 'write', because: 'makes their directory, deletes old ones' },
-  { path: `${drivers}/runtime/process/try/ground.ts`, rule: 'write', because: 'makes what a trial may write' },
+  { path: `${drivers}/runtime/process/try/writable-places.ts`, rule: 'write', because: 'makes what a trial may write' },
   { path: `${drivers}/runtime/process/try/explorer.ts`, rule: 'write', because: 'writes what a trial showed' },
   { path: `${drivers}/runtime/process/try/explorer.ts`, rule: 'timers', because: 'waits for the programs of a trial' },
   { path: `${drivers}/runtime/process/try/pages.ts`, rule: 'timers', because: 'waits while an app warms up' },

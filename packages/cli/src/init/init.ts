@@ -253,7 +253,7 @@ export async function writeProposal(
       ...domainDoubts(fleet.domain ?? [], lacksAuthority === true, fleet.directory),
     ],
     guesses: [...proposal.guesses, ...ofUser.guesses],
-    asked: proposal.kind === 'static' ? [] : proposal.asked,
+    asked: proposal.kind === 'static' ? [] : (proposal.asked ?? []),
     faults: faults.filter(({ code }) => hasUsers || code !== 'container-needs-user'),
     state: stores.length === 0 ? null : fleet.stateRoot,
     ...(stores.length > 0 && { stores: stores.map(({ path }) => join(fleet.stateRoot, path)) }),
@@ -371,7 +371,7 @@ async function nextWords(
   const flag = fleet.flag === null ? '' : ` --fleet ${pasted(fleet.flag)}`;
   const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const serves = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
-  const asked = proposal.kind === 'static' ? [] : proposal.asked;
+  const asked = proposal.kind === 'static' ? [] : (proposal.asked ?? []);
   const next = [
     ...(named === '' ? [] : [`git${at} add ${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
     ...(serves ? [] : [`${idunn} daemon --detach`]),

@@ -37,7 +37,7 @@ export interface InitReport {
 export function renderInit(report: InitReport, style: Style): string[] {
   const signs = signsOf(style);
   const { written, files, guesses, doubts, faults, state, next, asked, differences = [], unchanged = [] } = report;
-  const { suspected = [], known = [] } = Object.groupBy(guesses, ({ kind }) =>
+  const { suspected = [], known = [] } = Object.groupBy(guesses, ({ kind = 'suspected' }) =>
     kind === 'suspected' ? 'suspected' : 'known',
   );
   const machine = report.onServer ? 'the server' : 'this machine';

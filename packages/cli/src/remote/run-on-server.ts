@@ -56,7 +56,8 @@ async function converse(
         sendMessage(stream, await environment.ask(message.text));
         break;
       case 'writeRecipe': {
-        const written = workTree?.writeRecipe(message.text) ?? Promise.reject(new Error('this command writes no recipe'));
+        const written =
+          workTree?.writeRecipe(message.text) ?? Promise.reject(new Error('this command writes no recipe'));
         sendMessage(
           stream,
           await written.then(

@@ -1,6 +1,14 @@
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { patchedBinding, patchedRecipe, RECIPE, type TrialResult, withoutAsked, withoutGuessMarks } from '@idunn/init';
+import {
+  patchedBinding,
+  patchedRecipe,
+  RECIPE,
+  SERVER_SECRET,
+  type TrialResult,
+  withoutAsked,
+  withoutGuessMarks,
+} from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
 import { shellQuoted } from '@idunn/install/shell';
 import { makeOwnDirectory, replaceFile } from '@idunn/install/system';
@@ -152,7 +160,7 @@ async function nextCommands(
   const values = valueCommands(idunn, target, result.asked);
   if (faultsOf(result).length > 0) return [...values, `${idunn} try`];
   const known = await client.secrets(target);
-  const lacksLogin = known.ok && known.value.secrets.some(({ name, version }) => name === 'postgres' && !version);
+  const lacksLogin = known.ok && known.value.secrets.some(({ name, version }) => name === SERVER_SECRET && !version);
   const isCommitted = !isApplied && facts.tracked.includes(RECIPE) && facts.changed?.includes(RECIPE) !== true;
   const pushes = environment.caller === undefined && (await hasNoOrigin(client, target));
   return [

@@ -94,7 +94,7 @@ export function examine(asked: Examination): Answer<Examined> {
       recipe: users.length === 0 ? complete : withoutMigrations(complete),
       binding: bindingText(proposal, facts, { stateRoot, port }).text,
     },
-    guesses: proposal.guesses.map(({ kind, what, because }) => ({
+    guesses: proposal.guesses.map(({ kind = 'suspected', what, because }) => ({
       what: kind === 'suspected' ? `probably ${what}` : what,
       because,
     })),

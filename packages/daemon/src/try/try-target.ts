@@ -1,5 +1,5 @@
 import { type EngineApi, type Requester, whySourceRevoked } from '@idunn/authority';
-import { type Observation, type ObservedRun, type TryRequest } from '@idunn/client';
+import { type ObservedRun, type TrialObservation, type TryRequest } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type AnyPlan, type Binding, isStaticPlan, type ReleaseProgress } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
@@ -10,7 +10,7 @@ export type TryTarget = (
   request: TryRequest & { readonly by: Requester },
   signal: AbortSignal,
   progress: ReleaseProgress,
-) => Promise<Outcome<Observation>>;
+) => Promise<Outcome<TrialObservation>>;
 
 const BUILD_LINES = 60;
 const EMBEDS = 'A program that embeds Idunn starts only with the live lease.';
@@ -30,7 +30,7 @@ export function targetTrier(context: DaemonContext, { hosts }: Drivers, engine: 
     const { plan } = planned.value;
     const revoked = whySourceRevoked(engine.releases, plan);
     if (revoked !== null) return refused(revoked);
-    return engine.withUnrecordedBuild(target, async (): Promise<Outcome<Observation>> => {
+    return engine.withUnrecordedBuild(target, async (): Promise<Outcome<TrialObservation>> => {
       const lines: string[] = [];
       const sealed = await release.seal(plan, signal, (note) => {
         if (lines.push(note.text) > BUILD_LINES) lines.shift();
@@ -67,7 +67,7 @@ export function whyNotTried({ target, node, source, prebuilt }: Binding, by: Req
 }
 
 /** Only a step's own failure is a fact about the app. */
-function failedBuild(plan: AnyPlan, why: Refusal): Outcome<Observation> {
+function failedBuild(plan: AnyPlan, why: Refusal): Outcome<TrialObservation> {
   const detail = Object(why.detail) as { step?: string; exit?: number; signal?: string; lastLines?: string[] };
   const { step: name, exit: exitCode = null, signal = null, lastLines = [] } = detail;
   if (why.code !== 'step-failed' || name === undefined) return refused(why);
@@ -81,7 +81,7 @@ const runOf = (kind: ObservedRun['kind'], more: Partial<ObservedRun>): ObservedR
   ...more,
 });
 
-function observed({ target, source: { commit } }: AnyPlan, runs: ObservedRun[]): Observation {
+function observed({ target, source: { commit } }: AnyPlan, runs: ObservedRun[]): TrialObservation {
   const lists = { placeholders: [], listening: [], written: [], lookedUp: [], dialled: [], pages: [], unseen: [] };
   return { schema: 'idunn.observation/v1', target, commit, runs, givenPort: null, askedPort: null, ...lists };
 }

@@ -1,11 +1,20 @@
-import { type InBackground, type ServerStores, serverFor, type TrialFacts, type TrialStart } from '@idunn/drivers';
+import {
+  type InBackground,
+  type ServerStores,
+  serverFor,
+  type TrialFacts,
+  type TrialStartRequest,
+} from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
 import { inLocalContainer } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { LinuxDrivers } from '../runtime/port.ts';
 
 /** Starts a sealed build once, on throwaway data and without a network. */
-export type TryBuild = (request: Omit<TrialStart, 'hidden'>, signal: AbortSignal) => Promise<Outcome<TrialFacts>>;
+export type TryBuild = (
+  request: Omit<TrialStartRequest, 'hidden'>,
+  signal: AbortSignal,
+) => Promise<Outcome<TrialFacts>>;
 
 export const buildTrier =
   ({ hidden }: HostOptions, { workload }: LinuxDrivers, servers: ServerStores, inBackground: InBackground): TryBuild =>

@@ -14,7 +14,7 @@ export function fileBehind({ texts }: Facts, path: string): SourceText | undefin
 }
 
 /** A container's command, taken apart. */
-export interface Entry {
+export interface DeclaredEntry {
   /** Without an init process and entry scripts, which prepare a container. */
   readonly command: string;
   /** What runs before the server to migrate the database. */
@@ -23,7 +23,7 @@ export interface Entry {
   readonly scripts: readonly SourceText[];
 }
 
-export function entryOf(facts: Facts, line: string, scripts: readonly SourceText[] = []): Entry {
+export function entryOf(facts: Facts, line: string, scripts: readonly SourceText[] = []): DeclaredEntry {
   const plain = line.replace(INIT, '').replace(SHELL, '$1');
   const [first = '', ...rest] = plain.split(' ');
   const script = fileBehind(facts, first);

@@ -1,7 +1,7 @@
 import type { Facts } from '../facts.ts';
 import { type DeploymentFiles, deploymentFiles } from './deployments.ts';
 import { dockerfilesOf, type FoundDockerfile } from './dockerfile.ts';
-import type { Declared, DeclaredVariable, DeploymentFile, Stated } from './model.ts';
+import type { DeclaredDeployment, DeclaredVariable, DeploymentFile, Stated } from './model.ts';
 import { asDeploymentFile, onHost } from './on-host.ts';
 import { migrationScript } from './scripts.ts';
 
@@ -17,7 +17,7 @@ const SERVERS = { postgres: /postg|pgvector|timescale/, mysql: /mysql|mariadb|ja
 export interface ExistingDeployment extends DeploymentFiles {
   /** The best for a server comes first. */
   readonly dockerfiles: readonly FoundDockerfile[];
-  readonly declared: Declared;
+  readonly declared: DeclaredDeployment;
 }
 
 /** Most guesses ask, and the files are parsed once. */
@@ -48,10 +48,10 @@ export function deploymentOf(facts: Facts): ExistingDeployment {
 }
 
 /** What the app's deployment files declare for a server, merged. For a build by its stack. */
-export const declaredOf = (facts: Facts): Declared => deploymentOf(facts).declared;
+export const declaredOf = (facts: Facts): DeclaredDeployment => deploymentOf(facts).declared;
 
 /** Of each fact, what the first file that has it says. */
-export function merged(files: readonly DeploymentFile[]): Omit<Declared, 'doubts'> {
+export function merged(files: readonly DeploymentFile[]): Omit<DeclaredDeployment, 'doubts'> {
   const all = <T>(pick: (file: DeploymentFile) => readonly T[] | T | undefined): readonly Stated<T>[] =>
     files.flatMap((file) => ([pick(file) ?? []].flat() as T[]).map((value) => ({ value, where: file.file })));
   const once = <T>(list: readonly T[], key: (one: T) => string): readonly T[] =>

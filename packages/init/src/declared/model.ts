@@ -57,7 +57,7 @@ export interface DeclaredBuild {
  * What the files of the app's existing deployment say about a server. Commands are shell lines. Paths are relative to
  * the inspected directory, and absolute where they lie outside the app's directory in a container.
  */
-export interface Declared {
+export interface DeclaredDeployment {
   readonly start: Stated<string> | null;
   readonly releaseCommand: Stated<string> | null;
   readonly processes: readonly DeclaredProcess[];

@@ -119,7 +119,7 @@ services:
     ],
   );
   assert.deepEqual(
-    proposal.asked.map(({ name }) => name),
+    proposal.asked?.map(({ name }) => name),
     ['API_TOKEN', 'REDIS_URL'],
   );
   assert.deepEqual(

@@ -1,7 +1,7 @@
 import type { Described } from '../declared/described.ts';
 import type { FoundDockerfile } from '../declared/dockerfile.ts';
 import { type ExistingDeployment, merged, serverOf } from '../declared/index.ts';
-import type { Declared, DeploymentFile } from '../declared/model.ts';
+import type { DeclaredDeployment, DeploymentFile } from '../declared/model.ts';
 import type { AnyProposal, Doubt } from '../model.ts';
 
 /** What the repository declares about the app in its image. */
@@ -11,7 +11,7 @@ export interface Findings {
   /** The file that says how the image is run. */
   readonly service: DeploymentFile | null;
   /** What the files other than the Dockerfile say. */
-  readonly declared: Omit<Declared, 'doubts'>;
+  readonly declared: Omit<DeclaredDeployment, 'doubts'>;
 }
 
 export function findingsOf(
@@ -27,7 +27,7 @@ export function findingsOf(
 }
 
 /** A declared command that does more than serve, and that a build by the stack could not take over. */
-export function unusedStart({ start }: Declared, { guesses }: AnyProposal): readonly Doubt[] {
+export function unusedStart({ start }: DeclaredDeployment, { guesses }: AnyProposal): readonly Doubt[] {
   const doesMore = start !== null && start.where !== 'Procfile' && /&&|\b(?:uwsgi|supervisord)\b/.test(start.value);
   if (!doesMore || guesses.some(({ because }) => because.includes(start.value))) return [];
   const what = `${start.where} starts ${start.value}, and what that runs besides the server is not carried over`;

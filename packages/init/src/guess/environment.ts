@@ -43,11 +43,12 @@ const SETTINGS_CLASS = /^class \w+\(.*BaseSettings.*\):\r?\n((?:[ \t].*\n|\r?\n)
 const FIELD = /^ {4}(\w+): ([^=\n#]+)(=\s*(?:["']([^"'\n]*))?)?/gm;
 
 /** Every environment variable that the sources read, once each, with its first location. */
-export function readVariables(facts: Facts): readonly ReadVariable[] {
+export function readVariables(facts: Facts, withScripts = true): readonly ReadVariable[] {
   const found = new Map<string, ReadVariable>();
   const own = ownPrefix(facts);
   for (const source of sources(facts)) {
     const { path, text } = source;
+    if (!withScripts && isShell(source)) continue;
     const add = (name: string, index: number, written: string | null = null, need?: ReadVariable['need']): void => {
       const known = found.get(name);
       const later = purposeOf(name) === 'state-url' && !written ? SQLITE_DEFAULT.exec(text.slice(index)) : null;

@@ -1,4 +1,4 @@
-import type { Observation, ObservedRun } from '@idunn/schemas';
+import type { ObservedRun, TrialObservation } from '@idunn/schemas';
 import type { Facts } from '../facts.ts';
 import type { ProposedArgument } from '../model.ts';
 
@@ -69,7 +69,7 @@ export interface TriedRecipe {
 
 /** One start, and what it was started from. */
 export interface TrialStart {
-  readonly seen: Observation;
+  readonly seen: TrialObservation;
   readonly recipe: TriedRecipe;
   readonly facts: Pick<Facts, 'tracked' | 'texts'>;
 }
@@ -77,7 +77,7 @@ export interface TrialStart {
 export const hasFailed = ({ kind, end, exitCode }: ObservedRun): boolean =>
   kind === 'service' || kind === 'process' ? end !== 'running' : end !== 'exited' || exitCode !== 0;
 
-export const hasAnswered = ({ pages, listening }: Observation): boolean =>
+export const hasAnswered = ({ pages, listening }: TrialObservation): boolean =>
   pages.length === 0 ? listening.length > 0 : pages.some(({ status }) => status !== null);
 
 export const storesOfRecipe = ({ state }: TriedRecipe): readonly TriedStore[] => state?.store ?? [];

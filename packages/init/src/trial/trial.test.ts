@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Observation, ObservedWrite } from '@idunn/schemas';
+import type { ObservedWrite, TrialObservation } from '@idunn/schemas';
 import { answered, declined } from '@idunn/schemas/answer';
 import { parse } from 'smol-toml';
 import { patchedBinding, patchedRecipe } from './patch.ts';
@@ -43,13 +43,13 @@ async function tried(app: App, files: Record<string, string> = {}, recipe = RECI
     const does = app(request.variables ?? {}, parsed);
     if (does === 'refused') return declined('recipe-invalid', 'It overlaps.', 'Correct it.');
     const { crash, port = 4000, log = '', writes = [], pages = { '/': 200 }, otherPages = 404, dials = [] } = does;
-    const page = (kind: Observation['pages'][number]['kind'], path: string) => {
+    const page = (kind: TrialObservation['pages'][number]['kind'], path: string) => {
       return { kind, path, status: pages[path] ?? otherPages, contentType: 'text/html', location: null, body: null };
     };
     const run = { kind: 'service', name: 'main', end: 'running', exitCode: null, signal: null, output: log } as const;
     const output = `idunn-settings ${JSON.stringify(does.settings)}`;
     const asked = (request.paths ?? []).map((path) => page('asked', path));
-    return answered<Observation>({
+    return answered<TrialObservation>({
       schema: 'idunn.observation/v1',
       target: 'shop',
       commit: 'c0ffee',

@@ -1,4 +1,4 @@
-import type { Observation, TryRequest } from '@idunn/schemas';
+import type { TrialObservation, TryRequest } from '@idunn/schemas';
 import { type Answer, answered } from '@idunn/schemas/answer';
 import { parse } from 'smol-toml';
 import { holdsSecret } from '../asked.ts';
@@ -20,7 +20,7 @@ const STARTS_LIMIT = 16;
 export type StartOnce = (
   request: Omit<TryRequest, 'target' | 'ref'>,
   trying: readonly string[],
-) => Promise<Answer<Observation>>;
+) => Promise<Answer<TrialObservation>>;
 
 export interface TrialResult {
   readonly commit: string;
@@ -34,7 +34,7 @@ export interface TrialResult {
 }
 
 type Tried = TrialResult['corrections'][number] & { readonly id: string };
-type Judged = { readonly seen: Observation; readonly findings: readonly TrialFinding[] };
+type Judged = { readonly seen: TrialObservation; readonly findings: readonly TrialFinding[] };
 
 function findingsOf(start: TrialStart): readonly TrialFinding[] {
   const judges = [portFindings, messageFindings, serverFindings, writeFindings, pageFindings, runFindings];
@@ -43,7 +43,7 @@ function findingsOf(start: TrialStart): readonly TrialFinding[] {
 }
 
 /** How far a start got. An attempt that lowers this has done harm. */
-const progressOf = (seen: Observation): number =>
+const progressOf = (seen: TrialObservation): number =>
   hasAnswered(seen) ? 2 : seen.runs.some((run) => run.kind === 'build' && hasFailed(run)) ? 0 : 1;
 
 /** Starts the app, tries a correction for each finding, and keeps those after which the finding is gone. */

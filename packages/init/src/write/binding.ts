@@ -194,12 +194,15 @@ const SITE_WORKLOAD = [
 
 const REQUIRE_UNDO = '# Refuse a migration whose failure Idunn could not undo.\nrequire_undo = true';
 
+/** The secret that holds Idunn's own URL of the database server. */
+export const SERVER_SECRET = 'postgres';
+
 function postgresText(service: Proposal | null): string | null {
   if (service?.postgres === undefined) return null;
   return [
     '',
     `# Idunn's own URL of the server, which no program sees. idunn postgres setup ${service.target} stores it.`,
-    'postgres = { secret = "postgres" }',
+    `postgres = { secret = ${quoted(SERVER_SECRET)} }`,
     '# A migration runs first on a copy, and then after a backup: docs/guides/postgres.md.',
     'transition = "migrate"',
     REQUIRE_UNDO,

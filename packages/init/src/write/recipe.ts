@@ -72,7 +72,7 @@ const siteText = ({ fallback }: ProposedSite): string =>
 
 function serviceText(proposal: Proposal, prefix: string): readonly (string | null)[] {
   const { service, args, health, stores, postgres, schema, capabilities } = proposal;
-  const variables = [...proposal.variables, ...proposal.asked];
+  const variables = [...proposal.variables, ...(proposal.asked ?? [])];
   return [
     [
       '# How it is started. There is no shell: arguments are passed as written.',

@@ -49,7 +49,7 @@ export function expandWords(text: string, variables: Variables, line = 1): reado
 
 /** What an `ARG` or `ENV` sets. An `ARG` without a default has the value `null`. */
 export function assignments(
-  { keyword, text, line }: Pick<Instruction, 'keyword' | 'text' | 'line'>,
+  { keyword, text, line }: Pick<Instruction, 'keyword' | 'text'> & { readonly line?: number },
   variables: Variables,
 ): readonly (readonly [name: string, value: string | null])[] {
   const words = expandWords(text, variables, line);

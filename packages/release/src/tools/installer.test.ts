@@ -33,7 +33,6 @@ test('Python from conda-forge compiles an extension and has root certificates; Y
     ['yarn', '4.5.1'],
   ] as const;
   const tools = await store.provide({ ...order, asked }, t.signal);
-  if (!tools.ok && /ENOTFOUND|EAI_AGAIN/.test(tools.refusal.reason)) return t.skip('conda-forge cannot be reached');
   assert.ok(tools.ok, JSON.stringify(tools));
   const PATH = [
     ...tools.value.map(({ directory }) => programsOfTool(directory)),

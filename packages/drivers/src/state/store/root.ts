@@ -4,7 +4,7 @@ import type { VerifiedBackup } from '@idunn/authority';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { isThere } from '@idunn/kernel/state-files';
-import type { Plan, StateStore } from '@idunn/release';
+import { containerOf, type Plan, type StateStore } from '@idunn/release';
 import { whyImmovable, whyNoRoomBeside } from '../backups/obstacles.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
 import { replacedPartOf, stateOf } from '../backups/stores.ts';
@@ -37,12 +37,10 @@ export function writeRows(
   context: CopyContext,
 ): Promise<Outcome<unknown>> {
   const row = { epoch: backup.epoch, stateSchema: backup.stateSchema };
-  const { manager, writable } = plan.launch;
   // A mounted store that the backup lacks stays missing, so that the next start fills it as a new one.
   const isMounted = ({ id, path }: StateStore): boolean =>
-    manager?.driver === 'container'
-      ? manager.stores.some((one) => one.path === path)
-      : writable?.mounts.some(({ store }) => store === id) === true;
+    containerOf(plan.launch)?.stores.some((one) => one.path === path) ??
+    plan.launch.writable?.mounts.some(({ store }) => store === id) === true;
   const state = replacedPartOf(plan, backup);
   const stores = state.stores.filter((store) => store.kind !== 'files' || !isMounted(store));
   return runArchiver({ kind: 'rows', copy, state: { ...state, stores }, row }, context);

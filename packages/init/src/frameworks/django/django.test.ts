@@ -87,7 +87,7 @@ test('the module for production counts, with what it imports and the variables t
     ['generated', undefined],
   );
   assert.deepEqual(
-    proposal.asked.map(({ name }) => name),
+    proposal.asked?.map(({ name }) => name),
     ['MAIL_KEY'],
   );
 });

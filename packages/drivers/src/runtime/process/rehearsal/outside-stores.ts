@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
 import type { Refusal } from '@idunn/kernel';
 import type { DatabaseSearch } from '@idunn/kernel/ownership';
-import type { LaunchContract, StateContract } from '@idunn/release';
+import { containerOf, type LaunchContract, type StateContract } from '@idunn/release';
 
 /** A program's directories, as it sees them. */
 export interface ProgramView extends Pick<LaunchRequest, 'launch' | 'state'> {
@@ -17,7 +17,7 @@ export function treeOf({ program }: LaunchContract, directoryOf: (artifact: stri
 
 export function searchFor({ launch, state, tree }: ProgramView, uid: number): DatabaseSearch {
   const scratch = (launch.writable?.scratch ?? []).map((path) => posix.join(tree ?? '', path));
-  const container = launch.manager?.driver === 'container' ? launch.manager : { scratch: [], stores: [] };
+  const container = containerOf(launch) ?? { scratch: [], stores: [] };
   return {
     stores: [
       ...(state?.stores.map(({ path }) => posix.join(state.root, path)) ?? []),

@@ -17,7 +17,7 @@ import type { ProcessDriverOptions } from '../options.ts';
 import { closeOutput } from '../output.ts';
 import { groupOf, type ProcessHost } from '../start.ts';
 import { confinementBy, endTask, taskManager } from '../tasks/runner.ts';
-import { type TrialFacts, type TrialStart, tryStart } from '../try/try-start.ts';
+import { type TrialFacts, type TrialStartRequest, tryStart } from '../try/try-start.ts';
 import { removeScratch } from '../writable/scratch.ts';
 import { keptToCopy } from './exposure.ts';
 import { strayWarning, withDatabaseHint } from './outside-stores.ts';
@@ -68,7 +68,7 @@ export class Rehearsals {
     );
   }
 
-  async tryStart(request: TrialStart, signal: AbortSignal): Promise<Outcome<TrialFacts>> {
+  async tryStart(request: TrialStartRequest, signal: AbortSignal): Promise<Outcome<TrialFacts>> {
     await this.sweep();
     const { options, machine, ports } = this.#context;
     const { launch } = request.plan;

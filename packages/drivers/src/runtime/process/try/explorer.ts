@@ -3,11 +3,11 @@ import { closeSync, constants, existsSync, fchmodSync, openSync, readFileSync, w
 import { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ObservedRun } from '@idunn/client';
 import { libc } from '@idunn/kernel/ownership';
+import type { ObservedRun } from '@idunn/release';
 import { listeningSockets, openDecoys } from './network.ts';
-import type { Explored, ExplorerOrders } from './orders.ts';
-import { type Address, askPage, askPages } from './pages.ts';
+import type { ExplorerOrders, ExplorerResult } from './orders.ts';
+import { askPage, askPages, type PageAddress } from './pages.ts';
 import { watchWrites } from './written.ts';
 
 // Runs in a trial's sandbox, in the rehearser's place. It starts the app's programs and writes down what they do.
@@ -40,7 +40,7 @@ const ports = listening();
 await settled;
 await runEach('command');
 const { written, unseen } = await listWritten();
-const explored: Explored = {
+const explored: ExplorerResult = {
   runs,
   givenPort,
   askedPort: at !== null && 'port' in at ? at.port : null,
@@ -87,7 +87,7 @@ async function runEach(kind: ObservedRun['kind']): Promise<void> {
 }
 
 /** `null` if the service ends first, or has no port in time. */
-async function whereItAnswers(): Promise<Address | null> {
+async function whereItAnswers(): Promise<PageAddress | null> {
   const socketPath = trial.port === undefined ? orders.socket : null;
   let patientMs = givenPort === null ? performance.now() + GRACE_MS : Number.POSITIVE_INFINITY;
   for (; service.run.end === 'running' && performance.now() < untilMs; await pause(LOOK_MS)) {

@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer, SocketAddress } from 'node:net';
-import type { Explored } from './orders.ts';
+import type { ExplorerResult } from './orders.ts';
 
 /** Mail, MySQL, PostgreSQL, RabbitMQ, Redis, Meilisearch, Kafka, Elasticsearch, memcached and MongoDB. */
 const USUAL_PORTS = [25, 465, 587, 3_306, 5_432, 5_672, 6_379, 7_700, 9_092, 9_200, 11_211, 27_017];
@@ -13,7 +13,7 @@ const DNS = { port: 53, headerBytes: 12, typeA: 1, response: 0x8180 } as const;
 const LOOPBACK_RECORD = Buffer.from('c00c000100010000000000047f000001', 'hex');
 
 /** The listening TCP sockets of this network namespace. */
-export function listeningSockets(): Explored['listening'] {
+export function listeningSockets(): ExplorerResult['listening'] {
   const tables = ['/proc/net/tcp', '/proc/net/tcp6'].filter(existsSync).map((file) => readFileSync(file, 'utf8'));
   const rows = tables.flatMap((table) => table.split('\n')).map((line) => line.trim().split(/\s+/));
   return [...new Set(rows.flatMap(([, local = '', , state]) => (state === LISTEN ? local : [])))].map((local) => {
@@ -45,7 +45,7 @@ export async function openDecoys(taken: readonly (number | null)[], during: () =
   });
   const resolves = await isOpen(once(resolver.bind(DNS.port, '127.0.0.1'), 'listening'));
   const reason = 'Only a daemon that runs as root can listen for name lookups and for mail.';
-  const seen = (): Pick<Explored, 'dialled' | 'lookedUp' | 'unseen'> => ({
+  const seen = (): Pick<ExplorerResult, 'dialled' | 'lookedUp' | 'unseen'> => ({
     dialled: [...dialled].map(([port, name]) => ({ port, during: name })),
     lookedUp: [...lookedUp].map(([name, run]) => ({ name, during: run })),
     unseen: resolves ? [] : [{ what: 'lookedUp', reason }],

@@ -1,8 +1,8 @@
-import type { Observation, ObservedRun, ObservedWrite } from '@idunn/client';
+import type { ObservedRun, ObservedWrite, TrialObservation } from '@idunn/release';
 import type { RehearsalOrders } from '../rehearsal/result.ts';
 
 /** What the explorer needs beyond a rehearser's orders. */
-export interface TrialOrders {
+export interface ExplorationOrders {
   /** One for each of the `companions`, among which a trial also passes its migrations and commands. */
   readonly roles: readonly { readonly kind: ObservedRun['kind']; readonly timeoutMs: number }[];
   /** The port of an image that has a fixed one. */
@@ -17,6 +17,6 @@ export interface TrialOrders {
   readonly relayPort: number | null;
 }
 
-export type ExplorerOrders = RehearsalOrders & { readonly trial: TrialOrders };
+export type ExplorerOrders = RehearsalOrders & { readonly trial: ExplorationOrders };
 
-export type Explored = Omit<Observation, 'schema' | 'target' | 'commit' | 'placeholders'>;
+export type ExplorerResult = Omit<TrialObservation, 'schema' | 'target' | 'commit' | 'placeholders'>;

@@ -1,8 +1,7 @@
-import type { TryRequest } from '@idunn/client';
-import type { LaunchContract, LaunchProgram, Plan } from '@idunn/release';
+import type { LaunchContract, LaunchProgram, Plan, TryRequest } from '@idunn/release';
 import { programStepsOf } from '../../../state/migration/tasks.ts';
-import { TRIAL_HOME } from './ground.ts';
-import type { TrialOrders } from './orders.ts';
+import type { ExplorationOrders } from './orders.ts';
+import { TRIAL_HOME } from './writable-places.ts';
 
 const COMMAND_MS = 60_000;
 /** The release is read-only in a deployment, so Python's compiled files would only hide what matters. */
@@ -45,7 +44,7 @@ export function trialLaunch(plan: Plan, commands: Commands, resolver: string) {
       },
     }),
   };
-  const roles: TrialOrders['roles'] = others.map(({ kind, timeoutMs }) => ({ kind, timeoutMs }));
+  const roles: ExplorationOrders['roles'] = others.map(({ kind, timeoutMs }) => ({ kind, timeoutMs }));
   return { launch: tried, roles };
 }
 
@@ -63,7 +62,7 @@ function commandOf(
 }
 
 /** The headers with which a browser's request would come from the router. */
-export function routedHeaders({ route }: Plan): TrialOrders['headers'] {
+export function routedHeaders({ route }: Plan): ExplorationOrders['headers'] {
   const host = route?.names[0]?.replace('*', 'idunn') ?? 'localhost';
   const [proto, port] = route?.tls ? ['https', '443'] : ['http', '80'];
   const forwarded = { 'x-forwarded-host': host, 'x-forwarded-proto': proto, 'x-forwarded-port': port };

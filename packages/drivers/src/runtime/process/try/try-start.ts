@@ -3,9 +3,8 @@ import { realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { DatabaseAccess } from '@idunn/authority';
-import type { TryRequest } from '@idunn/client';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import { containerOf, type Plan, type TryRequest } from '@idunn/release';
 import { NO_STORES } from '../../../state/migration/replay.ts';
 import type { OverlayUse } from '../../../state/trial/fallback.ts';
 import { isDirectory, readIfThere } from '../../../system/files.ts';
@@ -15,9 +14,9 @@ import { redactorFor, redactText, tailOf } from '../../activations/log-file.ts';
 import { closeOutput } from '../output.ts';
 import { treeOf } from '../rehearsal/outside-stores.ts';
 import { type Staging, stage } from '../rehearsal/stage.ts';
-import { makeGround, TRIAL_HOME } from './ground.ts';
-import type { Explored, TrialOrders } from './orders.ts';
+import type { ExplorationOrders, ExplorerResult } from './orders.ts';
 import { routedHeaders, trialLaunch } from './trial-launch.ts';
+import { makeWritablePlaces, TRIAL_HOME } from './writable-places.ts';
 
 const IS_SOURCE = import.meta.url.endsWith('.ts');
 const EXPLORER = fileURLToPath(new URL(IS_SOURCE ? './explorer.ts' : './explorer.js', import.meta.url));
@@ -25,7 +24,7 @@ const EXPLORER = fileURLToPath(new URL(IS_SOURCE ? './explorer.ts' : './explorer
 const EXPLORING_MS = 240_000;
 const BODY_CHARACTERS = 600;
 
-export interface TrialStart extends Pick<TryRequest, 'paths' | 'commands'> {
+export interface TrialStartRequest extends Pick<TryRequest, 'paths' | 'commands'> {
   readonly plan: Plan;
   readonly release: Digest;
   /** Idunn's own directories, all states, and the files of secrets. */
@@ -34,39 +33,39 @@ export interface TrialStart extends Pick<TryRequest, 'paths' | 'commands'> {
 }
 
 /** `madeUp` names the secrets that had no value. */
-export type TrialFacts = Explored & { readonly madeUp: readonly string[] };
+export type TrialFacts = ExplorerResult & { readonly madeUp: readonly string[] };
 
-type Means = Pick<Staging, 'options' | 'machine' | 'place' | 'port' | 'manager' | 'sandbox'>;
+type TrialDeps = Pick<Staging, 'options' | 'machine' | 'place' | 'port' | 'manager' | 'sandbox'>;
 
 /** Starts a build once on empty stores. It stages a replay without requests, whose sandbox hides the most. */
 export async function tryStart(
-  { plan, release, hidden, database, paths = [], commands = [] }: TrialStart,
-  means: Means,
+  { plan, release, hidden, database, paths = [], commands = [] }: TrialStartRequest,
+  deps: TrialDeps,
   overlayUse: OverlayUse,
   signal: AbortSignal,
 ): Promise<Outcome<TrialFacts>> {
-  const { options, place } = means;
+  const { options, place } = deps;
   const { target, health, launch: planned } = plan;
   const bound = plan.state ?? { ...NO_STORES, root: '' };
   const artifact = treeOf(planned, (id) => realpathSync(options.artifactFile(release, id, '')));
   const tree = artifact === null || isDirectory(artifact) ? artifact : dirname(artifact);
-  const container = planned.manager?.driver === 'container' ? planned.manager : null;
+  const container = containerOf(planned);
   // The container's manager makes these, with the image's files.
   const stores = bound.stores.filter(
     ({ path }) => !container?.stores.some((one) => `${path}/`.startsWith(`${one.path}/`)),
   );
   const order = { ...planned, root: bound.root, stores, tree, runs: chooseUser(planned, bound, []) };
-  const ground = await makeGround(join(place.copies, 'copy'), { ...order, isOverlaid: overlayUse.isAllowed });
-  if (ground.sight.twin.overlays.length > 0) overlayUse.note();
-  const state = { ...bound, root: ground.root };
+  const writable = await makeWritablePlaces(join(place.copies, 'copy'), { ...order, isOverlaid: overlayUse.isAllowed });
+  if (writable.sight.twin.overlays.length > 0) overlayUse.note();
+  const state = { ...bound, root: writable.root };
   const madeUp: string[] = [];
   const reads = planned.secrets.map(async (secret) => {
     const read = await readSecret(secret, options);
     if (!read.ok) madeUp.push(secret.name);
     return { name: secret.name, bytes: read.ok ? read.value : Buffer.from(randomBytes(32).toString('hex')) };
   });
-  const { launch, roles } = trialLaunch(plan, commands, ground.resolver);
-  const orders: TrialOrders = {
+  const { launch, roles } = trialLaunch(plan, commands, writable.resolver);
+  const orders: ExplorationOrders = {
     roles,
     port: container?.port,
     speaksHttp: launch.endpoint?.protocol === 'http',
@@ -87,12 +86,12 @@ export async function tryStart(
   const rehearsal = { timeoutMs: Math.max(plan.rehearsal?.timeoutMs ?? 0, plan.deadlines.readyMs), copyLimitBytes: 0 };
   const build = { requestId: place.id, target, release, launch, state, health, rehearsal };
   const staged = await stage({
-    ...means,
+    ...deps,
     request: { ...build, replay: { requests: [], repeated: 'failing', hidden }, ...(database && { database }) },
-    copy: { path: ground.state, live: state.root, overlays: [] },
+    copy: { path: writable.state, live: state.root, overlays: [] },
     secrets: await Promise.all(reads),
     rehearser: [process.execPath, '--no-warnings', ...(IS_SOURCE ? ['--conditions=source'] : []), EXPLORER],
-    trial: { ...ground.sight, orders },
+    trial: { ...writable.sight, orders },
   });
   if (!staged.ok) return staged;
   const limitMs = roles.reduce((sum, { timeoutMs }) => sum + timeoutMs, rehearsal.timeoutMs + EXPLORING_MS);
@@ -114,5 +113,5 @@ export async function tryStart(
           .slice(0, key === 'body' ? BODY_CHARACTERS : undefined)
           .toWellFormed()
       : value;
-  return ok({ ...(JSON.parse(result, clean) as Explored), madeUp });
+  return ok({ ...(JSON.parse(result, clean) as ExplorerResult), madeUp });
 }

@@ -1,8 +1,8 @@
 import { type Dirent, lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ObservedWrite } from '@idunn/client';
 import { hasSqliteHeader } from '@idunn/kernel/ownership';
-import type { Explored, TrialOrders } from './orders.ts';
+import type { ObservedWrite } from '@idunn/release';
+import type { ExplorationOrders, ExplorerResult } from './orders.ts';
 
 const LIMITS = { searched: 500_000, listed: 500, inDirectory: 10 } as const;
 /** /var/tmp is /tmp again, or as short-lived. */
@@ -12,7 +12,7 @@ const IGNORED = /^\/(?:proc|sys|dev|var\/tmp)(?:\/|$)/;
  * Notes what the sandbox's writable mounts hold now. The returned function lists what was written since. That covers
  * the release's overlay, the stores, a container's own layer and its volumes in one way.
  */
-export function watchWrites(places: TrialOrders['places'], sinceMs: number, own: readonly string[]) {
+export function watchWrites(places: ExplorationOrders['places'], sinceMs: number, own: readonly string[]) {
   const mounts = new Map<string, boolean>();
   for (const line of readFileSync('/proc/self/mountinfo', 'utf8').trim().split('\n')) {
     const [, , , , escaped = '', options = ''] = line.split(' ');
@@ -36,7 +36,7 @@ export function watchWrites(places: TrialOrders['places'], sinceMs: number, own:
     }
   }
   const before = new Set(Array.from(walk(), ([path]) => path));
-  return async (): Promise<Pick<Explored, 'written' | 'unseen'>> => {
+  return async (): Promise<Pick<ExplorerResult, 'written' | 'unseen'>> => {
     const written = new Map<string, ObservedWrite>();
     const counts = new Map<string, number>();
     let isCut = before.size === LIMITS.searched;

@@ -13,7 +13,7 @@ export const TRIAL_HOME = '/idunn-home';
 const DEPENDENCIES = new Set(['node_modules', 'site-packages', 'gems']);
 const COPIED_BYTES = 64 * 1_048_576;
 
-interface GroundOrder extends Pick<LaunchContract, 'writable'>, Pick<StateContract, 'stores'> {
+interface PlacesOrder extends Pick<LaunchContract, 'writable'>, Pick<StateContract, 'stores'> {
   /** The live root, over which the empty stores lie. It need not exist. */
   readonly root: string;
   /** The directory of the release that the program may write. An image has none. */
@@ -26,7 +26,7 @@ interface GroundOrder extends Pick<LaunchContract, 'writable'>, Pick<StateContra
  * Makes all that a trial may write: empty stores, the sandbox's own `/`, and a twin of the release. An overlay keeps
  * the modes of sealed files, so its upper layer begins with every directory and with the app's own files.
  */
-export async function makeGround(directory: string, order: GroundOrder) {
+export async function makeWritablePlaces(directory: string, order: PlacesOrder) {
   const { stores, tree, runs, isOverlaid, writable } = order;
   const at = (name: string): string => join(directory, name);
   const [state, top, path, resolver] = [at('state'), at('top'), at('release'), at('resolv.conf')];
