@@ -1,13 +1,7 @@
 // The plan's settings for drivers other than the built-in ones. A plan for the built-in drivers has none of them, so
 // its digest is unaffected.
 
-import type {
-  ContainerContract,
-  KubernetesContract,
-  LaunchContract,
-  NomadContract,
-  SystemdSettings,
-} from '@idunn/schemas/plan-types';
+import type { ContainerContract, KubernetesContract, NomadContract, SystemdSettings } from '@idunn/schemas/plan-types';
 
 /** The external manager that starts and supervises a program instead of the daemon. */
 export type ManagerContract = SystemdContract | ContainerContract | NomadContract | KubernetesContract;
@@ -33,5 +27,5 @@ export const PROTECTIONS = [
 export type Protection = (typeof PROTECTIONS)[number];
 
 /** The settings of a launch in a container, or `null`. */
-export const containerOf = ({ manager }: Pick<LaunchContract, 'manager'>): ContainerContract | null =>
+export const containerOf = ({ manager }: { readonly manager?: ManagerContract }): ContainerContract | null =>
   manager?.driver === 'container' ? manager : null;
