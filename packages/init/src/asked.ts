@@ -1,6 +1,8 @@
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
-import { declaredOf } from './declared/index.ts';
+import { isSetting } from './declared/documents.ts';
+import { ENV_EXAMPLES } from './declared/files.ts';
+import { declaredOf, deploymentOf } from './declared/index.ts';
 import type { Stated } from './declared/model.ts';
 import { evidence, type Facts, isTracked, sources, textOf } from './facts.ts';
 import { ownPrefix, purposeOf, readVariables } from './guess/environment.ts';
@@ -17,12 +19,14 @@ import { loginPartOf } from './postgres/logins.ts';
 
 /** Keys that only the app itself checks, so that any random value will do. Not so `STRIPE_SECRET_KEY`. */
 const SIGNS = '(?:JWT|SESSION|COOKIE|CSRF|(?:NEXT_?|BETTER_)?AUTH|(?:JWT_)?(?:ACCESS|REFRESH)(?:_TOKEN)?|TOKEN)';
-export const SIGNING_KEY = new RegExp(`^(?:SECRET(?:_KEY(?:_BASE)?)?|${SIGNS}_(?:SECRET(?:_KEY)?|SIGNING_KEY))$`);
+export const SIGNING_KEY = new RegExp(
+  `^(?:SECRET(?:_KEY(?:_BASE)?)?|(?:PASSWORD_|HASH_)?SALT|${SIGNS}_(?:SECRET(?:_KEY)?|SIGNING_KEY))$`,
+);
 const KEY_NAME = String.raw`\b(?:secret_key|(?:jwt|session)_?secret|secret(?=:))(?:["']\])?`;
 const FIXED_KEY = new RegExp(String.raw`^(?!.*\benv)[^#/\n]*${KEY_NAME} *:?[=:] *b?["'][^"'\s]{3,}["'][,;)\s]*$`, 'im');
 const OWN_ADDRESS =
-  /^(?:(?:(?:SITE|BASE|PUBLIC|ROOT|NEXTAUTH|AUTH|BETTER_AUTH)_)?URL|SITE_ROOT|ORIGIN|(?:DEFAULT_)?DOMAIN)$/;
-const LOCAL = /^(https?:\/\/)?(?:localhost|127\.0\.0\.1)(?::\d+)?(\/?)$/;
+  /^(?:(?:(?:SITE|BASE|PUBLIC|EXTERNAL|ROOT|NEXTAUTH|AUTH|BETTER_AUTH)_)?URL|SITE_ROOT|ORIGIN|(?:DEFAULT_)?DOMAIN)$/;
+const LOCAL = /^(https?:\/\/)?(?:localhost|127\.0\.0\.1|(?:\w+\.)?example\.\w+)(?::\d+)?(\/?)$/;
 /** For each way to turn development on, the opposite in the same spelling. */
 const OFF: Readonly<Record<string, string>> = {
   True: 'False',
@@ -36,6 +40,12 @@ const MODE = /^(?:DEBUG|(?:NODE_|RAILS_|RACK_)?ENV|ENVIRONMENT)$/;
 const FOR_DEVELOPMENT =
   /\b(?:runserver|nodemon|ts-node-dev|(?:next|nuxt|fastapi|astro) dev|flask(?: \S+)* run)\b|--(?:reload|debug|watch)\b/;
 const DEBUGGER = /^[^#\n]*\.run\(.*\bdebug\s*=\s*True/m;
+
+/** Also in a comment. */
+const FIRST_ADMIN =
+  /(?<=^[# \t-]*)(?!PG|\w*(?:KEYCLOAK|GF_))\w*(?:ADMIN|SUPERUSER)_(?:USER(?:NAME)?|NAME|EMAIL|PASS(?:WORD)?)(?=[=:])/gm;
+/** How many variables one doubt names. */
+const LISTED = 12;
 
 /** A server's URL usually has a password in it. */
 export const holdsSecret = (name: string): boolean =>
@@ -92,8 +102,8 @@ export function withAskedVariables(
       where: (inFile ?? inCode)?.where,
     };
     const bare = name.replace(own, '');
-    const isSecret = inFile?.isSecret === true || purposeOf(name) === 'secret';
-    const local = OWN_ADDRESS.test(bare) ? LOCAL.exec(value) : null;
+    const isSecret = (inFile?.isSecret === true || purposeOf(name) === 'secret') && !isSetting(name, value);
+    const local = OWN_ADDRESS.test(bare) ? LOCAL.exec(value || (inFile?.written ?? '')) : null;
     const set = (variable: Variable, what: string): void => {
       variables.set(name, variable);
       asked.delete(name);
@@ -103,14 +113,17 @@ export function withAskedVariables(
       variables.delete(name);
       asked.set(name, { name, why, isSecret: isSecret || holdsSecret(name) });
     };
-    if (inFile?.isGenerated === true || SIGNING_KEY.test(bare)) {
+    if (
+      inFile?.isGenerated === true ||
+      (SIGNING_KEY.test(bare) && !(bare.endsWith('SALT') && isSetting(name, value)))
+    ) {
       set(generatedSecret(name, `${where} names it as a key`), `${name} gets a random value once, as a secret`);
     } else if (MODE.test(bare) && Object.hasOwn(OFF, value)) {
       set({ name, value: OFF[value] ?? '', why: `${where} would make it ${value}` }, `${name} is set to ${OFF[value]}`);
     } else if (local !== null && domain !== undefined) {
       const address = `${local[1] === undefined ? '' : 'https://'}${domain}${local[2]}`;
-      set({ name, value: address, why: `${where} would make it ${value}`, isGuess: true }, `${name} is ${address}`);
-    } else if (local !== null) ask(`its public address; ${where} would make it ${value}`);
+      set({ name, value: address, why: `${where} would make it ${local[0]}`, isGuess: true }, `${name} is ${address}`);
+    } else if (local !== null) ask(`its public address; ${where} would make it ${local[0]}`);
     else if (isSecret && value !== '' && loginPartOf(bare) === null && inCode?.need !== 'conditional')
       ask(`its value in ${where} is public`);
     else if (
@@ -121,14 +134,36 @@ export function withAskedVariables(
       ask(`${inFile?.isRequired === true ? inFile.where : inCode?.where} requires it`);
   }
   const isSettled = ({ name }: { readonly name: string }): boolean => variables.has(name) || asked.has(name);
+  const carried = [...variables.values()].filter(({ why }) => why.startsWith('as in '));
+  for (const [why, same] of Map.groupBy(carried, (one) => one.why))
+    guesses.push(declaredFact(`it is given ${same.map(({ name }) => name).join(', ')}`, why));
   return {
     ...proposal,
     variables: [...variables.values()],
     asked: [...asked.values()].filter(({ name }) => !variables.has(name)),
     open: proposal.open.filter((one) => !isSettled(one)),
     guesses,
-    doubts: [...unsafe(facts, proposal), ...proposal.doubts],
+    doubts: [...unsafe(facts, proposal), ...proposal.doubts, ...optional(facts, isSettled)],
   };
+}
+
+/** What the operator may want to give: the first account, and the example of a file of variables. */
+function optional(facts: Facts, isSettled: (variable: { readonly name: string }) => boolean): readonly Doubt[] {
+  const { files } = deploymentOf(facts);
+  const open = (names: readonly string[]): string =>
+    [...new Set(names)]
+      .filter((name) => !isSettled({ name }))
+      .slice(0, LISTED)
+      .join(', ');
+  const admin = open(files.flatMap(({ file }) => textOf(facts, file)?.match(FIRST_ADMIN) ?? []));
+  const reader = files.find(({ hasEnvFile }) => hasEnvFile === true);
+  const example = files.find(({ file }) => ENV_EXAMPLES.test(file));
+  const listed = open(example?.variables?.map(({ name }) => name) ?? []);
+  return [
+    admin && `its first account may need ${admin}`,
+    reader &&
+      `the env_file of ${reader.file} is not read${listed && `; ${example?.file} lists, for example, ${listed}`}`,
+  ].flatMap((what) => (what ? { what, remedy: 'Give those that you need with idunn env set.' } : []));
 }
 
 /** What is unsafe, and no variable can change. */

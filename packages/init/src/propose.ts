@@ -118,8 +118,6 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const stores = state.stores.filter((store) => !isUnused(store));
   const outdated = state.stores.filter(isUnused).map((store) => keptFact(store, '').what);
   const guesses = [...state.guesses.filter(({ what }) => !outdated.includes(what)), ...given.guesses];
-  if (carried.length > 0)
-    guesses.push(declaredFact(`it is given ${carried.map(({ name }) => name).join(', ')}`, carried[0]?.why ?? ''));
   const servers = serverNotes(running, stores, postgres !== null, doubts);
   for (const notes of [servers, ...(isGuessed && !usesSdk ? [unkept(running, stores, settings)] : [])]) {
     guesses.push(...notes.guesses);

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { declaredOf } from './declared/index.ts';
+import { declaredOf, LOGS } from './declared/index.ts';
 import type { Facts } from './facts.ts';
 import type { MergedSettings } from './frameworks/index.ts';
 import { keptFact, withStore } from './frameworks/settings-state.ts';
@@ -53,25 +53,32 @@ export function withVolumes(facts: Facts, settings: MergedSettings): MergedSetti
   const { volumes, variables: declared } = declaredOf(facts);
   const state = { stores: [] as Store[], guesses: [...settings.guesses] };
   const variables: Variable[] = [...settings.variables];
+  const scratch = new Set(settings.scratch);
   for (const { value, where } of volumes) {
     const mount = inTree(value);
     const path = posix.basename(value);
-    const inside = new RegExp(`^(\\w+:/*?)?${value.replaceAll(/[^\w/-]/g, '.')}(?=/|$)`);
+    const inside = new RegExp(`^([\\w+:]+:/*?)?(?:\\./)?${value.replaceAll(/[^\w/-]/g, '.')}(?=/|$)`);
     const leading = declared.filter(
       (one) => inside.test(one.value ?? '') && variables.every(({ name }) => name !== one.name),
     );
     const isKept = settings.stores.some((one) => isWithin(value, one.mount));
     if (isKept || (mount === null ? leading.length === 0 : holdsFiles(facts, mount))) continue;
+    if (mount !== null && LOGS.test(mount)) {
+      scratch.add(mount);
+      continue;
+    }
     const all = {
       stores: [...settings.stores.filter((one) => !isWithin(one.mount ?? '', value)), ...state.stores],
       guesses: state.guesses,
     };
     const store = withStore(all, { kind: 'files', path, ...(mount !== null && { mount }) }, `${where} names it`);
     if (!state.stores.includes(store)) state.stores.push(store);
-    for (const { name, value: text, where: at } of mount === null ? leading : [])
+    // A driver may resolve a relative URL against another directory.
+    for (const { name, value: text, where: at } of leading.filter((one) => mount === null || one.value?.includes(':')))
       variables.push({ name, value: (text ?? '').replace(inside, `$1{state-path:${store.id}}`), why: `as in ${at}` });
   }
-  return { ...settings, guesses: state.guesses, stores: [...settings.stores, ...state.stores], variables };
+  const stores = [...settings.stores, ...state.stores];
+  return { ...settings, guesses: state.guesses, stores, variables, scratch: [...scratch] };
 }
 
 /** Programs keep uploads beside their database, so a directory that holds one is kept whole. */
@@ -105,6 +112,8 @@ export function withWholeDirectories(facts: Facts, { stores, guesses }: GuessedS
   return state;
 }
 
+const NO_PLACE = 'nothing tells the program where its data is';
+
 /** What may be data, and has no store. */
 export function unkept(
   facts: Facts,
@@ -112,12 +121,21 @@ export function unkept(
   settings: MergedSettings,
 ): Pick<Proposal, 'guesses' | 'doubts'> {
   const { postgres, knowsState } = settings;
-  const [volume] = declaredOf(facts).volumes;
-  const sign = volume === undefined ? sqliteSign(facts) : `${volume.where} keeps ${volume.value}`;
+  const isKept = (volume: string): boolean =>
+    LOGS.test(volume) ||
+    stores.some(
+      ({ path, mount }) => path === posix.basename(volume) || isWithin(volume, mount) || isWithin(mount ?? '', volume),
+    );
+  const lost = declaredOf(facts).volumes.flatMap(({ value, where }) =>
+    isKept(value) ? [] : `${where} keeps ${value}`,
+  );
   const isEmpty = stores.length === 0 && postgres === null && !knowsState;
+  const sign = lost.join(', ') || (isEmpty ? sqliteSign(facts) : null);
   const remedy = `idunn try shows what it writes. ${DECLARE}`;
   const doubts = [
-    ...(isEmpty && sign !== null ? [{ what: `${sign}, but nothing tells the program where its data is`, remedy }] : []),
+    ...(sign === null
+      ? []
+      : [{ what: `${sign}, but ${stores.length === 0 ? NO_PLACE : 'no store is there'}`, remedy }]),
     ...(knowsState || stores.some(({ kind }) => kind === 'files') ? [] : uploadDoubts(facts)),
     ...(postgres === null ? existingData(facts, stores) : []),
   ];

@@ -60,6 +60,8 @@ const service = z.object({
   command: words.nullish(),
   environment: pairs,
   env_file: z.unknown().optional(),
+  restart: scalar.optional(),
+  depends_on: z.record(z.string(), z.object({ condition: z.string().optional() })).catch({}),
   ports: z.array(port).nullish(),
   expose: z.array(text).nullish(),
   volumes: z.array(volume).nullish(),

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { CODE, type Facts, textOf } from '../facts.ts';
 import { type ComposeService, composeServices, settled } from './compose-file.ts';
-import { lineOf, variable } from './documents.ts';
+import { lineOf, notFollowed, variable } from './documents.ts';
 import { FOR_DEVELOPMENT, migrates, selectsDevelopment, watches } from './files.ts';
 import type { DeploymentFile } from './model.ts';
 
@@ -10,7 +10,7 @@ const BESIDE = /^(?:db|database|postgres|mysql|maria|mongo|redis|nginx|caddy|tra
 /** Directories whose scripts are served, not run. */
 const ASSETS = /(?:^|\/)(?:public|static|assets|media|uploads)\/|\.sh$/;
 /** A single file, or built assets that are shared with a web server. */
-const NO_DATA = /\w\.\w+$|\/(?:public|static)(?:files|_collected)?$/;
+const NO_DATA = /\w\.\w+$|\/\.(?:env|\w+rc|ht\w+)$|\/(?:public|static)(?:files|_collected)?$/;
 const OF_THE_SYSTEM = /^\/(?:etc|dev|proc|sys|run|var\/run)(?:\/|$)/;
 /** The beginning of a command that waits for another service. */
 const WAITS = /^.{0,200}?(?:wait-for|\/dev\/tcp|pg_isready|nc -z).*?(?:\bdone\s*(?:;|&&)| -- |&&)\s*/s;
@@ -20,6 +20,7 @@ export const baseOf = (file: string): string => file.replace(/(?<=compose)[.-][\
 
 /** The app's service in a compose file, with the services that run the same build as its workers. */
 export function readCompose(file: string, text: string, facts: Facts): DeploymentFile | null {
+  if (!/compose[^/]*$/.test(file) && !/^services:/m.test(text)) return null;
   const at = (path: string): string => posix.join(posix.dirname(file), path, '.');
   const base = textOf(facts, baseOf(file)) ?? text;
   const services = composeServices(text, base === text ? [] : composeServices(base, []));
@@ -49,6 +50,10 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
   const { build, healthcheck } = app;
   const commands = tasks.map((one) => [one.name, commandOf(one) ?? ''] as const);
   const release = commands.find(([name, command]) => migrates(command) || /^(?:migrat|prestart|release)/.test(name));
+  const endsSoon = (name: string): boolean =>
+    tasks.some((one) => one.name === name && /^(?:no|false)$/.test(one.restart ?? '')) ||
+    services.some(({ depends_on }) => depends_on[name]?.condition === 'service_completed_successfully');
+  const further = commands.filter((one) => one !== release);
   const mounts = (app.volumes ?? []).filter(({ source }) => source !== '');
   const held = ({ source }: { source: string }): readonly string[] =>
     source.startsWith('.')
@@ -61,13 +66,14 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
       NO_DATA.test(one.target) ||
       held(one).some((path) => !/\.(?:git)?(?:keep|ignore)$/.test(path)),
   );
-  const unread = { what: `the env_file of ${file} is not read`, remedy: 'Give its values with idunn env set.' };
+  const link = /^include(?=:)|(?<=^ +)extends(?=:)/m.exec(text)?.[0];
   const setting = [...app.environment].find(([name, value]) => selectsDevelopment(name, settled(value)));
   const signs = [
     FOR_DEVELOPMENT.test(file) && 'its name says so',
     mounts.flatMap(held).some((path) => CODE.test(path) && !ASSETS.test(path)) && 'it mounts the sources',
     watches(commandOf(app) ?? '') && 'it runs a development server',
     FOR_DEVELOPMENT.test(`${build?.dockerfile}/${build?.target}`) && 'it builds for development',
+    /:(?:dev|develop|development|local)$/.test(app.image ?? '') && build !== undefined && `it builds ${app.image}`,
     setting !== undefined && `it sets ${setting.join('=')}`,
   ];
   return {
@@ -83,16 +89,23 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
     entrypoint: app.entrypoint ?? undefined,
     start: commandOf({ command: app.command }),
     releaseCommand: release?.[1],
-    processes: commands.filter((one) => one !== release),
+    processes: further.filter(([name]) => !endsSoon(name)),
     ports: app.ports,
     healthcheck: healthcheck?.disable === true ? null : healthcheck?.test,
     volumes: mounts.filter((one) => !lost.includes(one)).map(({ target }) => target),
     variables: [...app.environment].map(([name, value]) =>
       variable(name, settled(value), /\$\{\w+:?\?/.test(value ?? '')),
     ),
+    hasEnvFile: app.env_file !== undefined,
     others,
     doubts: [
-      ...(app.env_file === undefined ? [] : [unread]),
+      ...(link === undefined ? [] : [notFollowed(`the ${link} of ${file}`)]),
+      ...further
+        .filter(([name]) => endsSoon(name))
+        .map(([name, command]) => ({
+          what: `${file} runs ${command} once, as ${name}, which is not carried over`,
+          remedy: 'If the app needs that, add it to [release_command] of the recipe, or run it with idunn exec.',
+        })),
       ...lost.map(({ source, target }) => ({
         what: `${file} mounts ${source} at ${target}, and Idunn does not`,
         remedy: 'If the app needs that, put it into the image, or add a [[workload.mount]] to the binding.',

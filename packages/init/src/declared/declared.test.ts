@@ -233,3 +233,88 @@ test("a ready image's file gives its stage and its login, and its unused command
   assert.partialDeepStrictEqual(proposal.variables, [{ name: 'SHOP_db__host', value: '{state-host:db}' }]);
   assert.match(doubtsOf(proposal), /compose.yml starts setup && .* is not carried over/);
 });
+
+const composed = (lines: string, more: Files = {}): Files => ({
+  ...NODE,
+  Dockerfile: IMAGE,
+  'compose.yml': `services:\n  web:\n    build: .\n    ${lines}\n`,
+  ...more,
+});
+const STACK = { builder: 'stack' } as const;
+const namesOf = (all: readonly { readonly name: string }[] = []): string => all.map(({ name }) => name).join(' ');
+
+test('only what the operator must decide is asked for, and a tick lists what the binding gets', async () => {
+  const environment = [
+    ...['ALLOW_PASSWORD_CHANGES=true', 'TOKEN_HOURS=24', 'SENDER=a@example.com', 'LOG_LEVEL=debug', 'PUID=1'],
+    ...['DB_ENGINE=sqlite', 'POSTGRES_PASSWORD=a', 'PASSWORD_SALT_FILE=/run/secrets/a', 'CACHE_URL=redis://a:b@kv'],
+  ];
+  const files = composed(
+    `environment: [${environment}]\n    env_file: .env\n    # ADMIN_EMAIL: a\n  kv: { image: redis }`,
+    {
+      Dockerfile: `${IMAGE}ENV TOOL=a TOOL_VERSION=1 SIZE=2\nRUN curl -O $TOOL`,
+      '.example.env': 'BASE_URL=http://localhost:3000\nMAIL_HOST=',
+    },
+  );
+  const { asked, variables, guesses, doubts } = await proposed(files, STACK);
+  assert.equal(namesOf(asked), 'BASE_URL');
+  assert.equal(namesOf(variables.filter(({ isGenerated }) => isGenerated)), 'PASSWORD_SALT');
+  assert.deepEqual(
+    guesses.filter(({ what }) => what.includes('is given')).map(({ what, because }) => `${what} ${because}`),
+    [
+      'it is given ALLOW_PASSWORD_CHANGES, TOKEN_HOURS, SENDER, DB_ENGINE as in compose.yml',
+      'it is given SIZE as in Dockerfile',
+    ],
+  );
+  assert.match(doubtsOf({ doubts }), /first account may need ADMIN_EMAIL\n.*env_file.* MAIL_HOST$/m);
+  assert.deepEqual((await declared(composed('image: shop:dev\n    environment: [A=b]'))).variables, []);
+});
+
+test('a variable that only an entry script writes into a file is not given, and a lost key is unsafe', async () => {
+  const { variables, doubts } = await proposed(
+    {
+      ...NODE,
+      Dockerfile: 'FROM node\nENV SECRET_KEY=a SIZE=1\nENTRYPOINT ["/entry.sh"]',
+      'entry.sh': '#!/bin/sh\ncat <<END >/etc/app.cfg\nkey = $SECRET_KEY\nEND\nexec node server.js',
+    },
+    STACK,
+  );
+  assert.match(namesOf(variables), /^(?!.*SECRET_KEY).*SIZE/);
+  assert.match(doubtsOf({ doubts: doubts.filter(({ isUnsafe }) => isUnsafe) }), /only entry.sh reads SECRET_KEY;/);
+});
+
+test('each volume is a store, scratch for logs, or named in a doubt, and a URL into one leads to its store', async () => {
+  const files = composed(
+    'volumes: [a:/srv/data, b:/srv/logs, c:/media, ./.env:/srv/.env]\n    environment: [DB=sqlite:////srv/data/a.db]',
+  );
+  const [stack, image] = [await proposed(files, STACK), await proposed(files)];
+  assert.deepEqual([stack.stores.map(({ mount }) => mount), stack.service.scratch], [['data'], ['logs']]);
+  assert.equal(stack.variables.find(({ name }) => name === 'DB')?.value, 'sqlite:///{state-path:data}/a.db');
+  assert.match(doubtsOf(stack), /compose.yml keeps \/media, but/);
+  assert.deepEqual([image.stores.map(({ id }) => id), image.service.scratch], [['data', 'media'], ['/srv/logs']]);
+});
+
+test('a declared PostgreSQL server leaves no SQLite file beside it', async () => {
+  const files = composed('environment: [DB_HOST=db, DB_USER=a, DB_PASSWORD=a, DB_NAME=a]\n  db: { image: postgres }', {
+    'server.js': 'require("sqlite3").open("a.db")',
+  });
+  assert.partialDeepStrictEqual(await proposed(files, STACK), { postgres: { overlap: true } });
+});
+
+test('a script of HEALTHCHECK declares the path', async () => {
+  const files = { Dockerfile: `${IMAGE}HEALTHCHECK CMD /check.sh`, 'check.sh': 'wget -q http://$ADDRESS:$PORT/alive' };
+  assert.equal((await declared(files)).health, '/alive');
+});
+
+test('a service that runs once is no worker, and what is not followed is said', async () => {
+  const all = await declared(composed('extends: base\n  setup: { build: ., command: node setup.js, restart: no }'));
+  assert.deepEqual(all.processes, []);
+  assert.match(all.doubts, /the extends of compose.yml is not followed\n.*node setup.js once/);
+  const kamal = await declared({ 'config/deploy.yml': 'service: shop', 'config/deploy.live.yml': '' });
+  assert.match(kamal.doubts, /the destination config\/deploy.live.yml is not followed/);
+});
+
+test('among variants, one with a database that Idunn provides is taken', async () => {
+  const variant = (image: string): string => `services: { web: { image: shop }, db: { image: ${image} } }`;
+  const all = await declared({ 'compose.mysql.yml': variant('mysql'), 'examples/postgres.yml': variant('postgres') });
+  assert.deepEqual(all.servers, ['postgres']);
+});

@@ -36,7 +36,7 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
     .map((file) => unusable(file, 'it is too large, or missing in the work tree'));
   const read = (paths: RegExp, reader: Reader): readonly DeploymentFile[] =>
     facts.texts
-      .filter(({ path }) => paths.test(path) && isOfApp(path))
+      .filter(({ path }) => paths.test(path) && isOfApp(paths === COMPOSE_FILES ? path.replaceAll(EXAMPLE, '') : path))
       .toSorted((one, other) => rank(one.path) - rank(other.path))
       .flatMap(({ path, text }) => {
         try {
@@ -49,7 +49,12 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
           return [];
         }
       });
-  const platforms = PLATFORMS.flatMap(([paths, reader]) => read(paths, reader));
+  const platforms = PLATFORMS.flatMap(([paths, reader]) =>
+    read(paths, reader)
+      // An example that builds another folder is another program.
+      .filter(({ file, build }) => isOfApp(file) || (build?.context ?? '.') === '.')
+      .toSorted((one, other) => distance(one) - distance(other)),
+  );
   const [server, ...others] = platforms.filter(({ laptop }) => laptop === undefined);
   const rivals = others.map(({ file }) => file).filter((file) => file !== baseOf(server?.file ?? ''));
   const platform = server ?? platforms.find(({ build }) => build) ?? platforms[0] ?? null;
@@ -76,6 +81,12 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
 }
 
 const isOfApp = (path: string): boolean => !FOR_OTHERS.test(path.replace(ENV_EXAMPLES, ''));
+
+const EXAMPLE = /\bexamples?\b/g;
+
+/** Among variants, one whose database Idunn can provide comes first, and an example last. */
+const distance = ({ file, others = [] }: DeploymentFile): number =>
+  Number(others.some(({ image }) => /mysql|mariadb|mongo|mssql/.test(image))) * 2 + Number(!isOfApp(file));
 
 const TOO_LONG = `a line is longer than ${COMMAND_CHARACTERS} characters`;
 

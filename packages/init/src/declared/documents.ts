@@ -40,9 +40,11 @@ export const lineOf = (words: readonly string[]): string =>
  * operator must replace either.
  */
 export function variable(name: string, value: string | null, isRequired = false): Omit<DeclaredVariable, 'where'> {
-  const isSecret =
-    (purposeOf(name) === 'secret' && !/^(?:true|false)$/i.test(value ?? '')) || /:\/\/[^/]*:[^/]*@/.test(value ?? '');
-  const isOpen = isSecret || /\bexample\.(?:com|org|net)\b|\byour[-_.]|change[-_]?me/i.test(value ?? '');
+  // By Docker's convention, NAME_FILE names a file that holds the value of NAME.
+  if (name.endsWith('_FILE') && value?.startsWith('/run/secrets/') === true)
+    return { ...variable(name.replace(/_+FILE$/, ''), null, purposeOf(name) === 'secret'), isSecret: true };
+  const isSecret = (purposeOf(name) === 'secret' && !isSetting(name, value)) || /:\/\/[^/]*:[^/]*@/.test(value ?? '');
+  const isOpen = isSecret || /(?<!@)\bexample\.(?:com|org|net)\b|\byour[-_.]|change[-_]?me/i.test(value ?? '');
   return {
     name,
     value: isOpen ? null : value || null,
@@ -53,7 +55,17 @@ export function variable(name: string, value: string | null, isRequired = false)
   };
 }
 
+/** A switch or a number is no secret, although its name may mention one: `ALLOW_PASSWORD_CHANGES=true`. */
+export const isSetting = (name: string, value: string | null): boolean =>
+  /^(?:true|false|yes|no|on|off|[01])$/i.test(value ?? '') ||
+  (/^\d+[a-z]?$/.test(value ?? '') && !/(?:PASSW(?:OR)?D|SECRET|TOKEN|KEY)$/i.test(name));
+
 export const generated = (name: string) => ({ ...variable(name, null, true), isSecret: true, isGenerated: true });
+
+export const notFollowed = (part: string) => ({
+  what: `${part} is not followed`,
+  remedy: 'Compare what it says with the recipe and the binding.',
+});
 
 export const notScheduled = (file: string, jobs: readonly string[]) =>
   jobs.map((job) => ({

@@ -1,5 +1,10 @@
+import { anyOf } from '../facts.ts';
+
 export const DOCKERFILES = /(?:^|[/.])(?:docker|container)file(?:[.-][\w.-]+)?$/i;
-export const COMPOSE_FILES = /(?:^|\/)(?:[\w.]+-)?compose(?:[.-][\w.-]+)?\.ya?ml$|^prod(?:uction)?\.ya?ml$/;
+export const COMPOSE_FILES = anyOf(
+  /(?:^|\/)(?:[\w.]+-)?compose(?:[./-][\w.-]+)?\.ya?ml$|^prod(?:uction)?\.ya?ml$/,
+  /^(?:contrib|docker|examples?)\/(?:.*[/.-])?(?:sqlite|postgres)[\w.-]*\.ya?ml$/,
+);
 export const ENV_EXAMPLES = /(?:^|\/)(?:[\w-]*\.?env[.-](?:example|sample|template|dist)|\.?(?:example|sample)\.env)$/;
 const PLATFORM_FILES = /^(?:app\.json|fly\.toml|render\.ya?ml|config\/deploy\.yml)$/;
 

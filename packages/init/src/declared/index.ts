@@ -3,10 +3,12 @@ import { type DeploymentFiles, deploymentFiles } from './deployments.ts';
 import { dockerfilesOf, type FoundDockerfile } from './dockerfile.ts';
 import type { DeclaredDeployment, DeclaredVariable, DeploymentFile, Stated } from './model.ts';
 import { asDeploymentFile, onHost } from './on-host.ts';
+import { withoutScriptVariables } from './script-variables.ts';
 import { migrationScript } from './scripts.ts';
 
 /** A volume at these paths holds nothing that the next build needs. */
 export const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|var\/cache)(?:\/|$)/;
+export const LOGS = /(?:^|\/)logs?$|^\/var\/log\//;
 /** The downloads of a tool, which belong to the build. */
 export const TOOL_CACHE =
   /(?:^|\/)(?:node_modules|\.?venv|\.cache|\.npm|\.m2|\.gradle|\.next|bundle|go\/pkg|__pycache__)(?:\/|$)/;
@@ -37,10 +39,16 @@ export function deploymentOf(facts: Facts): ExistingDeployment {
   const { port } = merged(all);
   const moved = all.map((file) => onHost(facts, file, own?.image ?? null, port?.value));
   const plain = merged(moved);
+  const { variables, doubts: unread } = withoutScriptVariables(
+    facts,
+    own?.image?.command?.value ?? '',
+    plain.variables,
+  );
   const declared = {
     ...plain,
+    variables,
     releaseCommand: plain.releaseCommand ?? migrationScript(facts),
-    doubts: [...doubts, ...moved.flatMap((file) => file.doubts ?? [])],
+    doubts: [...doubts, ...unread, ...moved.flatMap((file) => file.doubts ?? [])],
   };
   const deployment = { platform, files, doubts, dockerfiles, declared };
   read.set(facts, deployment);
@@ -58,12 +66,16 @@ export function merged(files: readonly DeploymentFile[]): Omit<DeclaredDeploymen
     [...Map.groupBy(list, key).values()].flatMap((same) => same.slice(0, 1));
   const { file: where = '', processes = [] } = files.find((one) => one.processes?.length) ?? {};
   const variables = files.flatMap(({ file: where, variables = [], others = [] }) =>
-    variables.map((one) => {
-      // Another service of the file has no such address here.
-      const hosts = /HOST|SERVER|ADDR|:\/\/|:\d/i.test(`${one.name} ${one.value}`) ? one.value?.split(/[@/:,]/) : [];
-      const isGone = others.some(({ name }) => hosts?.some((host) => `-${host}`.endsWith(`-${name}`)));
-      return { ...one, where, ...(isGone && { value: null, isRequired: true }) };
-    }),
+    variables
+      .filter((one) => !isNeedless(one, variables))
+      .map((one) => {
+        // Another service of the file has no such address here.
+        const hosts = /HOST|SERVER|ADDR|:\/\/|:\d/i.test(`${one.name} ${one.written}`)
+          ? one.written?.split(/[@/:,]/)
+          : [];
+        const isGone = others.some(({ name }) => hosts?.some((host) => `-${host}`.endsWith(`-${name}`)));
+        return { ...one, where, ...(isGone && { value: null, isRequired: !/CACHE/i.test(one.name) }) };
+      }),
   );
   // An example only names a variable, so any file that says more comes first.
   const weight = (one: DeclaredVariable): number =>
@@ -85,6 +97,12 @@ export function merged(files: readonly DeploymentFile[]): Omit<DeclaredDeploymen
     servers: all((file) => file.others?.map(({ image }) => serverOf(image))),
   };
 }
+
+/** A debugging log, or the login for a database server where the same file chooses SQLite. */
+const isNeedless = ({ name, value }: Pick<DeclaredVariable, 'name' | 'value'>, all: DeploymentFile['variables']) =>
+  (/LOG\w*LEVEL$/i.test(name) && /^(?:debug|trace)$/i.test(value ?? '')) ||
+  (/(?:^|_)(?:(?:POSTGRES\w*|MYSQL|MARIADB)_|(?:DB|DATABASE)_(?:PASS|USER|HOST|PORT))/.test(name) &&
+    all?.some((one) => /(?:DB|DATABASE)\w*=(?:better-)?sqlite3?$/i.test(`${one.name}=${one.value}`)) === true);
 
 export const serverOf = (image: string): string =>
   Object.entries(SERVERS).find(([, pattern]) => pattern.test(image))?.[0] ?? image.replace(/^.*\/|[:@].*$/g, '');

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { notScheduled, optionalText, several, shaped, table, variable, yamlOf } from './documents.ts';
+import type { Facts } from '../facts.ts';
+import { notFollowed, notScheduled, optionalText, several, shaped, table, variable, yamlOf } from './documents.ts';
 import type { DeploymentFile } from './model.ts';
 
 /** Stands for the value of an ERB tag. Its code is never run. */
@@ -25,7 +26,7 @@ const schema = z.object({
   accessories: z.record(z.string(), z.object({ image: z.string().default('') })).nullish(),
 });
 
-export function readKamal(file: string, text: string): DeploymentFile {
+export function readKamal(file: string, text: string, { tracked }: Facts): DeploymentFile {
   const plain = text.replaceAll(/<%(=?)(?:(?!<%)[^])*?%>/g, (_, prints) => (prints === '' ? '' : COMPUTED));
   const { primary_role, servers, env, volumes, proxy, healthcheck, builder, accessories } = shaped(
     schema,
@@ -35,6 +36,8 @@ export function readKamal(file: string, text: string): DeploymentFile {
     cmd && name !== primary_role ? [[name, cmd] as const] : [],
   );
   const isCron = ([, command]: readonly [string, string]): boolean => /\bcron(?:tab)?\b/.test(command);
+  const scheduled = roles.filter(isCron).map(([name]) => `the role ${name}`);
+  const destinations = tracked.filter((path) => /^config\/deploy\.[\w-]+\.yml$/.test(path));
   const port = proxy?.app_port ?? healthcheck?.port;
   const args = new Map([...(builder?.args ?? [])].filter(([, value]) => !value?.includes(COMPUTED)));
   return {
@@ -53,9 +56,6 @@ export function readKamal(file: string, text: string): DeploymentFile {
       ),
     ],
     others: Object.entries(accessories ?? {}).map(([name, { image }]) => ({ name, image })),
-    doubts: notScheduled(
-      file,
-      roles.filter(isCron).map(([name]) => `the role ${name}`),
-    ),
+    doubts: [...notScheduled(file, scheduled), ...destinations.map((path) => notFollowed(`the destination ${path}`))],
   };
 }

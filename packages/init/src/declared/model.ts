@@ -41,6 +41,8 @@ export interface DeploymentFile {
   readonly healthcheck?: { readonly value: string; readonly argv: readonly string[] } | null | undefined;
   readonly volumes?: readonly string[];
   readonly variables?: readonly Omit<DeclaredVariable, 'where'>[];
+  /** It takes further variables from a file that is not in Git. */
+  readonly hasEnvFile?: boolean;
   /** The services that run beside the app. */
   readonly others?: readonly { readonly name: string; readonly image: string }[];
   readonly doubts?: readonly Doubt[];

@@ -9,8 +9,17 @@ import type { DeploymentFile } from './model.ts';
 const OF_THE_IMAGE = anyOf(
   /^(?:PATH|HOME|USER|PORT|LANG|VIRTUAL_ENV|JAVA_HOME|FLY|GO(?:PATH|ROOT|OS|ARCH|FLAGS)|NODE_(?:ENV|PATH))$/,
   /^(?:LD_PRELOAD|LD_LIBRARY|PYTHON|(?:DEBIAN|LC|BUNDLE|GEM|UV|PIP|POETRY|PNPM|YARN|NPM|npm|COREPACK|CGO)_)/,
-  /CONTAINER|DOCKER|^(?:NODE|RUBY)_(?:VERSION|MAJOR)$/,
+  /CONTAINER|DOCKER|^(?:NODE|RUBY)_(?:VERSION|MAJOR)$|(?:^|_)P?[UG]ID$/,
 );
+/** A version or a checksum, or what a step downloads. */
+const isOfTheBuild = (name: string, value: string, dockerfile: string): boolean =>
+  /_(?:VERSION|SHA\d*(?:SUM)?|CHECKSUM)$/.test(name) ||
+  (!value.startsWith('/') &&
+    (dockerfile.match(/^RUN(?:.*\\\r?\n)*.*/gm) ?? []).some(
+      (step) => /\b(?:curl|wget) -/.test(step) && step.match(/(?<=\$\{?)\w+/g)?.includes(name),
+    ));
+/** The path of a request in a script. */
+const REQUEST = /(?:https?:\/\/[^/\n]+|\bpath: *["'])(\/[\w./-]*)/;
 /** Only the entry script or the image gave this one a value. */
 const UNKNOWN_VARIABLE = /\$(?!\{?(?:PORT|HOST)\b|\{\w+:?-)/;
 /** A line of an entry script that does more than prepare a container. */
@@ -18,14 +27,16 @@ const RUNS_A_PROGRAM =
   /^(?:python3?|node|npm|npx|yarn|pnpm|bundle|flask|celery|supervisord|\.?\/?(?:bin\/\w+|manage\.py)) /;
 
 /** What a Dockerfile says about the app in its image. */
-export const asDeploymentFile = ({ path, image }: FoundDockerfile): DeploymentFile => ({
+export const asDeploymentFile = ({ path, text, image }: FoundDockerfile): DeploymentFile => ({
   file: path,
   entrypoint: [],
   start: image?.command?.value,
   ports: image?.ports.map(({ value }) => value) ?? [],
   healthcheck: image?.healthcheck ?? undefined,
   volumes: image?.volumes.map(({ value }) => value) ?? [],
-  variables: [...(image?.environment ?? [])].map(([name, { value }]) => variable(name, value)),
+  variables: [...(image?.environment ?? [])].flatMap(([name, { value }]) =>
+    isOfTheBuild(name, value, text) ? [] : variable(name, value),
+  ),
 });
 
 /** Translates a file's commands and paths from its container to a release that runs without one. */
@@ -41,7 +52,7 @@ export function onHost(
   );
   const top = isData ? null : image?.workingDirectory;
   const within = (text: string): string =>
-    text.replaceAll(/(?<=^|[\s='":])\/[\w./-]*/g, (path) =>
+    text.replaceAll(/(?<=^|[\s='"]|:(?:\/{2,3})?)\/(?!\/)[\w./-]*/g, (path) =>
       `${path}/`.startsWith(`${top}/`) ? `.${path.slice(top?.length)}` : path,
     );
   const here = (line: string): string => within(line).replace(/^\/\S*\//, '');
@@ -67,8 +78,11 @@ export function onHost(
     remedy: 'Add what the app needs to the recipe: as a [[step]], to [release_command], or as a [[process]].',
   };
   const release = file.releaseCommand ?? entry?.migration;
+  const script = /[\w-]+\.(?:sh|py|[cm]?js|rb)\b/.exec(file.healthcheck?.value ?? '')?.[0];
+  const check = facts.texts.find(({ path }) => posix.basename(path) === script);
   return {
     ...file,
+    healthPath: file.healthPath ?? (check && REQUEST.exec(linesOf(check).join('\n'))?.[1]),
     start: command,
     releaseCommand: release && here(release),
     processes: (file.processes ?? []).map(([name, line]) => [name, here(entryOf(facts, line).command)]),

@@ -1,4 +1,4 @@
-import { type AskedVariable, declaredFact, type Proposal, type Variable } from '../model.ts';
+import { type AskedVariable, type Proposal, type Variable } from '../model.ts';
 import { isLoginOf } from '../postgres/database.ts';
 import type { Findings } from './find.ts';
 import type { Known } from './known.ts';
@@ -45,7 +45,5 @@ export function variablesOf(
     const isNamed = isSet(name) || isGiven(name) || found.declared.variables.some((one) => one.name === name);
     if (!isNamed && fallback === null && purpose !== 'known' && name !== 'PORT') open.push({ name, where });
   }
-  const names = variables.map(({ name }) => name).join(', ');
-  const guesses = names === '' ? [] : [declaredFact(`it is given ${names}`, 'the binding says why for each')];
-  return { value: { variables, open, asked }, guesses, doubts: [] };
+  return { value: { variables, open, asked }, guesses: [], doubts: [] };
 }

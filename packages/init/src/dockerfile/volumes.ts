@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { TEMPORARY, TOOL_CACHE } from '../declared/index.ts';
+import { LOGS, TEMPORARY, TOOL_CACHE } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { purposeOf } from '../guess/environment.ts';
 import { type Doubt, declaredFact, type Store, suspicion, type Wishes } from '../model.ts';
@@ -50,7 +50,7 @@ export function volumesOf(
   const all = [...declared, ...implied.filter(({ value }) => !isNested(value))].filter(
     ({ value }, index, list) => list.findIndex((one) => one.value === value) === index,
   );
-  const kept = all.filter(({ value }) => !TEMPORARY.test(value));
+  const kept = all.filter(({ value, where }) => !TEMPORARY.test(value) && (where === '--state' || !LOGS.test(value)));
   const stores = [...databases];
   for (const { value: mount, where } of kept) {
     const name =
@@ -75,7 +75,7 @@ export function volumesOf(
     ? usual.filter(({ id, kind, mount }) => kind === 'sqlite' && !mount && databases.every((one) => one.id !== id))
     : [];
   return {
-    value: { stores, scratch: all.map(({ value }) => value).filter((path) => TEMPORARY.test(path) && path !== '/tmp') },
+    value: { stores, scratch: all.flatMap((one) => (kept.includes(one) || one.value === '/tmp' ? [] : one.value)) },
     guesses: kept.map(({ value, where }) =>
       (where === BY_CODE ? suspicion : declaredFact)(`all that it writes to ${value} is kept`, `${where} names it`),
     ),

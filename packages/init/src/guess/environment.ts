@@ -42,6 +42,9 @@ const SQLITE_DEFAULT =
 const SETTINGS_CLASS = /^class \w+\(.*BaseSettings.*\):\r?\n((?:[ \t].*\n|\r?\n)*)/gm;
 const FIELD = /^ {4}(\w+): ([^=\n#]+)(=\s*(?:["']([^"'\n]*))?)?/gm;
 
+/** The tag of a field in Go that must have a value. A struct may get a prefix, and then the name is not whole. */
+const REQUIRED_TAG = /\benv:"([A-Z]\w+),(?:required|notEmpty)"(?!.*[dD]efault)/g;
+
 /** Every environment variable that the sources read, once each, with its first location. */
 export function readVariables(facts: Facts, withScripts = true): readonly ReadVariable[] {
   const found = new Map<string, ReadVariable>();
@@ -67,6 +70,8 @@ export function readVariables(facts: Facts, withScripts = true): readonly ReadVa
       for (const { 1: name = '', 2: fallback, index } of text.matchAll(pattern))
         add(name, index, fallback, path.endsWith('.py') ? needInPython(name, text, index) : undefined);
     }
+    for (const { 1: name = '', index } of /envPrefix:|[ ,]prefix=/.test(text) ? [] : text.matchAll(REQUIRED_TAG))
+      add(name, index, null, 'required');
     for (const { 1: body = '', index } of text.matchAll(SETTINGS_CLASS)) {
       const prefix = /\benv_prefix\s*=\s*["'](\w+)/.exec(body)?.[1] ?? '';
       for (const { 1: name = '', 2: type = '', 3: assigned, 4: fallback } of body.matchAll(FIELD)) {

@@ -38,7 +38,8 @@ export function guessStores(
   // With drivers for both, SQLite may be for development only. The variable's default decides.
   const hasServer = serverSigns(facts).some(({ name }) => name !== 'Redis');
   const isReplaced = url !== undefined && (hasPostgres || (hasServer && named === url && !defaultsToSqlite(url)));
-  const sqlite = isReplaced ? null : sqliteSign(facts);
+  const isChosen = hasPostgres && serverSigns(facts)[0]?.isDeclared === true;
+  const sqlite = isReplaced || isChosen ? null : sqliteSign(facts);
   if (sqlite === null || (named === undefined && roots.length > 0)) return directories;
   const literals = databaseFiles(facts);
   const [literal = null] = literals;

@@ -71,7 +71,10 @@ test('drivers for several servers choose none, and are one question', () => {
 test('the URL names the driver that SQLAlchemy would not choose', () => {
   const url = (driver: string): string =>
     loginsOf(proposedFor({ 'requirements.txt': `sqlalchemy\n${driver}`, 'app.py': 'os.getenv("DATABASE_URL")' }));
-  assert.equal(url('psycopg[binary]'), 'DATABASE_URL=postgresql+psycopg://user:password@host:port/database');
+  assert.equal(
+    url('psycopg[binary]'),
+    'DATABASE_URL=postgresql+psycopg://user:password@host:port/database?sslmode=sslmode',
+  );
   assert.match(url('asyncpg'), /=postgresql\+asyncpg:/);
   assert.equal(url('psycopg2-binary'), 'DATABASE_URL=url');
 });

@@ -29,7 +29,7 @@ const NO_ADDRESS = /\bnew (?:pg\.)?Pool\(\s*\)|\bpostgres\(\s*\)|\bpgx(?:pool)?\
 /** The part of a login that a variable holds, by its name. */
 export const loginPartOf = (name: string): LoginPart | null => NAMES.find(([, names]) => names.test(name))?.[0] ?? null;
 
-export const loginSlot = (part: LoginPart): string => `{state-${part}:${POSTGRES_STORE}}`;
+export const loginSlot = (part: LoginPart | 'sslmode'): string => `{state-${part}:${POSTGRES_STORE}}`;
 
 export const login = (name: string, part: LoginPart, why: string): Variable => ({ name, value: loginSlot(part), why });
 
@@ -45,9 +45,10 @@ export function urlLogin(facts: Facts, name: string, why: string, fallback: stri
   const driver = named ?? (has(/sqlalchemy|^sqlmodel$/) ? installed : undefined);
   const [user, password] = [loginSlot('user'), loginSlot('password')];
   const place = `${loginSlot('host')}:${loginSlot('port')}/${loginSlot('database')}`;
-  if (driver !== undefined) return { name, value: `postgresql+${driver}://${user}:${password}@${place}`, why };
+  const tls = `${driver === 'asyncpg' ? 'ssl' : 'sslmode'}=${loginSlot('sslmode')}`;
+  if (driver !== undefined) return { name, value: `postgresql+${driver}://${user}:${password}@${place}?${tls}`, why };
   if (fallback?.startsWith('jdbc:') !== true && !name.includes('JDBC')) return login(name, 'url', why);
-  return { name, value: `jdbc:postgresql://${place}?user=${user}&password=${password}`, why };
+  return { name, value: `jdbc:postgresql://${place}?user=${user}&password=${password}&${tls}`, why };
 }
 
 /** The variables from which the program takes a login. Empty if Idunn could not give it one. */

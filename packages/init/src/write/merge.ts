@@ -16,7 +16,7 @@ const OF_ONE_PROPOSAL = [
   /^service (?:artifact|image|entrypoint|port|path|cwd|interpreter|interpreter_args|module|args)\b/,
   /^(?:service\.(?:becomes|image)|static_release|artifact#\S+) /,
   /^(?:health (?:path|argv|status|host)|workload driver|state (?:postgres|overlap)) /,
-  /\bstate-(?:url|host|port|user|password|database):/,
+  /\bstate-(?:url|host|port|user|password|database|sslmode):/,
 ];
 
 /**

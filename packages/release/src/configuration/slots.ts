@@ -1,7 +1,7 @@
 /** The names that a slot can have, as a recipe or a binding writes them. */
 const NAME =
   '(?:state-root|endpoint-(?:host|port|socket)|activation-directory|(?:state-path|artifact|operator):[a-z0-9-]{1,63}' +
-  '|state-(?:url|host|port|user|password|database):[a-z0-9-]{1,63}' +
+  '|state-(?:url|host|port|user|password|database|sslmode):[a-z0-9-]{1,63}' +
   '|secret-directory|secret-file:[A-Za-z0-9._-]{1,100}|dependency-(?:host|port|secret):[A-Za-z0-9._/-]{1,128})';
 
 export const SLOT = new RegExp(`^${NAME}$`);

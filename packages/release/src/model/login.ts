@@ -9,6 +9,12 @@ const LOGIN_SLOTS: Readonly<Record<string, (url: URL) => string>> = {
   'state-user': (url) => decodeURIComponent(url.username),
   'state-password': (url) => decodeURIComponent(url.password),
   'state-database': (url) => decodeURIComponent(url.pathname.slice(1)),
+  // For libpq, naming an authority turns verification on. A URL that is put together from parts must not lose that.
+  'state-sslmode': ({ searchParams }) => {
+    const [mode, authority] = [searchParams.get('sslmode'), searchParams.get('sslrootcert')];
+    if (authority === 'system') return mode ?? 'verify-full';
+    return mode === 'require' && authority !== null ? 'verify-ca' : (mode ?? 'prefer');
+  },
 };
 
 const kindOf = (slot: string): string => slot.split(':')[0] ?? '';

@@ -51,8 +51,15 @@ function databasesOf(facts: Facts): readonly DatabaseEntry[] {
   const production = Table.safeParse(yamlOf(facts, DATABASES)?.['production']).data;
   if (production === undefined) return [];
   const areNamed = Object.values(production).every((value) => Table.safeParse(value).success);
-  return Object.entries(areNamed ? production : { primary: production }).flatMap(([name, value]) => {
+  return Object.entries(areNamed ? production : { primary: production }).flatMap(([name, value]): DatabaseEntry[] => {
     const { data } = Database.safeParse(value);
+    // ERB chooses among several adapters, and a URL leads to PostgreSQL.
+    if (
+      data?.url?.startsWith('$') &&
+      /<%-? *elsif/.test(textOf(facts, DATABASES) ?? '') &&
+      postgresSign(facts) !== null
+    )
+      return [[name, { adapter: 'postgresql', url: data.url }] as const];
     return data === undefined ? [] : [[name, data] as const];
   });
 }

@@ -101,7 +101,8 @@ export function springDatabase(facts: Facts, settings: SpringSettings, { postgre
   const isLocal = isOpen || /^jdbc:postgresql:\/\/(?:127\.0\.0\.1|[^./:]+)[:/]/.test(url);
   if (!(postgres ?? isLocal)) return null;
   const why = 'it overrides that property of spring.datasource';
-  const value = `jdbc:postgresql://${loginSlot('host')}:${loginSlot('port')}/${loginSlot('database')}`;
+  const place = `${loginSlot('host')}:${loginSlot('port')}/${loginSlot('database')}`;
+  const value = `jdbc:postgresql://${place}?sslmode=${loginSlot('sslmode')}`;
   const variables = [
     { name: 'SPRING_DATASOURCE_URL', value, why },
     login('SPRING_DATASOURCE_USERNAME', 'user', why),
