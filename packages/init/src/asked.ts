@@ -43,7 +43,7 @@ const DEBUGGER = /^[^#\n]*\.run\(.*\bdebug\s*=\s*True/m;
 
 /** Also in a comment. */
 const FIRST_ADMIN =
-  /(?<=^[# \t-]*)(?!PG|\w*(?:KEYCLOAK|GF_))\w*(?:ADMIN|SUPERUSER)_(?:USER(?:NAME)?|NAME|EMAIL|PASS(?:WORD)?)(?=[=:])/gm;
+  /(?<=^[# \t-]*)(?!PG|SHOW_|KEYCLOAK|GF_)\w*(?:ADMIN|SUPERUSER)_(?:USER(?:NAME)?|NAME|EMAIL|PASS(?:WORD)?)(?=[=:])/gm;
 /** How many variables one doubt names. */
 const LISTED = 12;
 

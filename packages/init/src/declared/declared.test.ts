@@ -282,7 +282,7 @@ test('a variable that only an entry script writes into a file is not given, and 
   assert.match(doubtsOf({ doubts: doubts.filter(({ isUnsafe }) => isUnsafe) }), /only entry.sh reads SECRET_KEY;/);
 });
 
-test('each volume is a store, scratch for logs, or named in a doubt, and a URL into one leads to its store', async () => {
+test('each volume is a store, scratch or a doubt, and a URL into one leads to its store', async () => {
   const files = composed(
     'volumes: [a:/srv/data, b:/srv/logs, c:/media, ./.env:/srv/.env]\n    environment: [DB=sqlite:////srv/data/a.db]',
   );

@@ -104,6 +104,13 @@ test('a login fills a URL with further parameters, and separate variables', () =
   assert.equal(loginVariables({ variables }, 'postgres://me@db/shop')['URL'], 'postgres://me@db/shop?schema=app');
 });
 
+test('a URL from parts keeps the TLS mode of the server, and the verification that an authority implies', () => {
+  const modeOf = (query: string) =>
+    loginVariables({ variables: { MODE: '{state-sslmode:db}' } }, `postgres://me@db/shop?${query}`)['MODE'];
+  const queries = ['', 'sslmode=require', 'sslmode=require&sslrootcert=/a', 'sslrootcert=system'];
+  assert.deepEqual(queries.map(modeOf), ['prefer', 'require', 'verify-ca', 'verify-full']);
+});
+
 test('own_database declines the store and its unset logins, and keeps the files', () => {
   const environment = { DATABASE_URL: 'postgres://elsewhere', PGPORT: '{state-port:db}' };
   const bound = bindingText({ postgres: undefined, own_database: true, overlap: true }, { environment });
