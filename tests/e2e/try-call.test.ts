@@ -3,7 +3,7 @@ import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { observation, type TryRequest } from '@idunn/schemas';
+import { type TryRequest, trialObservation } from '@idunn/schemas';
 import { addAttended } from './lib/attended.ts';
 import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
@@ -65,10 +65,11 @@ async function shop(t: Parameters<typeof makeFleet>[0], { hasState = false } = {
 async function tried({ client }: Fleet, request: Omit<TryRequest, 'target' | 'ref'>, target = 'shop') {
   const events = await client.try({ target, ref: null, ...request }, new AbortController().signal);
   assert.ok(events.ok, JSON.stringify(events));
-  const all = await Array.fromAsync(events.value);
+  const all = [];
+  for await (const event of events.value) all.push(event);
   assert.equal(all.at(-1)?.schema, 'idunn.observation/v1', JSON.stringify(all.at(-1)));
   assert.equal(all[0]?.schema, 'idunn.try-progress/v1');
-  const seen = observation.parse(all.at(-1));
+  const seen = trialObservation.parse(all.at(-1));
   return {
     ...seen,
     ends: seen.runs.map(({ name, end, exitCode }) => `${name}: ${exitCode ?? end}`),

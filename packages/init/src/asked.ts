@@ -168,7 +168,9 @@ function optional(facts: Facts, isSettled: (variable: { readonly name: string })
 
 /** What is unsafe, and no variable can change. */
 function unsafe(facts: Facts, { service, args, doubts }: Proposal): readonly Doubt[] {
-  const start = [service.module ?? service.path, ...(service.interpreterArgs ?? []), ...args].join(' ');
+  const start = [service.module ?? service.path, ...(service.interpreterArgs ?? []), ...args]
+    .filter((word) => typeof word === 'string')
+    .join(' ');
   const server = doubts.some(({ what }) => what.includes('for development')) ? null : FOR_DEVELOPMENT.exec(start);
   const debugs = evidence(
     sources(facts).filter(({ path }) => path === service.path),

@@ -72,7 +72,7 @@ const page = z.object({
 });
 
 /** What one trial start showed: facts, and no advice. */
-export const observation = z.object({
+export const trialObservation = z.object({
   schema: z.literal('idunn.observation/v1'),
   target: z.string(),
   commit: z.string(),
@@ -96,12 +96,12 @@ export const observation = z.object({
 /** One line of the response. The last line is the observation or a refusal. */
 export const tryEvent = z.discriminatedUnion('schema', [
   z.object({ schema: z.literal('idunn.try-progress/v1'), step: z.string(), text: z.string() }),
-  observation,
+  trialObservation,
   problem,
 ]);
 
 export type TryRequest = z.infer<typeof tryRequest>;
-export type TrialObservation = z.infer<typeof observation>;
+export type TrialObservation = z.infer<typeof trialObservation>;
 export type ObservedRun = z.infer<typeof run>;
 export type ObservedWrite = z.infer<typeof written>;
 export type ObservedPage = z.infer<typeof page>;

@@ -107,6 +107,7 @@ export class FakeEngine implements EngineApi {
   };
   start = (): Promise<void> => Promise.resolve();
   stop = (): Promise<void> => Promise.resolve();
+  withUnrecordedBuild: EngineApi['withUnrecordedBuild'] = (_target, work) => work();
   machineOf = (): string => 'local';
   stateVersion = (): Promise<number> => Promise.resolve(9);
   target = (target: string): Promise<TargetView | null> =>

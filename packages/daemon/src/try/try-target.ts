@@ -77,7 +77,12 @@ function failedBuild(plan: AnyPlan, why: Refusal): Outcome<TrialObservation> {
 }
 
 const runOf = (kind: ObservedRun['kind'], more: Partial<ObservedRun>): ObservedRun => ({
-  ...{ kind, name: kind, end: 'exited', exitCode: null, signal: null, output: '' },
+  kind,
+  name: kind,
+  end: 'exited',
+  exitCode: null,
+  signal: null,
+  output: '',
   ...more,
 });
 

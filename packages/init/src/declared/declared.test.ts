@@ -20,8 +20,16 @@ async function factsOf(files: Files): Promise<Facts> {
   };
   const executable = tracked.filter((path) => files[path]?.startsWith('#!'));
   return {
-    ...{ repository: '/srv/shop', prefix: '', commit: 'a'.repeat(40), ref: 'refs/heads/main', remote: null },
-    ...{ tracked, untracked: [], programs: {}, network: [], controlGroups: true },
+    repository: '/srv/shop',
+    prefix: '',
+    commit: 'a'.repeat(40),
+    ref: 'refs/heads/main',
+    remote: null,
+    tracked,
+    untracked: [],
+    programs: {},
+    network: [],
+    controlGroups: true,
     ...(await readSources({ prefix: '', tracked, executable, everything: () => Promise.resolve(tracked), read })),
     engine: { socket: '/run/engine.sock', answers: true },
   };
@@ -94,7 +102,10 @@ for (const [file, text] of Object.entries(PLATFORMS)) {
     for (const saved of [text, `\uFEFF${text.replaceAll('\n', '\r\n')}`]) {
       const files = { ...NODE, Dockerfile: IMAGE, [file]: saved };
       assert.partialDeepStrictEqual(await declared(files), {
-        ...{ processes: ['worker: node ./worker.js'], port: 4_000, health: '/ready', variables: ['MODE=live'] },
+        processes: ['worker: node ./worker.js'],
+        port: 4_000,
+        health: '/ready',
+        variables: ['MODE=live'],
       });
       assert.deepEqual((await declared(files)).volumes, ['files']);
       assert.partialDeepStrictEqual(await proposed(files), {

@@ -7,8 +7,15 @@ import { doubtsOf, type Files, startOf, variableOf } from '../testing/proposed.t
 const answerFor = (files: Files, tests = false) =>
   proposeAny(
     {
-      ...{ repository: '/srv/shop', prefix: '', commit: '0'.repeat(40), ref: 'refs/heads/main', remote: null },
-      ...{ untracked: [], programs: {}, network: [], controlGroups: true },
+      repository: '/srv/shop',
+      prefix: '',
+      commit: '0'.repeat(40),
+      ref: 'refs/heads/main',
+      remote: null,
+      untracked: [],
+      programs: {},
+      network: [],
+      controlGroups: true,
       tracked: Object.keys(files),
       texts: Object.entries(files).map(([path, text]) => ({ path, text })),
     },

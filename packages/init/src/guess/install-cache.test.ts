@@ -54,7 +54,8 @@ test('pip install is cached only where every requirement is an exact version', (
   const service = { artifact: 'app', path: 'app.py', interpreter: 'python3' };
   const commands = [{ ...ALONE, service, args: [], language: 'python' }] as const;
   const cacheOf = (text: string) =>
-    pip.build(factsOf({ 'requirements.txt': text }), { commands, keepsDevelopmentPackages: false }).steps[0]?.cache;
+    pip.build(factsOf({ 'requirements.txt': text }), { commands, keepsDevelopmentPackages: false, tests: false })
+      .steps[0]?.cache;
   const pinned =
     '# all\r\nflask==3.1.0 \\\r\n  --hash=sha256:00\r\nuvicorn[standard] == 0.30 ; os_name == "posix" # why\r\n';
   assert.deepEqual(cacheOf(pinned), { inputs: ['requirements.txt'], outputs: ['packages'] });

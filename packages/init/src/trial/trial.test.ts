@@ -62,7 +62,12 @@ async function tried(app: App, files: Record<string, string> = {}, recipe = RECI
       askedPort: crash === undefined ? port : null,
       listening: crash === undefined ? [{ address: '127.0.0.1', port }] : [],
       written: writes.map((one) => ({
-        ...{ place: 'release', store: null, path: '', kind: 'file', bytes: 1, existed: false },
+        place: 'release',
+        store: null,
+        path: '',
+        kind: 'file',
+        bytes: 1,
+        existed: false,
         ...one,
       })),
       lookedUp: [],

@@ -71,7 +71,8 @@ export async function runTrial(
   let [last, isExact, atOnce] = [first.value, true, Infinity];
   const spent = new Set<string>();
   const keyOf = ({ id, change }: Pick<Tried, 'id' | 'change'>): string => `${id}: ${change}`;
-  while (starts < STARTS_LIMIT) {
+  const mayStart = (): boolean => starts < STARTS_LIMIT;
+  while (mayStart()) {
     const added = last.findings
       .flatMap(({ id, kind, what, attempts = [] }) => {
         const attempt = attempts.find(({ change }) => !spent.has(keyOf({ id, change })));

@@ -23,8 +23,14 @@ const LINES: Readonly<Record<ToolName, string>> = {
 
 /** The language that a program needs beside its own tool. */
 const RUNS_ON: Readonly<Record<string, ToolName>> = {
-  ...{ pnpm: 'node', yarn: 'node', uv: 'python', poetry: 'python' },
-  ...{ mvn: 'java', mvnw: 'java', gradle: 'java', gradlew: 'java' },
+  pnpm: 'node',
+  yarn: 'node',
+  uv: 'python',
+  poetry: 'python',
+  mvn: 'java',
+  mvnw: 'java',
+  gradle: 'java',
+  gradlew: 'java',
 };
 
 export const toolOf = (program: string): ToolName | undefined =>

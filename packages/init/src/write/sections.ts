@@ -43,9 +43,11 @@ export function sectionsOf(given: string): readonly TomlSection[] {
   const tables = nodes.flatMap((node) => {
     if (node.type !== 'TOMLTable') return [];
     const path = node.resolvedKey;
-    const parts = path.map((part, at) =>
-      typeof part === 'string' ? `.${part}` : `#${String(valueAt(document, [...path.slice(0, at + 1), 'id']) ?? part)}`,
-    );
+    const parts = path.map((part, at) => {
+      if (typeof part === 'string') return `.${part}`;
+      const id = valueAt(document, [...path.slice(0, at + 1), 'id']);
+      return `#${typeof id === 'string' ? id : part}`;
+    });
     const [lead, header] = take(node.key.range);
     return { name: parts.join('').slice(1), lead, header, entries: node.body.map((pair) => entryOf(path, pair)) };
   });

@@ -20,7 +20,12 @@ async function checked(source: Partial<Binding['source']>, host: Partial<HostFac
     releases: { verify: () => Promise.resolve(ok({})) },
   } as unknown as ReleaseServicePorts;
   const origin = () => Promise.resolve(refused(refusal('source-commit-missing', 'It is not there.')));
-  const outcome = await checkRetained(ports, { plan, release: digestBytes('release') }, origin);
+  const outcome = await checkRetained(
+    ports,
+    { plan, release: digestBytes('release') },
+    new AbortController().signal,
+    origin,
+  );
   return outcome.ok ? 'ok' : outcome.refusal.code;
 }
 

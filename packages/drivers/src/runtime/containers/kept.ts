@@ -130,7 +130,11 @@ export function keptContainers(
       const Labels = { ...ofFleet, 'idunn.daemon': daemon };
       const made = await engine.create(`idunn-${randomUUID()}`, { ...unstarted, Image, Labels, HostConfig });
       if (!made.ok) throw new Error(made.refusal.reason);
-      return copyOut(made.value, path, draft).finally(() => engine.remove(made.value));
+      try {
+        return await copyOut(made.value, path, draft);
+      } finally {
+        await engine.remove(made.value);
+      }
     },
   };
 }

@@ -172,8 +172,8 @@ export function createContainerManager(
       const ended = begun.ok ? await engine.wait(begun.value, signal) : begun;
       return ended.ok ? ok(exitOf(ended.value)) : ended;
     },
-    writes: kept.writes,
-    forget: kept.forget,
+    writes: (target) => kept.writes(target),
+    forget: (target) => kept.forget(target),
     writesToFifo: true,
     isolates: true,
     find,

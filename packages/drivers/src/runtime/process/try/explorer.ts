@@ -7,7 +7,7 @@ import { libc } from '@idunn/kernel/ownership';
 import type { ObservedRun } from '@idunn/release';
 import { listeningSockets, openDecoys } from './network.ts';
 import type { ExplorerOrders, ExplorerResult } from './orders.ts';
-import { askPage, askPages, type PageAddress } from './pages.ts';
+import { askPage, askPages, type ServiceAddress } from './pages.ts';
 import { watchWrites } from './written.ts';
 
 // Runs in a trial's sandbox, in the rehearser's place. It starts the app's programs and writes down what they do.
@@ -87,7 +87,7 @@ async function runEach(kind: ObservedRun['kind']): Promise<void> {
 }
 
 /** `null` if the service ends first, or has no port in time. */
-async function whereItAnswers(): Promise<PageAddress | null> {
+async function whereItAnswers(): Promise<ServiceAddress | null> {
   const socketPath = trial.port === undefined ? orders.socket : null;
   let patientMs = givenPort === null ? performance.now() + GRACE_MS : Number.POSITIVE_INFINITY;
   for (; service.run.end === 'running' && performance.now() < untilMs; await pause(LOOK_MS)) {

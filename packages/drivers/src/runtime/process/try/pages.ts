@@ -11,11 +11,11 @@ const LIMITS = { pageMs: 15_000, allMs: 60_000, characters: 1_048_576, redirects
 const KEPT_CHARACTERS = 16_384;
 const WARMING = { status: 503, tries: 20, pauseMs: 500 } as const;
 
-export type PageAddress = { readonly host: string; readonly port: number } | { readonly socketPath: string };
+export type ServiceAddress = { readonly host: string; readonly port: number } | { readonly socketPath: string };
 type Headers = Readonly<Record<string, string>>;
 
 /** Follows no redirect. */
-export async function askPage(at: PageAddress, path: string, headers: Headers, timeoutMs: number = LIMITS.pageMs) {
+export async function askPage(at: ServiceAddress, path: string, headers: Headers, timeoutMs: number = LIMITS.pageMs) {
   const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
   const page: Omit<ObservedPage, 'kind'> = { path, status: null, contentType: null, location: null, body: null };
   try {
@@ -37,7 +37,7 @@ export async function askPage(at: PageAddress, path: string, headers: Headers, t
 }
 
 /** The first request may last until `untilMs`, because many servers listen before they have loaded the app. */
-export async function askPages(at: PageAddress, { probe, trial }: ExplorerOrders, untilMs: number) {
+export async function askPages(at: ServiceAddress, { probe, trial }: ExplorerOrders, untilMs: number) {
   const pages: ObservedPage[] = [];
   let endMs: number | undefined;
   async function ask(kind: ObservedPage['kind'], path: string, more: Headers = {}) {
