@@ -26,6 +26,7 @@ test('only the code that the start command imports is searched', () => {
   const go = {
     'go.mod': 'module a.org/shop',
     'main.go': 'package main\nimport "a.org/shop/two"\nos.Getenv("ONE")',
+    'bundle.js': 'process.env.UNUSED',
     'two/two.go': 'os.Getenv("TWO")',
     'unused/unused.go': 'os.Getenv("UNUSED")',
   };

@@ -84,7 +84,8 @@ function importsOf(facts: Facts, source: SourceText, inside: (directory: string)
   if (path.endsWith('.go')) {
     const module = `${/^module\s+(\S+)/m.exec(textOf(facts, 'go.mod') ?? '')?.[1]}/`;
     const imported = [...text.matchAll(/"([\w./-]+)"/g)].filter(([, name]) => `${name}/`.startsWith(module));
-    return [here, ...imported.map(([, name = '']) => name.slice(module.length) || '.')].flatMap(inside);
+    const packages = [here, ...imported.map(([, name = '']) => name.slice(module.length) || '.')];
+    return packages.flatMap(inside).filter((file) => FILES.go.test(file));
   }
   if (path.endsWith('.py')) {
     const roots = ['.', 'src', here, posix.dirname(here), path.split('/')[0] ?? '.'];

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { yamlOf } from '../../declared/documents.ts';
+import { declaredOf } from '../../declared/index.ts';
 import { type Facts, textOf } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import { uploadDoubts } from '../../guess/state-signs.ts';
@@ -73,7 +74,10 @@ export function springState(facts: Facts, settings: SpringSettings): SettingsSta
   const lead = (url: string) => state.variables.push({ name: 'SPRING_DATASOURCE_URL', value: url, why: because });
   const [, sqlite, query = ''] = /^jdbc:sqlite:(?:file:)?([^:?]+)(\?.*)?$/.exec(value) ?? [];
   const [, h2, options = ''] = /^jdbc:h2:(?:file:)?([^:;]+)(;.*)?$/.exec(value) ?? [];
-  if (sqlite !== undefined) {
+  const mount = posix.normalize(sqlite ?? '');
+  if (declaredOf(facts).volumes.some((one) => !mount.startsWith('/') && mount.startsWith(`${one.value}/`))) {
+    withStore(state, { kind: 'sqlite', path: posix.basename(mount), mount }, because);
+  } else if (sqlite !== undefined) {
     const { id } = withStore(state, { kind: 'sqlite', path: posix.basename(sqlite) }, because);
     lead(`jdbc:sqlite:{state-path:${id}}${query}`);
   } else if (h2 !== undefined) {
