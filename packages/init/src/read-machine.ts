@@ -12,7 +12,7 @@ const run = promisify(execFile);
 const ANSWER_MS = 20_000;
 const PORTS = { from: 8_080, to: 8_279 };
 /** Programs that commonly run steps and start scripts. */
-const OTHERS = ['perl', 'php', 'hugo', 'deno', 'sh', 'bash', 'javac'];
+const OTHERS = ['perl', 'php', 'hugo', 'deno', 'sh', 'bash', 'javac', 'make'];
 const PROGRAMS = [...STACKS.flatMap(({ programs }) => programs), ...OTHERS];
 
 /** The programs of this machine, and how they reach the network. */

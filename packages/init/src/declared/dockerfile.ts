@@ -13,7 +13,7 @@ import { type Described, describe } from './described.ts';
 import { DOCKERFILES, FOR_DEVELOPMENT, FOR_OTHERS, FOR_PRODUCTION, selectsDevelopment, watches } from './files.ts';
 import type { DeclaredBuild, DeploymentFile } from './model.ts';
 
-const MANIFEST =
+export const MANIFEST =
   /^(?:package\.json|go\.mod|pyproject|requirements|Gemfile|Cargo|pom\.xml|build\.gradle|mix\.exs|composer)/;
 /** How many Dockerfiles are compared. */
 const CANDIDATES = 20;

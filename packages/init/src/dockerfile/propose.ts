@@ -76,11 +76,17 @@ export function chooseBuilder(
       [wishes.builder === 'stack', 'you said --builder stack'],
       [wishes.start.length > 0, 'you gave a start command'],
       [wishes.embedded, 'you said --embedded'],
-      [!answers && byStack.ok, `no container engine answers at ${socket}`],
     ] as const
   ).find(([holds]) => holds) ?? [false, null];
   if (against !== null && !isAsked) {
     return stack([declaredFact(`${path} is not used`, `${against}; --builder dockerfile uses it`)]);
+  }
+  if (!answers && byStack.ok && !isAsked) {
+    const what = `${path} is not used, as no container engine answers at ${socket}: this recipe is a translation of it`;
+    const remedy =
+      'With Docker or Podman, the app is built exactly as declared. Install one ' +
+      '(apt-get install docker.io, as root), and run idunn init --overwrite.';
+    return stack([], [{ what, remedy }]);
   }
   const proposal = proposeImage(reachedBy(facts, []), wishes, target, findingsOf(deployment, dockerfile, image));
   const rivals = usable

@@ -89,14 +89,9 @@ test('of a workspace, the one server is chosen, or the one that the start script
   assert.equal(startOf(proposed({ ...top('npm start -w apps/admin'), ...two })), 'apps/admin/a.js');
 });
 
-test('a front end is built first if the server gets its output, and else it is named', () => {
+test('a front end that nothing leads to the server is named', () => {
   const files = { ...FASTAPI, ...front('frontend') };
   assert.match(doubtsOf(proposed(files)), /nothing shows that the app serves the front end in frontend\//);
-  const Dockerfile = 'FROM node AS ui\nFROM python\nWORKDIR /srv\nCOPY --from=ui /ui/dist /srv/static\n';
-  assert.match(
-    stepsOf(proposed({ ...files, Dockerfile })),
-    /^frontend: npm ci\nfrontend: npm run build\nbackend: node .* \.\.\/frontend\/dist static\nbackend: python3 /,
-  );
 });
 
 test('Go is built with its own tags, after its front end, and started with its subcommand', () => {

@@ -33,7 +33,15 @@ export function stepsOfBuilds(
 ): { readonly steps: readonly BuildStep[]; readonly guesses: readonly Guess[] } {
   const path = [...directories.map((one) => `$PWD/${one}`), '$PATH'].join(':');
   const steps = builds
-    .filter(({ command }) => known.every(({ argv }) => !argv.includes(BUILDS.exec(command)?.[0] ?? '')))
+    .filter(({ command }) =>
+      known.every(
+        ({ argv }) =>
+          !argv
+            .join(' ')
+            .split(' ')
+            .includes(BUILDS.exec(command)?.[0] ?? ''),
+      ),
+    )
     .map(
       ({ command, mayFail }, at): BuildStep => ({
         id: `prepare-${at + 1}`,

@@ -16,6 +16,7 @@ import { stackOf } from '../stacks/index.ts';
 import { type BuildNeeds, NO_STEPS, type StackBuild } from '../stacks/stack.ts';
 import { assetsOf } from './assets.ts';
 import { stepsOfBuilds } from './build-commands.ts';
+import { imageSteps } from './image-steps.ts';
 import { wordFrom } from './placeholders.ts';
 import { isShellName, type Started } from './started.ts';
 
@@ -31,8 +32,10 @@ export function launched(
   const { service, language, several, brought } = started;
   const needs = { commands, keepsDevelopmentPackages: settings.keepsDevelopmentPackages, tests };
   const built: StackBuild = stackOf(facts, language)?.build(facts, needs) ?? NO_STEPS;
-  const assets = assetsOf(facts, language);
-  const usual = withSteps(built.steps, settings.steps).filter(({ stage }) => tests || stage !== 'test');
+  const byStack = withSteps(built.steps, settings.steps).filter(({ stage }) => tests || stage !== 'test');
+  const image = imageSteps(facts, language, byStack, built.programDirectories ?? []);
+  const assets = assetsOf(facts, image?.buildsFrontEnd === true ? null : language, image !== null);
+  const usual = image?.steps ?? byStack;
   const builds = commands.flatMap((one) => one.builds ?? []);
   const moved = stepsOfBuilds(builds, [...assets.steps, ...usual], built.programDirectories ?? []);
   // A front end and its server may share a workspace, which is installed once.
@@ -40,18 +43,24 @@ export function launched(
     assets.steps.some((one) => one.cwd === cwd && one.argv.join() === argv.join());
   const steps = [...assets.steps, ...withSteps(usual, moved.steps).filter((one) => !isDone(one)), ...assets.lastSteps];
   const loadsApp = language === 'node' ? steps.some(({ id }) => id !== 'install') : settings.steps.length > 0;
-  const buildVariables = { ...assets.buildVariables, ...built.buildVariables, ...settings.buildVariables };
+  const buildVariables = {
+    ...image?.buildVariables,
+    ...assets.buildVariables,
+    ...built.buildVariables,
+    ...settings.buildVariables,
+  };
   const variables = [
     ...started.variables.map(([name, value]): Variable => ({ name, value: wordFrom(value), why: because })),
     ...settings.variables,
     ...settings.generatedSecrets.map((name) => generatedSecret(name, 'a random value, generated once')),
     ...searchVariable(facts, commands, built),
     ...(built.variables ?? []),
+    ...(image?.variables ?? []),
   ];
   return {
     steps,
     buildVariables: steps.length === 0 ? {} : { ...(loadsApp && placeholders(facts, settings)), ...buildVariables },
-    registries: [...new Set([...(built.registries ?? []), ...(assets.registries ?? [])])],
+    registries: [...new Set([built, assets, image].flatMap((one) => one?.registries ?? []))],
     artifacts: built.artifacts ?? [{ id: 'app', path: '.', kind: 'directory' }],
     service,
     args: started.args.map(wordFrom),
@@ -61,14 +70,16 @@ export function launched(
     guesses: [
       (isSuspected === true ? suspicion : declaredFact)(said(service), because),
       ...assets.guesses,
-      ...built.guesses,
+      ...(image?.guesses ?? []),
+      // The Dockerfile may have replaced the stack's build.
+      ...built.guesses.filter(({ what }) => !what.startsWith('step "build"') || usual.some(({ id }) => id === 'build')),
       ...moved.guesses,
       ...settings.guesses,
       ...settings.generatedSecrets.map((name) =>
         declaredFact(`${name} gets a random value once, as a secret`, 'its framework needs a secret key'),
       ),
     ],
-    doubts: [...started.doubts, ...assets.doubts, ...built.doubts, ...settings.doubts],
+    doubts: [...started.doubts, ...(image?.doubts ?? []), ...assets.doubts, ...built.doubts, ...settings.doubts],
   };
 }
 

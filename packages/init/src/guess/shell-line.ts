@@ -60,5 +60,5 @@ const shell = (script: string, path: string): Started['service'] => ({
 });
 
 /** Masks and placeholders stay outside the quotes. */
-const quotedWord = (word: string): string =>
+export const quotedWord = (word: string): string =>
   word === '' ? "''" : word.replaceAll(/[^\w@%+=:,./{}-]+/g, (part) => `'${part.replaceAll("'", `'\\''`)}'`);

@@ -24,7 +24,12 @@ export const node: Stack = {
     const keeps = keepsDevelopmentPackages || commands.some((one) => mayNeedDevelopmentPackage(facts, one));
     const member = facts.workspace?.member;
     return {
-      ...npmSteps(facts, keeps ? 'all-packages' : 'packages', tests),
+      ...npmSteps(
+        facts,
+        keeps ? 'all-packages' : 'packages',
+        tests,
+        scriptOf(facts, 'heroku-postbuild') === null ? 'build' : 'heroku-postbuild',
+      ),
       variables: [{ name: 'NODE_ENV', value: 'production', why: 'usual for a server' }],
       programDirectories: [...(member === undefined ? [] : [`${member}/node_modules/.bin`]), 'node_modules/.bin'],
     };

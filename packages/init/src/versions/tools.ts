@@ -37,7 +37,7 @@ export const toolOf = (program: string): ToolName | undefined =>
   TOOL_NAMES.find((name) => TOOL_PROGRAMS[name].some((one) => one === program));
 
 /** The programs that a proposal starts, also by a shell's command line. */
-function programsOf(proposal: AnyProposal): readonly string[] {
+export function programsOf(proposal: AnyProposal): readonly string[] {
   const further = proposal.kind === 'static' ? [] : [...proposal.processes, proposal.releaseCommand ?? []].flat();
   const started = proposal.kind === 'static' ? [] : [proposal.service, ...further.map(({ program }) => program)];
   const commands = [

@@ -3,7 +3,7 @@ import { imageRunnerText } from '../dockerfile/write.ts';
 import type { Facts } from '../facts.ts';
 import { type AnyProposal, type Proposal, protocolOf } from '../model.ts';
 import { searchPath } from '../search-path.ts';
-import { toolOf } from '../versions/tools.ts';
+import { programsOf, toolOf } from '../versions/tools.ts';
 import { RECIPE } from './recipe.ts';
 import { comment, guessLine, keyOf, listOf, paragraphs, quoted, wordOf } from './toml.ts';
 
@@ -57,7 +57,7 @@ export function bindingText(
   const interpreters = [
     ...new Set(started.flatMap((one) => [one.becomes?.interpreter ?? [], one.interpreter ?? []].flat())),
   ];
-  const path = searchPath(facts, [...interpreters, 'node', ...programs.map(([name]) => name)].filter(isOwn));
+  const path = searchPath(facts, [...interpreters, 'node', ...programsOf(proposal)].filter(isOwn));
   const environment = [['PATH', path] as const, ...facts.network, ...Object.entries(proposal.buildVariables ?? {})];
   const text = paragraphs([
     comment(

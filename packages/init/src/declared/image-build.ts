@@ -1,0 +1,154 @@
+import { posix } from 'node:path';
+import { assignments, type BuildStage, expandWords, jsonWords, readDockerfile } from '@idunn/kernel/dockerfile';
+import { type Facts, isTracked } from '../facts.ts';
+import { type FoundDockerfile, MANIFEST } from './dockerfile.ts';
+import { TOOL_CACHE } from './index.ts';
+import { commandsOf, type RunCommand } from './run-line.ts';
+
+/** What a build does, in paths of the repository. `cwd` is `null` in a directory that the repository does not have. */
+export type ImageAction = { readonly stage: BuildStage } & (
+  | (RunCommand & { readonly cwd: string | null })
+  | { readonly from: string; readonly to: string; readonly isFile: boolean }
+);
+
+export interface StageLayout {
+  readonly directory: string;
+  readonly variables: Map<string, string>;
+  /** Directories of the image that are a project's folder in the repository. */
+  readonly roots: Map<string, string>;
+  /** What was copied to a place outside those directories. */
+  readonly placed: Map<string, string>;
+}
+
+const isBelow = (path: string, top: string): boolean => top === '/' || `${path}/`.startsWith(`${top}/`);
+
+/** The path in the repository, by the nearest directory that has one. */
+function within(places: Iterable<readonly [string, string]>, path: string): string | null {
+  const [nearest] = [...places].filter(([top]) => isBelow(path, top)).toSorted(([a], [b]) => b.length - a.length);
+  return nearest === undefined ? null : posix.join(nearest[1], posix.relative(nearest[0], path));
+}
+export const locate = ({ roots, placed }: StageLayout, path: string) => within([...roots, ...placed], path);
+
+/** Follows the stages. `app` is the folder that the last working directory stands for, unless a COPY shows another. */
+export function followImage(facts: Facts, { text, stage, args, context }: FoundDockerfile, app: string) {
+  const { stages, wanted, globals } = readDockerfile(text, { stage, args, architecture: process.arch });
+  const layouts = new Map<BuildStage, StageLayout>();
+  const folders = new Set(facts.tracked.filter((one) => MANIFEST.test(posix.basename(one))).map(posix.dirname));
+  const isFolder = (path: string): boolean => facts.tracked.some((one) => one.startsWith(`${path}/`));
+  const walk = (at: BuildStage, known: StageLayout['roots']) => {
+    const base = at.base.kind === 'stage' ? layouts.get(at.base.stage) : undefined;
+    const [variables, placed] = [new Map(base?.variables), new Map(base?.placed)];
+    const layout = {
+      directory: base?.directory ?? '/',
+      variables,
+      placed,
+      roots: new Map([...(base?.roots ?? []), ...known]),
+    };
+    const actions: ImageAction[] = [];
+    const place = (from: string, target: string, isFile: boolean): void => {
+      const [to, isRoot] = [within(layout.roots, target), layout.roots.has(target)];
+      if (from === '.' || folders.has(from)) layout.roots.set(target, from);
+      else if (isFile && MANIFEST.test(posix.basename(from))) {
+        if (!layout.roots.has(posix.dirname(target))) layout.roots.set(posix.dirname(target), posix.dirname(from));
+      } else if (to === null) placed.set(target, from);
+      // The release keeps the whole project, so an output that replaces it in the image stays where it was built.
+      else if (to !== from && !(isRoot && !isFolder(from)) && !TOOL_CACHE.test(from))
+        actions.push({ stage: at, from, to, isFile });
+    };
+    const copy = (words: readonly string[], source: StageLayout | null, cwd: string): void => {
+      const target = posix.resolve(cwd, words.at(-1) ?? '');
+      for (const word of words.slice(0, -1).map((one) => one.replace(/\/\*$/, '').replace(/(?<=package)\*|\*$/, ''))) {
+        const path = posix.resolve(source === layout ? cwd : '/', word);
+        const from = source === null ? posix.join(context, path, '.').replace(/\/$/, '') : locate(source, path);
+        const below = [...(source?.roots ?? []), ...(source?.placed ?? [])].filter(
+          ([one]) => one !== path && isBelow(one, path),
+        );
+        for (const [one, its] of below)
+          place(its, posix.join(target, posix.relative(path, one)), isTracked(facts, its));
+        if (
+          from === null ||
+          /[*?[:<]/.test(from) ||
+          (source === null && from !== '.' && !isTracked(facts, from) && !isFolder(from))
+        )
+          continue;
+        const isFile = isTracked(facts, from) || (!isFolder(from) && posix.extname(from) !== '');
+        const isInto =
+          /(?:^|\/)\.*$/.test(words.at(-1) ?? '') ||
+          layout.roots.has(target) ||
+          isFolder(locate(layout, target) ?? '/');
+        place(
+          from,
+          isInto && (isFile || source === layout) ? posix.join(target, posix.basename(path)) : target,
+          isFile,
+        );
+      }
+    };
+    const run = (line: string): void => {
+      const [own, outer] = [new Map(variables), [] as string[]];
+      let cwd = layout.directory;
+      for (const command of commandsOf(line, own)) {
+        const [program, ...words] = command.argv;
+        const paths = words.filter((word) => !word.startsWith('-'));
+        const here = locate(layout, cwd);
+        const leaves = here === null || paths.some((word) => locate(layout, posix.resolve(cwd, word)) === null);
+        if (program === '(') outer.push(cwd);
+        else if (program === ')') cwd = outer.pop() ?? cwd;
+        else if (program === 'cd') cwd = posix.resolve(cwd, paths[0] ?? '/');
+        else if (program === 'export')
+          for (const [name, value] of command.isPlain
+            ? assignments({ keyword: 'ARG', text: command.text.replace(/^export /, '') }, own)
+            : [])
+            own.set(name, value ?? own.get(name) ?? '');
+        else if ((program === 'cp' || program === 'mv') && leaves) copy(paths, layout, cwd);
+        else {
+          const moved = (path: string): string => {
+            const found = locate(layout, path);
+            return found === null || here === null ? path : posix.relative(`/${here}`, `/${found}`) || '.';
+          };
+          const argv = command.argv.map((word) => word.replace(/(?<=^|=)\/[\w.].*/, moved));
+          actions.push({
+            ...command,
+            argv,
+            variables: [...new Map([...own, ...command.variables])],
+            stage: at,
+            cwd: here,
+          });
+        }
+      }
+    };
+    for (const one of at.instructions) {
+      const words = (): readonly string[] => jsonWords(one.text) ?? expandWords(one.text, variables, one.line);
+      const origin = at.sources.get(one.flags.find(({ name }) => name === 'from')?.value ?? '');
+      const source = origin === undefined ? null : origin.kind === 'stage' ? layouts.get(origin.stage) : undefined;
+      if (one.keyword === 'WORKDIR') layout.directory = posix.resolve(layout.directory, words().join(' '));
+      if (/^(?:COPY|ADD)$/.test(one.keyword) && source !== undefined) copy(words(), source, layout.directory);
+      if (one.keyword === 'RUN')
+        run(
+          one.text.startsWith('<<')
+            ? (one.heredocs[0]?.body ?? '')
+            : (jsonWords(one.text)
+                ?.map((word) => `'${word}'`)
+                .join(' ') ?? one.text),
+        );
+      for (const [name, value] of /^(?:ARG|ENV)$/.test(one.keyword) ? assignments(one, variables) : []) {
+        const chosen = one.keyword === 'ENV' ? value : (args.get(name) ?? value ?? globals.get(name) ?? null);
+        if (chosen !== null) variables.set(name, chosen);
+      }
+    }
+    return { layout, actions };
+  };
+  // A stage may fill a directory before it copies the project there, so a first walk only finds the roots.
+  const actions = stages.flatMap((one) => {
+    const { roots, directory } = walk(one, new Map()).layout;
+    const hasApp = [...roots.values()].includes(app) || within(roots, directory) !== null;
+    if (one === wanted && directory !== '/' && !hasApp) roots.set(directory, app);
+    const walked = walk(one, roots);
+    layouts.set(one, walked.layout);
+    return walked.actions;
+  });
+  const lineage = (one: BuildStage): BuildStage[] => [
+    one,
+    ...(one.base.kind === 'stage' ? lineage(one.base.stage) : []),
+  ];
+  return { actions, layout: layouts.get(wanted), lastStages: lineage(wanted) };
+}

@@ -1,0 +1,50 @@
+import { expandWords } from '@idunn/kernel/dockerfile';
+import { type CommandLine, withoutVariables } from '../guess/split-command.ts';
+
+/** One command of a shell line, with its variables replaced. */
+export interface RunCommand extends CommandLine {
+  /** As written. */
+  readonly text: string;
+  /** It needs no pipe, redirection or substitution, and no condition that only a shell can decide. */
+  readonly isPlain: boolean;
+  readonly mayFail: boolean;
+}
+
+const COMMAND = /(?:"(?:[^"\\]|\\.)*"|'[^']*'|\$\([^)]*\)|\\.|(?<!&)&(?!&)|[^;&\n])+/g;
+const IGNORES_FAILURE = /\s*\|\|\s*(?:true|:)$/;
+
+/** The commands that a line runs. A subshell gives the commands `(` and `)`. `variables` may grow between commands. */
+export function* commandsOf(line: string, variables: ReadonlyMap<string, string>): Generator<RunCommand> {
+  // For each open `if` or loop, whether its branch runs; `null` if that is unknown.
+  const branches: (boolean | null)[] = [];
+  for (const part of line.replaceAll('\\\n', ' ').match(COMMAND) ?? []) {
+    const [, keyword, opens, rest = '', closes] =
+      /^(?:(if|elif|then|else|fi|for|while|case|do|done|esac)(?:\s+|$))?(\()?((?:\$\(.*\)|.)*?)(\))?$/s.exec(
+        part.trim(),
+      ) ?? [];
+    const text = rest.replace(IGNORES_FAILURE, '').trim();
+    const words = expandWords(text, variables);
+    const last = branches.at(-1) ?? null;
+    if (/^(?:if|for|while|case)$/.test(keyword ?? '')) branches.push(holds(words));
+    else if (/^(?:fi|done|esac)$/.test(keyword ?? '')) branches.pop();
+    else if (keyword === 'elif') branches.splice(-1, 1, null);
+    else {
+      if (keyword === 'else') branches.splice(-1, 1, last === null ? null : !last);
+      const command = withoutVariables(words) ?? { argv: ['export', ...words], variables: [] };
+      if (branches.includes(false) || text.startsWith('#')) continue;
+      const isPlain =
+        !branches.includes(null) && !/\$\(|`/.test(text) && !/[|<>&]/.test(text.replaceAll(/(["']).*?\1/g, ''));
+      const whole = { ...command, text, isPlain, mayFail: IGNORES_FAILURE.test(rest) };
+      if (opens) yield { ...whole, argv: ['('] };
+      yield whole;
+      if (closes) yield { ...whole, argv: [')'] };
+    }
+  }
+}
+
+/** Decides `[ A = B ]`, `[ A != B ]`, `[ -n A ]` and `[ -z A ]`. */
+function holds([bracket, left, sign, right, ...rest]: readonly string[]): boolean | null {
+  if (!bracket?.startsWith('[') || rest.length > 1) return null;
+  if (left === '-n' || left === '-z') return (sign === '') === (left === '-z');
+  return /^[!=]?=$/.test(sign ?? '') ? (left === right) === (sign !== '!=') : null;
+}

@@ -1,0 +1,90 @@
+import { posix } from 'node:path';
+import { anyOf } from '../facts.ts';
+import type { BuildStep } from '../model.ts';
+import type { ImageCommand } from './image-commands.ts';
+import { quotedWord } from './shell-line.ts';
+
+/** These describe the image's platform and tools, or the recipe sets them. */
+export const NOT_CARRIED = anyOf(
+  /^(?:PATH|HOME|USER|PORT|LANG|CC|GO(?:OS|ARCH|ARM|PROXY|TOOLCHAIN)|DJANGO_SETTINGS_MODULE)$/,
+  /^(?:TARGET|BUILD(?:PLATFORM|OS|ARCH)|PYTHON|(?:DEBIAN|LC|UV|PIP|POETRY)_)/,
+);
+export const FOR_SERVING = / --(?:omit[= ]dev|only=prod\w*|prod(?:uction)?(?:=true)?)(?: |$)/;
+const TOLERATES = /^--(?:legacy-peer-deps|force|ignore-engines)$/;
+const PYTHON_TOOL = /^(?:django-admin|flask|pybabel|mkdocs|sphinx-build)$/;
+
+/** The stack's install, but no stricter than the declared one, and with the packages that a build needs. */
+export function asTolerant(
+  { argv: [program, ...own], ...step }: BuildStep,
+  { argv }: ImageCommand,
+  builds: boolean,
+): BuildStep {
+  const isWhole = builds && !FOR_SERVING.test(argv.join(' '));
+  const words = own
+    .filter((word) => !isWhole || !FOR_SERVING.test(` ${word}`))
+    .map((word) => (word === 'ci' && !argv.includes(word) ? 'install' : word));
+  return { ...step, argv: [program, ...new Set([...words, ...argv.filter((word) => TOLERATES.test(word))])] };
+}
+
+/** A step has no variables of its own, and finds only allowed programs. A shell gives it both. */
+export function argvOf(
+  { argv: [first = '', ...words], variables, mayFail }: ImageCommand,
+  programs: readonly string[],
+): BuildStep['argv'] {
+  const name = posix.basename(first);
+  // The first line of a Python script may name an interpreter that is not there.
+  const script = PYTHON_TOOL.test(name) ? [`${programs[0]}/${name}`] : name === 'manage.py' ? [first] : [];
+  const isPython = script.length > 0 || name.startsWith('python');
+  const argv: BuildStep['argv'] = [isPython ? 'python3' : first, ...script, ...words];
+  const set = [...new Map(variables)].filter(
+    ([one, value]) => !NOT_CARRIED.test(one) && !/^(?:file:|\w+:\/\/)?\/|\$/.test(value),
+  );
+  const isAllowed = /^(?:npm|pnpm|yarn|bun|node|go|python3|mvn|gradle|make|sh|bash)$/.test(argv[0]);
+  if (set.length === 0 && isAllowed && !mayFail) return argv;
+  const path = /^(?:tsc|vite|webpack|ng|gulp|tailwindcss)$|\//.test(argv[0])
+    ? [`PATH="${[...new Set(['node_modules/.bin', ...programs])].map((one) => `$PWD/${one}:`).join('')}$PATH"`]
+    : [];
+  const exported = [...set.map(([one, value]) => `${one}=${quotedWord(value)}`), ...path].join(' ');
+  const line = argv.map((word) => (/^[\w./*-]+$/.test(word) ? word : quotedWord(word))).join(' ');
+  return ['sh', '-c', `${exported && `export ${exported}; `}${line}${mayFail ? ' || true' : ''}`];
+}
+
+export function isSameBuild(own: readonly string[], { argv, cwd }: ImageCommand): boolean {
+  if (argv[0] !== 'go')
+    return argv.includes('collectstatic')
+      ? own.includes('collectstatic')
+      : posix.basename(argv[0] ?? '').startsWith(own[0] ?? '');
+  const last =
+    argv.length < 3 || argv.at(-1)?.startsWith('-') || /^-(?:o|tags|ldflags)$/.test(argv.at(-2) ?? '')
+      ? '.'
+      : (argv.at(-1) ?? '');
+  const directory = posix.join(last.endsWith('.go') ? posix.dirname(last) : last, '.').replace(/\/$/, '');
+  return cwd !== null && own[0] === 'go' && directory === posix.join(own.at(-1) ?? '', '.');
+}
+
+/** The stack's command, with the declared flags of Go, or the profiles, properties and further goals of Java. */
+export function withFlags(own: readonly string[], { argv, isPlain }: ImageCommand): readonly string[] {
+  if (!isPlain || own[0] === 'python3') return own;
+  if (own[0] === 'go') {
+    const flags = argv.flatMap((word, at) =>
+      /^--?(?:tags|ldflags|gcflags|mod|buildvcs)\b/.test(word) ? argv.slice(at, at + (word.includes('=') ? 1 : 2)) : [],
+    );
+    // Static linking needs libraries that only the image has.
+    return flags.length === 0 || /extldflags|linkmode/.test(flags.join())
+      ? own
+      : [...own.slice(0, 3), ...flags, ...own.slice(-3)];
+  }
+  const words = argv
+    .slice(1)
+    .join(' ')
+    .replaceAll(/(?<=^| )(-[PD]) /g, '$1')
+    .replaceAll(/(?<=^| )(?:-x|-pl|-f|-s|-T|--projects) \S+/g, '')
+    .split(' ');
+  const more = words.filter(
+    (word) =>
+      /^-[PD]|^(?!(?:\S*:)?(?:clean|package|install|verify|build|assemble|test|check)$)[a-z:]/.test(word) &&
+      !own.includes(word) &&
+      !word.includes('=/'),
+  );
+  return [own[0] ?? '', ...more, ...own.slice(1)];
+}

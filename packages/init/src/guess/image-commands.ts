@@ -1,0 +1,78 @@
+import { posix } from 'node:path';
+import type { ImageAction } from '../declared/image-build.ts';
+import { commandsOf } from '../declared/run-line.ts';
+import { anyOf, type Facts, isTracked, textOf } from '../facts.ts';
+
+export type ImageCommand = Extract<ImageAction, { readonly argv: unknown }>;
+
+/** What a command is for. The first match counts. */
+const PURPOSES = {
+  system: /^(?:apt(?:-get)?|apk|(?:micro)?dnf|yum) (?:.* )?(?:install|add) /,
+  // These prepare an image, check the code, or do what the stack does in its own way.
+  none: anyOf(
+    /^(?:apt\S*|apk|dpkg\S*|(?:user|group)(?:add|mod|del)|add(?:user|group)|ch(?:own|mod|grp)|setcap|corepack)\b/,
+    /^(?:set|rm|ls|true|echo|printf|source|\.|strip|upx|update-ca-\S+|locale-gen|ln|jlink|pipx|virtualenv)(?: |$)/,
+    /^(?:python\S* -m )?(?:pip3?|uv|poetry|pipenv|pdm|venv|compileall)\b|^go (?:mod|test|vet|version|env)\b/,
+    /^(?:npm|pnpm|yarn|bun) (?:run )?(?:cache|config|set|store|fetch|prune|test|lint|-v|--version)\b/,
+    /^npm (?=.* (?:-g|--global)\b).*\b(?:npm|pnpm|yarn|corepack)\b|^(?:mvnw?|gradlew?) .*\bdependenc(?:y:|ies)/,
+  ),
+  unknown:
+    / (?:-g|--global|global|migrate)(?: |$)|^(?:npm|pnpm|yarn|bun) (?:\S+ )?(?:add|deploy) |^npm i(?:nstall)? \w/,
+  install: /^(?:npm|pnpm|yarn|bun) (?:-\S+ (?:[\w@./]+ )?)*(?:ci|i|install|workspaces focus)(?: |$)|^yarn(?: -\S+)*$/,
+  compile: /^(?:go build|mvnw?|gradlew?)(?: |$)/,
+  arrange: /^(?:cp|mv|mkdir|touch|sed) /,
+  python: /^(?:python[\d.]*|manage\.py|django-admin|flask|pybabel|mkdocs|sphinx-build) /,
+  build:
+    /^(?:npm|npx|pnpm|yarn|bun|bunx|node|make|go (?:generate|run|tool)|tsc|vite|webpack|ng|gulp|tailwindcss)(?: |$)/,
+} as const;
+/** How deeply the targets of a Makefile may need each other. */
+const MAKE_DEPTH = 4;
+
+export function purposeOfCommand(facts: Facts, { argv, cwd, isPlain, text }: ImageCommand): keyof typeof PURPOSES {
+  const [program = '', ...words] = argv;
+  const line = [posix.basename(program), ...words].join(' ');
+  const script = /^(?:ba)?sh$/.test(program) ? (words[0] ?? '') : program;
+  const isScript = isTracked(facts, posix.join(cwd ?? '/', script));
+  const [purpose = isScript ? 'build' : 'unknown'] =
+    Object.entries(PURPOSES).find(([, pattern]) => pattern.test(line)) ?? [];
+  const isOutside = cwd === null || argv.some((word) => /^(?:[\w-]+=)?\/[\w.]/.test(word));
+  if (purpose === 'none') return /^(?:echo|printf).*> *[\w.]/.test(text) ? 'unknown' : purpose;
+  if (purpose === 'system' || purpose === 'compile') return purpose;
+  if (purpose === 'arrange' && isOutside) return 'none';
+  // A script that installs needs the image's own system.
+  if (isOutside || !isPlain || (isScript && /install|setup|deps/.test(script))) return 'unknown';
+  return purpose as keyof typeof PURPOSES;
+}
+
+/** Removes what finds a program or a folder. Plain targets of `make` are written out, as a server may lack it. */
+export function unwrapped(facts: Facts, command: ImageCommand, depth = 0): readonly ImageCommand[] {
+  const [program, ...words] = command.argv;
+  if (/(?:^|\/)(?:uv|poetry|pipenv)$/.test(program ?? '') && words[0] === 'run')
+    return [{ ...command, argv: words.slice(words.findIndex((word, at) => at > 0 && !word.startsWith('-'))) }];
+  const named = command.argv.flatMap((word) => word.split(/(?<=^--(?:prefix|cwd|dir))=/));
+  const at = /^(?:npm|pnpm|yarn|bun|make)$/.test(program ?? '')
+    ? named.findIndex((word) => /^-(?:C|-prefix|-cwd|-dir)$/.test(word))
+    : -1;
+  const folder = named[at + 1] ?? '/';
+  if (at !== -1 && command.cwd !== null && !folder.startsWith('/'))
+    return [{ ...command, argv: named.toSpliced(at, 2), cwd: posix.join(command.cwd, folder, '.') }];
+  if (program !== 'make' || depth > MAKE_DEPTH || !words.every((word) => /^\w[\w-]*$/.test(word))) return [command];
+  const makefile = textOf(facts, posix.join(command.cwd ?? '/', 'Makefile'))?.replaceAll('\\\n', ' ') ?? '';
+  const commands = words.flatMap((target) => {
+    const [rule, needs = '', recipe = ''] =
+      new RegExp(`^${target}:([\\w -]*)(?:#.*)?\\n((?:\\t.*\\n?)*)`, 'm').exec(makefile) ?? [];
+    if (rule === undefined) return command;
+    const first = (needs.match(/\S+/g) ?? []).flatMap((one) =>
+      unwrapped(facts, { ...command, argv: ['make', one] }, depth + 1),
+    );
+    const own = [...commandsOf(recipe.replaceAll(/^\t[@ ]*/gm, ''), new Map())].map((one) => ({
+      ...command,
+      ...one,
+      variables: [...command.variables, ...one.variables],
+      isPlain: command.isPlain && one.isPlain && !/\$|^(?:cd|export) /.test(one.text),
+    }));
+    return [...first, ...own];
+  });
+  const isKnown = (one: ImageCommand): boolean => one.argv[0] !== 'make' && purposeOfCommand(facts, one) !== 'unknown';
+  return commands.length > 0 && commands.every(isKnown) ? commands : [command];
+}

@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { doubtsOf, type Files, proposedFor, variableOf } from '../testing/proposed.ts';
+
+const json = JSON.stringify;
+const GO = { 'go.mod': 'module a', 'main.go': 'package main' };
+const FLASK = { 'requirements.txt': 'flask\ngunicorn', 'app.py': 'app = Flask(__name__)' };
+const TOOLING = json({ scripts: { build: 'vite build' }, devDependencies: { vite: '7' } });
+const UI = 'FROM node AS ui\nWORKDIR /ui\nCOPY web .\nRUN npm ci && MODE=spa npm run generate\n';
+
+const of = (files: Files, Dockerfile: string) => proposedFor({ ...files, Dockerfile });
+const stepsOf = (files: Files, Dockerfile: string): string[] =>
+  of(files, Dockerfile)
+    .steps.filter(({ id }) => !id.includes('prune'))
+    .map(({ cwd = '.', argv }) => `${cwd}: ${argv.join(' ').replace('sh -c ', '')}`);
+
+test('a front end is built as its stage says, and its output goes where the last stage puts it', () => {
+  const last = 'FROM python\nWORKDIR /srv\nCOPY --from=ui /ui/dist public\nCOPY . .\nRUN mv public/a.html views';
+  assert.deepEqual(stepsOf({ ...FLASK, 'web/package.json': TOOLING }, UI + last).slice(0, 4), [
+    'web: npm ci',
+    'web: export MODE=spa; npm run generate',
+    '.: mkdir -p public && cp -R web/dist/. public',
+    '.: mv public/a.html views',
+  ]);
+});
+
+test('an output outside the app is found by its variable, or else named', () => {
+  const files = { ...FLASK, 'web/package.json': TOOLING };
+  const last = `${UI}FROM python\nCOPY . /app\nCOPY --from=ui /ui/dist /spa\n`;
+  assert.equal(variableOf(of(files, `${last}ENV PAGES=/spa`), 'PAGES'), '{artifact:app}/web/dist');
+  assert.match(doubtsOf(of(files, last)), /not carried over: COPY web\/dist \/spa/);
+});
+
+test('Go gets its variables, flags and renamed files, and committed assets are not built', () => {
+  const Dockerfile = [
+    'FROM golang AS go\nWORKDIR /src\nCOPY . .\nRUN go generate ./... && GOOS=linux A=1 go build -tags a -o x main.go',
+    'RUN mkdir /out && cp x /out/ && cp default.yml /out/config.yml\nFROM scratch\nWORKDIR /app\nCOPY --from=go /out .',
+  ].join('\n');
+  assert.deepEqual(stepsOf({ ...GO, 'default.yml': '', 'package.json': TOOLING }, Dockerfile), [
+    '.: go generate ./...',
+    '.: export A=1; go build -trimpath -tags a -o out/program .',
+    '.: cp -R default.yml config.yml',
+  ]);
+});
+
+test('plain targets of a Makefile are written out, and others run by make', () => {
+  const Makefile = 'ui: texts\n\t@node pack.js\ntexts:\n\tnode texts.js\nother:\n\t$(PACK)\n';
+  const steps = stepsOf({ ...GO, Makefile }, 'FROM golang\nCOPY . /a\nRUN cd /a && make ui && make other');
+  assert.deepEqual(steps.slice(0, 3), ['.: node texts.js', '.: node pack.js', '.: make other']);
+});
+
+test('a Node server keeps one install, and gets the build of the branch that runs', () => {
+  const scripts = { start: 'node a.js', build: 'tsc' };
+  const files = { 'package.json': json({ scripts, devDependencies: { a: '1' } }), 'package-lock.json': '', 'a.js': '' };
+  const Dockerfile = [
+    'FROM node\nWORKDIR /a\nCOPY . .\nRUN npm ci --force && npm ci --omit=dev && npm test',
+    'RUN if [ "$DOCS" = 1 ]; then npm run build:docs; else npm run build:app; fi',
+  ].join('\n');
+  assert.deepEqual(stepsOf(files, Dockerfile), ['.: npm ci --force', '.: npm run build:app']);
+});
+
+test('a package tool may name its folder, and a copy after a download may fail', () => {
+  const Dockerfile = 'FROM node\nCOPY . .\nRUN npm ci --prefix=web && wget a && cp a b';
+  const steps = stepsOf({ ...GO, 'web/package.json': TOOLING }, Dockerfile);
+  assert.deepEqual(steps.slice(0, 2), ['web: npm ci', '.: cp a b || true']);
+});
+
+test('Django’s commands keep their order around collectstatic, and Maven gets its profile', () => {
+  const django = {
+    'requirements.txt': 'django',
+    'manage.py': '',
+    'a/wsgi.py': "os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'a.settings')\napp = get_wsgi_application()",
+    'a/settings.py': "APPS = ['django.contrib.staticfiles']",
+  };
+  const run = 'RUN uv run manage.py texts && python manage.py collectstatic && ./manage.py compress';
+  const steps = stepsOf(django, `FROM python\nWORKDIR /a\nCOPY . .\n${run}`).join('\n');
+  assert.match(steps, /idunn_settings.*\n.*manage.py texts\n.*collectstatic --noinput\n.*manage.py compress$/s);
+  const maven = { 'pom.xml': '<artifactId>spring-boot-maven-plugin' };
+  assert.match(stepsOf(maven, 'FROM maven\nCOPY . .\nRUN ./mvnw clean package -P prod')[0] ?? '', /^\.: mvn -Pprod --/);
+});
+
+test('what is left out is named, with the system packages of the last stage', () => {
+  const Dockerfile = 'FROM a AS b\nRUN apk add gcc\nFROM a\nCOPY --from=b /x /x\nRUN apk add -U vips && curl a | sh';
+  assert.match(doubtsOf(of(GO, Dockerfile)), /not carried over: curl a \| sh\n.*system packages.*: vips$/m);
+});
+
+test('without a Dockerfile, heroku-postbuild is declared, and a usual script only suspected', () => {
+  const kindOf = (script: string) =>
+    proposedFor({ ...GO, 'package.json': json({ scripts: { [script]: 'vite build' } }) }).guesses.find(({ what }) =>
+      what.includes('assets are built'),
+    )?.kind;
+  assert.deepEqual([kindOf('heroku-postbuild'), kindOf('build')], ['declared', 'suspected']);
+});
