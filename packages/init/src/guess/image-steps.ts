@@ -77,7 +77,9 @@ export function imageSteps(
     const [purpose, cwd, line] = [purposeOfCommand(top, one), here(one.cwd ?? '.'), one.argv.join(' ')];
     const isOwn = own !== undefined && ['.', own.cwd].includes(cwd);
     if (purpose === 'install' && isOwn) {
-      const [index, builds] = [pending.findIndex(({ id }) => id === 'install'), those('build').length > 0];
+      const index = pending.findIndex(({ id }) => id === 'install');
+      const builds =
+        own.cwd === undefined ? those('build').some((other) => other.cwd === one.cwd) : those('build').length > 0;
       const step = pending[index];
       if (step !== undefined && one.argv[0] === step.argv[0]) pending[index] = asTolerant(step, one, builds);
     } else if (purpose === 'install') {
@@ -94,7 +96,7 @@ export function imageSteps(
       if (purpose === 'python' || (!fronts.has(cwd) && (own !== undefined || (language === 'python' && cwd === '.'))))
         take(/^(?:build|assets|test|prune)$/);
       if (isOwn && pending[0]?.id === 'build' && /\b(?:build|compile|tsc)/.test(line)) pending.shift();
-      add('build', argvOf(one, cwd === '.' ? programs : []), cwd);
+      add('run', argvOf(one, cwd === '.' ? programs : []), cwd);
     } else if (purpose === 'arrange') {
       // An empty directory at the end is one for data.
       const isUsed = commands.some(
