@@ -80,18 +80,20 @@ export function unreached(
   stores: readonly Store[],
 ): readonly Doubt[] {
   const filled = wordsGiven(launch, variables);
+  const { interpreter, module, path } = launch.service.becomes ?? launch.service;
+  const own = [interpreter ?? [], module ? ['-m', module] : interpreter === 'java' ? ['-jar', path] : path].flat();
+  const pass = `pass it: idunn init -- ${own.join(' ')}`;
   const doubts: Doubt[] = [];
   if (!filled.includes('{endpoint-port}')) {
     doubts.push({
       what: 'nothing shows that it reads PORT, and two builds run side by side during a deployment',
-      remedy: 'Let it read PORT from the environment, or pass it: idunn init -- node server.js {port}.',
+      remedy: `Let it read PORT from the environment, or ${pass} {port}.`,
     });
   }
   if (stores.length > 0 && stores.every(({ mount }) => mount === undefined) && !filled.includes('{state-')) {
     doubts.push({
       what: 'nothing tells the program where its data is; a path of its own would be inside the read-only release',
-      remedy:
-        'Let it take the path from DATABASE_PATH (or DATA_DIR), or pass it: idunn init -- node server.js {state}.',
+      remedy: `Let it take the path from DATABASE_PATH (or DATA_DIR), or ${pass} {state}.`,
     });
   }
   return doubts;

@@ -16,6 +16,7 @@ import { guessMigrations } from './guess/migrations.ts';
 import { findReleaseCommand, guessProcesses, guessReleaseCommand } from './guess/processes.ts';
 import { procfileEntry } from './guess/procfile.ts';
 import { reachedBy } from './guess/reach.ts';
+import { withoutCommand } from './guess/shell-line.ts';
 import { CORRECT, findStart } from './guess/start.ts';
 import { type Started } from './guess/started.ts';
 import { storeNamedBy } from './guess/state.ts';
@@ -71,7 +72,13 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const settings = frameworkSettings(running, started, decidePostgres(running, wishes, names));
   const { postgres } = settings;
   const release = wishes.asItIs === true ? null : findReleaseCommand(facts, settings.releaseCommand);
-  const commands = [started, ...further.commands, ...(release === null ? [] : [release.started])] as const;
+  const isReleased =
+    release !== null && (postgres !== null || settings.stores.length > 0) && facts.controlGroups && !facts.runsAsRoot;
+  const commands = [
+    isReleased ? withoutCommand(started, release.started) : started,
+    ...further.commands,
+    ...(release === null ? [] : [release.started]),
+  ] as const;
   const launch: ProposedLaunch = {
     kind: wishes.start.length > 0 ? 'words' : (KINDS.find((one) => one === started.language) ?? 'words'),
     name: wishes.start.length > 0 ? '' : (stackOf(facts, started.language)?.nameOf(facts) ?? nameOf(facts)),

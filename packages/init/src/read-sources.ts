@@ -1,17 +1,17 @@
 import { posix } from 'node:path';
 import { decodeText } from '@idunn/kernel';
-import { DEPLOYMENT_FILES } from './declared/files.ts';
+import { DEPLOYMENT_FILES, SUPERVISOR_FILES } from './declared/files.ts';
 import { CODE, type Facts, type SourceText, type Workspace } from './facts.ts';
 import { FRAMEWORKS } from './frameworks/index.ts';
 import { STACKS } from './stacks/index.ts';
 import { LOCKFILES } from './stacks/node/managers.ts';
-import { VERSION_FILES } from './versions/named.ts';
+import { TOP_VERSION_FILES, VERSION_FILES } from './versions/named.ts';
 import { findWorkspace, WORKSPACE_FILES } from './workspace.ts';
 
 /** Read limits. They are enough to see how a program starts, and prevent reading a whole monorepo. */
 const READ = { files: 600, fileBytes: 256 * 1024, bytes: 16 * 1024 * 1024 };
 /** A list of requirements with their hashes is far larger than a source file. */
-const REQUIREMENTS = { path: /requirements[\w/-]*\.txt$/, fileBytes: 4 * 1024 * 1024 };
+const REQUIREMENTS = { path: /requirements[\w/-]*\.txt$|pnpm-lock\.yaml$/, fileBytes: 4 * 1024 * 1024 };
 /** How a deployment file names a Dockerfile, which may have any name. */
 const NAMES_DOCKERFILE = /\bdockerfile(?:Path)?[ \t]*[:=][ \t]*["']?([\w./-]+)/g;
 const MANIFESTS: ReadonlySet<string> = new Set(['Procfile', '.env', ...STACKS.flatMap(({ manifests }) => manifests)]);
@@ -20,6 +20,7 @@ const FURTHER = [
   SITE_SETTINGS,
   VERSION_FILES,
   DEPLOYMENT_FILES,
+  SUPERVISOR_FILES,
   ...[...STACKS, ...FRAMEWORKS].flatMap(({ reads }) => reads ?? []),
 ];
 const NOT_OURS = /(?:^|\/)(?:node_modules|vendor|third_party|dist|\.venv|venv)\//;
@@ -38,9 +39,9 @@ export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts
   const { prefix, tracked } = tree;
   const mayBeMember =
     prefix !== '' && tracked.includes('package.json') && !LOCKFILES.some((one) => tracked.includes(one));
-  const everything = mayBeMember ? await tree.everything() : [];
-  const manifests = await readTexts(tree.read, everything, (file) => WORKSPACE_FILES.test(file));
-  const workspace = findWorkspace(prefix, everything, manifests);
+  const everything = prefix === '' ? [] : await tree.everything();
+  const manifests = await readTexts(tree.read, everything, (file) => mayBeMember && WORKSPACE_FILES.test(file));
+  const workspace = findWorkspace(prefix, mayBeMember ? everything : [], manifests);
   const executables = new Set(tree.executable);
   const declares = (file: string): boolean =>
     MANIFESTS.has(posix.basename(file)) || FURTHER.some((one) => one.test(file));
@@ -49,6 +50,9 @@ export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts
   const read: ProgramTree['read'] = (file, limitBytes) => tree.read(posix.join(prefix, file), limitBytes);
   // Declarations have limits of their own, so that the sources of a large repository cannot crowd them out.
   const declarations = await readTexts(read, tracked, declares);
+  const atTop = everything
+    .filter((file) => TOP_VERSION_FILES.test(file))
+    .map((file) => posix.relative(`/${prefix}`, `/${file}`));
   const named = declarations.flatMap(({ text }) => [...text.matchAll(NAMES_DOCKERFILE)].map(([, path]) => path));
   const names = new Set(named.map((path = '') => posix.basename(path)));
   const isTelling = (file: string): boolean =>
@@ -60,6 +64,7 @@ export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts
     ...(workspace === null ? {} : { workspace }),
     texts: [
       ...declarations,
+      ...(await readTexts(read, atTop, () => true)),
       ...(await readTexts(read, tracked, isTelling)),
       ...(await readTexts(read, shared, (file) => /\.[cm]?[jt]sx?$/.test(file))),
     ],
@@ -85,8 +90,10 @@ async function readTexts(
   let bytes = 0;
   for (const file of wanted.slice(0, READ.files)) {
     const { fileBytes } = REQUIREMENTS.path.test(file) ? REQUIREMENTS : READ;
-    const source = await read(file, Math.min(fileBytes, READ.bytes - bytes));
-    if (source === null) continue;
+    const whole = await read(file, Math.min(fileBytes, READ.bytes - bytes));
+    if (whole === null) continue;
+    // Only its first line matters, which names the format.
+    const source = file.endsWith('pnpm-lock.yaml') ? whole.subarray(0, 40) : whole;
     bytes += source.length;
     const decoded = decodeText(source);
     // Guesses use keywords that are the same in most encodings, so a file in a legacy encoding is still useful.

@@ -161,11 +161,14 @@ test("the migration of an entry script is a stack's release command, and stays i
   const files = {
     ...NODE,
     Dockerfile: `${IMAGE}VOLUME /srv/data\nENV DATA=/srv/data PATH=/a\nENTRYPOINT ["tini", "--", "/usr/bin/enter"]`,
-    'docker/enter': '#!/bin/sh\nchown -R app /srv\nnpm run migrate\nnode seed.js\nexec gosu app "$@"\n',
+    'docker/enter': '#!/bin/sh\nchown -R app /srv\nnpm run migrate\nnode seed.js\nnode warm.js\nexec gosu app "$@"\n',
   };
   const all = await declared(files);
-  assert.deepEqual([all.start, all.release, all.variables], ['node ./server.js', 'npm run migrate', ['DATA=./data']]);
-  assert.match(all.doubts, /docker.enter also runs node seed.js,/);
+  assert.deepEqual(
+    [all.start, all.release, all.variables],
+    ['node ./server.js', 'npm run migrate && node seed.js', ['DATA=./data']],
+  );
+  assert.match(all.doubts, /docker.enter also runs node warm.js,/);
   assert.equal((await proposed(files)).releaseCommand, undefined);
 });
 
@@ -328,4 +331,83 @@ test('among variants, one with a database that Idunn provides is taken', async (
   const variant = (image: string): string => `services: { web: { image: shop }, db: { image: ${image} } }`;
   const all = await declared({ 'compose.mysql.yml': variant('mysql'), 'examples/postgres.yml': variant('postgres') });
   assert.deepEqual(all.servers, ['postgres']);
+});
+
+const entered = (script: string): Files => ({
+  Dockerfile: `${IMAGE}CMD ["./run.sh"]`,
+  'run.sh': `#!/bin/sh\n${script}`,
+});
+
+test('workers of uWSGI, supervisord and an entry script are processes, unless a condition guards them', async () => {
+  const workers = async (script: string, files: Files = {}) =>
+    (await declared({ ...entered(script), ...files })).processes;
+  assert.deepEqual(await workers('node jobs.js &\nif a; then\n  node b.js &\nfi\nexec node server.js'), [
+    'jobs: node jobs.js',
+  ]);
+  const ini = 'attach-daemon = ./manage.py send --loop\nif-env = A\nattach-daemon = ./manage.py mail\nendif =';
+  assert.deepEqual(await workers('exec uwsgi uwsgi.ini', { 'uwsgi.ini': ini }), ['send: ./manage.py send --loop']);
+  const conf = '[program:a]\ncommand=node server.js\n[program:b]\ncommand=celery -A shop worker';
+  assert.deepEqual(await workers('exec supervisord -c /etc/supervisord.conf', { 'ops/supervisord.conf': conf }), [
+    'worker: celery -A shop worker',
+  ]);
+});
+
+test("an entry script's arguments for the server are named", async () => {
+  assert.match((await declared(entered('set -- --fast "$@"\nexec node server.js "$@"'))).doubts, /server with --fast,/);
+});
+
+test('a package.json of tools does not hide the server', async () => {
+  const java = { 'pom.xml': '<artifactId>spring-boot-maven-plugin</artifactId>', 'tool.js': '' };
+  const Dockerfile = 'FROM maven\nCMD ["java", "-jar", "/shop.jar"]';
+  for (const files of [{ 'package.json': '{"main":"tool.js"}' }, { ...NODE, Dockerfile }]) {
+    assert.equal((await proposed({ ...java, ...files }, STACK)).service.interpreter, 'java');
+  }
+});
+
+test('a compound start is rewritten whole, without what the release command runs', async () => {
+  const go = {
+    'go.mod': 'module a/shop',
+    'cmd/main.go': 'package main',
+    Procfile: 'web: bin/shop migrate && bin/shop',
+  };
+  const lineOf = ({ service }: Proposal) => service.interpreterArgs?.[1];
+  assert.equal(lineOf(await proposed(go)), './out/program migrate && exec ./out/program');
+  const Dockerfile = 'FROM golang\nCMD ./shop migrate && ./shop';
+  const released = await proposed({ ...go, Dockerfile }, { ...STACK, postgres: true });
+  assert.deepEqual([lineOf(released), released.releaseCommand?.args], ['exec ./out/program', ['migrate']]);
+  assert.doesNotMatch(JSON.stringify(released), /Dockerfile says|node server/);
+});
+
+test('Django is found behind a script, and without a default for its settings', async () => {
+  const proposal = await proposed({
+    Procfile: 'web: bash web.sh',
+    'web.sh': '#!/bin/bash\npython manage.py migrate\ngunicorn shop.wsgi',
+    'requirements.txt': 'django\ngunicorn',
+    'manage.py': '',
+    'shop/settings/__init__.py': '',
+    'shop/settings/base.py': 'DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "data/db"}}',
+  });
+  assert.match(JSON.stringify(proposal.steps), /from shop.settings.base import/);
+  assert.match(proposal.service.interpreterArgs?.[1] ?? '', /^exec .*gunicorn shop.wsgi --bind/);
+});
+
+test("a Python package is not the app's folder", async () => {
+  const shop = { 'shop/__init__.py': '', 'shop/manage.py': 'import click', 'shop/wsgi.py': 'app = Flask(__name__)' };
+  assert.equal((await proposed({ ...shop, 'requirements.txt': 'flask' })).args.at(-1), 'shop.wsgi:app');
+});
+
+test("Rails migrates in the app's directory, and a database that ERB chooses is not invented", async () => {
+  const rails = {
+    'bin/rails': '',
+    Gemfile: '',
+    Dockerfile: 'FROM ruby\nWORKDIR /app\nCOPY . .\nWORKDIR /data\nCMD puma',
+  };
+  const sqlite = '  adapter: sqlite3\n  database: storage/a.db\n';
+  const plain = await proposed(
+    { ...rails, 'config/database.yml': `production:\n${sqlite}` },
+    { builder: 'dockerfile' },
+  );
+  assert.equal(plain.releaseCommand?.args.at(-1), 'cd /app && exec bin/rails db:prepare');
+  const erb = `production:\n<% if ENV['A'] %>\n  adapter: mysql2\n<% else %>\n${sqlite}<% end %>`;
+  assert.match(doubtsOf(await proposed({ ...rails, 'config/database.yml': erb }, STACK)), /chooses its database/);
 });

@@ -19,6 +19,8 @@ export interface Described {
   readonly base: string | null;
   readonly environment: ReadonlyMap<string, Stated<string>>;
   readonly workingDirectory: string;
+  /** Where the app was copied to. It is the working directory, unless that was moved elsewhere afterwards. */
+  readonly appDirectory: string;
   readonly ports: readonly Stated<number>[];
   readonly volumes: readonly Stated<string>[];
   readonly entrypoint: string | null;
@@ -37,6 +39,7 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
   const [ports, volumes] = [[] as Stated<number>[], [] as Stated<string>[]];
   const last = new Map<string, Stated<string>>();
   let workingDirectory = '/';
+  let copiedTo = '/';
   const take = (one: Instruction): void => {
     const where = `${file}:${one.line}`;
     if (['CMD', 'ENTRYPOINT'].includes(one.keyword) && one.text.length > COMMAND_CHARACTERS)
@@ -57,6 +60,9 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
         return;
       case 'WORKDIR':
         workingDirectory = posix.resolve(workingDirectory, words.join(' '));
+        return;
+      case 'COPY':
+        if (words.at(-1)?.startsWith('/') === false) copiedTo = workingDirectory;
         return;
       case 'EXPOSE':
         ports.push(...words.flatMap(tcpPort).map((value) => ({ value, where })));
@@ -79,6 +85,7 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
     base: base?.kind === 'image' ? base.image.repository : null,
     environment,
     workingDirectory,
+    appDirectory: posix.relative(copiedTo, workingDirectory).startsWith('..') ? copiedTo : workingDirectory,
     ports,
     volumes,
     entrypoint: last.get('ENTRYPOINT')?.value ?? null,

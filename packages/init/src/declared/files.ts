@@ -7,6 +7,7 @@ export const COMPOSE_FILES = anyOf(
 );
 export const ENV_EXAMPLES = /(?:^|\/)(?:[\w-]*\.?env[.-](?:example|sample|template|dist)|\.?(?:example|sample)\.env)$/;
 const PLATFORM_FILES = /^(?:app\.json|fly\.toml|render\.ya?ml|config\/deploy\.yml)$/;
+export const SUPERVISOR_FILES = /(?:uwsgi|supervisor)[\w./-]*\.(?:ini|conf)$/;
 
 export const IMAGE_FILES = new RegExp(`${DOCKERFILES.source}|${COMPOSE_FILES.source}`, 'i');
 export const DEPLOYMENT_FILES = new RegExp(

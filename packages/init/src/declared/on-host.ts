@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
-import { anyOf, type Facts } from '../facts.ts';
+import { anyOf, type Facts, textOf } from '../facts.ts';
+import { RUNS_A_PROGRAM, setupOf, workersOf } from './beside.ts';
 import type { FoundDockerfile } from './dockerfile.ts';
 import { lineOf, variable } from './documents.ts';
 import { entryOf, linesOf } from './entry.ts';
@@ -22,9 +23,6 @@ const isOfTheBuild = (name: string, value: string, dockerfile: string): boolean 
 const REQUEST = /(?:https?:\/\/[^/\n]+|\bpath: *["'])(\/[\w./-]*)/;
 /** Only the entry script or the image gave this one a value. */
 const UNKNOWN_VARIABLE = /\$(?!\{?(?:PORT|HOST)\b|\{\w+:?-)/;
-/** A line of an entry script that does more than prepare a container. */
-const RUNS_A_PROGRAM =
-  /^(?:python3?|node|npm|npx|yarn|pnpm|bundle|flask|celery|supervisord|\.?\/?(?:bin\/\w+|manage\.py)) /;
 
 /** What a Dockerfile says about the app in its image. */
 export const asDeploymentFile = ({ path, text, image }: FoundDockerfile): DeploymentFile => ({
@@ -70,14 +68,24 @@ export function onHost(
   const entrypoint = file.entrypoint === undefined ? image?.entrypoint : lineOf(file.entrypoint);
   const entry = file.start === undefined ? null : entryOf(facts, `${entrypoint ?? ''} ${file.start}`.trim());
   const command = entry === null || UNKNOWN_VARIABLE.test(entry.command) ? undefined : here(entry.command);
+  const setup = entry === null || file.releaseCommand !== undefined ? [] : setupOf(entry);
+  // A script that the Procfile runs starts its workers itself.
+  const isRun = entry?.scripts.some(({ path }) => textOf(facts, 'Procfile')?.includes(path));
+  const workers = entry === null || isRun ? [] : workersOf(facts, entry);
+  const taken = [...setup, entry?.migration, entry?.command];
+  const isLost = (line: string): boolean =>
+    (RUNS_A_PROGRAM.test(line) || /^set -- -/.test(line) || (workers.length === 0 && /\bsupervisord /.test(line))) &&
+    !taken.includes(line) &&
+    !workers.some(([, command]) => line.includes(command));
   const skipped = (entry?.scripts ?? [])
     .flatMap(linesOf)
-    .filter((line) => RUNS_A_PROGRAM.test(line) && line !== entry?.migration && line !== entry?.command);
+    .filter(isLost)
+    .map((line) => line.replace(/ *\|\|.*| "\$@"/, '').replace('set --', 'the server with'));
   const left = {
     what: `${entry?.scripts[0]?.path} also runs ${skipped.join('; ')}, which is not carried over`,
-    remedy: 'Add what the app needs to the recipe: as a [[step]], to [release_command], or as a [[process]].',
+    remedy: 'Add what the app needs to the recipe: as a [[step]], as args, to [release_command], or as a [[process]].',
   };
-  const release = file.releaseCommand ?? entry?.migration;
+  const release = file.releaseCommand ?? (setup.map(here).join(' && ') || undefined);
   const script = /[\w-]+\.(?:sh|py|[cm]?js|rb)\b/.exec(file.healthcheck?.value ?? '')?.[0];
   const check = facts.texts.find(({ path }) => posix.basename(path) === script);
   return {
@@ -85,7 +93,10 @@ export function onHost(
     healthPath: file.healthPath ?? (check && REQUEST.exec(linesOf(check).join('\n'))?.[1]),
     start: command,
     releaseCommand: release && here(release),
-    processes: (file.processes ?? []).map(([name, line]) => [name, here(entryOf(facts, line).command)]),
+    processes: [...(file.processes ?? []), ...workers].map(([name, line]) => [
+      name,
+      here(entryOf(facts, line).command),
+    ]),
     volumes,
     variables,
     doubts: skipped.length === 0 ? [] : [left],

@@ -27,10 +27,11 @@ export function findingsOf(
 }
 
 /** A declared command that does more than serve, and that a build by the stack could not take over. */
-export function unusedStart({ start }: DeclaredDeployment, { guesses }: AnyProposal): readonly Doubt[] {
+export function unusedStart({ start, processes }: DeclaredDeployment, { guesses }: AnyProposal): readonly Doubt[] {
   const doesMore = start !== null && start.where !== 'Procfile' && /&&|\b(?:uwsgi|supervisord)\b/.test(start.value);
   if (!doesMore || guesses.some(({ because }) => because.includes(start.value))) return [];
-  const what = `${start.where} starts ${start.value}, and what that runs besides the server is not carried over`;
+  const taken = processes.length > 0 ? 'the server and its workers' : 'the server';
+  const what = `${start.where} starts ${start.value}, and what that runs besides ${taken} is not carried over`;
   return [{ what, remedy: 'Add its setup to [release_command] of the recipe, and each worker as a [[process]].' }];
 }
 

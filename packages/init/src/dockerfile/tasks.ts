@@ -1,3 +1,4 @@
+import { lineOf } from '../declared/documents.ts';
 import { entryOf, fileBehind } from '../declared/entry.ts';
 import { migrates } from '../declared/files.ts';
 import type { Stated } from '../declared/model.ts';
@@ -103,5 +104,7 @@ function releaseCommandOf(
   const runner = RUNNER.exec(start)?.[0].split(' ') ?? [];
   // Rails is on the PATH of few images.
   const argv = [...runner, program === 'rails' ? 'bin/rails' : program, ...rest];
-  return { found: { started: inImage(argv), because: usual.because }, doubts: [] };
+  const isAway = image.appDirectory !== image.workingDirectory;
+  const words = isAway ? ['sh', '-c', `cd ${image.appDirectory} && exec ${lineOf(argv)}`] : argv;
+  return { found: { started: inImage(words), because: usual.because }, doubts: [] };
 }

@@ -58,7 +58,11 @@ export function inAppFolder(
   });
 }
 
-function foldersOf({ tracked }: Facts): readonly string[] {
+function foldersOf(facts: Facts): readonly string[] {
+  // Another framework's manage.py is a module of a package, which is imported from the folder above.
+  const isModule = (path: string): boolean =>
+    isTracked(facts, path.replace(/manage\.py$/, '__init__.py')) && /^(?![^]*django)/i.test(textOf(facts, path) ?? '');
+  const tracked = facts.tracked.filter((path) => !path.endsWith('/manage.py') || !isModule(path));
   const manifests = new Set(['Procfile', 'manage.py', ...STACKS.flatMap((one) => one.manifests)]);
   const files = tracked.filter((path) => path.includes('/') && manifests.has(basename(path)) && !CHORES.test(path));
   const folders = [...new Set(files.map((path) => posix.dirname(path)))].slice(0, MAX_FOLDERS);

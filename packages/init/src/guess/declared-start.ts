@@ -1,3 +1,4 @@
+import { entryOf, linesOf } from '../declared/entry.ts';
 import { declaredOf } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import type { StartCandidate } from '../stacks/stack.ts';
@@ -11,13 +12,21 @@ export function declaredStarts(facts: Facts): readonly StartCandidate[] {
   const { start } = declaredOf(facts);
   if (start === null) return [];
   const { value: line, where } = start;
-  const started = startedByLine(facts, line, where);
+  const started = startedByLine(facts, where === 'Procfile' ? unwrapped(facts, line) : line, where);
   if (where === 'Procfile') return [{ started: started ?? unfollowed(line), because: `Procfile says "web: ${line}"` }];
   // The stack and the framework know more about the start script. A jar is renamed on its way into an image.
   if (!started?.language || started.language === 'java' || /^\w+(?: run)? start$/.test(line)) return [];
   // A program such as nginx, and a file at an absolute path, came with the image.
   const isInstalled = started.brought === null || /\b(?:np[mx]|pnpm|yarn|bun) /.test(line);
   return isInstalled && !/[ =]\/(?!dev\/|tmp\b)/.test(line) ? [{ started, because: `${where} starts ${line}` }] : [];
+}
+
+/** A script that only migrates and then starts the server is taken as that one line, so the server gets its address. */
+function unwrapped(facts: Facts, line: string): string {
+  const entry = entryOf(facts, line);
+  const lines = entry.scripts.flatMap(linesOf).filter((one) => !/^set -\w+$/.test(one));
+  const isPlain = lines.length === 2 && lines[0] === entry.migration && lines[1] === entry.command;
+  return isPlain ? lines.join(' && ') : line;
 }
 
 function unfollowed(command: string): Started {

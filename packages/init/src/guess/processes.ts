@@ -22,7 +22,11 @@ function commandOf(facts: Facts, { value, where }: Stated<string>): Started {
   return started === null || started.variables.length > 0 ? wholeShellLine(value, where) : started;
 }
 
-export const says = (name: string, { value, where }: Stated<string>): string => `${where} says "${name}: ${value}"`;
+/** Only a Procfile can be quoted. The other commands were put together from several lines or files. */
+export function says(name: string, { value, where }: Stated<string>): string {
+  if (where === 'package.json') return `package.json has the script ${value.split(' ').at(-1)}`;
+  return where === 'Procfile' ? `Procfile says "${name}: ${value}"` : `${where} leads to ${value}`;
+}
 
 /** The workers that the app's deployment declares, as further processes. */
 export function guessProcesses(
@@ -91,7 +95,10 @@ export function guessReleaseCommand(
     return not('and a release command never runs as root', 'Run idunn setup, and then idunn init again.');
   }
   // The arguments of an image's task are its whole command.
-  const command = program.artifact === '' ? args : [said(program), ...args];
+  const command =
+    program.artifact === ''
+      ? args
+      : [program.interpreter === null ? `it runs ${program.path}` : said(program), ...args];
   return {
     releaseCommand: { program, args: args.map(wordFrom) },
     guesses: [declaredFact(`in every deployment, first on a copy, ${command.join(' ')}`, because)],

@@ -38,9 +38,23 @@ export function shellLine(command: string, file: string, follow: Follow): Starte
       .replaceAll(MASK, (_, flags, one) => (flags === undefined ? `"${variables[one]}"` : `${variables[flags]}`))
       .replaceAll(/\{(port|host)\}/g, (_, name) => (name === 'port' ? '"$PORT"' : `"\${HOST:-127.0.0.1}"`));
   const own = inner.variables.map(([name, value]) => `${name}=${shown(value)} `).join('');
-  const script = `${before}${own}exec ${wordsOf(inner).map(shown).join(' ')}`;
+  // The build gives a compiled program another path, wherever the line names it.
+  const earlier = before.replaceAll(/(?<=^|&& *|; *)[\w./-]+/g, (program) => {
+    const built = follow({ argv: [program], variables: [] });
+    return built?.language && built.service.interpreter === null ? `./${built.service.path}` : program;
+  });
+  const script = `${earlier}${own}exec ${wordsOf(inner).map(shown).join(' ')}`;
   const turnsInto = becomes ?? { path, interpreter, ...(module === undefined ? {} : { module }) };
   return { ...inner, service: { ...shell(script, file), becomes: turnsInto }, args: [], variables: [] };
+}
+
+/** The start without a first command that is the release command. */
+export function withoutCommand(started: Started, release: Started): Started {
+  const [flag, line = ''] = started.service.interpreterArgs ?? [];
+  const [first = ''] = /^.*? && /.exec(line) ?? [];
+  const bare = (command: string): string => command.replaceAll(/(?<=^python)3| --no-?input| && $/g, '');
+  if (flag !== '-c' || bare(first) !== bare(wordsOf(release).join(' '))) return started;
+  return { ...started, service: { ...started.service, interpreterArgs: [flag, line.slice(first.length)] } };
 }
 
 /** Runs the line unchanged. `exit` keeps the shell from exec-ing the last command on its own. */

@@ -1,11 +1,12 @@
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
+import { declaredOf } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { frameworksOf } from '../frameworks/index.ts';
-import { stacksOf } from '../stacks/index.ts';
+import { stackOf, stacksOf } from '../stacks/index.ts';
 import type { StartCandidate } from '../stacks/stack.ts';
 import { declaredStarts } from './declared-start.ts';
 import { startedBy } from './follow.ts';
-import { manifestFault } from './manifest.ts';
+import { manifestFault, manifestOf } from './manifest.ts';
 import { onOwnPort, unfitness } from './production-start.ts';
 import { withoutVariables } from './split-command.ts';
 import { isShellName, type Started } from './started.ts';
@@ -16,8 +17,15 @@ export interface FoundStart {
   readonly isSuspected?: boolean;
 }
 
+/** The programs that start a server in another language than that of its assets. */
+const STARTS = {
+  java: /\bjava /,
+  python: /\b(?:python3?|gunicorn|uvicorn|uwsgi|daphne|granian) /,
+  ruby: /\b(?:bundle|rails|puma) /,
+};
+
 export const NO_START = 'nothing in the repository shows how its program is started';
-const GIVE = 'Give the command: idunn init -- PROGRAM FILE ARGUMENT…, for example idunn init -- python3 app.py {port}.';
+const GIVE = 'Give the command: idunn init -- PROGRAM FILE ARGUMENT…, where {port} stands for its port.';
 export const CORRECT = 'Correct the file, commit it, and run idunn init again.';
 
 /** How the service starts: from the user's command, else a deployment file, a framework or a stack, in order. */
@@ -51,10 +59,25 @@ function shown(facts: Facts): Answer<FoundStart> {
     ...(obstacle === undefined ? stacksOf(facts).flatMap((one) => one.starts(facts)) : []),
   ].flatMap((one) => followed(facts, one) ?? []);
   const fit = all.filter(({ started }) => unfitness(facts, started) === null);
-  const sure = fit.filter(({ isSuspected }) => isSuspected !== true);
+  const line = declaredOf(facts).start?.value ?? '';
+  const language = Object.entries(STARTS).find(([, program]) => program.test(line))?.[0];
+  const isTooling = ({ because }: FoundStart): boolean =>
+    because.startsWith('package.json names') && manifestOf(facts)?.dependencies === undefined;
+  // Even a declared start that cannot be taken over shows the server's language.
+  const own = fit.filter((one, at) =>
+    language === undefined
+      ? !isTooling(one)
+      : (at === 0 && one.because.includes(line)) || one.started.language === language,
+  );
+  const fitting = own.some(
+    ({ started }) => started.language !== 'node' && stackOf(facts, started.language)?.isUsed(facts),
+  )
+    ? own
+    : fit;
+  const sure = fitting.filter(({ isSuspected }) => isSuspected !== true);
   // Beside a server in another language, a program from npm only builds its assets.
   const other = sure[0]?.started.brought ? sure.find(({ started }) => started.language !== 'node') : undefined;
-  const found = other ?? sure[0] ?? fit[0];
+  const found = other ?? sure[0] ?? fitting[0];
   const unfit = all[0] === undefined ? null : unfitness(facts, all[0].started);
   const passed = unfit === null ? [] : [{ what: `${all[0]?.because}, which ${unfit}`, remedy: GIVE }];
   if (found !== undefined)

@@ -70,11 +70,15 @@ function resolve(facts: Facts, [program = '', ...rest]: readonly string[]): Star
   if (isTracked(facts, posix.normalize(program))) return null;
   const runs = program === 'go' && rest[0] === 'run';
   const named = posix.join(rest[1] ?? '', '.');
-  const main = mainPackages(facts).find(({ directory, name, output }) =>
+  // The first package's program is often named after the module.
+  const module = /^module\s+\S*?([^/\s]+)(?:\/v\d+)?\s*$/m.exec(textOf(facts, 'go.mod') ?? '')?.[1];
+  const all = mainPackages(facts);
+  const own = all.find(({ directory, name, output }) =>
     runs
       ? directory === (named.endsWith('.go') ? posix.dirname(named) : named.replace(/\/$/, ''))
       : name === posix.basename(program) || output === posix.normalize(program),
   );
+  const main = own ?? (posix.basename(program) === module ? all[0] : undefined);
   if (main === undefined) return null;
   const service = { artifact: 'app', path: main.output, interpreter: null };
   return { ...ALONE, service, args: runs ? rest.slice(2) : rest, language: 'go' };
@@ -82,7 +86,12 @@ function resolve(facts: Facts, [program = '', ...rest]: readonly string[]): Star
 
 function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
   const all = mainPackages(facts);
-  const paths = new Set(commands.map(({ service }) => (service.becomes ?? service).path ?? PROGRAM));
+  const paths = new Set(
+    commands.flatMap(({ service }) => [
+      (service.becomes ?? service).path ?? PROGRAM,
+      ...(service.interpreterArgs?.[1]?.match(/\bout\/[\w.-]+/g) ?? []),
+    ]),
+  );
   const started = all.filter(({ output }) => paths.has(output));
   const built = started.length > 0 ? started : all.slice(0, 1);
   const from = ({ directory }: MainPackage): string => (directory === '.' ? '.' : `./${directory}`);

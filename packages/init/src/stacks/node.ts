@@ -88,7 +88,8 @@ const notFollowed = (said: string, path: string): Doubt => ({
 /** `main`, else `bin`. */
 function mainOf(facts: Facts, manifest: Manifest): { readonly path: string; readonly because: string } | null {
   const named = [manifest.main, ...binaries(manifest.bin)].find((path) => typeof path === 'string');
-  if (typeof named !== 'string') return null;
+  // npm init takes any script at the top as `main`.
+  if (typeof named !== 'string' || /\.config\.|^(?:gulp|grunt)file/i.test(named)) return null;
   const path = relative(named);
   const made = typeof manifest.scripts?.['build'] === 'string' && isThere(facts, path);
   if (!isTracked(facts, path) && !made) return null;

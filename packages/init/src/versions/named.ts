@@ -1,14 +1,21 @@
 import { posix } from 'node:path';
 import type { ToolName } from '@idunn/kernel';
-import { type Facts, textOf } from '../facts.ts';
+import { deploymentOf } from '../declared/index.ts';
+import { anyOf, type Facts, textOf } from '../facts.ts';
+import { satisfies, singleVersion } from './range.ts';
 
-export const VERSION_FILES =
-  /(?:^|\/)(?:\.[a-z]+-versions?|\.nvmrc|\.?mise\.toml|\.yarnrc\.yml|runtime\.txt|Pipfile|system\.properties)$/;
+export const TOP_VERSION_FILES = /^(?:\.[a-z]+-versions?|\.nvmrc|\.?mise\.toml)$/;
+export const VERSION_FILES = anyOf(
+  /(?:^|\/)(?:\.[a-z]+-versions?|\.nvmrc|\.?mise\.toml)$/,
+  /(?:^|\/)(?:\.yarnrc\.yml|runtime\.txt|Pipfile|system\.properties|pnpm-lock\.yaml)$/,
+);
 
 /** A version or a range, and the file that names it. */
 interface NamedVersion {
   readonly range: string;
   readonly file: string;
+  /** A range that the machine's own version must satisfy too. */
+  readonly within?: string | undefined;
 }
 
 type Place = readonly [file: string, pattern: RegExp];
@@ -55,10 +62,14 @@ const PINS: Partial<Record<ToolName, readonly Place[]>> = {
 const RANGES: Partial<Record<ToolName, readonly Place[]>> = {
   python: [['pyproject.toml', /^\s*(?:requires-)?python\s*=\s*["']([^"']+)/m]],
   ruby: [['Gemfile', /^ruby[ (]+((?:["'][^"']+["'],? *)+)/m]],
-  go: [['go.mod', /^go (\d+(?:\.\d+)*)/m]],
+  go: [['go.mod', /^(?:toolchain go|go (?![^]*^toolchain go))(\d+(?:\.\d+)*)/m]],
   uv: [['pyproject.toml', /^required-version\s*=\s*["']([^"']+)/m]],
   ...Object.fromEntries(['node', 'pnpm', 'yarn', 'bun'].map((name) => [name, [inManifest('engines', name)]])),
 };
+
+const PNPM_LOCK: Place = ['pnpm-lock.yaml', /^lockfileVersion: '?(\d+)/];
+/** Each of these formats is refused by later versions. */
+const PNPM_OF_LOCK: Readonly<Record<string, string>> = { 5: '7', 6: '8' };
 
 const NODE_LINES: Readonly<Record<string, string>> = {
   gallium: '16',
@@ -79,26 +90,45 @@ export function namedVersions(facts: Facts, tool: ToolName, directories: readonl
   const name = NAMES[tool] ?? tool;
   const version = tool === 'java' ? String.raw`(\d+)` : String.raw`(\d+(?:\.\d+){0,2})`;
   const managed = new RegExp(String.raw`^${name}[ \t=]+[["']*(?:[a-z]+-)?${version}`, 'm');
-  const places: readonly Place[] = [
-    ...(PINS[tool] ?? []),
-    ...['.tool-versions', 'mise.toml', '.mise.toml'].map((file): Place => [file, managed]),
-    ...(RANGES[tool] ?? []),
-    [
-      'Dockerfile',
-      new RegExp(String.raw`^(?:FROM\s+(?:--\S+\s+)?(?:\S+/)?${name}:|ARG ${name}_VERSION="?)${version}`, 'im'),
-    ],
-  ];
   const root = facts.workspace?.root;
   const read = (file: string): string =>
     textOf(facts, file) ??
     (root && file === posix.join(root.path, 'package.json') ? JSON.stringify(root.manifest) : '');
-  return places.flatMap(([base, pattern]) =>
-    [...new Set([...directories, '.', root?.path ?? '.'])].flatMap((directory) => {
-      const file = posix.join(directory, base);
-      const found = pattern.exec(read(file))?.[1]?.replaceAll(/["']/g, '');
-      return found === undefined
-        ? []
-        : [{ range: base === 'go.mod' ? `>=${found}` : (NODE_LINES[found] ?? found), file }];
-    }),
+  const top = posix.relative(`/${facts.prefix}`, '/') || '.';
+  const find = (places: readonly Place[], meant = (found: string) => NODE_LINES[found] ?? found): NamedVersion[] =>
+    places.flatMap(([base, pattern]) =>
+      [...new Set([...directories, '.', root?.path ?? '.', top])].flatMap((directory) => {
+        const file = posix.join(directory, base);
+        const found = pattern.exec(read(file))?.[1]?.replaceAll(/["']/g, '');
+        return found === undefined ? [] : [{ range: base === 'go.mod' ? `>=${found}` : meant(found), file }];
+      }),
+    );
+  const ranges = find(RANGES[tool] ?? []);
+  const image = new RegExp(
+    String.raw`^(?:FROM\s+(?:--\S+\s+)?(?:\S+/)?${name}:|ARG ${name}_VERSION="?)${version}`,
+    'im',
   );
+  const used = [
+    ...deploymentOf(facts).dockerfiles.flatMap(({ path: file, text, isOfApp, isForDevelopment }) => {
+      const range = isOfApp && !isForDevelopment ? image.exec(withArguments(text))?.[1] : undefined;
+      // `python:3` and `golang:1` name no release.
+      return range === undefined || /^[134]$/.test(range) ? [] : { range, file };
+    }),
+    ...find(tool === 'pnpm' ? [PNPM_LOCK] : [], (format) => PNPM_OF_LOCK[format] ?? '>=9'),
+  ];
+  // What the app is really built with beats a range that only admits it. Any newer Go builds the same program.
+  const narrows = ({ range }: NamedVersion): boolean =>
+    tool !== 'go' &&
+    /^\d/.test(range) &&
+    ranges.every((one) => !singleVersion(one.range)?.includes('.') && satisfies(`${range}.9999`, one.range));
+  const managers = ['.tool-versions', 'mise.toml', '.mise.toml'].map((file): Place => [file, managed]);
+  const narrowed = used.filter(narrows).map((one) => ({ ...one, within: ranges[0]?.range }));
+  return [...find([...(PINS[tool] ?? []), ...managers]), ...narrowed, ...ranges, ...used];
 }
+
+/** A Dockerfile whose `FROM` lines have the defaults of its arguments filled in. */
+const withArguments = (text: string): string =>
+  text.replaceAll(
+    /(?<=^FROM .*)\$\{?(\w+)\}?/gm,
+    (_, name) => new RegExp(`^ARG ${name}="?([^"\\s]*)`, 'm').exec(text)?.[1] ?? '',
+  );

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Facts } from '../facts.ts';
+import { readSources } from '../read-sources.ts';
 import { doubtsOf, type Files, proposedFor } from '../testing/proposed.ts';
 import { bindingText } from '../write/binding.ts';
 import { recipeText } from '../write/recipe.ts';
@@ -38,7 +39,19 @@ const CASES: readonly (readonly [Files, Record<string, string> | undefined])[] =
   [{ ...FLASK, '.python-version': '# ours\n3.12.4\n', Dockerfile: 'FROM python:3.10' }, { python: '3.12.4' }],
   [{ ...FLASK, 'runtime.txt': 'python-3.10.2' }, { python: '3.10.2' }],
   [{ ...FLASK, Pipfile: '[requires]\npython_version = "3.9"' }, { python: '3.9' }],
-  [{ ...FLASK, 'pyproject.toml': '[project]\nrequires-python = ">=3.9"', Dockerfile: 'FROM python:3.13' }, undefined],
+  [
+    { ...FLASK, 'pyproject.toml': '[project]\nrequires-python = ">=3.9"', Dockerfile: 'FROM python:3.13' },
+    { python: '3.13' },
+  ],
+  [
+    { ...FLASK, 'pyproject.toml': '[project]\nrequires-python = ">=3.12"', Dockerfile: 'FROM python:3' },
+    { python: '3.13' },
+  ],
+  [{ ...node({ engines: { node: '>=20' } }), Dockerfile: 'ARG V=24\nFROM node:$V-slim' }, { node: '24' }],
+  [{ ...node({ engines: { node: '>=20' } }), Dockerfile: 'FROM node:18' }, undefined],
+  [{ ...node({ engines: { node: '>=20.20' } }), Dockerfile: 'FROM node:20' }, { node: '20' }],
+  [{ ...node(), 'pnpm-lock.yaml': "lockfileVersion: '6.0'" }, { pnpm: '8' }],
+  [{ ...GO, 'go.mod': 'module a\n\ngo 1.21\n\ntoolchain go1.24.2' }, { go: '1.26' }],
   [{ ...FLASK, 'pyproject.toml': '[project]\nrequires-python = ">=3.12,<3.13"' }, { python: '3.12' }],
   [{ ...FLASK, 'mise.toml': '[tools]\npython = "3.14"\n[hooks]\nenter = "x"' }, { python: '3.14' }],
   [{ ...FLASK, Dockerfile: 'FROM docker.io/python:3.12-slim AS base' }, { python: '3.12' }],
@@ -70,6 +83,17 @@ const CASES: readonly (readonly [Files, Record<string, string> | undefined])[] =
 
 test('init asks for a tool only where the machine lacks what the repository names', () => {
   for (const [files, tools] of CASES) assert.deepEqual(toolsOf(files), tools, JSON.stringify(files));
+});
+
+test('a version file at the top counts for a folder', async () => {
+  const files: Files = { '.nvmrc': '24', 'api/server.js': '' };
+  const { texts } = await readSources({
+    ...{ prefix: 'api', tracked: ['server.js'], executable: [] },
+    everything: () => Promise.resolve(Object.keys(files)),
+    read: (path) => Promise.resolve(Buffer.from(files[path] ?? '')),
+  });
+  const { facts } = proposed(node());
+  assert.deepEqual(withTools(proposedFor(node()), { ...facts, prefix: 'api', texts }).tools, { node: '24' });
 });
 
 test('a program that is missing, closed to other users, or without pip is replaced', () => {

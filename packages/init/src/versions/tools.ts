@@ -69,7 +69,8 @@ export function withTools<P extends AnyProposal>(proposal: P, facts: Facts): P {
     );
     const isBerry = name === 'yarn' && packageManager(facts).whole.includes('--immutable');
     const [first = isBerry ? { range: '>=2', file: 'yarn.lock' } : undefined] = named;
-    const lack = whyNotOwn(facts, name, used, first?.range, proposal);
+    const lack =
+      whyNotOwn(facts, name, used, first?.range, proposal) ?? whyNotOwn(facts, name, used, named[0]?.within, proposal);
     if (lack === null) continue;
     const lines = LINES[name].split(' ');
     const version = chosen(first?.range ?? '', [...named.flatMap(({ range }) => singleVersion(range) ?? []), ...lines]);

@@ -18,7 +18,7 @@ import {
   staticFiles,
   uploads,
 } from './production.ts';
-import { type DjangoSettings, djangoSettings, settingOf, variableOf } from './settings.ts';
+import { type DjangoSettings, djangoSettings, NAME_SETTINGS, settingOf, variableOf } from './settings.ts';
 import { djangoState } from './state.ts';
 
 /** A build step writes this module, so that the repository stays as it is. */
@@ -32,6 +32,7 @@ const REQUIRED = /\benviron\[["'](\w+)["']\](?!\s*=[^=])|\b(?:env(?:\.\w+)?|conf
 export const django: Framework = {
   name: 'Django',
   language: 'python',
+  reads: NAME_SETTINGS,
   detect: (facts) =>
     isTracked(facts, 'manage.py') && djangoSettings(facts) !== null ? 'manage.py and its settings are there' : null,
   starts: (facts) =>

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { declaredOf } from '../../declared/index.ts';
 import { evidence, type Facts, firstTracked, placeOf, type SourceText, textOf } from '../../facts.ts';
 
 /** A setting's value as it is written, and its location. */
@@ -16,6 +17,9 @@ export interface DjangoSettings {
 }
 
 const NAMES_MODULE = /["']DJANGO_SETTINGS_MODULE["']\s*[,\]]\s*=?\s*["']([\w.]+)["']/;
+/** Files of platforms that are read only for the name of the settings. */
+export const NAME_SETTINGS = /^(?:\.do|\.ebextensions)\/|uwsgi[\w-]*\.ini$|^app\.yaml$/;
+const SETS_MODULE = /DJANGO_SETTINGS_MODULE(?:["' :=]+|[^]{0,100}?value: *["']?)(\w+\.[\w.]+)/;
 const STRING = /"""[^]*?"""|'''[^]*?'''|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/g;
 const STRING_OR_COMMENT = new RegExp(`(${STRING.source})|#.*`, 'g');
 const TOKEN = new RegExp(`${STRING.source}|[^]`, 'g');
@@ -26,15 +30,27 @@ const DEPTH = 8;
 const fileOf = (facts: Facts, path: string): string | null =>
   firstTracked(facts, [`${path}.py`, `${path}/__init__.py`]);
 
-/** The settings that wsgi.py or manage.py names, or the production module next to them. */
+/** The declared settings, else the production module beside those that a file names, else the usual ones. */
 export function djangoSettings(facts: Facts): DjangoSettings | null {
   const entries = ['wsgi.py', 'asgi.py', 'manage.py'].flatMap((name) =>
     facts.texts.filter(({ path }) => posix.basename(path) === name),
   );
-  const named = evidence(entries, NAMES_MODULE)?.match[1]?.replaceAll('.', '/');
-  if (named === undefined) return null;
-  const family = named.replace(/\/settings\/\w+$/, '/settings');
-  const path = [`${family}/production`, `${family}/prod`, named].find((one) => fileOf(facts, one) !== null);
+  const declared = declaredOf(facts).variables.find(({ name }) => name === 'DJANGO_SETTINGS_MODULE')?.value;
+  const elsewhere = evidence(
+    facts.texts.filter(({ path }) => NAME_SETTINGS.test(path)),
+    SETS_MODULE,
+  );
+  const usual = facts.tracked.map((path) => /^\w+\/settings(?=\.py$|\/__init__\.py$)/.exec(path)?.[0]).find(Boolean);
+  const named = (evidence(entries, NAMES_MODULE)?.match[1] ?? declared ?? elsewhere?.match[1])?.replaceAll('.', '/');
+  const family = (named ?? usual)?.replace(/\/settings\/\w+$/, '/settings');
+  if (family === undefined) return null;
+  const path = [
+    declared?.replaceAll('.', '/'),
+    `${family}/production`,
+    `${family}/prod`,
+    named ?? `${family}/base`,
+    family,
+  ].find((one) => one && fileOf(facts, one) !== null);
   return path === undefined ? null : { module: path.replaceAll('/', '.'), files: withImports(facts, path, new Set()) };
 }
 

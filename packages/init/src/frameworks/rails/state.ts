@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
+import { declaredOf } from '../../declared/index.ts';
 import { type Facts, textOf } from '../../facts.ts';
 import { inTree } from '../../guess/state.ts';
 import { serverDoubt, serverSigns } from '../../guess/state-signs.ts';
@@ -46,8 +47,21 @@ function yamlOf(facts: Facts, path: string): Readonly<Record<string, unknown>> |
   }
 }
 
+/** The section for production, if its ERB chooses among databases. */
+function branchesOf(facts: Facts): string | null {
+  const section = /^production:[^]*?(?=^\w|$(?![^]))/m.exec(textOf(facts, DATABASES) ?? '')?.[0] ?? '';
+  return /<%-? *(?:els|when)[^]*(?:adapter|<<):/.test(section) ? section : null;
+}
+
 /** Production has one database, or a table of them by name. */
 function databasesOf(facts: Facts): readonly DatabaseEntry[] {
+  const branches = branchesOf(facts);
+  if (branches !== null) {
+    const isDeclared = declaredOf(facts).servers.some(({ value }) => value === 'postgres');
+    return isDeclared && branches.includes('DATABASE_URL')
+      ? [['primary', { adapter: 'postgresql', url: '$DATABASE_URL' }]]
+      : [];
+  }
   const production = Table.safeParse(yamlOf(facts, DATABASES)?.['production']).data;
   if (production === undefined) return [];
   const areNamed = Object.values(production).every((value) => Table.safeParse(value).success);
@@ -101,7 +115,13 @@ export function railsState(facts: Facts, hasPostgres: boolean): SettingsState & 
     if (named !== null) continue;
     state.variables.push({ name: urlVariable(entry), value: `sqlite3:${path}`, why: because });
   }
-  if (databases.length === 0 && /rails\/all|active_record\/railtie/.test(productionSettings(facts))) {
+  if (databases.length === 0 && branchesOf(facts) !== null) {
+    const what = `${DATABASES} chooses its database by conditions, so init cannot tell which one to keep`;
+    state.doubts.push({
+      what,
+      remedy: 'Name the folder of an SQLite file with --state, or give its URL with idunn env set.',
+    });
+  } else if (databases.length === 0 && /rails\/all|active_record\/railtie/.test(productionSettings(facts))) {
     state.doubts.push({
       what: `${DATABASES} is not committed, or shows no database for production`,
       remedy: 'Commit it and run idunn init again, or give DATABASE_URL with idunn env set.',

@@ -23,7 +23,7 @@ export function addedPackages(facts: Facts): readonly Added[] {
   if (own.includes('fastapi'))
     return own.some((name) => /^(?:uvicorn|hypercorn|daphne|granian)$/.test(name)) ? [] : [added('uvicorn', '0.34.0')];
   const gunicorn = hasServer ? [] : [added('gunicorn', '23.0.0')];
-  if (!isTracked(facts, 'manage.py') || evidence(code, /DJANGO_SETTINGS_MODULE/) === null)
+  if (!isTracked(facts, 'manage.py') || evidence(code, /DJANGO_SETTINGS_MODULE|django\.core\.wsgi/) === null)
     return own.includes('flask') && evidence(code, /socketio\.run\(/) === null ? gunicorn : [];
   // startproject writes no requirements, but it notes its version in the settings.
   const version = evidence(code, /startproject' using Django (\d+\.\d+(?:\.\d+)?)/)?.match[1];
