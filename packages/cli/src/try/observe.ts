@@ -4,6 +4,8 @@ import type { Context } from '../context.ts';
 import type { WorkTreeContent } from '../init/work-tree.ts';
 import { printable } from '../render/print.ts';
 
+const LINE_CHARACTERS = 80;
+
 export interface TrialSubject {
   readonly target: string;
   readonly ref: string | null;
@@ -26,9 +28,10 @@ export async function observe(context: Context, subject: TrialSubject): Promise<
     for await (const event of events.value) {
       if (event.schema === 'idunn.observation/v1') return answered(event);
       if (event.schema !== 'idunn.try-progress/v1') return { ok: false, refusal: event.refusal };
-      if (event.step !== step && trying.length === 0) say(`  ${event.step}`);
+      if (event.step !== step && trying.length === 0) say(`  ${event.step}: ${event.text.slice(0, LINE_CHARACTERS)}`);
       step = event.step;
     }
+    if (stop.signal.aborted) environment.endInterrupted();
     return declined('daemon-unreachable', 'the trial ended without a result', 'Run idunn try again.');
   };
   say(`Trying ${target} on throwaway data, without a network after the build.`);

@@ -54,7 +54,7 @@ test('the app of a uv workspace is started, and never a maintainer’s script', 
     'backend/pyproject.toml': '[project]\nname = "api"\ndependencies = ["fastapi"]\n[dependency-groups]\nprod = ["a"]',
     'backend/app/main.py': 'app = FastAPI()',
   });
-  assert.match(stepsOf(app), /^\.: uv sync --locked --package api --no-dev --group prod /);
+  assert.match(stepsOf(app), /^\.: uv sync --frozen --package api --no-dev --group prod /);
   assert.deepEqual([app.service.path, app.service.cwd, app.artifacts[0]?.path], ['.venv/bin/uvicorn', 'backend', '.']);
   assert.equal(variableOf(app, 'PYTHONUSERBASE'), '{artifact:app}/.venv');
 });

@@ -31,9 +31,12 @@ function endOf({ end, exitCode, signal }: ObservedRun): string {
 
 /** How the build, the migrations and the processes ended. */
 export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
-  const remedy = 'Its last lines are above. Correct the recipe or commit a fix, and run idunn try again.';
   return seen.runs.flatMap((run): readonly TrialFinding[] => {
     const [id, subject, output] = [`${run.kind} ${run.name}`, subjectOf(run), lastLines(run.output)];
+    const remedy =
+      run.kind === 'service' && run.exitCode === 0
+        ? 'This may not be its server. Name the command that starts that: idunn init --overwrite -- COMMAND'
+        : 'Correct the recipe or commit a fix, and run idunn try again.';
     if (run.kind === 'command') return [];
     if (hasFailed(run)) return [{ id, kind: 'fault', what: `${subject} ${endOf(run)}`, output, remedy }];
     if (run.kind === 'build') return [];

@@ -27,7 +27,7 @@ export const installStep = (id: string, argv: BuildStep['argv'], cache?: BuildSt
   id,
   stage: 'build',
   argv,
-  timeoutMs: 600_000,
+  timeoutMs: 1_800_000,
   ...(cache ? { cache } : {}),
 });
 

@@ -8,7 +8,7 @@ const UV = { 'pyproject.toml': pyproject('fastapi[standard]>=0.115'), 'uv.lock':
 
 test('uv fills a cached virtual environment, which the admitted interpreter uses', () => {
   const proposal = proposedFor(UV);
-  assert.match(stepsOf(proposal), /^uv sync --locked --no-dev[^\n]*$/);
+  assert.match(stepsOf(proposal), /^uv sync --frozen --no-dev[^\n]*$/);
   assert.deepEqual(proposal.steps[0]?.cache?.outputs, ['.venv']);
   assert.match(startOf(proposal), /^\.venv\/bin\/uvicorn .* app\.main:app$/);
   assert.equal(variableOf(proposal, 'PYTHONUSERBASE'), '{artifact:app}/.venv');

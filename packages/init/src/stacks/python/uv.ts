@@ -8,7 +8,8 @@ export const uv = pythonStack('.venv', {
   isUsed: (facts) => isManagedBy(facts, 'uv'),
   install(facts) {
     // An editable package would point to the directory of the build.
-    const locked = isTracked(facts, 'uv.lock') ? ['--locked'] : [];
+    // --locked would refuse a lockfile that lacks only the project's own new version.
+    const locked = isTracked(facts, 'uv.lock') ? ['--frozen'] : [];
     const member = isUvMember(facts) ? ['--package', pyprojectOf(facts).project?.name ?? ''] : [];
     const more = productionSets(facts).flatMap(({ kind, name }) => [`--${kind}`, name]);
     const sync = ['uv', 'sync', ...locked, ...member, '--no-dev', ...more, '--no-editable'] as const;
