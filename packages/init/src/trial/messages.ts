@@ -8,6 +8,7 @@ const LACKS = /missing|required|not (?:set|defined|found|configured|provided)|mu
 /** Python, django-environ, Spring, and Pydantic, which names the field on the line before. */
 const NAMED = /KeyError: '([A-Z]\w+)'|Set the (\w+) env|resolve placeholder '([A-Z]\w+)'|^(\w+)\n +Field required/gm;
 const NO_VARIABLE = /^(?:ERR|ERROR|E[A-Z]+$|MODULE_NOT|FATAL|WARN|INFO|DEBUG|NULL|NOT$|SQL|JSON|URL$|API$|HTTP$|TLS$)/;
+const DJANGO_SETTING = /\b(?:[Rr]equested setting |settings\.)\w+/g;
 const VARIABLES_LIMIT = 24;
 const NO_TABLES =
   /no such table|relation "[^"]+" does not exist|[Tt]able .* does(?:n't| not) exist|unapplied migration|not up to date/;
@@ -36,7 +37,8 @@ function missingVariables(start: TrialStart, errors: string): readonly TrialFind
   const named = [...errors.matchAll(NAMED)].map((match) => (match.slice(1).find(Boolean) ?? '').toUpperCase());
   // A traceback quotes source lines, which are indented by four, and a warning has not stopped the app.
   const complaints = errors.split('\n').filter((line) => LACKS.test(line) && !/warn|^ {4}\S.*\(/i.test(line));
-  const mentioned = namesIn(complaints, /./).filter((name) => linesWith(start, name).length > 0 || name.includes('_'));
+  const plain = complaints.map((line) => line.replaceAll(DJANGO_SETTING, ''));
+  const mentioned = namesIn(plain, /./).filter((name) => mayBeVariable(start, name));
   const missing = [...new Set([...named, ...mentioned.filter((name) => !NO_VARIABLE.test(name))])];
   // An app may check the form of a value, so a failed start is tried again with likely ones.
   const placeholders = errors === '' ? [] : start.seen.placeholders.filter((name) => name === name.toUpperCase());
@@ -46,6 +48,13 @@ function missingVariables(start: TrialStart, errors: string): readonly TrialFind
   return [...new Set([...missing, ...placeholders])]
     .slice(0, VARIABLES_LIMIT)
     .map((name) => ({ id: `variable ${name}`, kind: 'hint', what: `it needs ${name}`, attempts: attemptsFor(name) }));
+}
+
+/** The sources name it as a variable and not only as a constant, or else a library or a prefix brings the name. */
+function mayBeVariable(start: TrialStart, name: string): boolean {
+  const lines = linesWith(start, name);
+  const asVariable = new RegExp(`(?:["'{]|env\\.|^#? ?)${name}\\b(?! =)|^\\s*${name}\\??:`);
+  return lines.length === 0 ? name.includes('_') : lines.some((line) => asVariable.test(line));
 }
 
 const asking = (name: string): TrialAttempt => ({ change: `${name} is required`, edits: [{ kind: 'asked', name }] });

@@ -1,4 +1,4 @@
-import { setting, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
+import { hasAnswered, setting, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
 import { linesWith, namesIn, prefixOf } from './suspects.ts';
 
 const [PORT, ADDRESS] = ['{endpoint-port}', '{endpoint-host}:{endpoint-port}'];
@@ -13,6 +13,8 @@ export function portFindings(start: TrialStart): readonly TrialFinding[] {
   if (seen.listening.some((one) => one.port === seen.givenPort)) {
     return [{ id: 'listens', kind: 'seen', what: 'it starts, and listens on the port that Idunn gives it' }];
   }
+  // A program that is still failing to start may hold a port for a moment.
+  if (!hasAnswered(seen)) return [];
   const fixed: TrialAttempt = {
     change: `service.port = ${port}`,
     edits: [{ kind: 'key', section: 'service', key: 'port', value: port }],

@@ -181,3 +181,9 @@ test('an app that dials its own PostgreSQL gets the store’s login, and Redis i
   const { binding, open } = await tried(app, { 'a.js': 'process.env.SHOP_DB_URL' }, recipe);
   assert.deepEqual([binding.environment.SHOP_DB_URL, open], ['{state-url:db}', ['dials 6379']]);
 });
+
+test('a constant in an error is no variable, though it goes away with the variable beside it', async () => {
+  const crash = 'Requested setting LOGGING_CONFIG, but SITE_NAME is not set: define the variable SHOP_MODE';
+  const { asked } = await tried((given) => ('SHOP_MODE' in given ? {} : { crash }), { 'a.py': 'SITE_NAME = "a"' });
+  assert.deepEqual(asked, ['SHOP_MODE']);
+});
