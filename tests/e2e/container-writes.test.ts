@@ -8,6 +8,7 @@ import { until } from './lib/until.ts';
 
 const APP = `exit if @ARGV;
 $SIG{TERM} = sub { exit };
+open(my $cached, ">", "cache/new") or die "a scratch path that the image has: $!\\n";
 socket(my $server, 2, 1, 0);
 bind($server, pack("Sna4x8", 2, 80, "\\0\\0\\0\\0")) or die "$!\\n"; listen($server, 64);
 while (accept(my $client, $server)) {
@@ -24,9 +25,14 @@ while (accept(my $client, $server)) {
 const DOCKERFILE = 'FROM perl:5\nWORKDIR /app\nCOPY . .\nCMD ["perl", "app.pl"]\n';
 const RECIPE = `schema = "idunn.recipe/v1"
 target = "ghostlight"
-service = { image = { dockerfile = "app/Dockerfile", context = "app" }, port = 80, protocol = "http", routed = true }
 health = { kind = "http", path = "/" }
 release_command = { args = ["perl", "app.pl", "migrate"] }
+[service]
+image = { dockerfile = "app/Dockerfile", context = "app" }
+port = 80
+protocol = "http"
+routed = true
+scratch = ["/app/cache"]
 [state]
 schema = "notes/1"
 `;
@@ -42,7 +48,7 @@ test('what a container writes outside its stores is named, kept, and moves into 
   await appendFile(join(fleet.directory, 'fleet.toml'), `\n[containers]\nsocket = "${socket}"\n`);
   const state = join(fleet.work, 'notes');
   await mkdir(state);
-  for (const name of ['data', 'uploads']) await mkdir(join(fleet.repository, 'app', name), { recursive: true });
+  for (const name of ['cache', 'data', 'uploads']) await mkdir(join(fleet.repository, 'app', name), { recursive: true });
   await fleet.bind(
     (text) => `${text.slice(0, text.indexOf('[runner.'))}[runner.dockerfile]
 kind = "dockerfile"
@@ -75,6 +81,7 @@ listen = { port = ${new URL(fleet.url).port} }
   await deploy(store('data'), {
     'app/Dockerfile': DOCKERFILE,
     'app/app.pl': APP,
+    'app/cache/old': '',
     'app/data/seed': '',
     'app/uploads/logo': '',
   });
