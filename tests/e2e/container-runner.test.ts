@@ -24,7 +24,13 @@ test('steps in containers', { skip: NO_PODMAN }, async (t) => {
   const { work, image, run } = await containerSteps(t, podman);
 
   await t.test('the probe for AppArmor passes in a real container, and leaves none', async (its) => {
-    const reported = { isRootless: false, hasSelinux: false, hasApparmor: true, isPodmanWithCrun: true };
+    const reported = {
+      isRootless: false,
+      hasSelinux: false,
+      hasApparmor: true,
+      isPodman: true,
+      isPodmanWithCrun: true,
+    };
     its.mock.method(ContainerEngine.prototype, 'security', async () => ({ ok: true, value: reported }));
     assert.match(JSON.stringify(await tryContainers(podman.socket)), /"usable".*apparmor=unconfined"/);
     assert.deepEqual(await containers(), []);

@@ -32,7 +32,7 @@ export async function firstUp(
   const binding = server === undefined ? await textAt(join(located.directory, 'bindings', `${target}.toml`)) : '';
   // A plan names every missing value at once, and needs no build.
   if (`${subject.recipe}${binding}`.includes(GUESS_MARK) && (await client.anyPlan(target, ref)).ok) {
-    const tried = await observe(context, subject);
+    const tried = await observe(context, subject, { isBrief: true });
     if (!tried.ok) {
       if (tried.refusal.code === 'daemon-unreachable') return reject(context, target, tried.refusal);
       printLines(environment.err, [`warning: the guesses of idunn init were not tried: ${tried.refusal.reason}`]);
@@ -42,7 +42,9 @@ export async function firstUp(
       ...tried.value.corrections.filter(({ isNeeded }) => isNeeded),
       ...faultsOf(tried.value).filter(({ id }) => UNNOTICED.test(id)),
     ];
-    tell(tried.value);
+    const { corrections, findings } = tried.value;
+    if (corrections.length > 0 || findings.some(({ kind }) => kind === 'fault' || kind === 'question'))
+      tell(tried.value);
     if (wrong.length === 0) return deploy();
     return reject(context, target, {
       code: 'guess-unconfirmed',

@@ -6,6 +6,9 @@ import { printable } from '../render/print.ts';
 
 const LINE_CHARACTERS = 80;
 
+/** A line that wraps could not be cleared. */
+const PASSING_CHARACTERS = 60;
+
 export interface TrialSubject {
   readonly target: string;
   readonly ref: string | null;
@@ -13,22 +16,34 @@ export interface TrialSubject {
   readonly facts: WorkTreeContent['facts'];
 }
 
-/** Has the daemon start the app as often as the trial needs, and shows the progress. */
-export async function observe(context: Context, subject: TrialSubject): Promise<Answer<TrialResult>> {
+/**
+ * Has the daemon start the app as often as the trial needs, and shows the progress.
+ * `isBrief` leaves only one line: the steps are shown in passing, and only on a terminal.
+ */
+export async function observe(
+  context: Context,
+  subject: TrialSubject,
+  { isBrief = false } = {},
+): Promise<Answer<TrialResult>> {
   const { environment, client, json } = context;
   const { target, ref, recipe, facts } = subject;
   const say = (line: string): void => void (json || environment.err.write(`${printable(line)}\n`));
+  const clear = isBrief && !json && environment.err.terminal ? '\r\u001b[K' : '';
+  const show = (line: string): void => {
+    if (!isBrief) say(line);
+    else if (clear !== '') environment.err.write(`${clear}${printable(line).slice(0, PASSING_CHARACTERS)}`);
+  };
   const stop = new AbortController();
   const forget = environment.onInterrupt(() => stop.abort());
   const startOnce: StartOnce = async (request, trying) => {
-    if (trying.length > 0) say(`Starting it again, with: ${trying.join('; ')}`);
+    if (trying.length > 0) show(`Starting it again, with: ${trying.join('; ')}`);
     const events = await client.try({ target, ref, ...request }, stop.signal);
     if (!events.ok) return events;
     let step = '';
     for await (const event of events.value) {
       if (event.schema === 'idunn.observation/v1') return answered(event);
       if (event.schema !== 'idunn.try-progress/v1') return { ok: false, refusal: event.refusal };
-      if (event.step !== step && trying.length === 0) say(`  ${event.step}: ${event.text.slice(0, LINE_CHARACTERS)}`);
+      if (event.step !== step && trying.length === 0) show(`  ${event.step}: ${event.text.slice(0, LINE_CHARACTERS)}`);
       step = event.step;
     }
     if (stop.signal.aborted) environment.endInterrupted();
@@ -38,6 +53,7 @@ export async function observe(context: Context, subject: TrialSubject): Promise<
   try {
     return await runTrial(recipe, facts, startOnce);
   } finally {
+    if (clear !== '') environment.err.write(clear);
     forget();
   }
 }

@@ -23,7 +23,7 @@ import {
 export class ContainerEngine {
   readonly #socket: () => string;
   /** By socket. Podman takes long to answer `/info`, and a restart should not wait for it. */
-  readonly #stacksApparmor = new Map<string, boolean>();
+  readonly #security = new Map<string, EngineSecurity>();
 
   /** A function is evaluated for each call. */
   constructor(socket: string | (() => string)) {
@@ -118,17 +118,16 @@ export class ContainerEngine {
     const path = misreadPath(spec);
     if (path !== undefined) return refused(refusal('container-path-unusable', `A container cannot be given ${path}.`));
     const { socket } = this;
-    if (!this.#stacksApparmor.has(socket)) {
-      const security = await this.security();
-      if (!security.ok) return security;
-      this.#stacksApparmor.set(socket, stacksApparmor(security.value));
-    }
+    const known = this.#security.get(socket);
+    const security = known === undefined ? await this.security() : ok(known);
+    if (!security.ok) return security;
+    this.#security.set(socket, security.value);
     // Of the two, `no-new-privileges` matters more: an image may have setuid programs.
     const SecurityOpt = [
       ...spec.HostConfig.SecurityOpt,
-      ...(this.#stacksApparmor.get(socket) ? ['apparmor=unconfined'] : []),
+      ...(stacksApparmor(security.value) ? ['apparmor=unconfined'] : []),
     ];
-    const body = { ...spec, HostConfig: { ...spec.HostConfig, SecurityOpt } };
+    const body = { ...spec, HostConfig: { ...spec.HostConfig, SecurityOpt, Tmpfs: ownedTmpfs(spec, security.value) } };
     const asked: Call = { method: 'POST', path: '/containers/create', query: { name }, body };
     const made = await this.#read(asked, z.object({ Id: z.string() }));
     return made.ok ? ok(made.value.Id) : made;
@@ -228,6 +227,12 @@ export class ContainerEngine {
 const misreadPath = ({ HostConfig: { Mounts, Tmpfs, Devices } }: ContainerSpec): string | undefined =>
   Mounts.flatMap(({ Source, Target }) => [Source, Target]).find((path) => /[,"\n]/.test(path)) ??
   [...Object.keys(Tmpfs), ...Devices.map(({ PathOnHost }) => PathOnHost)].find((path) => path.includes(':'));
+
+/** Before 1.1.8, runc gives a tmpfs the mode of the image's directory below it. So the user must be its owner. */
+function ownedTmpfs({ User, HostConfig: { Tmpfs } }: ContainerSpec, { isPodman }: EngineSecurity) {
+  const owner = isPodman ? 'U' : `uid=${Number.parseInt(User, 10)}`;
+  return Object.fromEntries(Object.entries(Tmpfs).map(([path, options]) => [path, `${options},${owner}`]));
+}
 
 const errorIn = (said: string): string | undefined => /"error":"((?:[^"\\]|\\.)*)"/.exec(said)?.[1];
 

@@ -76,6 +76,7 @@ export const securitySchema = z
     isRootless: Rootless === true || SecurityOptions?.includes('name=rootless') === true,
     hasSelinux: SecurityOptions?.includes('name=selinux') === true,
     hasApparmor: SecurityOptions?.includes('name=apparmor') === true,
+    isPodman: BuildahVersion !== undefined,
     isPodmanWithCrun: BuildahVersion !== undefined && !DefaultRuntime.endsWith('runc'),
   }));
 
