@@ -163,6 +163,18 @@ test('a trial leaves the live state alone, and ends with its client or its daemo
   await until(() => leftOf(fleet).length === 0, Boolean);
 });
 
+test('a trial gets no secret that the binding does not grant', { skip: needsGroups }, async (t) => {
+  const { fleet, recipe } = await shop(t);
+  const request = {
+    target: 'shop',
+    ref: null,
+    recipe: recipe.replace('[service]', '[service]\nsecrets = ["postgres"]'),
+  };
+  const events = await fleet.client.try(request, new AbortController().signal);
+  const last = events.ok ? (await Array.fromAsync(events.value)).at(-1) : events;
+  assert.match(JSON.stringify(last), /not-admitted[^]*postgres/);
+});
+
 const NO_POSTGRES = !existsSync('/usr/lib/postgresql') && 'PostgreSQL is not installed';
 
 test('a trial has an empty PostgreSQL database without a server', { skip: needsGroups || NO_POSTGRES }, async (t) => {

@@ -187,8 +187,10 @@ export async function writeProposal(
   const proposed = { recipe: recipeText(proposal, facts.prefix), binding: text };
   const recipeFile = join(directory, RECIPE);
   const bindingFile = join(fleet.directory, 'bindings', `${proposal.target}.toml`);
-  const { recipe, binding } =
-    print || place.again === undefined ? proposed : await withOwnLines(proposed, place.recipe, bindingFile);
+  const merged =
+    print || place.again === undefined ? answered(proposed) : await withOwnLines(proposed, place.recipe, bindingFile);
+  if (!merged.ok) return merged;
+  const { recipe, binding } = merged.value;
   const files = [
     ...(fleet.text === null ? [] : [{ path: join(fleet.directory, 'fleet.toml'), text: fleet.text }]),
     { path: recipeFile, text: recipe },
@@ -332,8 +334,8 @@ async function write(
     }
     if (stores === null) return answered(true);
     await makeOwnDirectory(stateRoot);
-    // A program expects its configured data directory to exist.
-    const directories = isAdopted === true ? [] : stores.filter(({ kind }) => kind === 'files');
+    // A program expects its configured data directory to exist. The deployment makes a mounted one, with its files.
+    const directories = isAdopted === true ? [] : stores.filter(({ kind, mount }) => kind === 'files' && !mount);
     for (const { path } of directories) await makeOwnDirectory(join(stateRoot, path));
     return answered(true);
   } catch (error) {

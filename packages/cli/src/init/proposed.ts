@@ -1,7 +1,8 @@
 // The last proposal is kept beside the binding. It tells the lines that `init` wrote from those that a person added.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { mergedText, type Store, storesIn } from '@idunn/init';
+import { type Answer, answered, declined } from '@idunn/client';
+import { mergedText, RECIPE, type Store, storesIn } from '@idunn/init';
 import { exists, replaceFile, writeOnce } from '@idunn/install/system';
 import { textAt } from './again.ts';
 
@@ -19,15 +20,19 @@ export async function withOwnLines(
   proposed: ProposedTexts,
   recipe: string | null,
   bindingFile: string,
-): Promise<ProposedTexts> {
+): Promise<Answer<ProposedTexts>> {
   const binding = await textAt(bindingFile);
   // Without its binding, the last proposal is that of a service which was removed.
   const last = binding === null ? [] : ((await textAt(fileOf(bindingFile)))?.split(SEPARATOR) ?? []);
   const [lastRecipe = null, lastBinding = null] = last.length === 2 ? last : [];
-  return {
-    recipe: recipe === null ? proposed.recipe : mergedText(recipe, lastRecipe, proposed.recipe),
-    binding: binding === null ? proposed.binding : mergedText(binding, lastBinding, proposed.binding),
-  };
+  const newRecipe = recipe === null ? proposed.recipe : mergedText(recipe, lastRecipe, proposed.recipe);
+  const newBinding = binding === null ? proposed.binding : mergedText(binding, lastBinding, proposed.binding);
+  if (newRecipe !== null && newBinding !== null) return answered({ recipe: newRecipe, binding: newBinding });
+  return declined(
+    'init-exists',
+    `${newRecipe === null ? RECIPE : bindingFile} already exists, and its lines cannot be merged; nothing was written`,
+    'It is no valid TOML, or spells its tables another way. Correct it or move it away; --print shows the proposal.',
+  );
 }
 
 export async function keepProposal({ recipe, binding }: ProposedTexts, bindingFile: string): Promise<void> {

@@ -13,6 +13,8 @@ import { faultsOf, renderTrial } from './render.ts';
 
 /** The deployment itself notices an app that does not start, but not one that loses data or is unsafe. */
 const UNNOTICED = /^(?:writes |debug$|public key$)/;
+/** This machine, caller or daemon can never do a trial. After any other refusal, the next `up` may. */
+const NO_TRIAL_HERE = /^(?:feature-not-yet-supported|operator-only|request-invalid|sandbox-|bubblewrap-)/;
 const OF_THE_PROGRAM = /^(?:candidate-|rehearsal-failed|migration-(?:rehearsal-)?failed|process-exited)/;
 
 export async function firstUp(
@@ -34,7 +36,7 @@ export async function firstUp(
   if (`${subject.recipe}${binding}`.includes(GUESS_MARK) && (await client.anyPlan(target, ref)).ok) {
     const tried = await observe(context, subject, { isBrief: true });
     if (!tried.ok) {
-      if (tried.refusal.code === 'daemon-unreachable') return reject(context, target, tried.refusal);
+      if (!NO_TRIAL_HERE.test(tried.refusal.code)) return reject(context, target, tried.refusal);
       printLines(environment.err, [`warning: the guesses of idunn init were not tried: ${tried.refusal.reason}`]);
       return deploy();
     }

@@ -67,7 +67,6 @@ export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Su
   'POST /v1/targets/:target/rollout/resume': ofPath,
   'POST /v1/targets/:target/rollout/abort': ofPath,
   'POST /v1/plan': unlessFetching,
-  'POST /v1/try': ofBody,
   'POST /v1/plan/rollback': ofBody,
   'POST /v1/job-runs': ofBody,
   // With `to`, the daemon would use its own rights to write to a path that the tenant chose.

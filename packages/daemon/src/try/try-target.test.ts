@@ -10,8 +10,7 @@ function why(source: object, { tenant = 'local', isHere = true } = {}): string |
 
 test('a trial runs no code that its caller could not deploy', () => {
   assert.equal(why({}), undefined);
-  assert.equal(why({ push: true }, { tenant: 'acme' }), undefined);
-  assert.match(why({}, { tenant: 'acme' }) ?? '', /allows pushed commits/);
+  assert.match(why({ push: true }, { tenant: 'acme' }) ?? '', /Only the operator/);
   assert.match(why({ selection: 'signed-authorization' }) ?? '', /only signed releases/);
   assert.match(why({ package: 'example.org/shop' }) ?? '', /does not build it/);
 });

@@ -55,15 +55,14 @@ export function targetTrier(context: DaemonContext, { hosts }: Drivers, engine: 
   };
 }
 
-/** The recipe comes with the request, so whoever may try may run any program with the target's secrets. */
+/** The request names programs and variables, and the daemon's own user starts them, so it has a binding's power. */
 export function whyNotTried({ target, node, source, prebuilt }: Binding, by: Requester, isHere: boolean) {
   const not = (because: string, remedy = 'Deploy it with idunn up.'): Refusal =>
     refusal('feature-not-yet-supported', `${target} cannot be tried: ${because}.`, { remedy });
   if (!isHere) return not(`it runs on the machine ${node}`, 'Try it in a fleet on your own machine, or run idunn up.');
   if (source.package !== undefined || prebuilt !== undefined) return not('Idunn does not build it from its sources');
   if (source.selection === 'signed-authorization') return not('its binding allows only signed releases');
-  if (by.tenant === 'local' || source.push === true) return null;
-  return refusal('operator-only', `A tenant may try ${target} only if its binding allows pushed commits.`);
+  return by.tenant === 'local' ? null : refusal('operator-only', `Only the operator may try ${target}.`);
 }
 
 /** Only a step's own failure is a fact about the app. */

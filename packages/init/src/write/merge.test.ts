@@ -56,7 +56,7 @@ test('sections give the same text back, and name the elements of an array by the
 
 test('a new proposal changes its own lines, and keeps those of a person', () => {
   for (const earlier of [EARLIER, null]) {
-    const text = mergedText(OWN, earlier, NEXT);
+    const text = mergedText(OWN, earlier, NEXT) ?? '';
     const { service, environment, process, health, state } = JSON.parse(JSON.stringify(parse(text)));
     assert.equal(service.path, 'b.js');
     assert.deepEqual(service.required_environment, ['PORT', ...(earlier === null ? ['OLD'] : []), 'MINE', 'NEW']);
@@ -73,6 +73,6 @@ test('what a person changed or removed stays so while the proposal for it is the
   assert.equal(mergedText(own, NEXT, NEXT.replace('"1"', '"2"')), own.replace('"1"', '"2"'));
 });
 
-test('a file that is no TOML gives the proposal', () => {
-  assert.equal(mergedText('target = ', EARLIER, NEXT), NEXT);
+test('a file that is no TOML is not replaced', () => {
+  assert.equal(mergedText('target = ', EARLIER, NEXT), null);
 });

@@ -22,17 +22,17 @@ const OF_ONE_PROPOSAL = [
 /**
  * Returns the file with the changes that lead from the earlier proposal to the new one. All else stays as a person, or
  * `idunn try`, left it. Without the earlier proposal, the new one replaces values and removes only what contradicts it.
- * A file that cannot be merged, because it is no TOML or spells its tables another way, gives the proposal.
+ * Returns `null` for a file that is no TOML, or spells its tables another way.
  */
-export function mergedText(file: string, earlier: string | null, proposal: string): string {
-  if (file === earlier) return proposal;
+export function mergedText(file: string, earlier: string | null, proposal: string): string | null {
+  if (file === earlier || file === '') return proposal;
   try {
     const [own, next] = [sectionsOf(file), sectionsOf(proposal)];
     const text = textOfSections(merged(own, earlier === null ? presumed(own, next) : sectionsOf(earlier), next));
     sectionsOf(text);
     return text;
   } catch {
-    return proposal;
+    return null;
   }
 }
 

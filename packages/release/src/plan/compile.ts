@@ -56,8 +56,8 @@ export interface PlanInputs extends Pick<GraphInputs, 'providers'> {
   readonly facts: SourceFacts;
   readonly hostFacts: HostFacts;
   readonly package?: PackageContract | undefined;
-  /** The binding was checked against the machine before a trial added its grants. */
-  readonly isTrial?: boolean | undefined;
+  /** The binding before a trial added its grants. That one was checked against the machine. */
+  readonly beforeTrial?: BindingDocument | undefined;
 }
 
 /** Compiles the plan of a service. A static release is refused. */
@@ -87,7 +87,7 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
     : checkKind(asked, bound);
   if (unlike.length > 0) return refusedFaults(unlike);
   const faults: readonly ConfigFault[] = [
-    ...(inputs.isTrial ? [] : checkHost(fleet, bound, machine, hostFacts)),
+    ...(inputs.beforeTrial ? [] : checkHost(fleet, bound, machine, hostFacts)),
     ...checkAdmission(asked, bound),
     ...(isBuiltHere ? checkDockerfile(asked, bound) : []),
     ...checkCarry(asked, bound),
@@ -118,7 +118,8 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
   const state = compileState(recipe, binding);
   const rollout = compileRollout(binding);
   const given = plannedSecrets({ launch, runners }).map(({ name }) => name);
-  const unfenced = [...checkEnd(bound, { launch, rollout, state }, hostFacts), ...checkServerSecret(bound, given)];
+  const exposedLogin = checkServerSecret(inputs.beforeTrial ?? bound, given);
+  const unfenced = [...checkEnd(bound, { launch, rollout, state }, hostFacts), ...exposedLogin];
   if (unfenced.length > 0) return refusedFaults(unfenced);
   const rehearsal = state !== null && health.kind !== 'idunn' ? compileRehearsal(binding) : null;
   const exposed = rehearsal === null ? [] : checkRehearsal(bound, launch, state, hostFacts);

@@ -13,7 +13,7 @@ export interface TrialChoices {
 /** Followed by a variable's name, it names a secret that has no value. A trial makes one up. */
 const MADE_UP = 'idunn.made-up.';
 
-/** Grants what is harmless in the sandbox: stores, migrations and variables. The plan must never be deployed (I11). */
+/** Grants what is harmless in the sandbox: stores, migrations and variables, but no secret. The plan must never be deployed (I11). */
 export function forTrial(bound: BindingDocument, asked: RecipeDocument, { variables }: TrialChoices) {
   const { binding } = bound;
   const { service, state } = asked.recipe;
@@ -28,7 +28,6 @@ export function forTrial(bound: BindingDocument, asked: RecipeDocument, { variab
     const parts = [value].flat().map((part) => (typeof part === 'object' && 'slot' in part ? `{${part.slot}}` : part));
     environment[name] = parts.every((part) => typeof part === 'string') ? parts.join('') : madeUp(name);
   }
-  const secret = Object.fromEntries(service.secrets.map((name) => [name, { stored: true as const }]));
   const hasServer = state?.store.some(({ kind }) => isServerKind(kind)) && binding.state?.own_database !== true;
   const granted: Binding['state'] = state && {
     root: '/nonexistent',
@@ -41,9 +40,9 @@ export function forTrial(bound: BindingDocument, asked: RecipeDocument, { variab
   return {
     binding: {
       ...bound,
-      binding: { ...binding, environment, secret: { ...secret, ...binding.secret }, state: granted },
+      binding: { ...binding, environment, state: granted },
     },
     recipe: { ...asked, recipe: { ...asked.recipe, service: { ...service, required_environment: names } } },
-    isTrial: true,
+    beforeTrial: bound,
   };
 }

@@ -12,7 +12,7 @@ import { placesOfData } from './written.ts';
 const KEPT = '-kept';
 /** Marks a rehearsal, a migration or an operator's command, whose files nobody expects to last. */
 export const PASSING = 'idunn.passing';
-/** Each holds on to its image. The oldest stays too, so that a crash loop does not push the real data out. */
+/** Each holds on to its image. The one that ran longest stays too, so that restarts do not push data out. */
 const NEWEST_KEPT = 2;
 /** A handover waits this long for an ended container to be judged, and then leaves that to the background. */
 const JUDGE_MS = 1_000;
@@ -60,7 +60,9 @@ export function keptContainers(
       if ((await placesOf(one))?.length === 0) await engine.remove(one.Id);
       else kept.push(one);
     }
-    for (const { Id } of kept.slice(1, -NEWEST_KEPT)) await engine.remove(Id);
+    const ranMs = ({ State }: Container): number => Date.parse(State.FinishedAt ?? '') - Date.parse(State.StartedAt);
+    const [, ...shorter] = kept.slice(0, -NEWEST_KEPT).toSorted((a, b) => ranMs(b) - ranMs(a) || 0);
+    for (const { Id } of shorter) await engine.remove(Id);
   }
 
   async function copyOut(container: string, path: string, draft: string): Promise<string | null> {

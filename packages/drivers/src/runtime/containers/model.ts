@@ -56,6 +56,7 @@ export const containerSchema = z.object({
     ExitCode: z.int(),
     OOMKilled: z.boolean(),
     StartedAt: z.string(),
+    FinishedAt: z.string().optional(),
   }),
   Name: z.string().optional(),
   Mounts: z.array(z.object({ Destination: z.string() })).nullish(),

@@ -69,6 +69,9 @@ async function copyTree(from: string, to: string, limitBytes: number): Promise<v
   const isWhole = limitBytes === Number.POSITIVE_INFINITY;
   for (const entry of await readdir(from, { withFileTypes: true })) {
     const [source, copy] = [join(from, entry.name), join(to, entry.name)];
+    // Stores may be nested, and a link that the outer one brought must not be followed (I11).
+    const existing = lstatSync(copy, { throwIfNoEntry: false });
+    if (existing !== undefined && !(existing.isDirectory() && entry.isDirectory())) continue;
     if (entry.isDirectory()) await copyTree(source, copy, !isWhole && DEPENDENCIES.has(entry.name) ? 0 : limitBytes);
     else if (limitBytes === 0) continue;
     else if (entry.isSymbolicLink()) await symlink(await readlink(source), copy);
