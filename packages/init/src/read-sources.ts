@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { decodeText } from '@idunn/kernel';
-import { DEPLOYMENT_FILES, SUPERVISOR_FILES } from './declared/files.ts';
+import { DEPLOYMENT_FILES, IMAGE_SETTINGS, SUPERVISOR_FILES } from './declared/files.ts';
 import { CODE, type Facts, type SourceText, type Workspace } from './facts.ts';
 import { FRAMEWORKS } from './frameworks/index.ts';
 import { STACKS } from './stacks/index.ts';
@@ -21,6 +21,7 @@ const FURTHER = [
   VERSION_FILES,
   DEPLOYMENT_FILES,
   SUPERVISOR_FILES,
+  IMAGE_SETTINGS,
   ...[...STACKS, ...FRAMEWORKS].flatMap(({ reads }) => reads ?? []),
 ];
 const NOT_OURS = /(?:^|\/)(?:node_modules|vendor|third_party|dist|\.venv|venv)\//;

@@ -8,6 +8,8 @@ export const COMPOSE_FILES = anyOf(
 export const ENV_EXAMPLES = /(?:^|\/)(?:[\w-]*\.?env[.-](?:example|sample|template|dist)|\.?(?:example|sample)\.env)$/;
 const PLATFORM_FILES = /^(?:app\.json|fly\.toml|render\.ya?ml|config\/deploy\.yml)$/;
 export const SUPERVISOR_FILES = /(?:uwsgi|supervisor)[\w./-]*\.(?:ini|conf)$/;
+/** The app's own settings, as its image has them. */
+export const IMAGE_SETTINGS = /^\.?docker\/.*(?:settings|config)[\w.-]*\.(?:json|ya?ml|toml)$/;
 
 export const IMAGE_FILES = new RegExp(`${DOCKERFILES.source}|${COMPOSE_FILES.source}`, 'i');
 export const DEPLOYMENT_FILES = new RegExp(

@@ -24,7 +24,10 @@ export function serverFindings(start: TrialStart): readonly TrialFinding[] {
   const dialled = [...new Set(seen.dialled.map(({ port }) => port))].map((port): TrialFinding => {
     const [id, server = `port ${port}`] = [`dials ${port}`, SERVERS[port]];
     if (server !== 'PostgreSQL') {
-      const rehearse = ' If it cannot start without, set rehearsal.network = true in the binding.';
+      const rehearse =
+        server === 'Redis'
+          ? ' If redis-server is installed here, trials and rehearsals without a container then get an empty one.'
+          : ' If it cannot start without, set rehearsal.network = true in the binding.';
       const remedy = `Run that server, and give the app its address with idunn env set.${isNeeded ? rehearse : ''}`;
       return { id, kind: 'question', what: `it connects to ${server}, which Idunn does not provide`, remedy };
     }

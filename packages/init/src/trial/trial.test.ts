@@ -156,6 +156,19 @@ test('a refused write outside the release moves to a store by the variable besid
   assert.equal(binding.environment.SHOP_DIR, '{state-path:data}');
 });
 
+test('a setting of the image that leads into a volume becomes a flag and a store, if the app takes that flag', async () => {
+  const files = {
+    Dockerfile: 'VOLUME /srv /db',
+    'docker/settings.json': '{\n"root": "/srv",\n"database": "/db/a.bolt",\n"cert": "/etc/a",\n"plain": "/srv/b"\n}',
+    'main.go': 'flag.String("root", ".")\nflag.String("database", "a.bolt")\nflag.String("cert", "")',
+  };
+  const { recipe, open } = await tried(() => ({}), files);
+  assert.deepEqual(recipe.service.args, ['--root={state-path:srv}', '--database={state-path:db}/a.bolt']);
+  assert.deepEqual([recipe.state.store.length, open], [2, []]);
+  const refusing = await tried((_, { service }) => (service.args ? { crash: 'unknown flag' } : {}), files);
+  assert.deepEqual([refusing.text, refusing.open], [RECIPE, ['volume root', 'volume database']]);
+});
+
 test('a health path is taken only if other paths answer otherwise, and hides no broken page', async () => {
   const pages = { '/': 500, '/healthz': 200 };
   const found = await tried(() => ({ pages: { ...pages, '/': 200 } }));

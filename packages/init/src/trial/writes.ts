@@ -1,9 +1,11 @@
 // Decides for each path that the app wrote whether it is data, and where it is kept.
 import { posix } from 'node:path';
 import type { ObservedWrite } from '@idunn/schemas';
+import { IMAGE_SETTINGS } from '../declared/files.ts';
 import { CODE } from '../facts.ts';
 import { errorsOf } from './messages.ts';
 import {
+  hasAnswered,
   setting,
   storesOfRecipe,
   type TrialAttempt,
@@ -22,6 +24,10 @@ const DATA = /^[._]*(?:data|db|databases?|storage|uploads?|media|attachments|ins
 const BUILT = /^(?:dist|build|out|target|node_modules|packages|\.venv|\.next|\.output|collected-static)(?:\/|$)/;
 const REFUSED = /(?:EROFS|EACCES|[Rr]ead-only file system|[Pp]ermission denied)/;
 const NAMES_PLACE = /(?:DIR|DIRECTORY|PATH|FOLDER|FILE|ROOT|HOME|DATA|DB|STORAGE)$/;
+const PATHS = /\/[\w./-]*\w/g;
+const KEYED = /^\s*"?([\w-]+)"? *[:=] *"?(\/[\w./-]+)/gm;
+const FLAG_OF = /(?:\.String\w*|[Oo]ption|add_argument)\((?:&[\w.]+, *)?["'](?:--)?([\w-]+)/;
+const ADD_STORE = 'Add a [[state.store]] for it, and point the app there: docs/reference/recipe.md#writable-paths.';
 
 const holds = (outer: string, inner: string): boolean => `${inner}/`.startsWith(`${outer}/`);
 
@@ -39,12 +45,35 @@ export function writeFindings(start: TrialStart): readonly TrialFinding[] {
   const outermost = [...places].filter(([id]) => [...places.keys()].every((other) => !id.startsWith(`${other}/`)));
   const unseen = seen.unseen.filter(({ what }) => what === 'written');
   return [
+    ...volumeFindings(start),
     ...outermost.flatMap(([id, all]) => findingsFor(start, `writes ${id}`, all)),
     ...unseen.map(({ reason }): TrialFinding => {
       const remedy = 'Check yourself that each directory with data is a store.';
       return { id: 'unseen', kind: 'question', what: `not every write was seen: ${reason}`, remedy };
     }),
   ];
+}
+
+/** The image's settings lead into a volume by a key that is also a flag. A start may not write there at all. */
+function volumeFindings(start: TrialStart): readonly TrialFinding[] {
+  const { service = {} } = start.recipe;
+  if (service.image !== undefined || !hasAnswered(start.seen)) return [];
+  const volumes = linesWith(start, 'VOLUME').flatMap((line) => (/^VOLUME\b/.test(line) && line.match(PATHS)) || []);
+  const settings = start.facts.texts.filter(({ path }) => IMAGE_SETTINGS.test(path));
+  const keys = new Map(settings.flatMap(({ text }) => [...text.matchAll(KEYED)].map(([, key, path]) => [key, path])));
+  return [...keys].flatMap(([key = '', path = '']): readonly TrialFinding[] => {
+    const volume = volumes.find((one) => holds(one, path));
+    const isFlag = linesWith(start, key).some((line) => FLAG_OF.exec(line)?.[1] === key);
+    if (volume === undefined || !isFlag || service.args?.some((one) => `${one}`.startsWith(`--${key}`))) return [];
+    const name = posix.basename(volume);
+    const existing = storesOfRecipe(start.recipe).find((one) => one.path === name);
+    const value = `--${key}={state-path:${existing?.id ?? freeId(start, name)}}${path.slice(volume.length)}`;
+    const flag: TrialEdit = { kind: 'item', section: 'service', key: 'args', value };
+    const edits = [...(existing ? [] : directory(start, name, '', [])), flag];
+    const what = `its image keeps ${key} in the volume ${volume}`;
+    const attempts = [{ change: `the argument ${value}`, edits }];
+    return [{ id: `volume ${key}`, kind: 'question', what, remedy: ADD_STORE, attempts }];
+  });
 }
 
 /** Outside the release a write fails, and only the app's error shows it. */
@@ -84,8 +113,7 @@ function findingsFor(start: TrialStart, id: string, all: readonly ObservedWrite[
   const place = placeOf(start, first);
   const databases = all.filter(({ kind }) => kind === 'sqlite').map(({ path }) => path);
   const lost = (what: string, attempts: readonly TrialAttempt[]): readonly TrialFinding[] => {
-    const remedy = 'Add a [[state.store]] for it, and point the app there: docs/reference/recipe.md#writable-paths.';
-    return [{ id, kind: 'fault', what, remedy, attempts }];
+    return [{ id, kind: 'fault', what, remedy: ADD_STORE, attempts }];
   };
   const keeping = (edits: readonly TrialEdit[]): readonly TrialAttempt[] => [{ change: 'a store keeps it', edits }];
   if (first.place === 'store') return inStore(start, id, first.store ?? '', databases);

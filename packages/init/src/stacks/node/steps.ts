@@ -54,7 +54,7 @@ export function npmSteps(
       ...(cache === null ? {} : { cache }),
     };
     steps.push({ id: 'install', stage: 'build', argv, timeoutMs: BUILD_MS, ...more });
-    guesses.push(declaredFact(`${argv.join(' ')} installs the packages`, 'package.json has dependencies'), guess);
+    guesses.push(declaredFact(`${argv[0]} installs the packages`, 'package.json has dependencies'), guess);
   }
   const script = (id: BuildStep['stage'], command: string): void => {
     const name = id === 'build' ? buildScript : id;
