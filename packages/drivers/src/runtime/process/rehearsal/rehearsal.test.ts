@@ -149,6 +149,14 @@ test(
   },
 );
 
+const WITH_REDIS = { skip: !(SANDBOX.ok && existsSync('/usr/bin/redis-server')) && 'it needs a sandbox and Redis' };
+test('an app that needs Redis is rehearsed with an empty one, and never with its own', WITH_REDIS, async (t) => {
+  const bench = new RehearsalBench(t);
+  const environment = { BROKER: { literal: 'rediss://:secret@queue.invalid:7000/3' } };
+  const answer = await bench.rehearse(await bench.program('queueing', { environment }), http('/', '/3+PONG'));
+  assert.deepEqual([codeOf(answer), await bench.leftovers()], ['ok', []]);
+});
+
 test('every user can make shared memory in the sandbox, as PostgreSQL does', IN_SANDBOX, () => {
   assert.ok(SANDBOX.ok);
   const words = [...READ_ONLY_MACHINE, 'stat', '--format=%a', '/dev/shm'];

@@ -30,6 +30,7 @@ import type { RunTask } from '../tasks/task.ts';
 import { viewWords } from '../writable/mounts.ts';
 import { prepareView } from '../writable/view.ts';
 import { companionWords } from './companion-commands.ts';
+import { emptyRedis } from './empty-redis.ts';
 import { type ProgramView, searchFor, treeOf } from './outside-stores.ts';
 import type { RehearsalPaths } from './place.ts';
 import type { RehearsalOrders } from './result.ts';
@@ -105,7 +106,9 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const directory = manager ? files.directory : files.own;
   const [ordersFile, result] = [join(directory, 'rehearsal.json'), join(directory, 'result.json')];
   const rehearser = manager ? ownProgram(staging.rehearser, manager) : { argv: staging.rehearser, read: [] };
-  const replace: Replace = async ({ argv, environment, cwd }) => {
+  const replace: Replace = async ({ argv, environment: given, cwd }) => {
+    const redis = isOffline && manager === null ? emptyRedis(given, before) : null;
+    const environment = redis?.environment ?? given;
     const orders: RehearsalOrders = {
       schema: 'idunn.rehearsal-orders/v1',
       argv: [...before, ...argv],
@@ -139,7 +142,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
       (manager && runs) ?? undefined,
     );
     const marks = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
-    return { argv: [...rehearser.argv, ordersFile], environment: marks, entry: null, cwd };
+    return { argv: [...(redis?.words ?? []), ...rehearser.argv, ordersFile], environment: marks, entry: null, cwd };
   };
   if (manager === null) return ok({ seen, result, run: inSandbox(staging, start, runs, replace) });
   await writeDurably(place.contract, JSON.stringify(launch.manager), 0o600);

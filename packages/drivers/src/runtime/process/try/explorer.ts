@@ -24,8 +24,9 @@ const givenPort = trial.port ?? orders.endpoint?.port ?? null;
 const programs = orders.companions.map((one, index) => ({ ...one, ...trial.roles[index] }));
 const runs: ObservedRun[] = [];
 
-const decoys = await openDecoys([givenPort, trial.relayPort], () => runs.at(-1)?.name ?? '');
-const listening = () => listeningSockets().filter(({ port }) => ![...decoys.ports, trial.relayPort].includes(port));
+const seenByDecoys = await openDecoys([givenPort, trial.relayPort], () => runs.at(-1)?.name ?? '');
+const notTheApps = [...listeningSockets().map(({ port }) => port), trial.relayPort];
+const listening = () => listeningSockets().filter(({ port }) => !notTheApps.includes(port));
 const listWritten = watchWrites(trial.places, performance.timeOrigin, [dirname(orders.result)]);
 
 await runEach('migration');
@@ -47,7 +48,7 @@ const explored: ExplorerResult = {
   listening: ports,
   pages,
   written,
-  ...decoys.seen(),
+  ...seenByDecoys(),
 };
 explored.unseen.push(...unseen);
 writeFileSync(orders.result, JSON.stringify(explored), { mode: 0o600, flag: 'wx' });

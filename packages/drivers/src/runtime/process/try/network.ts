@@ -28,14 +28,13 @@ export function listeningSockets(): ExplorerResult['listening'] {
 /** Stands in for the usual servers, and hangs up on who dials one. Every name leads to them. */
 export async function openDecoys(taken: readonly (number | null)[], during: () => string) {
   const [dialled, lookedUp] = [new Map<number, string>(), new Map<string, string>()];
-  const ports: number[] = [];
   const isOpen = (opened: Promise<unknown>): Promise<boolean> => opened.then(Boolean, () => false);
   for (const port of USUAL_PORTS.filter((one) => !taken.includes(one))) {
     const server = createServer((socket) => {
       if (!dialled.has(port)) dialled.set(port, during());
       socket.destroy();
     });
-    if (await isOpen(once(server.listen(port, '127.0.0.1'), 'listening'))) ports.push(port);
+    await isOpen(once(server.listen(port, '127.0.0.1'), 'listening'));
   }
   const resolver = createSocket('udp4').on('message', (query, { port, address }) => {
     const answered = answerTo(query);
@@ -45,12 +44,11 @@ export async function openDecoys(taken: readonly (number | null)[], during: () =
   });
   const resolves = await isOpen(once(resolver.bind(DNS.port, '127.0.0.1'), 'listening'));
   const reason = 'Only a daemon that runs as root can listen for name lookups and for mail.';
-  const seen = (): Pick<ExplorerResult, 'dialled' | 'lookedUp' | 'unseen'> => ({
+  return (): Pick<ExplorerResult, 'dialled' | 'lookedUp' | 'unseen'> => ({
     dialled: [...dialled].map(([port, name]) => ({ port, during: name })),
     lookedUp: [...lookedUp].map(([name, run]) => ({ name, during: run })),
     unseen: resolves ? [] : [{ what: 'lookedUp', reason }],
   });
-  return { ports, seen };
 }
 
 function answerTo(query: Buffer): { readonly name: string; readonly answer: Buffer } | null {

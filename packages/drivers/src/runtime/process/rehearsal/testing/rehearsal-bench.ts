@@ -36,6 +36,12 @@ const PROGRAMS = {
     import { createServer } from 'node:http';
     spawn('/bin/sleep', ['1000'], { stdio: 'ignore', detached: true }).unref();
     createServer((request, answer) => answer.end('fine')).listen(Number(process.argv[2]), '127.0.0.1');`,
+  /** Listens only once the Redis of its variable has answered. */
+  queueing: `import { connect } from 'node:net';
+    import { createServer } from 'node:http';
+    const { hostname, port, pathname } = new URL(process.env.BROKER);
+    connect(port, hostname).end('PING\\r\\n').once('data', (pong) =>
+      createServer((request, answer) => answer.end(pathname + pong)).listen(Number(process.argv[2]), '127.0.0.1'));`,
   /** Answers with what it could reach of the machine. */
   reaching: `import { connect } from 'node:net';
     import { writeFileSync } from 'node:fs';
