@@ -8,8 +8,9 @@ export type TrialEdit =
   | { readonly kind: 'variable'; readonly name: string; readonly value: string }
   /** Idunn generates the value, or the operator gives it. */
   | { readonly kind: 'generated' | 'asked'; readonly name: string }
-  /** A value of `null` removes the key. */
+  /** Of the recipe, or of the binding. A value of `null` removes the key. */
   | { readonly kind: 'key'; readonly section: string; readonly key: string; readonly value: unknown }
+  | { readonly kind: 'grant'; readonly section: string; readonly key: string; readonly value: unknown }
   | { readonly kind: 'item'; readonly section: string; readonly key: string; readonly value: ProposedArgument }
   | { readonly kind: 'table'; readonly section: string; readonly values: Readonly<Record<string, unknown>> };
 
@@ -34,6 +35,8 @@ export interface TrialFinding {
   readonly output?: string;
   /** Corrections to try, the likeliest first. */
   readonly attempts?: readonly TrialAttempt[];
+  /** If no attempt helps, this fits the binding to what was seen. It needs no start, and `cost` is a question. */
+  readonly lastResort?: TrialAttempt & { readonly cost: Pick<TrialFinding, 'what' | 'remedy'> };
 }
 
 interface TriedProgram {

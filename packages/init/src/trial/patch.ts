@@ -21,6 +21,7 @@ const valueIn = (sections: Sections, section: string, key: string): unknown =>
 export function patchedRecipe(text: string, corrections: readonly TrialCorrection[]): string {
   let sections = sectionsOf(text);
   for (const [edit, reason] of editsOf(corrections)) {
+    if (edit.kind === 'grant') continue;
     if (edit.kind === 'key') sections = withKey(sections, edit.section, edit.key, edit.value, reason);
     else if (edit.kind === 'item') sections = withItem(sections, edit.section, edit.key, edit.value, reason);
     else if (edit.kind !== 'table') sections = withItem(sections, 'service', 'required_environment', edit.name, '');
@@ -39,6 +40,7 @@ export function patchedRecipe(text: string, corrections: readonly TrialCorrectio
 export function patchedBinding(text: string, corrections: readonly TrialCorrection[], stateRoot: string): string {
   let sections = sectionsOf(text);
   for (const [edit, reason] of editsOf(corrections)) {
+    if (edit.kind === 'grant') sections = withKey(sections, edit.section, edit.key, edit.value, reason);
     if (edit.kind === 'variable') sections = withKey(sections, 'environment', edit.name, edit.value, reason);
     if (edit.kind === 'generated') {
       sections = withKey(sections, 'environment', edit.name, { secret: edit.name }, reason);

@@ -2,6 +2,7 @@ import { hasAnswered, setting, type TrialAttempt, type TrialFinding, type TrialS
 import { linesWith, namesIn, prefixOf } from './suspects.ts';
 
 const [PORT, ADDRESS] = ['{endpoint-port}', '{endpoint-host}:{endpoint-port}'];
+const FIRST_UNPRIVILEGED_PORT = 1024;
 const NAMES_PORT = /(?:^|_)(?:PORT|ADDR|ADDRESS|LISTEN|BIND)$/;
 const FLAG = /["'](?:--?)?((?:http[-.]|web[-.]|server[-.]|listen[-.])?(?:port|addr|address|listen|bind|http))["']/i;
 
@@ -28,9 +29,24 @@ export function portFindings(start: TrialStart): readonly TrialFinding[] {
         'Each build needs a port of its own. Make the app read PORT, or pass { slot = "endpoint-port" } in the ' +
         'variable or argument that it reads.',
       attempts: recipe.service?.image === undefined ? waysToTell(start, port) : [fixed],
+      ...(!recipe.service?.image && port >= FIRST_UNPRIVILEGED_PORT && { lastResort: onItsOwnPort(port) }),
     },
   ];
 }
+
+const onItsOwnPort = (port: number): NonNullable<TrialFinding['lastResort']> => ({
+  change: `Idunn gives it port ${port}, one build at a time`,
+  edits: [
+    { kind: 'grant', section: 'endpoint', key: 'from_port', value: port },
+    { kind: 'grant', section: 'endpoint', key: 'to_port', value: port },
+    { kind: 'grant', section: 'rollout', key: 'strategy', value: 'stop-then-start' },
+    { kind: 'grant', section: 'rollout', key: 'reason', value: `it always listens on port ${port}` },
+  ],
+  cost: {
+    what: `nothing moves it from port ${port}, so each deployment stops the old build first`,
+    remedy: `Keep port ${port} free, and closed in your firewall. Or make the app read PORT.`,
+  },
+});
 
 /** The variables and flags that stand beside the port's number in the sources, and then the usual ones. */
 function waysToTell(start: TrialStart, port: number): readonly TrialAttempt[] {

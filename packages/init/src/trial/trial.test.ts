@@ -96,13 +96,15 @@ test('an app that works needs one start and no patch', async () => {
   assert.deepEqual([starts, text, open], [1, RECIPE, []]);
 });
 
-test('only the variable that moves the port is kept', async () => {
+test('only the variable that moves the port is kept, and a port that nothing moves is granted', async () => {
   const source = "const mail = env('SMTP_PORT', 8080);\nconst address = env('LISTEN_ADDR', ':8080');";
   const { binding, open } = await tried((given) => ('LISTEN_ADDR' in given ? {} : { port: 8080 }), { 'a.js': source });
   assert.deepEqual(Object.keys(binding.environment), ['PORT', 'LISTEN_ADDR']);
   assert.deepEqual([binding.environment.LISTEN_ADDR, open], ['{endpoint-host}:{endpoint-port}', []]);
   const fixed = await tried(() => ({ port: 8080 }), { 'a.js': source });
-  assert.deepEqual([fixed.text, fixed.open], [RECIPE, ['port']]);
+  assert.deepEqual([fixed.text, fixed.findings[0]?.kind], [RECIPE, 'question']);
+  assert.deepEqual(fixed.binding.endpoint, { from_port: 8080, to_port: 8080 });
+  assert.equal(fixed.binding.rollout.strategy, 'stop-then-start');
 });
 
 test('variables that an app names one by one end in one list, and a signing key is generated', async () => {

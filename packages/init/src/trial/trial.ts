@@ -97,11 +97,16 @@ export async function runTrial(
   if (!final.ok) return final;
   const { seen, findings } = final.value;
   const required = kept.flatMap(({ edits }) => edits.flatMap((edit) => (edit.kind === 'asked' ? edit.name : [])));
+  const resorts = findings.flatMap(({ what, lastResort }) =>
+    lastResort ? { ...lastResort, what, isNeeded: true } : [],
+  );
   return answered({
     commit: seen.commit,
     starts,
-    corrections: kept,
-    findings: findings.filter(({ kind }) => kind !== 'hint'),
+    corrections: [...kept, ...resorts],
+    findings: findings
+      .filter(({ kind }) => kind !== 'hint')
+      .map((one) => (one.lastResort ? { id: one.id, kind: 'question', ...one.lastResort.cost } : one)),
     asked: [...new Set([...required, ...seen.placeholders])].map((name) => ({ name, isSecret: holdsSecret(name) })),
   });
 }
