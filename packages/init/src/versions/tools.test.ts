@@ -67,6 +67,7 @@ const CASES: readonly (readonly [Files, Record<string, string> | undefined])[] =
   [{ ...node(), 'yarn.lock': '' }, { yarn: '1' }],
   [{ ...node(), 'yarn.lock': '__metadata:' }, { yarn: '4' }],
   [{ ...GO, 'go.mod': 'module a\n\ngo 1.21' }, undefined],
+  [{ ...GO, 'go.mod': 'module a\n\ngo 1.99' }, { go: '1.26' }],
   [{ ...GO, 'go.mod': 'module a\n\ngo 1.24.2' }, { go: '1.26' }],
   [{ ...RACK, '.ruby-version': 'ruby-3.4.1' }, { ruby: '3.4.1' }],
   [{ ...RACK, Gemfile: 'ruby "~> 3.3.0"\ngem "puma"' }, { ruby: '3.3' }],

@@ -73,7 +73,9 @@ export function withTools<P extends AnyProposal>(proposal: P, facts: Facts): P {
       whyNotOwn(facts, name, used, first?.range, proposal) ?? whyNotOwn(facts, name, used, named[0]?.within, proposal);
     if (lack === null) continue;
     const lines = LINES[name].split(' ');
-    const version = chosen(first?.range ?? '', [...named.flatMap(({ range }) => singleVersion(range) ?? []), ...lines]);
+    const wanted = [...named.flatMap(({ range }) => singleVersion(range) ?? []), ...lines];
+    // Go itself fetches a newer toolchain if go.mod needs one.
+    const version = name === 'go' && first?.file.endsWith('go.mod') ? LINES.go : chosen(first?.range ?? '', wanted);
     tools[name] = version;
     const because = first === undefined ? lack : `${first.file} asks for ${first.range}, and ${lack}`;
     if (lines.some((line) => compareToolVersions(`${line}.9999`, version) >= 0)) {
@@ -89,6 +91,7 @@ export function withTools<P extends AnyProposal>(proposal: P, facts: Facts): P {
   const variables = Object.entries(proposal.buildVariables ?? {}).filter(
     ([one]) => !tools.node || one !== 'npm_config_nodedir',
   );
+  if (tools.go) variables.push(['GOTOOLCHAIN', 'auto']);
   return { ...proposal, tools, guesses, doubts, buildVariables: Object.fromEntries(variables) };
 }
 
