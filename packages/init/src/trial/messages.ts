@@ -112,7 +112,7 @@ export const manageFile = ({ recipe }: Pick<TrialStart, 'recipe'>): string =>
   posix.join(recipe.service?.cwd ?? '', 'manage.py');
 
 export const isDjango = ({ recipe, facts }: Omit<TrialStart, 'seen'>): boolean =>
-  facts.tracked.includes(manageFile({ recipe })) &&
+  facts.texts.some(({ path, text }) => path === manageFile({ recipe }) && /django/i.test(text)) &&
   (recipe.service?.interpreter !== undefined || !!recipe.service?.image);
 
 function missingAssets({ recipe }: TrialStart, errors: string): readonly TrialFinding[] {

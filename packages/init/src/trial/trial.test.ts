@@ -180,7 +180,10 @@ test('a health path is taken only if other paths answer otherwise, and hides no 
 });
 
 test('debug mode and a key from the repository are corrected, or else are faults', async () => {
-  const files = { 'manage.py': '', 's.py': 'DEBUG = flag("APP_DEBUG", True)\nSECRET_KEY = get("APP_KEY", "public")' };
+  const files = {
+    'manage.py': 'import django',
+    's.py': 'DEBUG = flag("APP_DEBUG", True)\nSECRET_KEY = get("APP_KEY", "public")',
+  };
   const settings = (given: object) => ({
     settings: { debug: !('APP_DEBUG' in given), key: 'APP_KEY' in given ? null : 'public', uploads: 'media' },
   });
@@ -201,4 +204,16 @@ test('a constant in an error is no variable, though it goes away with the variab
   const crash = 'Requested setting LOGGING_CONFIG, but SITE_NAME is not set: define the variable SHOP_MODE';
   const { asked } = await tried((given) => ('SHOP_MODE' in given ? {} : { crash }), { 'a.py': 'SITE_NAME = "a"' });
   assert.deepEqual(asked, ['SHOP_MODE']);
+});
+
+test('of what it writes to /tmp, only a database matters', async () => {
+  const writes = [
+    { place: 'elsewhere' as const, path: '/tmp/shop.db', kind: 'sqlite' as const },
+    { place: 'elsewhere' as const, path: '/tmp/upload' },
+  ];
+  const { findings } = await tried(() => ({ writes }));
+  assert.deepEqual(
+    findings.filter(({ kind }) => kind !== 'seen').map(({ kind, id }) => `${kind}: ${id}`),
+    ['fault: writes elsewhere /tmp/shop.db'],
+  );
 });

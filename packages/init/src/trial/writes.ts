@@ -17,7 +17,9 @@ import { uploadsOf } from './settings.ts';
 import { linesWith, namesIn, prefixOf } from './suspects.ts';
 
 /** Programs do without these writes. */
-const NEEDLESS = /__pycache__|-(?:wal|shm|journal)$|^\/(?:tmp|var\/tmp|run|var\/run|dev|proc)\//;
+const NEEDLESS = /__pycache__|-(?:wal|shm|journal)$/;
+/** Only a database there is a loss. */
+const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|dev|proc)\//;
 const NEEDLESS_AT_HOME = /^\.(?:cache|npm|gunicorn|java|config\/(?:go|matplotlib|configstore|nextjs-nodejs))(?:\/|$)/;
 const PASSING = /^[._]*(?:logs?|te?mp|caches?|pids?|run)$/;
 const DATA = /^[._]*(?:data|db|databases?|storage|uploads?|media|attachments|instance|userdata|pb_data)$/;
@@ -35,8 +37,9 @@ export function writeFindings(start: TrialStart): readonly TrialFinding[] {
   const { seen, recipe } = start;
   const writable = [...(recipe.service?.scratch ?? []), ...storesOfRecipe(recipe).flatMap(({ mount }) => mount ?? [])];
   const writes = [...seen.written, ...uploadsOf(start), ...refusedWrites(start)].filter(
-    ({ place, path }) =>
+    ({ place, path, kind }) =>
       !NEEDLESS.test(path) &&
+      (kind === 'sqlite' || !TEMPORARY.test(path)) &&
       !(place === 'home' && NEEDLESS_AT_HOME.test(path)) &&
       !((place === 'release' || place === 'elsewhere') && writable.some((one) => holds(one, path))),
   );
@@ -89,6 +92,7 @@ function refusedWrites(start: TrialStart): readonly ObservedWrite[] {
 /** The directory to keep for a path, or the path itself if its directory is the app's own. */
 function placeOf(start: TrialStart, { place, path, kind }: ObservedWrite): string {
   if (place === 'home') return '';
+  if (TEMPORARY.test(path)) return path;
   const parts = path.split('/');
   if (place === 'state') return parts[0] ?? '';
   const directories = parts.slice(0, kind === 'directory' ? undefined : -1);
@@ -137,7 +141,9 @@ function findingsFor(start: TrialStart, id: string, all: readonly ObservedWrite[
   const what = `it writes ${place}${isFile ? '' : '/'}`;
   if (!isMountable || (isFile && databases.length === 0)) {
     const remedy = 'It cannot write there when it is live. Point it to a store, or to its standard output for a log.';
-    return [{ id, kind: 'question', what, remedy, attempts: byVariable(start, first.path, isFile ? null : place) }];
+    const attempts = byVariable(start, first.path, isFile ? null : place);
+    if (databases.length > 0) return lost(`${what}, a SQLite database that Idunn does not keep`, attempts);
+    return [{ id, kind: 'question', what, remedy, attempts }];
   }
   if (isFile) return lost(`${what}, a SQLite database`, keeping([store(start, 'sqlite', name, place)]));
   const isPassing = PASSING.test(posix.basename(place)) || all.every(({ path }) => /\.(?:log|pid|lock)$/.test(path));

@@ -10,7 +10,7 @@ import type { RunsAs } from '../../../system/user/setpriv.ts';
 /** The home of a program whose binding gives it none. */
 export const TRIAL_HOME = '/idunn-home';
 /** Most of a release's files, and hardly ever changed in place. */
-const DEPENDENCIES = new Set(['node_modules', 'site-packages', 'gems']);
+const DEPENDENCIES = /^(?:node_modules|gems)$/;
 const COPIED_BYTES = 64 * 1_048_576;
 
 interface PlacesOrder extends Pick<LaunchContract, 'writable'>, Pick<StateContract, 'stores'> {
@@ -64,15 +64,18 @@ async function makeInside(twin: string, path: string): Promise<void> {
   await mkdir(join(twin, path));
 }
 
-async function copyTree(from: string, to: string, limitBytes: number): Promise<void> {
+async function copyTree(from: string, to: string, mostBytes: number): Promise<void> {
   await mkdir(to, { recursive: true });
-  const isWhole = limitBytes === Number.POSITIVE_INFINITY;
-  for (const entry of await readdir(from, { withFileTypes: true })) {
+  const entries = await readdir(from, { withFileTypes: true });
+  // Python's packages may be installed in a directory of any name.
+  const holdsPackages = DEPENDENCIES.test(basename(from)) || entries.some(({ name }) => name.endsWith('.dist-info'));
+  const limitBytes = holdsPackages && Number.isFinite(mostBytes) ? 0 : mostBytes;
+  for (const entry of entries) {
     const [source, copy] = [join(from, entry.name), join(to, entry.name)];
     // Stores may be nested, and a link that the outer one brought must not be followed (I11).
     const existing = lstatSync(copy, { throwIfNoEntry: false });
     if (existing !== undefined && !(existing.isDirectory() && entry.isDirectory())) continue;
-    if (entry.isDirectory()) await copyTree(source, copy, !isWhole && DEPENDENCIES.has(entry.name) ? 0 : limitBytes);
+    if (entry.isDirectory()) await copyTree(source, copy, limitBytes);
     else if (limitBytes === 0) continue;
     else if (entry.isSymbolicLink()) await symlink(await readlink(source), copy);
     else {
