@@ -18,6 +18,7 @@ const MANIFESTS: ReadonlySet<string> = new Set(['Procfile', '.env', ...STACKS.fl
 const SITE_SETTINGS = /^(?:config\/_default\/)?(?:hugo|config)\.(?:toml|ya?ml|json)$/;
 const FURTHER = [
   SITE_SETTINGS,
+  /^(?:[^/]+\/){0,2}\.gitignore$/,
   VERSION_FILES,
   DEPLOYMENT_FILES,
   SUPERVISOR_FILES,

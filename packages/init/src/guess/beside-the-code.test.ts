@@ -52,6 +52,9 @@ test('a directory that the program writes is scratch or a store, by its name', (
   const uploads = node("multer({ dest: 'public/uploads/' })");
   assert.deepEqual(storesOf(proposedFor(uploads)), ['files uploads at public/uploads']);
   assert.deepEqual(storesOf(proposedFor({ ...uploads, 'public/uploads/logo.png': '' })), []);
+  const ignoring = { '.gitignore': 'dist\n.tmp\n*.tmp\n' };
+  assert.deepEqual(proposedFor({ ...uploads, ...ignoring }).service.scratch, ['.tmp']);
+  assert.equal(proposedFor({ ...node(''), ...ignoring }).service.scratch, undefined);
 });
 
 test('commands of the web line that build run in the build, once', () => {

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { type Facts, placeOf, sources } from '../facts.ts';
+import { type Facts, placeOf, sources, textOf } from '../facts.ts';
 import { withStore } from '../frameworks/settings-state.ts';
 import { type Guess, type Store, suspicion } from '../model.ts';
 import { holdsFiles, inTree } from './state.ts';
@@ -10,6 +10,7 @@ const UPLOADS_TO = String.raw`\bmulter\(\s*\{\s*dest:|\bUPLOAD_FOLDER(?:["']\])?
 /** A directory at a fixed relative path that the program creates or stores uploads in, or a log file. */
 const WRITTEN = new RegExp(String.raw`(?:${MAKES}|${UPLOADS_TO}|(\w*FileHandler\())${PATH}`, 'g');
 const PASSING = /^\.?(?:logs?|te?mp|cache|pids)$/;
+const IGNORED = /^\/?(\.?tmp|temp)\/?\*?\r?$/gm;
 const KEPT = /^(?:uploads?|media|attachments|storage|data)$/;
 
 interface WrittenDirectories {
@@ -45,6 +46,13 @@ export function withWrittenDirectories(
         withStore({ stores, guesses }, { kind: 'files', path: name, mount, guess: because }, because);
       }
     }
+  }
+  // A library puts an upload there before the app moves it into a store, and no start shows that.
+  const mounts = stores.flatMap(({ kind, mount }) => (kind === 'files' && mount) || []);
+  for (const [, mount = ''] of mounts.length === 0 ? [] : (textOf(facts, '.gitignore') ?? '').matchAll(IGNORED)) {
+    if ([...scratch, ...mounts].some((one) => overlaps(one, mount))) continue;
+    scratch.push(mount);
+    guesses.push(suspicion(`${mount}/ is writable, and is not kept`, '.gitignore names it'));
   }
   return { stores, scratch, guesses };
 }

@@ -110,7 +110,9 @@ test('only the variable that moves the port is kept, and a port that nothing mov
 test('variables that an app names one by one end in one list, and a signing key is generated', async () => {
   const { asked, binding, recipe } = await tried((given) => {
     const name = ['JWT_SECRET', 'STRIPE_SECRET', 'MAIL_URL'].find((one) => !(one in given));
-    return name === undefined ? {} : { crash: `Error: ${name} is required` };
+    return name === undefined
+      ? {}
+      : { crash: name === 'MAIL_URL' ? `could not find '${name}'` : `Error: ${name} is required` };
   });
   assert.deepEqual(asked, ['STRIPE_SECRET', 'MAIL_URL']);
   assert.deepEqual(binding.secret, { JWT_SECRET: { stored: true, generate: true } });
