@@ -79,7 +79,8 @@ export function withTools<P extends AnyProposal>(proposal: P, facts: Facts): P {
     tools[name] = version;
     const because = first === undefined ? lack : `${first.file} asks for ${first.range}, and ${lack}`;
     if (lines.some((line) => compareToolVersions(`${line}.9999`, version) >= 0)) {
-      const nearest = version.split('.').length > 2 ? ', or the nearest that can be had' : '';
+      const newer = name === 'go' ? ', which fetches a newer Go if go.mod needs one' : '';
+      const nearest = version.split('.').length > 2 ? ', or the nearest that can be had' : newer;
       guesses.push(declaredFact(`Idunn installs ${version === '0' ? name : `${name} ${version}`}${nearest}`, because));
     } else {
       const remedy = 'The plan says whether it can be had. If not, change it under [tools] of the recipe.';
