@@ -258,3 +258,12 @@ test('the first rehearsal of a fleet lets its user reach its secrets, or names t
   assert.equal(codeOf(await bench.rehearse(reading, http('/'))), 'workload-path-closed');
   assert.deepEqual(await bench.leftovers(), []);
 });
+
+test('a program is rehearsed while the live build holds the only port', IN_SANDBOX, async (t) => {
+  const bench = new RehearsalBench(t);
+  const launch = await bench.program('service');
+  const live = createServer().listen(launch.endpoint?.fromPort, '127.0.0.1');
+  t.after(() => live.close());
+  await once(live, 'listening');
+  assert.deepEqual(await bench.rehearse(launch, attended({ kind: 'tcp' })), { ok: true, value: 'passed' });
+});

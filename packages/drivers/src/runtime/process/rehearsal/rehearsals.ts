@@ -11,7 +11,7 @@ import { gatherSecrets } from '../../../system/secrets/gather.ts';
 import { chooseUser, withOwnerFirst } from '../../../system/user/choose.ts';
 import { redactorFor, redactText, tailOf } from '../../activations/log-file.ts';
 import { LogKeeper } from '../../activations/log-rotation.ts';
-import type { Ports } from '../../activations/ports.ts';
+import type { PortRange, Ports } from '../../activations/ports.ts';
 import { wholeLog, withKeptLog } from '../../logs/failure-log.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { closeOutput } from '../output.ts';
@@ -78,7 +78,8 @@ export class Rehearsals {
     if (!sandbox.ok) return sandbox;
     return orWithoutOverlays(signal, (use) =>
       this.#inPlace(request.plan, async (place) => {
-        const port = await ports().promise(place.id, launch.endpoint, []);
+        const only = onlyPort(launch.endpoint);
+        const port = only === undefined ? await ports().promise(place.id, launch.endpoint, []) : ok(only);
         const means = { options, machine, place, manager: manager.value, sandbox: sandbox.value };
         return port.ok ? tryStart(request, { ...means, port: port.value }, use, signal) : port;
       }),
@@ -166,7 +167,9 @@ export class Rehearsals {
     const { options, machine, ports } = this.#context;
     const { endpoint, manager: contract } = request.launch;
     // A pod's program keeps its fixed port, which is free in the container's own network.
-    const fixed = contract && 'port' in contract && endpoint?.socket !== true ? contract.port : undefined;
+    const ofPod = contract && 'port' in contract && endpoint?.socket !== true ? contract.port : undefined;
+    const isOffline = (manager ?? sandbox) !== null && request.rehearsal.network !== true;
+    const fixed = ofPod ?? (isOffline ? onlyPort(endpoint) : undefined);
     const port = fixed === undefined ? await ports().promise(place.id, endpoint, []) : ok(fixed);
     if (!port.ok) return port;
     const staged = await stage({
@@ -280,3 +283,7 @@ const failure = ({ target }: Named, because: string, detail?: Json): Refusal =>
   refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, detail === undefined ? {} : { detail });
 
 const failed = (request: Named, because: string): Outcome<never> => refused(failure(request, because));
+
+/** The live build holds a range's only port, but that is free in a network of one's own. */
+const onlyPort = (range: PortRange | null): number | undefined =>
+  range !== null && range.fromPort === range.toPort ? range.fromPort : undefined;
