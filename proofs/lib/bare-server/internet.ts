@@ -8,7 +8,7 @@ import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
 import type { Pebble } from '../../../tests/e2e/lib/pebble.ts';
 
 const AUTHORITY = 'acme-v02.api.letsencrypt.org';
-const REGISTRIES = ['deb.debian.org', 'pypi.org', 'files.pythonhosted.org'];
+const REGISTRIES = ['deb.debian.org', 'pypi.org', 'files.pythonhosted.org', 'conda.anaconda.org'];
 
 export interface Internet {
   /** A line for the server's /etc/hosts. */
@@ -18,8 +18,8 @@ export interface Internet {
 }
 
 /**
- * All that the server can reach, at this machine's address in their private network: the registries of Debian and
- * Python, and Pebble under the name of Let's Encrypt. So Idunn runs with its defaults.
+ * All that the server can reach, at this machine's address in their private network: the registries of Debian,
+ * Python and conda-forge, and Pebble under the name of Let's Encrypt. So Idunn runs with its defaults.
  */
 export async function serveInternet(
   scope: Pick<Scope, 'after'>,
