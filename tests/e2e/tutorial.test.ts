@@ -26,7 +26,7 @@ test('the tutorial does what it says on a bare server', { skip: NO_BARE_WORLD },
     const output = await type(block.words.map((word) => `'${word}'`).join(' '), block.code);
     // Times and commits differ from run to run.
     const general = (text: string): string => text.replaceAll(/ *[\d.]+ s\b|\b[\da-f]{7}\b|\d+\.\d+\.\d+| y$/gm, '');
-    for (const line of block.output.filter((one) => one !== '…')) {
+    for (const line of block.output.flatMap((one) => one.split('…'))) {
       assert.ok(general(output).includes(general(line)), `${line} is not in:\n${output}`);
     }
     if (block.words.includes('up')) await curl('-d apples');
