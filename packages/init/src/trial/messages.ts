@@ -9,6 +9,7 @@ const LACKS = /missing|required|not (?:set|defined|f(?:ou|i)nd|configured|provid
 const NAMED = /KeyError: '([A-Z]\w+)'|Set the (\w+) env|resolve placeholder '([A-Z]\w+)'|^(\w+)\n +Field required/gm;
 const NO_VARIABLE = /^(?:ERR|ERROR|E[A-Z]+$|MODULE_NOT|FATAL|WARN|INFO|DEBUG|NULL|NOT$|SQL|JSON|URL$|API$|HTTP$|TLS$)/;
 const DJANGO_SETTING = /\b(?:[Rr]equested setting |settings\.)\w+/g;
+const INFORMS = /^.{0,40}\bINFO\b.*/gm;
 const VARIABLES_LIMIT = 24;
 const NO_TABLES =
   /no such table|relation "[^"]+" does not exist|[Tt]able .* does(?:n't| not) exist|unapplied migration|not up to date/;
@@ -23,7 +24,9 @@ export function errorsOf({ seen: { runs, pages } }: TrialStart): string {
   const failed = runs.filter(
     (run) => run.kind !== 'command' && (hasFailed(run) || (run.kind === 'service' && isSilent)),
   );
-  return [...failed.map(({ output }) => output), ...broken.map(({ body }) => body ?? '')].join('\n');
+  return [...failed.map(({ output }) => output.replaceAll(INFORMS, '')), ...broken.map(({ body }) => body ?? '')].join(
+    '\n',
+  );
 }
 
 export function messageFindings(start: TrialStart): readonly TrialFinding[] {

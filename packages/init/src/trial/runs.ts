@@ -42,8 +42,10 @@ export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
     if (run.kind === 'build') return [];
     if (run.kind === 'migration') return [{ id: 'migrates', kind: 'seen', what: 'the migration runs on empty data' }];
     if (run.kind === 'process') return [{ id: `${id} runs`, kind: 'seen', what: `${subject} keeps running` }];
-    if (!hasAnswered(seen))
-      return [{ id, kind: 'fault', what: 'the app runs, but answers on no port', output, remedy }];
+    if (!hasAnswered(seen)) {
+      const slow = 'If it was still starting, raise warming_ms and ready_ms under [deadlines] of the binding.';
+      return [{ id, kind: 'fault', what: 'the app runs, but answers on no port', output, remedy: slow }];
+    }
     const said = DEVELOPMENT_SERVER.exec(run.output)?.[0];
     if (said === undefined) return [];
     const better = 'It is slow, and may show its code to visitors. Name another: idunn init --overwrite -- COMMAND';

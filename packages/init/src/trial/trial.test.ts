@@ -219,3 +219,8 @@ test('of what it writes to /tmp, only a database matters', async () => {
     ['fault: writes elsewhere /tmp/shop.db'],
   );
 });
+
+test('a line that only informs names no cause', async () => {
+  const { open } = await tried(() => ({ crash: '12:00:01  INFO 9 --- history table "a" does not exist yet\nKilled' }));
+  assert.deepEqual(open, ['service main']);
+});
