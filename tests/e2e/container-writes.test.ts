@@ -48,7 +48,8 @@ test('what a container writes outside its stores is named, kept, and moves into 
   await appendFile(join(fleet.directory, 'fleet.toml'), `\n[containers]\nsocket = "${socket}"\n`);
   const state = join(fleet.work, 'notes');
   await mkdir(state);
-  for (const name of ['cache', 'data', 'uploads']) await mkdir(join(fleet.repository, 'app', name), { recursive: true });
+  for (const name of ['cache', 'data', 'uploads'])
+    await mkdir(join(fleet.repository, 'app', name), { recursive: true });
   await fleet.bind(
     (text) => `${text.slice(0, text.indexOf('[runner.'))}[runner.dockerfile]
 kind = "dockerfile"

@@ -42,11 +42,11 @@ export function urlLogin(facts: Facts, name: string, why: string, fallback: stri
   const has = (names: RegExp): boolean => findDependency(facts, names) !== null;
   const named = evidence(sources(facts), /\bpostgresql\+(psycopg|asyncpg)\b/)?.match[1];
   const installed = has(/^psycopg2/) ? undefined : ['asyncpg', 'psycopg'].find((one) => has(new RegExp(`^${one}`)));
-  const driver = named ?? (has(/sqlalchemy|^sqlmodel$/) ? installed : undefined);
+  const dbapi = named ?? (has(/sqlalchemy|^sqlmodel$/) ? installed : undefined);
   const [user, password] = [loginSlot('user'), loginSlot('password')];
   const place = `${loginSlot('host')}:${loginSlot('port')}/${loginSlot('database')}`;
-  const tls = `${driver === 'asyncpg' ? 'ssl' : 'sslmode'}=${loginSlot('sslmode')}`;
-  if (driver !== undefined) return { name, value: `postgresql+${driver}://${user}:${password}@${place}?${tls}`, why };
+  const tls = `${dbapi === 'asyncpg' ? 'ssl' : 'sslmode'}=${loginSlot('sslmode')}`;
+  if (dbapi !== undefined) return { name, value: `postgresql+${dbapi}://${user}:${password}@${place}?${tls}`, why };
   if (fallback?.startsWith('jdbc:') !== true && !name.includes('JDBC')) return login(name, 'url', why);
   return { name, value: `jdbc:postgresql://${place}?user=${user}&password=${password}&${tls}`, why };
 }

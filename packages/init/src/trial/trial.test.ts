@@ -160,7 +160,7 @@ test('a refused write outside the release moves to a store by the variable besid
   assert.equal(binding.environment.SHOP_DIR, '{state-path:data}');
 });
 
-test('a setting of the image that leads into a volume becomes a flag and a store, if the app takes that flag', async () => {
+test('an image’s setting that leads into a volume becomes a flag and a store, if the app takes it', async () => {
   const files = {
     Dockerfile: 'VOLUME /srv /db',
     'docker/settings.json': '{\n"root": "/srv",\n"database": "/db/a.bolt",\n"cert": "/etc/a",\n"plain": "/srv/b"\n}',

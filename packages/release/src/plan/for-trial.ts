@@ -13,7 +13,10 @@ export interface TrialChoices {
 /** Followed by a variable's name, it names a secret that has no value. A trial makes one up. */
 const MADE_UP = 'idunn.made-up.';
 
-/** Grants what is harmless in the sandbox: stores, migrations and variables, but no secret. The plan must never be deployed (I11). */
+/**
+ * Grants what is harmless in the sandbox: stores, migrations and variables, but no secret. The plan must never be
+ * deployed (I11).
+ */
 export function forTrial(bound: BindingDocument, asked: RecipeDocument, { variables }: TrialChoices) {
   const { binding } = bound;
   const { service, state } = asked.recipe;
