@@ -171,7 +171,8 @@ test('a trial gets no secret that the binding does not grant', { skip: needsGrou
     recipe: recipe.replace('[service]', '[service]\nsecrets = ["postgres"]'),
   };
   const events = await fleet.client.try(request, new AbortController().signal);
-  const last = events.ok ? (await Array.fromAsync(events.value)).at(-1) : events;
+  let last: unknown = events;
+  if (events.ok) for await (const event of events.value) last = event;
   assert.match(JSON.stringify(last), /not-admitted[^]*postgres/);
 });
 

@@ -22,7 +22,8 @@ export function emptyRedis(environment: Variables, asUser: readonly string[]) {
   const start = [...asUser, server, '--bind', HOST, '--port', PORT, '--save', '', '--dir', '/dev'];
   // The pipe ends when the server is ready, or has failed.
   const script = `(${start.map(quoted).join(' ')} &) | /bin/grep -qi 'ready to accept'; exec "$@"`;
-  return { words: ['/bin/sh', '-c', script, 'sh'], environment: { ...environment, ...Object.fromEntries(moved) } };
+  const words = ['/bin/sh', '-c', script, 'sh'] as const;
+  return { words, environment: { ...environment, ...Object.fromEntries(moved) } };
 }
 
 const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;

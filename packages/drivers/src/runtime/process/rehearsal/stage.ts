@@ -142,7 +142,12 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
       (manager && runs) ?? undefined,
     );
     const marks = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
-    return { argv: [...(redis?.words ?? []), ...rehearser.argv, ordersFile], environment: marks, entry: null, cwd };
+    return {
+      argv: redis === null ? [...rehearser.argv, ordersFile] : [...redis.words, ...rehearser.argv, ordersFile],
+      environment: marks,
+      entry: null,
+      cwd,
+    };
   };
   if (manager === null) return ok({ seen, result, run: inSandbox(staging, start, runs, replace) });
   await writeDurably(place.contract, JSON.stringify(launch.manager), 0o600);

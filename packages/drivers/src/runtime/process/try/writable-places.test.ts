@@ -21,6 +21,7 @@ test('a nested store is not filled through a link that the outer one brought', a
       { id: 'b', kind: 'files', path: 'a/b' },
     ],
     writable: {
+      artifact: 'app',
       scratch: [],
       mounts: [
         { store: 'a', path: 'one' },
