@@ -148,3 +148,10 @@ test('MEDIA_ROOT gets a store beside PostgreSQL only if something shows uploads'
   assert.deepEqual([storesOf(uploads), uploads.postgres?.overlap], [['files media at media'], false]);
   assert.match(doubtsOf(uploads), /also keeps media, so each deployment stops the old build first/);
 });
+
+test('static files that were collected and committed are served as they are', () => {
+  const settings = `${SETTINGS}STATIC_ROOT = BASE_DIR / 'static'\n`;
+  assert.match(stepsOf(proposedFor(project(settings))), /STATIC_ROOT[^]*collectstatic/);
+  const steps = stepsOf(proposedFor(project(settings, { 'static/staticfiles.json': '{}' })));
+  assert.doesNotMatch(steps, /STATIC_ROOT|collectstatic/);
+});

@@ -18,7 +18,7 @@ import {
   staticFiles,
   uploads,
 } from './production.ts';
-import { type DjangoSettings, djangoSettings, NAME_SETTINGS, settingOf, variableOf } from './settings.ts';
+import { type DjangoSettings, djangoSettings, NAME_SETTINGS, pathOf, settingOf, variableOf } from './settings.ts';
 import { djangoState } from './state.ts';
 
 /** A build step writes this module, so that the repository stays as it is. */
@@ -83,6 +83,9 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   const { migrates, ...state } = djangoState(facts, settings, postgres !== null);
   const health = healthOf(facts, settings);
   const hasStatic = settings.files.some(({ text }) => text.includes('django.contrib.staticfiles'));
+  const root = settingOf(settings, 'STATIC_ROOT');
+  // A project that commits what it has collected may not have the sources built, so collecting again would lose files.
+  const isCollected = root !== null && isTracked(facts, `${pathOf(settings, root)}/staticfiles.json`);
   const parts: Production[] = [
     { lines: postgres?.lines ?? [] },
     debug(settings),
@@ -90,7 +93,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
     allowedHosts(settings, wishes),
     redirects(settings, wishes.health ?? health?.path ?? '/'),
     uploads(facts),
-    ...(hasStatic ? [staticFiles(settings)] : []),
+    ...(hasStatic ? [staticFiles(settings, isCollected)] : []),
   ];
   const lines = ['import os', `from ${settings.module} import *`, ...parts.flatMap((one) => one.lines)];
   const generatedSecrets = parts.flatMap((one) => one.generatedSecrets ?? []);
@@ -124,7 +127,10 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
       ...Object.fromEntries([...given, ...required].map((name) => [name, name.endsWith('_URL') ? url(name) : '0'])),
       DJANGO_SETTINGS_MODULE: MODULE,
     },
-    steps: [installStep('settings', ['python3', '-c', WRITE, ...lines]), ...(hasStatic ? [...make, collect] : [])],
+    steps: [
+      installStep('settings', ['python3', '-c', WRITE, ...lines]),
+      ...(hasStatic && !isCollected ? [...make, collect] : []),
+    ],
     ...(health === null ? {} : { health }),
     ...(migrates ? { releaseCommand: MIGRATE } : {}),
     stores: state.stores,

@@ -71,11 +71,11 @@ export function allowedHosts(settings: DjangoSettings, { domains = [] }: Wishes)
 }
 
 /** Without DEBUG, Django serves no static files. WhiteNoise serves what collectstatic has gathered. */
-export function staticFiles(settings: DjangoSettings): Production {
-  const root = "STATIC_ROOT = os.path.join(os.path.dirname(__file__), 'collected-static')";
-  if (settings.files.some(({ text }) => text.includes('WhiteNoiseMiddleware'))) return { lines: [root] };
+export function staticFiles(settings: DjangoSettings, isCollected: boolean): Production {
+  const root = isCollected ? [] : ["STATIC_ROOT = os.path.join(os.path.dirname(__file__), 'collected-static')"];
+  if (settings.files.some(({ text }) => text.includes('WhiteNoiseMiddleware'))) return { lines: root };
   return {
-    lines: [root, "MIDDLEWARE = [*MIDDLEWARE[:1], 'whitenoise.middleware.WhiteNoiseMiddleware', *MIDDLEWARE[1:]]"],
+    lines: [...root, "MIDDLEWARE = [*MIDDLEWARE[:1], 'whitenoise.middleware.WhiteNoiseMiddleware', *MIDDLEWARE[1:]]"],
     guesses: [declaredFact('WhiteNoise serves the static files', 'Django serves none in production')],
   };
 }
