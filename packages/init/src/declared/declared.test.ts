@@ -259,9 +259,9 @@ const namesOf = (all: readonly { readonly name: string }[] = []): string => all.
 
 test('only what the operator must decide is asked for, and a tick lists what the binding gets', async () => {
   const environment = [
-    ...['ALLOW_PASSWORD_CHANGES=true', 'TOKEN_HOURS=24', 'SENDER=a@example.com', 'LOG_LEVEL=debug', 'PUID=1'],
-    ...['DB_ENGINE=sqlite', 'POSTGRES_PASSWORD=a', 'PASSWORD_SALT_FILE=/run/secrets/a', 'CACHE_URL=redis://a:b@kv'],
-  ];
+    ['ALLOW_PASSWORD_CHANGES=true', 'TOKEN_HOURS=24', 'SENDER=a@example.com', 'LOG_LEVEL=debug', 'PUID=1'],
+    ['DB_ENGINE=sqlite', 'POSTGRES_PASSWORD=a', 'PASSWORD_SALT_FILE=/run/secrets/a', 'CACHE_URL=redis://a:b@kv'],
+  ].join();
   const files = composed(
     `environment: [${environment}]\n    env_file: .env\n    # ADMIN_EMAIL: a\n  kv: { image: redis }`,
     {

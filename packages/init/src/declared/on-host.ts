@@ -74,7 +74,9 @@ export function onHost(
   const workers = entry === null || isRun ? [] : workersOf(facts, entry);
   const taken = [...setup, entry?.migration, entry?.command];
   const isLost = (line: string): boolean =>
-    (RUNS_A_PROGRAM.test(line) || /^set -- -/.test(line) || (workers.length === 0 && /\bsupervisord /.test(line))) &&
+    (RUNS_A_PROGRAM.test(line) ||
+      line.startsWith('set -- -') ||
+      (workers.length === 0 && /\bsupervisord /.test(line))) &&
     !taken.includes(line) &&
     !workers.some(([, command]) => line.includes(command));
   const skipped = (entry?.scripts ?? [])

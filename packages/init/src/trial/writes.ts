@@ -67,7 +67,8 @@ function volumeFindings(start: TrialStart): readonly TrialFinding[] {
   return [...keys].flatMap(([key = '', path = '']): readonly TrialFinding[] => {
     const volume = volumes.find((one) => holds(one, path));
     const isFlag = linesWith(start, key).some((line) => FLAG_OF.exec(line)?.[1] === key);
-    if (volume === undefined || !isFlag || service.args?.some((one) => `${one}`.startsWith(`--${key}`))) return [];
+    const isGiven = service.args?.some((one) => typeof one === 'string' && one.startsWith(`--${key}`));
+    if (volume === undefined || !isFlag || isGiven) return [];
     const name = posix.basename(volume);
     const existing = storesOfRecipe(start.recipe).find((one) => one.path === name);
     const value = `--${key}={state-path:${existing?.id ?? freeId(start, name)}}${path.slice(volume.length)}`;

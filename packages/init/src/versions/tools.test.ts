@@ -89,7 +89,9 @@ test('init asks for a tool only where the machine lacks what the repository name
 test('a version file at the top counts for a folder', async () => {
   const files: Files = { '.nvmrc': '24', 'api/server.js': '' };
   const { texts } = await readSources({
-    ...{ prefix: 'api', tracked: ['server.js'], executable: [] },
+    prefix: 'api',
+    tracked: ['server.js'],
+    executable: [],
     everything: () => Promise.resolve(Object.keys(files)),
     read: (path) => Promise.resolve(Buffer.from(files[path] ?? '')),
   });

@@ -15,7 +15,10 @@ test('a nested store is not filled through a link that the outer one brought', a
   await symlink(outside, join(tree, 'one/b/f'));
   await writeFile(join(tree, 'two/f'), 'changed');
   await makeWritablePlaces(join(top, 'trial/copies/copy'), {
-    ...{ root: join(top, 'none'), tree, runs: null, isOverlaid: false },
+    root: join(top, 'none'),
+    tree,
+    runs: null,
+    isOverlaid: false,
     stores: [
       { id: 'a', kind: 'files', path: 'a' },
       { id: 'b', kind: 'files', path: 'a/b' },
