@@ -19,6 +19,7 @@ import { fileURLToPath } from 'node:url';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import { codeOf } from '../testing/bench.ts';
+import { prepareView } from '../writable/view.ts';
 import { createSandboxFinder, READ_ONLY_MACHINE } from './sandbox.ts';
 import { attended, http, RehearsalBench } from './testing/rehearsal-bench.ts';
 
@@ -148,6 +149,15 @@ test(
     assert.equal(codeOf(granted), 'ok');
   },
 );
+
+test('a program finds the directory of a new store of files', async (t) => {
+  const bench = new RehearsalBench(t);
+  const state = { ...bench.state, stores: [{ id: 'files', kind: 'files', path: 'files' }] } as const;
+  const launch = await bench.program('silent');
+  const request = { ...bench.request(launch, http('/'), { state }), activation: { activation: 'a' } };
+  await prepareView(request, null, bench.options);
+  assert.ok(existsSync(join(state.root, 'files')));
+});
 
 const WITH_REDIS = { skip: !(SANDBOX.ok && existsSync('/usr/bin/redis-server')) && 'it needs a sandbox and Redis' };
 test('an app that needs Redis is rehearsed with an empty one, and never with its own', WITH_REDIS, async (t) => {

@@ -1,11 +1,12 @@
-import { lstatSync, realpathSync } from 'node:fs';
+import { existsSync, lstatSync, realpathSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
+import { containerOf, type StateContract } from '@idunn/release';
 import { inspectRoot, makeStoreDirectory } from '../../../state/sqlite-lease/store-file.ts';
 import { seedStore } from '../../../state/store/seed.ts';
+import { ifAllowed } from '../../../system/background/priority.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
@@ -24,10 +25,12 @@ export interface ViewRequest extends Pick<LaunchRequest, 'release' | 'launch' | 
 
 /** Creates the directories behind a launch's writable paths; `null` if it has none. Safe to repeat. */
 export async function prepareView(
-  { release, launch: { writable }, state, activation: { activation }, copy }: ViewRequest,
+  { release, launch, state, activation: { activation }, copy }: ViewRequest,
   runs: RunsAs | null,
   { roots, artifactFile }: ViewOptions,
 ): Promise<Outcome<View | null>> {
+  const { writable } = launch;
+  if (state !== null && containerOf(launch) === null) makeUnmounted(copy ?? state.root, state, writable?.mounts ?? []);
   if (writable === undefined) return ok(null);
   const { artifact, scratch, mounts } = writable;
   const top = artifactFile(release, artifact, '');
@@ -69,6 +72,17 @@ export async function namespaceFor(
   const { release } = view.value;
   const cwd = join(release, relative(options.artifactFile(request.release, '', ''), request.command.cwd));
   return openNamespace(bubblewrap, viewWords(view.value), cwd);
+}
+
+/** A program that is given a directory expects it to exist, as a volume does. A mounted store is filled first. */
+function makeUnmounted(root: string, { stores }: StateContract, mounts: readonly { readonly store: string }[]): void {
+  const isMounted = (path: string): boolean =>
+    stores.some((one) => `${path}/`.startsWith(`${one.path}/`) && mounts.some(({ store }) => store === one.id));
+  for (const { kind, path } of stores) {
+    const owner = kind === 'files' && !isMounted(path) && !existsSync(join(root, path)) ? inspectRoot(root) : null;
+    // If that is refused, the program reports the missing directory.
+    if (owner?.ok) ifAllowed(() => makeStoreDirectory(root, path, owner.value)?.[Symbol.dispose]());
+  }
 }
 
 /** The first component of a directory's path that is a file or link in the release, or `null`. */
