@@ -90,14 +90,17 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
   const applied = patch.length > 0 && faults.length === 0 && (options.apply ?? (await agrees(context)));
   const written = applied ? await write(tree, files, stateRoot) : answered(null);
   if (!written.ok) return written;
-  const works = faultsOf(result).length === 0 && (applied || !result.corrections.some(({ isNeeded }) => isNeeded));
-  const next = await nextCommands(context, tree, result, applied);
+  const isPatched = applied || !result.corrections.some(({ isNeeded }) => isNeeded);
+  const works = isPatched && faults.length + faultsOf(result).length === 0;
+  // Each mistake in the files has its own remedy.
+  const next = faults.length > 0 ? [] : await nextCommands(context, tree, result, applied);
   if (json)
     printJson(environment, { schema: 'idunn.try/v1', target, works, applied, patch, faults, next, ...shownOf(result) });
   else {
     const verdict = works ? `${style.good(signsOf(style).yes)} ${target} works as far as one start shows` : null;
     const lines = [...(applied ? ['The patch is applied.'] : []), ...(verdict === null ? [] : [verdict])];
-    printLines(environment.out, [...lines, style.bold('Next'), ...next.map((words) => `  ${words}`)]);
+    const commands = next.length === 0 ? [] : [style.bold('Next'), ...next.map((words) => `  ${words}`)];
+    printLines(environment.out, [...lines, ...commands]);
   }
   return answered(works ? EXIT.done : EXIT.failed);
 }
