@@ -45,6 +45,10 @@ test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
     assert.equal(JSON.parse(await says('init --json', /./)).unchanged.length, 2);
   });
 
+  await t.test('try pushes the commit, and the server builds it with the recipe that is here', async () => {
+    await says('try', /site works[^]*git add[^]* {2}idunn up site\n/);
+  });
+
   await t.test('a plain up pushes the newest commit, but not without the remembered server', async () => {
     git('add', 'deployment');
     publish('two');
