@@ -91,3 +91,13 @@ test('without a Dockerfile, heroku-postbuild is declared, and a usual script onl
     )?.kind;
   assert.deepEqual([kindOf('heroku-postbuild'), kindOf('build')], ['declared', 'suspected']);
 });
+
+test('a Node app has a home as in its image, unless its code may keep data there', () => {
+  const node = (code: string) =>
+    of(
+      { 'package.json': json({ scripts: { start: 'node a.js' } }), 'a.js': code },
+      'FROM node\nCOPY . .\nCMD node a.js',
+    );
+  assert.equal(variableOf(node('listen(process.env.PORT)'), 'HOME'), '/idunn-home');
+  assert.notEqual(variableOf(node('open(os.homedir())'), 'HOME'), '/idunn-home');
+});

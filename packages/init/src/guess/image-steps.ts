@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { DockerfileFault } from '@idunn/kernel/dockerfile';
 import { followImage, type ImageAction, locate, type StageLayout } from '../declared/image-build.ts';
 import { deploymentOf, TOOL_CACHE } from '../declared/index.ts';
-import { type Facts } from '../facts.ts';
+import { evidence, type Facts, sources } from '../facts.ts';
 import { type BuildStep, declaredFact, type Language } from '../model.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
 import type { StackBuild } from '../stacks/stack.ts';
@@ -11,6 +11,9 @@ import { argvOf, asTolerant, FOR_SERVING, isSameBuild, NOT_CARRIED, withFlags } 
 import { purposeOfCommand, unwrapped } from './image-commands.ts';
 import { quotedWord } from './shell-line.ts';
 import { factsIn, stepIn } from './subfolder.ts';
+
+/** The path that a trial gives. Without the variable, some libraries skip the app's own settings file too. */
+const HOME = { name: 'HOME', value: '/idunn-home', why: 'a container has a home; this one is not writable' };
 
 const BUILD_MS = 1_800_000;
 /** How many commands or packages a doubt names. */
@@ -135,7 +138,11 @@ export function imageSteps(
     steps: [...steps, ...pending, ...pruned],
     /** Whether it shows the whole build. Otherwise it may expect a front end that was built before. */
     buildsFrontEnd: fronts.size > 0 || those('build').some(({ argv }) => !/^(?:go|make)$/.test(argv[0] ?? '')),
-    variables: variables.map((one) => ({ ...one, why: `where the build puts what ${file.path} copies there` })),
+    variables: [
+      ...variables.map((one) => ({ ...one, why: `where the build puts what ${file.path} copies there` })),
+      // The home of an app that names it may need a store.
+      ...(language === 'node' && evidence(sources(facts), /\bHOME\b|homedir/) === null ? [HOME] : []),
+    ],
     buildVariables: Object.assign({}, ...[...fronts.values()].map((one) => one.buildVariables)) as Record<
       string,
       string
