@@ -258,7 +258,7 @@ function healthOf(facts: Facts, { health: known }: MergedSettings, wishes: Wishe
     [declared?.value, `${declared?.where} names it`],
     [known?.path, known?.because],
   ].find(([one]) => typeof one === 'string') ?? [null, ''];
-  const answers = (at: string): string => `${at} answers 200 while it is healthy`;
+  const answers = (at: string): string => `Idunn checks its health at ${at}`;
   if (typeof path === 'string')
     return { value: { kind, path }, guesses: [...speaks, declaredFact(answers(path), because ?? '')] };
   if (kind === 'idunn') {
