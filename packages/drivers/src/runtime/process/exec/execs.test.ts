@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
@@ -51,6 +51,7 @@ test('I1: the state is read-only, also where a link leads a store out of it', co
   const { bench, start } = await serving(t, { controlGroups: 'never' });
   const [elsewhere, beside] = [join(bench.root, 'else where'), join(bench.root, 'beside')];
   mkdirSync(elsewhere);
+  rmdirSync(join(bench.state.root, 'data'));
   symlinkSync(elsewhere, join(bench.state.root, 'data'));
   const running = must(await start(`touch ${beside}; cd ${bench.state.root}; touch a data/b 2>&1`));
   assert.equal((await text(running.stdout)).match(/Read-only file system/g)?.length, 2);
