@@ -33,8 +33,8 @@ test('every job has a name of its own, and every proof is a job', () => {
 test('the default runs every unit test, and CI a rollout, the page and a failover', () => {
   const filesIn = (some: readonly Job[]) =>
     new Set(some.flatMap(({ files }) => files).filter((file) => /^packages\/(?!simulator\/)/.test(file)));
-  // The suite `postgres` starts a server for each case, in versions that Debian does not have.
-  const units = jobs.filter(({ suite }) => suite !== 'postgres');
+  // The suite `postgres` starts a server for each case, in versions that Debian does not have. `tools` downloads.
+  const units = jobs.filter(({ suite }) => suite !== 'postgres' && suite !== 'tools');
   assert.deepEqual(filesIn(jobs.filter(({ tier }) => tier === 'verify')), filesIn(units));
   const always = namesOf(jobs.filter(({ tier }) => tier !== 'all'));
   for (const name of ['canary-good', 'page', 'region-kill']) assert.ok(always.includes(`proofs: ${name}`), name);
