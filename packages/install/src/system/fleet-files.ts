@@ -11,13 +11,13 @@ import { removeTree } from '@idunn/kernel/ownership';
  */
 const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['cache', /^(?:git|stages|tools|builds|exports|inputs|steps|prebuilt|arriving|installed)$/],
-  ['releases', /^(?:[0-9a-f]{64}|plans|packages|\.rehearsals|\.copies|\.compiled|\.revoked|\.idunn)$/],
+  ['releases', /^(?:[0-9a-f]{64}|plans|packages|tools|\.rehearsals|\.copies|\.compiled|\.revoked|\.idunn)$/],
   ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
   ['runtime', /^(?:a|deploy-keys|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
   ['state', /^(?:adoptions|freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],
-  ['cache', /^(?:fingerprints|subjects|transfers)$/],
+  ['cache', /^(?:fingerprints|subjects|transfers|last-builds|tool-caches)$/],
   ['logs', /^router\.access$/],
-  ['state', /^route-settings$/],
+  ['state', /^(?:route-settings|reserve|usage|notify\.json(?:\..+)?)$/],
   ['releases', /^set-aside$/],
   ['runtime', /^copiers$/],
   ['state', /^region-copies$/],
