@@ -33,6 +33,8 @@ test('an agent runs a program under systemd and under Nomad', { skip: NO_SERVER 
       server.path(BINDING),
       `node = "raven"\n${written}`
         .replace(/^\[workload\]/m, `$&\ndriver = "${driver}"`)
+        // The agent has no power to back up.
+        .replace(/^backup_schedule = .*\n/m, '')
         .replace(/^root = .*/m, 'root = "/srv/raven/data"')
         .replace(/^\[(?:route|endpoint)\].*\n(?:.+\n)*/gm, '')
         .concat('\n[endpoint]\nfrom_port = 7001\nto_port = 7002\n'),
