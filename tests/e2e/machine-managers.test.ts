@@ -34,7 +34,7 @@ test('an agent runs a program under systemd and under Nomad', { skip: NO_SERVER 
       `node = "raven"\n${written}`
         .replace(/^\[workload\]/m, `$&\ndriver = "${driver}"`)
         // The agent has no power to back up.
-        .replace(/^backup_schedule = .*\n/m, '')
+        .replace(/^backup_(?:schedule|keep) = .*\n/gm, '')
         .replace(/^root = .*/m, 'root = "/srv/raven/data"')
         .replace(/^\[(?:route|endpoint)\].*\n(?:.+\n)*/gm, '')
         .concat('\n[endpoint]\nfrom_port = 7001\nto_port = 7002\n'),
