@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'smol-toml';
-import { mergedText } from './merge.ts';
+import { keptEdits, mergedText } from './merge.ts';
 import { sectionsOf, textOfSections } from './sections.ts';
 
 const EARLIER = `# Head
@@ -71,6 +71,18 @@ test('what a person changed or removed stays so while the proposal for it is the
   const own = NEXT.replace('b.js', 'mine.js').replace('\n# Added.\n[health]\npath = "/up"\n', '');
   assert.equal(mergedText(own, NEXT, NEXT), own);
   assert.equal(mergedText(own, NEXT, NEXT.replace('"1"', '"2"')), own.replace('"1"', '"2"'));
+});
+
+test('an edited value stays and is named when its proposal changes, unless the command line demands the new one', () => {
+  const file = (path: string, a: string, b: string): string =>
+    `[service]\npath = "${path}"\n[runner.build]\nenvironment = { A = "${a}", B = "${b}" }\n`;
+  const [earlier, own, next] = [file('a.js', '1', '1'), file('mine.js', 'mine', '1'), file('b.js', '2', '2')];
+  const text = mergedText(own, earlier, next) ?? '';
+  assert.equal(text, file('mine.js', 'mine', '2'));
+  assert.deepEqual(keptEdits(text, earlier, next), ['service.path', 'runner.build.environment.A']);
+  assert.deepEqual(keptEdits(text, next, next), []);
+  assert.equal(mergedText(own, null, next), next);
+  assert.equal(mergedText(own, earlier, next, /^service\.path$/), file('b.js', 'mine', '2'));
 });
 
 test('a file that is no TOML is not replaced', () => {
