@@ -9,7 +9,7 @@ import { give, unreached, usuallyRead, wordsGiven } from './given.ts';
 import { inAppFolder } from './guess/app-folder.ts';
 import { embedsWorkload, guessContract, sdkHealthPath } from './guess/embedded.ts';
 import { readVariables } from './guess/environment.ts';
-import { ANY_ANSWER, forks, guessHost } from './guess/health.ts';
+import { ANY_ANSWER, forks, guessHost, SUCCESS_OR_REDIRECT } from './guess/health.ts';
 import { launched } from './guess/launched.ts';
 import { manifestFault, nameOf } from './guess/manifest.ts';
 import { guessMigrations } from './guess/migrations.ts';
@@ -259,8 +259,9 @@ function healthOf(facts: Facts, { health: known }: MergedSettings, wishes: Wishe
     [known?.path, known?.because],
   ].find(([one]) => typeof one === 'string') ?? [null, ''];
   const answers = (at: string): string => `Idunn checks its health at ${at}`;
+  const status = kind === 'http' && declared !== null && wishes.health === null && { status: SUCCESS_OR_REDIRECT };
   if (typeof path === 'string')
-    return { value: { kind, path }, guesses: [...speaks, declaredFact(answers(path), because ?? '')] };
+    return { value: { kind, path, ...status }, guesses: [...speaks, declaredFact(answers(path), because ?? '')] };
   if (kind === 'idunn') {
     const guessed = sdkHealthPath(facts);
     return { value: { kind, path: guessed }, guesses: [...speaks, suspicion(answers(guessed), NO_PATH)] };

@@ -10,6 +10,7 @@ type Files = Readonly<Record<string, string>>;
 
 const WISHES: Wishes = { target: 'shop', health: null, tcp: false, stores: [], embedded: false, start: [] };
 const NODE: Files = { 'package.json': '{"scripts":{"start":"node server.js"}}', 'server.js': 'app.listen(3000)' };
+const STACK = { builder: 'stack' } as const;
 const IMAGE = 'FROM node\nWORKDIR /srv\nCOPY . .\nEXPOSE 3000\nCMD ["node", "/srv/server.js"]\n';
 
 async function factsOf(files: Files): Promise<Facts> {
@@ -108,6 +109,8 @@ for (const [file, text] of Object.entries(PLATFORMS)) {
         variables: ['MODE=live'],
       });
       assert.deepEqual((await declared(files)).volumes, ['files']);
+      assert.partialDeepStrictEqual((await proposed(files, STACK)).health, { path: '/ready', status: [200, 302] });
+      assert.deepEqual((await proposed(files, { ...STACK, health: '/up' })).health, { kind: 'http', path: '/up' });
       assert.partialDeepStrictEqual(await proposed(files), {
         image: { port: 4_000 },
         health: { path: '/ready' },
@@ -254,7 +257,6 @@ const composed = (lines: string, more: Files = {}): Files => ({
   'compose.yml': `services:\n  web:\n    build: .\n    ${lines}\n`,
   ...more,
 });
-const STACK = { builder: 'stack' } as const;
 const namesOf = (all: readonly { readonly name: string }[] = []): string => all.map(({ name }) => name).join(' ');
 
 test('only what the operator must decide is asked for, and a tick lists what the binding gets', async () => {

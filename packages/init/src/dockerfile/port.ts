@@ -2,7 +2,7 @@ import { type Described, tcpPort } from '../declared/described.ts';
 import { LOCAL_URL, pathOf } from '../declared/index.ts';
 import type { Stated } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
-import { ANY_ANSWER, guessHost } from '../guess/health.ts';
+import { ANY_ANSWER, guessHost, SUCCESS_OR_REDIRECT } from '../guess/health.ts';
 import { type Doubt, declaredFact, type Guess, type ProposedHealth, type Wishes } from '../model.ts';
 import type { Findings } from './find.ts';
 import type { Known } from './known.ts';
@@ -85,8 +85,7 @@ export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings 
     [settings.health?.path, settings.health?.because],
   ].find(([one]) => typeof one === 'string') ?? [null, ''];
   if (typeof path === 'string') {
-    // As for curl --fail, a redirect passes a health check.
-    const status = url === null || wishes.health !== null ? {} : { status: ANY_ANSWER.filter((code) => code < 400) };
+    const status = url === null || wishes.health !== null ? {} : { status: SUCCESS_OR_REDIRECT };
     const guess = declaredFact(`${path} answers while it is healthy`, because ?? '');
     return { value: { ...http, path, ...status }, guesses: [guess], doubts: [] };
   }

@@ -1,7 +1,9 @@
 import { anyOf, evidence, type Facts, sources } from '../facts.ts';
 
-/** The statuses that count as healthy when no health path is known. `/` may redirect or ask for a password. */
-export const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
+/** What passes a check that a deployment file declares. `curl --fail`, `wget` and Render accept a redirect. */
+export const SUCCESS_OR_REDIRECT = [200, 204, 301, 302, 303, 307, 308];
+/** The statuses that count as healthy when no health path is known. `/` may ask for a password, or be no page. */
+export const ANY_ANSWER = [...SUCCESS_OR_REDIRECT, 401, 403, 404];
 
 const LISTENS = anyOf(
   /\.listen\(|createServer\(|\bexpress\(|fastify\(|\bHono\(/,

@@ -1,4 +1,5 @@
 import type { ObservedPage } from '@idunn/schemas';
+import { ANY_ANSWER } from '../guess/health.ts';
 import type { TrialAttempt, TrialFinding, TrialStart } from './model.ts';
 import { lastLines } from './runs.ts';
 
@@ -6,7 +7,6 @@ export const USUAL_HEALTH_PATHS = [
   ['/up', '/health', '/healthz', '/healthcheck', '/readyz', '/ping'],
   ['/api/health', '/api/healthz', '/api/v1/health', '/actuator/health'],
 ].flat();
-const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
 const BROKEN_ASSETS_SHOWN = 3;
 
 const answerOf = ({ path, status }: ObservedPage): string => `${path} answers ${status ?? 'nothing'}`;
