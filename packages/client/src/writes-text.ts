@@ -1,15 +1,5 @@
-const PATH = String.raw`([\w.@+/-]{1,300})`;
-const WHY = '(?:permission denied|read-only file system)';
-/** How Python, Node, Ruby, Go, Java and the shell's tools say that a write was refused. */
-const REFUSED = new RegExp(
-  [
-    `${WHY}(?:: '|, \\w+ '| @ \\w+ - )${PATH}`,
-    `(?:open|mkdir|create|directory|touch|Exception:) ['‘]?${PATH}['’]?: ${WHY}`,
-    `${PATH} \\(${WHY}\\)`,
-    `AccessDeniedException: ${PATH}`,
-  ].join('|'),
-  'i',
-);
+import { refusedWrites } from '@idunn/kernel/writes';
+
 const IN_RELEASE = /^.*\/[0-9a-f]{64}\/[^/]+\/|^\.\//;
 
 const MAKES_DIRECTORY = /mkdir|makedirs|create ?director/i;
@@ -18,10 +8,10 @@ const NEAR = 200;
 
 /** The first refused write in a program's output, with its path as a recipe would name it. */
 export function refusedWrite(output: string): { readonly path: string; readonly remedy: string } | null {
-  const found = REFUSED.exec(output);
-  if (found === null) return null;
-  const path = (found.slice(1).find(Boolean) ?? '').replace(IN_RELEASE, '');
-  const near = output.slice(Math.max(0, found.index - NEAR), found.index + found[0].length + NEAR);
+  const [found] = refusedWrites(output);
+  if (found === undefined) return null;
+  const path = found.path.replace(IN_RELEASE, '');
+  const near = output.slice(Math.max(0, found.from - NEAR), found.to + NEAR);
   return { path, remedy: howToKeep(MAKES_DIRECTORY.test(near) ? path : path.replace(/\/[^/.]+$/, '')) };
 }
 

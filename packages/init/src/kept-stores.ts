@@ -1,5 +1,5 @@
 import { type AnyProposal, declaredFact, type Store } from './model.ts';
-import { isWithin } from './stores.ts';
+import { isWithin } from './paths.ts';
 import { sectionsOf } from './write/sections.ts';
 
 /** The SQLite and file stores of a recipe. None if it is no TOML. */

@@ -22,8 +22,8 @@ import { type Started } from './guess/started.ts';
 import { storeNamedBy } from './guess/state.ts';
 import { serverNotes, sqliteSign } from './guess/state-signs.ts';
 import { guessSite } from './guess/static.ts';
+import { uploadScratch, withUploads } from './guess/uploads.ts';
 import { withWholeWorkspace } from './guess/whole-workspace.ts';
-import { withWrittenDirectories } from './guess/written-directories.ts';
 import {
   type AnyProposal,
   type Doubt,
@@ -37,9 +37,10 @@ import {
   type Variable,
   type Wishes,
 } from './model.ts';
+import { isWithin } from './paths.ts';
 import { decidePostgres, isLoginOf, withDatabase } from './postgres/database.ts';
 import { stackOf } from './stacks/index.ts';
-import { isWithin, storesOf, unkept, withVolumes, withWholeDirectories } from './stores.ts';
+import { storesOf, unkept, withVolumes, withWholeDirectories } from './stores.ts';
 
 /** Proposes the image of the repository's Dockerfile, or else a build by its stack. */
 export function proposeAny(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
@@ -93,17 +94,17 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const usesSdk = health.value.kind === 'idunn';
   const contract = usesSdk ? guessContract(facts) : null;
   const isGuessed = wishes.stores.length === 0;
-  const kept = isGuessed
+  const isAsItIs = usesSdk || wishes.asItIs === true;
+  const usual = isGuessed
     ? (contract ?? storesOf(running, settings, variables, target))
     : { stores: wishes.stores, guesses: [] };
-  const known = { stores: kept.stores, scratch: settings.scratch };
-  const isAsItIs = usesSdk || wishes.asItIs === true;
-  const { scratch, ...written } = isAsItIs
-    ? { ...known, guesses: [] }
-    : withWrittenDirectories(running, known, isGuessed);
+  const kept = isGuessed && !isAsItIs ? withUploads(running, usual, settings.scratch) : usual;
+  const ignored = isAsItIs ? [] : uploadScratch(running, kept.stores, settings.scratch);
+  const scratch = [...settings.scratch, ...ignored];
+  const passing = ignored.map((path) => suspicion(`${path}/ is writable, and is not kept`, IGNORED));
   const state = withWholeDirectories(facts, {
-    stores: written.stores,
-    guesses: [...launch.guesses, ...kept.guesses, ...written.guesses],
+    stores: kept.stores,
+    guesses: [...launch.guesses, ...kept.guesses, ...passing],
   });
   const isNew = ({ name }: Variable): boolean => launch.variables.every((one) => one.name !== name);
   const carried = wishes.asItIs === true ? [] : carriedVariables(facts, state.stores).filter(isNew);
@@ -163,15 +164,11 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const untried = isSuspected === true ? because : mayLoseData ? 'it keeps no data, although it uses SQLite' : null;
   const proposal: Proposal = {
     ...launch,
-    ...(scratch.length === 0
-      ? {}
-      : {
-          service: {
-            ...launch.service,
-            scratch,
-            ...(scratch.length > settings.scratch.length && { scratchGuess: 'its code writes there' }),
-          },
-        }),
+    service: {
+      ...launch.service,
+      ...(scratch.length > 0 && { scratch }),
+      ...(ignored.length > 0 && { scratchGuess: IGNORED }),
+    },
     ...(migrates === null ? {} : { migrations: migrates.migrations }),
     ...(releaseCommand === undefined ? {} : { releaseCommand }),
     ...(untried !== null && { untried }),
@@ -199,6 +196,7 @@ const NO_TABLES: Doubt = {
     'Run idunn setup, and then idunn init --overwrite. Or put the command before the start, as A && B: Idunn ' +
     'rehearses that on a copy too.',
 };
+const IGNORED = '.gitignore names it';
 const PLACES = /^(?:port|host|state-)/;
 const KINDS = ['node', 'python', 'go'] as const;
 const PORT: Variable = { name: 'PORT', value: { slot: 'endpoint-port' }, why: 'where it must listen' };

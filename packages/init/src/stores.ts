@@ -7,6 +7,7 @@ import type { ReadVariable } from './guess/environment.ts';
 import { existingData, fileOf, type GuessedState, guessStores, holdsFiles, inTree } from './guess/state.ts';
 import { DECLARE, sqliteSign, uploadDoubts } from './guess/state-signs.ts';
 import { type Guess, type Proposal, type Store, suspicion, type Variable } from './model.ts';
+import { isWithin } from './paths.ts';
 import { isLoginOf } from './postgres/database.ts';
 
 /** Declared stores come first. The variables that the code reads may add directories and further databases. */
@@ -41,9 +42,6 @@ export function storesOf(
   }
   return state;
 }
-
-export const isWithin = (path: string, directory: string | undefined): boolean =>
-  directory !== undefined && `${path}/`.startsWith(`${directory}/`);
 
 /**
  * Adds the volumes of the app's deployment files, for a build without a container. One outside the app's directory

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { CODE, type Facts, textOf } from '../facts.ts';
+import { isWithin } from '../paths.ts';
 import { type ComposeService, composeServices, settled } from './compose-file.ts';
 import { lineOf, notFollowed, variable } from './documents.ts';
 import { FOR_DEVELOPMENT, migrates, selectsDevelopment, watches } from './files.ts';
@@ -56,9 +57,7 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
   const further = commands.filter((one) => one !== release);
   const mounts = (app.volumes ?? []).filter(({ source }) => source !== '');
   const held = ({ source }: { source: string }): readonly string[] =>
-    source.startsWith('.')
-      ? facts.tracked.filter((path) => at(source) === '.' || `${path}/`.startsWith(`${at(source)}/`))
-      : [];
+    source.startsWith('.') ? facts.tracked.filter((path) => at(source) === '.' || isWithin(path, at(source))) : [];
   const lost = mounts.filter(
     (one) =>
       one.isReadOnly ||

@@ -9,6 +9,7 @@ import {
   readDockerfile,
 } from '@idunn/kernel/dockerfile';
 import type { Facts } from '../facts.ts';
+import { isWithin } from '../paths.ts';
 import { type Described, describe } from './described.ts';
 import { DOCKERFILES, FOR_DEVELOPMENT, FOR_OTHERS, FOR_PRODUCTION, selectsDevelopment, watches } from './files.ts';
 import type { DeclaredBuild, DeploymentFile } from './model.ts';
@@ -168,6 +169,4 @@ const copiedBy = ({ stages, globals }: Dockerfile, args: ReadonlyMap<string, str
 
 /** Git lists a submodule or a link without what is in it. */
 const isInGit = ({ tracked }: Facts, path: string): boolean =>
-  path === '.' ||
-  path.startsWith('..') ||
-  tracked.some((file) => `${file}/`.startsWith(`${path}/`) || path.startsWith(`${file}/`));
+  path === '.' || path.startsWith('..') || tracked.some((file) => isWithin(file, path) || isWithin(path, file));

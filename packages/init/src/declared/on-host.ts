@@ -1,17 +1,12 @@
 import { posix } from 'node:path';
-import { anyOf, type Facts, textOf } from '../facts.ts';
+import { type Facts, textOf } from '../facts.ts';
 import { RUNS_A_PROGRAM, setupOf, workersOf } from './beside.ts';
 import type { FoundDockerfile } from './dockerfile.ts';
 import { lineOf, variable } from './documents.ts';
 import { entryOf, linesOf } from './entry.ts';
+import { holdsInService } from './image-variables.ts';
 import type { DeploymentFile } from './model.ts';
 
-/** Variables that describe an image's own tools. */
-const OF_THE_IMAGE = anyOf(
-  /^(?:PATH|HOME|USER|PORT|LANG|VIRTUAL_ENV|JAVA_HOME|FLY|GO(?:PATH|ROOT|OS|ARCH|FLAGS)|NODE_(?:ENV|PATH))$/,
-  /^(?:LD_PRELOAD|LD_LIBRARY|PYTHON|(?:DEBIAN|LC|BUNDLE|GEM|UV|PIP|POETRY|PNPM|YARN|NPM|npm|COREPACK|CGO)_)/,
-  /CONTAINER|DOCKER|^(?:NODE|RUBY)_(?:VERSION|MAJOR)$|(?:^|_)P?[UG]ID$/,
-);
 /** A version or a checksum, or what a step downloads. */
 const isOfTheBuild = (name: string, value: string, dockerfile: string): boolean =>
   /_(?:VERSION|SHA\d*(?:SUM)?|CHECKSUM)$/.test(name) ||
@@ -61,7 +56,7 @@ export function onHost(
       (listens
         ? value.replace('0.0.0.0', '{endpoint-host}').replace(new RegExp(`\\b${port}$`), '{endpoint-port}')
         : within(value));
-    return OF_THE_IMAGE.test(name) ? [] : { ...rest, name, value: moved };
+    return holdsInService(name) ? { ...rest, name, value: moved } : [];
   });
   const volumes = (file.volumes ?? []).map((path) => posix.join(within(path), '.'));
   if (file.isNative === true) return { ...file, variables, volumes, doubts: [] };

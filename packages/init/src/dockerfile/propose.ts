@@ -6,7 +6,7 @@ import { frameworksOf, settingsOf } from '../frameworks/index.ts';
 import { readVariables } from '../guess/environment.ts';
 import { reachedBy } from '../guess/reach.ts';
 import { serverNotes } from '../guess/state-signs.ts';
-import { withWrittenDirectories } from '../guess/written-directories.ts';
+import { withUploads } from '../guess/uploads.ts';
 import { type AnyProposal, type Doubt, declaredFact, type Guess, type Proposal, type Wishes } from '../model.ts';
 import { decidePostgres, withDatabase } from '../postgres/database.ts';
 import { storesOf } from '../stores.ts';
@@ -113,14 +113,8 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
   const settings = settingsOf(frameworksOf(facts), facts, { ...decided, builder: 'dockerfile' });
   const { postgres } = settings;
   const asked = readVariables(facts);
-  const usual = { stores: storesOf(facts, settings, asked, target).stores, scratch: [] };
-  const known = {
-    found,
-    image,
-    settings,
-    readVariables: asked,
-    stores: withWrittenDirectories(facts, usual, true).stores,
-  };
+  const usual = withUploads(facts, storesOf(facts, settings, asked, target), []).stores;
+  const known = { found, image, settings, readVariables: asked, stores: usual };
   const databases = databasesOf(known);
   const [port, health] = [portOf(found, image), healthOf(facts, wishes, known)];
   const volumes = volumesOf(facts, wishes, known, databases.value.stores);

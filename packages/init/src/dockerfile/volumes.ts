@@ -3,6 +3,7 @@ import { LOGS, TEMPORARY, TOOL_CACHE } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { purposeOf } from '../guess/environment.ts';
 import { type Doubt, declaredFact, type Store, suspicion, type Wishes } from '../model.ts';
+import { isWithin } from '../paths.ts';
 import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
 
@@ -82,8 +83,6 @@ export function volumesOf(
     doubts: [...lost.map(lostDatabase), ...unplaced.map(unplacedDatabase)],
   };
 }
-
-const isWithin = (path: string, directory: string): boolean => `${path}/`.startsWith(directory.replace(/\/?$/, '/'));
 
 const holdsSource = ({ tracked }: Facts, directory: string): boolean =>
   directory === '.' || tracked.some((file) => !/\.(?:git)?(?:keep|ignore)$/.test(file) && isWithin(file, directory));

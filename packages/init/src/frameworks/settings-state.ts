@@ -1,4 +1,5 @@
 import { type Doubt, declaredFact, type Guess, type Store, suspicion, type Variable } from '../model.ts';
+import { isWithin } from '../paths.ts';
 
 /** The state that a framework's settings name, and the variables that point the framework to it. */
 export interface SettingsState {
@@ -17,7 +18,7 @@ export function withStore(
   because: string,
 ): Store {
   const { kind, mount } = store;
-  const holder = stores.find((one) => one.mount !== undefined && `${mount}/`.startsWith(`${one.mount}/`));
+  const holder = stores.find((one) => mount !== undefined && isWithin(mount, one.mount));
   if (holder !== undefined) return holder;
   const base =
     store.id || (kind === 'sqlite' ? 'data' : store.path.toLowerCase().replaceAll(/[^a-z0-9]/g, '') || 'files');

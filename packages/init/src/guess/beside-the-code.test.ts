@@ -46,9 +46,9 @@ test('SQLite as the default of an address is state, also beside the driver of a 
   assert.deepEqual(storesOf(of("URI = os.getenv('DATABASE_URL')\nTEST = a or 'sqlite:///a.db'")), []);
 });
 
-test('a directory that the program writes is scratch or a store, by its name', () => {
-  const logs = proposedFor(flask("os.mkdir('logs')\nRotatingFileHandler('var/log/a.log', 1)\nos.mkdir('other')"));
-  assert.deepEqual([logs.service.scratch, logs.stores], [['logs', 'var/log'], []]);
+test('a directory for uploads is a store, and what a start writes is left to the trial', () => {
+  const logs = proposedFor(flask("os.mkdir('logs')\nos.mkdir('other')"));
+  assert.deepEqual([logs.service.scratch, logs.stores], [undefined, []]);
   const uploads = node("multer({ dest: 'public/uploads/' })");
   assert.deepEqual(storesOf(proposedFor(uploads)), ['files uploads at public/uploads']);
   assert.deepEqual(storesOf(proposedFor({ ...uploads, 'public/uploads/logo.png': '' })), []);

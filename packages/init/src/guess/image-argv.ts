@@ -1,14 +1,9 @@
 import { posix } from 'node:path';
-import { anyOf } from '../facts.ts';
+import { holdsInBuild } from '../declared/image-variables.ts';
 import type { BuildStep } from '../model.ts';
 import type { ImageCommand } from './image-commands.ts';
 import { quotedWord } from './shell-line.ts';
 
-/** These describe the image's platform and tools, or the recipe sets them. */
-export const NOT_CARRIED = anyOf(
-  /^(?:PATH|HOME|USER|PORT|LANG|CC|GO(?:OS|ARCH|ARM|PROXY|TOOLCHAIN)|DJANGO_SETTINGS_MODULE)$/,
-  /^(?:TARGET|BUILD(?:PLATFORM|OS|ARCH)|PYTHON|(?:DEBIAN|LC|UV|PIP|POETRY)_)/,
-);
 export const FOR_SERVING = / --(?:omit[= ]dev|only=prod\w*|prod(?:uction)?(?:=true)?)(?: |$)/;
 const TOLERATES = /^--(?:legacy-peer-deps|force|ignore-engines)$/;
 const PYTHON_TOOL = /^(?:django-admin|flask|pybabel|mkdocs|sphinx-build)$/;
@@ -37,7 +32,7 @@ export function argvOf(
   const isPython = script.length > 0 || name.startsWith('python');
   const argv: BuildStep['argv'] = [isPython ? 'python3' : first, ...script, ...words];
   const set = [...new Map(variables)].filter(
-    ([one, value]) => !NOT_CARRIED.test(one) && !/^(?:file:|\w+:\/\/)?\/|\$/.test(value),
+    ([one, value]) => holdsInBuild(one) && !/^(?:file:|\w+:\/\/)?\/|\$/.test(value),
   );
   const isAllowed = /^(?:npm|pnpm|yarn|bun|node|go|python3|mvn|gradle|make|sh|bash)$/.test(argv[0]);
   if (set.length === 0 && isAllowed && !mayFail) return argv;

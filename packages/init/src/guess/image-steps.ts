@@ -1,13 +1,14 @@
 import { posix } from 'node:path';
 import { DockerfileFault } from '@idunn/kernel/dockerfile';
 import { followImage, type ImageAction, locate, type StageLayout } from '../declared/image-build.ts';
+import { holdsInBuild } from '../declared/image-variables.ts';
 import { deploymentOf, TOOL_CACHE } from '../declared/index.ts';
 import { evidence, type Facts, sources } from '../facts.ts';
 import { type BuildStep, declaredFact, type Language } from '../model.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
 import type { StackBuild } from '../stacks/stack.ts';
 import { pruneStep } from './assets.ts';
-import { argvOf, asTolerant, FOR_SERVING, isSameBuild, NOT_CARRIED, withFlags } from './image-argv.ts';
+import { argvOf, asTolerant, FOR_SERVING, isSameBuild, withFlags } from './image-argv.ts';
 import { purposeOfCommand, unwrapped } from './image-commands.ts';
 import { quotedWord } from './shell-line.ts';
 import { factsIn, stepIn } from './subfolder.ts';
@@ -178,7 +179,7 @@ function outputsOutside(
   if (layout === undefined) return { variables: [], lost: [] };
   const outside = { ...layout, roots: new Map() };
   const named = [...layout.variables].flatMap(([name, value]) => {
-    const path = /^\/[\w./-]+$/.test(value) && !NOT_CARRIED.test(name) ? locate(outside, value) : null;
+    const path = /^\/[\w./-]+$/.test(value) && holdsInBuild(name) ? locate(outside, value) : null;
     return path === null || TOOL_CACHE.test(path) ? [] : { name, value: `{artifact:app}/${inArtifact(path)}`, path };
   });
   const home = [...layout.roots].find(([, folder]) => folder === app)?.[0] ?? layout.directory;

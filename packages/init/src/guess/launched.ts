@@ -10,10 +10,10 @@ import {
   suspicion,
   type Variable,
 } from '../model.ts';
-import { BUILD_URL } from '../postgres/logins.ts';
 import { searchPath } from '../search-path.ts';
 import { stackOf } from '../stacks/index.ts';
 import { type BuildNeeds, NO_STEPS, type StackBuild } from '../stacks/stack.ts';
+import { standInFor } from '../stand-ins.ts';
 import { assetsOf } from './assets.ts';
 import { stepsOfBuilds } from './build-commands.ts';
 import { imageSteps } from './image-steps.ts';
@@ -91,16 +91,9 @@ function placeholders(facts: Facts, { postgres, generatedSecrets }: MergedSettin
     [...names, ...generatedSecrets]
       // A bundler would write these into the pages.
       .filter((name) => !/PUBLIC_|^(?:VITE|REACT_APP|VUE_APP)_/.test(name))
-      .map((name) => [name, PLACEHOLDERS.find(([names]) => names.test(name))?.[1] ?? '0']),
+      .map((name) => [name, standInFor(name).inBuild]),
   );
 }
-
-const PLACEHOLDERS = [
-  [/(?:DATABASE|POSTGRES|DB|DIRECT)\w*_UR[LI]/, BUILD_URL],
-  [/REDIS\w*_UR[LI]$/, 'redis://only-for-the-build.invalid'],
-  [/(?:UR[LI]|ORIGIN)$/, 'http://only-for-the-build.invalid'],
-  [/SECRET|KEY|TOKEN|PASSWORD|SALT/, 'only-for-the-build-only-for-the-build'],
-] as const;
 
 /** A framework's `generate` step produces code for the build. Its other steps come before `test` and `prune`. */
 function withSteps(own: readonly BuildStep[], added: readonly BuildStep[]): readonly BuildStep[] {

@@ -12,22 +12,26 @@ export const BUILD_URL = 'postgres://only-for-the-build.invalid/none';
 export type LoginPart = 'url' | 'host' | 'port' | 'user' | 'password' | 'database';
 export const LOGIN_PARTS = ['host', 'port', 'user', 'password', 'database'] as const;
 
-const PREFIX = '(?:(?:DB|DATABASE|POSTGRES(?:QL)?|SQL)_|PG_?)';
-const NAMES: readonly (readonly [LoginPart, RegExp])[] = [
-  ['url', new RegExp(`^(?:(?:SQLALCHEMY_|JDBC_)?${PREFIX}(?:UR[LI]|DSN|CONNECTION_STRING)|DSN)$`)],
-  ['host', new RegExp(`^${PREFIX}(?:HOST(?:NAME)?|SERVER)$`)],
-  ['port', new RegExp(`^${PREFIX}PORT$`)],
-  ['user', new RegExp(`^${PREFIX}USER(?:NAME)?$`)],
-  ['password', new RegExp(`^${PREFIX}PASS(?:WORD|WD)?$`)],
-  ['database', new RegExp(`^${PREFIX}(?:DATABASE|DB|(?:DB)?NAME)$`)],
+const PREFIX = /^(?:(?:SQLALCHEMY_|JDBC_)?(?:DB|DATABASE|POSTGRES(?:QL)?|SQL)_|PG_?|(?=DSN$))/;
+const ENDINGS: readonly (readonly [LoginPart, RegExp])[] = [
+  ['url', /^(?:UR[LI]|DSN|CONNECTION_STRING)$/],
+  ['host', /^(?:HOST(?:NAME)?|SERVER)$/],
+  ['port', /^PORT$/],
+  ['user', /^USER(?:NAME)?$/],
+  ['password', /^PASS(?:WORD|WD)?$/],
+  ['database', /^(?:DATABASE|DB|(?:DB)?NAME)$/],
 ];
 /** Libraries for settings read variables in ways of their own. */
 const USUAL_URL = /\bDATABASE_URL\b/;
 /** Without an address, these drivers read libpq's variables. */
 const NO_ADDRESS = /\bnew (?:pg\.)?Pool\(\s*\)|\bpostgres\(\s*\)|\bpgx(?:pool)?\.(?:New|Connect)\(.*,\s*""\)/;
 
+/** The part of a login that the end of a variable's name stands for, such as `HOST`. */
+export const partNamed = (ending: string): LoginPart | null => ENDINGS.find(([, one]) => one.test(ending))?.[0] ?? null;
+
 /** The part of a login that a variable holds, by its name. */
-export const loginPartOf = (name: string): LoginPart | null => NAMES.find(([, names]) => names.test(name))?.[0] ?? null;
+export const loginPartOf = (name: string): LoginPart | null =>
+  PREFIX.test(name) ? partNamed(name.replace(PREFIX, '')) : null;
 
 export const loginSlot = (part: LoginPart | 'sslmode'): string => `{state-${part}:${POSTGRES_STORE}}`;
 

@@ -3,6 +3,7 @@ import { type Facts, firstTracked, isTracked, type Manifest } from '../facts.ts'
 import { dependsOn, manifestOf, nameOf, scriptOf } from '../guess/manifest.ts';
 import { ALONE, isShellName, isThere, relative, type Started } from '../guess/started.ts';
 import type { Doubt } from '../model.ts';
+import { isWithin } from '../paths.ts';
 import { MANAGERS, packageManager } from './node/managers.ts';
 import { npmSteps, nxServer } from './node/steps.ts';
 import type { Stack, StartCandidate } from './stack.ts';
@@ -45,7 +46,7 @@ function mayNeedDevelopmentPackage(facts: Facts, { service, builds = [] }: Start
   if (builds.length > 0 || (isShellName(interpreter) && interpreterArgs[0] === '-c')) return true;
   const named = [path?.replace(/^node_modules\/(?:\.bin\/)?/, '') ?? '', ...interpreterArgs];
   const packages = Object.keys(manifestOf(facts)?.devDependencies ?? {});
-  return packages.some((name) => named.some((word) => `${word}/`.startsWith(`${name}/`)));
+  return packages.some((name) => named.some((word) => isWithin(word, name)));
 }
 
 /** A start script, else the output of Nest or Nx, else the file that package.json names, else a usual name. */

@@ -1,6 +1,8 @@
 // What an app's errors say that it lacks: variables, tables, or built assets.
+
 import { posix } from 'node:path';
 import { SIGNING_KEY } from '../asked.ts';
+import { partNamed } from '../postgres/logins.ts';
 import { hasFailed, setting, storesOfRecipe, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
 import { linesWith, namesIn, prefixOf } from './suspects.ts';
 
@@ -71,18 +73,9 @@ function valueFor(start: TrialStart, name: string): TrialAttempt {
   if (SIGNING_KEY.test(name.replace(new RegExp(`^(?:${prefixOf(start)}|APP|DJANGO)_`), ''))) return generating(name);
   const server = storesOfRecipe(start.recipe).find(({ kind }) => kind === 'postgres');
   const part = /(?:^|_)(?:DATABASE|DB|POSTGRES(?:QL)?|PG)_?([A-Z]+)$/.exec(name)?.[1] ?? '';
-  const slot = Object.entries(LOGIN).find(([, names]) => names.test(part))?.[0];
-  return server === undefined || slot === undefined ? asking(name) : setting(name, `{state-${slot}:${server.id}}`);
+  const slot = partNamed(part);
+  return server === undefined || slot === null ? asking(name) : setting(name, `{state-${slot}:${server.id}}`);
 }
-
-const LOGIN = {
-  url: /^(?:URL|URI|DSN)$/,
-  host: /^(?:HOST|HOSTNAME|SERVER)$/,
-  port: /^PORT$/,
-  user: /^USER(?:NAME)?$/,
-  password: /^PASS(?:WORD)?$/,
-  database: /^(?:NAME|DB|DATABASE)$/,
-};
 
 function missingTables(start: TrialStart, errors: string): readonly TrialFinding[] {
   const { service = {}, release_command: command, migration = [] } = start.recipe;

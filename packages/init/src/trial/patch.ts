@@ -1,5 +1,7 @@
 // Applies a trial's edits to the recipe and the binding in place.
+
 import type { TryRequest } from '@idunn/schemas';
+import { standInFor } from '../stand-ins.ts';
 import { stateText } from '../write/binding.ts';
 import { entryFor, sectionsOf, type TomlSection, textOfSections, withSection } from '../write/sections.ts';
 import { comment, GUESS_MARK } from '../write/toml.ts';
@@ -78,25 +80,13 @@ export function trialVariables(corrections: readonly TrialCorrection[]): NonNull
   const variables: NonNullable<TryRequest['variables']> = {};
   for (const [edit] of editsOf(corrections)) {
     if (edit.kind === 'generated') variables[edit.name] = { random: true };
-    if (edit.kind === 'asked') variables[edit.name] = EXAMPLES.find(([name]) => name.test(edit.name))?.[1] ?? OTHER;
+    if (edit.kind === 'asked') variables[edit.name] = standInFor(edit.name).inTrial;
     if (edit.kind !== 'variable') continue;
     const parts = edit.value.split(/\{([\w:-]+)\}/).map((part, at) => (at % 2 === 0 ? part : { slot: part }));
     variables[edit.name] = parts.length === 1 ? edit.value : parts.filter((part) => part !== '');
   }
   return variables;
 }
-
-const OTHER = 'only-for-the-trial-0123456789abcdef';
-const EXAMPLES: readonly (readonly [name: RegExp, value: string])[] = [
-  [/(?:REDIS|BROKER|CACHE|VALKEY).*UR[LI]$/, 'redis://127.0.0.1:6379/0'],
-  [/MONGO.*UR[LI]$/, 'mongodb://127.0.0.1:27017/trial'],
-  [/(?:DATABASE|DB)_UR[LI]$/, 'postgres://trial:trial@127.0.0.1:5432/trial'],
-  [/(?:UR[LI]|ORIGINS?|ENDPOINT|ISSUER)$/, 'http://localhost'],
-  [/(?:HOSTS?|DOMAIN|SERVER|HOSTNAME)$/, 'localhost'],
-  [/(?:EMAIL|MAIL_FROM|SUPERUSER|ADDRESS)$/, 'trial@example.com'],
-  [/REDIS_PORT$/, '6379'],
-  [/(?:PORT|SECONDS|MINUTES|DAYS|SIZE|LIMIT|COUNT|TTL|TIMEOUT)$/, '25'],
-];
 
 function withKey(sections: Sections, name: string, key: string, value: unknown, reason: string): Sections {
   const section = sections.find((one) => one.name === name);

@@ -1,3 +1,4 @@
+import { LOGIN_PARTS, type LoginPart, partNamed } from '../postgres/logins.ts';
 import { errorsOf } from './messages.ts';
 import { setting, storesOfRecipe, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
 import { linesWith, namesIn } from './suspects.ts';
@@ -51,23 +52,17 @@ export function serverFindings(start: TrialStart): readonly TrialFinding[] {
   return [...dialled, { id: 'looks up', kind: 'question', what, remedy }];
 }
 
-const PARTS = [
-  ['host', /_(?:HOST|HOSTNAME|SERVER)$/],
-  ['port', /_PORT$/],
-  ['user', /_USER(?:NAME)?$/],
-  ['password', /_PASS(?:WORD)?$/],
-  ['database', /_(?:NAME|DB|DATABASE)$/],
-] as const;
+const partOf = (name: string): LoginPart | null => partNamed(/CONNECTION_STRING$|[A-Z]*$/.exec(name)?.[0] ?? '');
 
 /** The sources' variables for a whole URL, and then those for its parts. */
 function logins(start: TrialStart, store: string): readonly TrialAttempt[] {
   const lines = ['DATABASE', 'DB_', 'POSTGRES'].flatMap((part) => linesWith(start, part));
   const names = namesIn(lines, /^(?!.*(?:TEST|REDIS|MYSQL|MONGO))(?:\w+_)?(?:DATABASE|DB|POSTGRES(?:QL)?)_\w+$/);
   const given = start.recipe.service?.required_environment ?? [];
-  const urls = names.filter((name) => /_(?:URL|URI|DSN|CONNECTION_STRING)$/.test(name) && !given.includes(name));
-  const prefix = names.find((name) => PARTS[0][1].test(name))?.replace(/[A-Z]+$/, '');
-  const edits = PARTS.flatMap(([part, pattern]) => {
-    const name = names.find((one) => one.replace(/[A-Z]+$/, '') === prefix && pattern.test(one));
+  const urls = names.filter((name) => partOf(name) === 'url' && !given.includes(name));
+  const prefix = names.find((name) => partOf(name) === 'host')?.replace(/[A-Z]+$/, '');
+  const edits = LOGIN_PARTS.flatMap((part) => {
+    const name = names.find((one) => one.replace(/[A-Z]+$/, '') === prefix && partOf(one) === part);
     return name === undefined ? [] : setting(name, `{state-${part}:${store}}`).edits;
   });
   return [

@@ -1,8 +1,11 @@
 // Decides for each path that the app wrote whether it is data, and where it is kept.
+
 import { posix } from 'node:path';
+import { PASSING_DIRECTORY, PASSING_FILE, refusedWrites, TEMPORARY_PATH } from '@idunn/kernel/writes';
 import type { ObservedWrite } from '@idunn/schemas';
 import { IMAGE_SETTINGS } from '../declared/files.ts';
 import { CODE } from '../facts.ts';
+import { isWithin } from '../paths.ts';
 import { errorsOf } from './messages.ts';
 import {
   hasAnswered,
@@ -18,30 +21,24 @@ import { linesWith, namesIn, prefixOf } from './suspects.ts';
 
 /** Programs do without these writes. */
 const NEEDLESS = /__pycache__|-(?:wal|shm|journal)$/;
-/** Only a database there is a loss. */
-const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|dev|proc)\//;
 const NEEDLESS_AT_HOME = /^\.(?:cache|npm|gunicorn|java|config\/(?:go|matplotlib|configstore|nextjs-nodejs))(?:\/|$)/;
-const PASSING = /^[._]*(?:logs?|te?mp|caches?|pids?|run)$/;
 const DATA = /^[._]*(?:data|db|databases?|storage|uploads?|media|attachments|instance|userdata|pb_data)$/;
 const BUILT = /^(?:dist|build|out|target|node_modules|packages|\.venv|\.next|\.output|collected-static)(?:\/|$)/;
-const REFUSED = /(?:EROFS|EACCES|[Rr]ead-only file system|[Pp]ermission denied)/;
 const NAMES_PLACE = /(?:DIR|DIRECTORY|PATH|FOLDER|FILE|ROOT|HOME|DATA|DB|STORAGE)$/;
 const PATHS = /\/[\w./-]*\w/g;
 const KEYED = /^\s*"?([\w-]+)"? *[:=] *"?(\/[\w./-]+)/gm;
 const FLAG_OF = /(?:\.String\w*|[Oo]ption|add_argument)\((?:&[\w.]+, *)?["'](?:--)?([\w-]+)/;
 const ADD_STORE = 'Add a [[state.store]] for it, and point the app there: docs/reference/recipe.md#writable-paths.';
 
-const holds = (outer: string, inner: string): boolean => `${inner}/`.startsWith(`${outer}/`);
-
 export function writeFindings(start: TrialStart): readonly TrialFinding[] {
   const { seen, recipe } = start;
   const writable = [...(recipe.service?.scratch ?? []), ...storesOfRecipe(recipe).flatMap(({ mount }) => mount ?? [])];
-  const writes = [...seen.written, ...uploadsOf(start), ...refusedWrites(start)].filter(
+  const writes = [...seen.written, ...uploadsOf(start), ...failedWrites(start)].filter(
     ({ place, path, kind }) =>
       !NEEDLESS.test(path) &&
-      (kind === 'sqlite' || !TEMPORARY.test(path)) &&
+      (kind === 'sqlite' || !TEMPORARY_PATH.test(path)) &&
       !(place === 'home' && NEEDLESS_AT_HOME.test(path)) &&
-      !((place === 'release' || place === 'elsewhere') && writable.some((one) => holds(one, path))),
+      !((place === 'release' || place === 'elsewhere') && writable.some((one) => isWithin(path, one))),
   );
   const places = Map.groupBy(writes, (write) => `${write.place} ${write.store ?? placeOf(start, write)}`);
   // A directory that is kept holds everything below it.
@@ -65,7 +62,7 @@ function volumeFindings(start: TrialStart): readonly TrialFinding[] {
   const settings = start.facts.texts.filter(({ path }) => IMAGE_SETTINGS.test(path));
   const keys = new Map(settings.flatMap(({ text }) => [...text.matchAll(KEYED)].map(([, key, path]) => [key, path])));
   return [...keys].flatMap(([key = '', path = '']): readonly TrialFinding[] => {
-    const volume = volumes.find((one) => holds(one, path));
+    const volume = volumes.find((one) => isWithin(path, one));
     const isFlag = linesWith(start, key).some((line) => FLAG_OF.exec(line)?.[1] === key);
     const isGiven = service.args?.some((one) => typeof one === 'string' && one.startsWith(`--${key}`));
     if (volume === undefined || !isFlag || isGiven) return [];
@@ -81,9 +78,8 @@ function volumeFindings(start: TrialStart): readonly TrialFinding[] {
 }
 
 /** Outside the release a write fails, and only the app's error shows it. */
-function refusedWrites(start: TrialStart): readonly ObservedWrite[] {
-  const lines = errorsOf(start).split('\n');
-  const paths = lines.flatMap((line) => (REFUSED.test(line) && /(?:^|[\s"'=])(\/[\w./-]+)/.exec(line)?.[1]) || []);
+function failedWrites(start: TrialStart): readonly ObservedWrite[] {
+  const paths = refusedWrites(errorsOf(start)).flatMap(({ path }) => (path.startsWith('/') ? path : []));
   return [...new Set(paths)].map((path) => {
     const kind = /\.(?:db|sqlite3?)$/.test(path) ? 'sqlite' : posix.extname(path) === '' ? 'directory' : 'file';
     return { place: 'elsewhere', store: null, path, kind, bytes: 0, existed: false };
@@ -93,13 +89,13 @@ function refusedWrites(start: TrialStart): readonly ObservedWrite[] {
 /** The directory to keep for a path, or the path itself if its directory is the app's own. */
 function placeOf(start: TrialStart, { place, path, kind }: ObservedWrite): string {
   if (place === 'home') return '';
-  if (TEMPORARY.test(path)) return path;
+  if (TEMPORARY_PATH.test(path)) return path;
   const parts = path.split('/');
   if (place === 'state') return parts[0] ?? '';
   const directories = parts.slice(0, kind === 'directory' ? undefined : -1);
   const upTo = (at: number): string => parts.slice(0, at + 1).join('/');
   const named = directories.findIndex(
-    (part, at) => (PASSING.test(part) || DATA.test(part)) && !hasCode(start, upTo(at)),
+    (part, at) => (PASSING_DIRECTORY.test(part) || DATA.test(part)) && !hasCode(start, upTo(at)),
   );
   const directory = named === -1 ? directories.join('/') : upTo(named);
   const isOwn = directory === '' || directory === start.recipe.service?.cwd;
@@ -108,8 +104,10 @@ function placeOf(start: TrialStart, { place, path, kind }: ObservedWrite): strin
 
 function hasCode({ facts }: TrialStart, directory: string): boolean {
   const name = posix.basename(directory);
-  if (BUILT.test(directory) && !DATA.test(name) && !PASSING.test(name)) return true;
-  return facts.tracked.some((path) => holds(directory, path) && (CODE.test(path) || /\.(?:html|css|sql)$/.test(path)));
+  if (BUILT.test(directory) && !DATA.test(name) && !PASSING_DIRECTORY.test(name)) return true;
+  return facts.tracked.some(
+    (path) => isWithin(path, directory) && (CODE.test(path) || /\.(?:html|css|sql)$/.test(path)),
+  );
 }
 
 function findingsFor(start: TrialStart, id: string, all: readonly ObservedWrite[]): readonly TrialFinding[] {
@@ -147,7 +145,7 @@ function findingsFor(start: TrialStart, id: string, all: readonly ObservedWrite[
     return [{ id, kind: 'question', what, remedy, attempts }];
   }
   if (isFile) return lost(`${what}, a SQLite database`, keeping([store(start, 'sqlite', name, place)]));
-  const isPassing = PASSING.test(posix.basename(place)) || all.every(({ path }) => /\.(?:log|pid|lock)$/.test(path));
+  const isPassing = PASSING_DIRECTORY.test(posix.basename(place)) || all.every(({ path }) => PASSING_FILE.test(path));
   if (databases.length > 0 || !(isPassing || hasCode(start, place))) {
     return lost(databases.length > 0 ? `${what}, with a SQLite database` : what, [
       ...keeping(directory(start, name, place, inside)),

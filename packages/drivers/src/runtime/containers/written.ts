@@ -1,11 +1,11 @@
 import { posix } from 'node:path';
+import { PASSING_DIRECTORY, PASSING_FILE, TEMPORARY_PATH } from '@idunn/kernel/writes';
 
-/** What a program can make again: the system's files, caches, logs, locks and temporary files. */
-const NO_DATA = [
-  /^\/(?:etc|dev|proc|sys|run|var\/run|var\/lib\/nginx)(?:\/|$)/,
-  /\/(?:\.?(?:cache|te?mp|npm)|logs?|pids|__pycache__|node_modules)(?:\/|$)/,
-  /\.(?:log|pid|sock|lock|pyc|tmp)$/,
-];
+/** The settings and packages of an image, which its entry script may write at each start. */
+const OF_THE_SYSTEM = /^\/(?:etc|var\/lib\/nginx)(?:\/|$)|\/(?:\.?npm|node_modules)(?:\/|$)/;
+const isPassing = (path: string): boolean =>
+  [OF_THE_SYSTEM, TEMPORARY_PATH, PASSING_FILE].some((pattern) => pattern.test(path)) ||
+  path.split('/').some((name) => PASSING_DIRECTORY.test(name));
 const PLACES_LIMIT = 5;
 
 /** The engines' kinds of change. */
@@ -26,7 +26,7 @@ export function placesOfData(
   const topOf = (path: string): string => (added.has(posix.dirname(path)) ? topOf(posix.dirname(path)) : path);
   const places = changes
     .filter(({ Path, Kind }) => (Kind === ADDED || Kind === CHANGED) && !parents.has(Path) && !isOnWay(Path))
-    .filter(({ Path }) => !NO_DATA.some((pattern) => pattern.test(Path)))
+    .filter(({ Path }) => !isPassing(Path))
     .filter(({ Path }) => !mounts.some((mount) => Path.startsWith(`${mount}/`)))
     .map(({ Path }) => {
       const [top, above] = [topOf(Path), posix.dirname(Path)];
