@@ -25,10 +25,22 @@ const PURPOSES = {
   build:
     /^(?:npm|npx|pnpm|yarn|bun|bunx|node|make|go (?:generate|run|tool)|tsc|vite|webpack|ng|gulp|tailwindcss)(?: |$)/,
 } as const;
+
+export type ClassifiedCommand = ImageCommand & { readonly purpose: keyof typeof PURPOSES };
+export type ImageCopy = Exclude<ImageAction, ImageCommand>;
+
+/** Gives each command of a build its purpose. */
+export const classified = (facts: Facts, actions: readonly ImageAction[]): readonly (ClassifiedCommand | ImageCopy)[] =>
+  actions.flatMap<ClassifiedCommand | ImageCopy>((action) =>
+    'argv' in action
+      ? unwrapped(facts, action).map((one) => ({ ...one, purpose: purposeOfCommand(facts, one) }))
+      : action,
+  );
+
 /** How deeply the targets of a Makefile may need each other. */
 const MAKE_DEPTH = 4;
 
-export function purposeOfCommand(facts: Facts, { argv, cwd, isPlain, text }: ImageCommand): keyof typeof PURPOSES {
+function purposeOfCommand(facts: Facts, { argv, cwd, isPlain, text }: ImageCommand): keyof typeof PURPOSES {
   const [program = '', ...words] = argv;
   const line = [posix.basename(program), ...words].join(' ');
   const script = /^(?:ba)?sh$/.test(program) ? (words[0] ?? '') : program;
@@ -45,7 +57,7 @@ export function purposeOfCommand(facts: Facts, { argv, cwd, isPlain, text }: Ima
 }
 
 /** Removes what finds a program or a folder. Plain targets of `make` are written out, as a server may lack it. */
-export function unwrapped(facts: Facts, command: ImageCommand, depth = 0): readonly ImageCommand[] {
+function unwrapped(facts: Facts, command: ImageCommand, depth = 0): readonly ImageCommand[] {
   const [program, ...words] = command.argv;
   if (/(?:^|\/)(?:uv|poetry|pipenv)$/.test(program ?? '') && words[0] === 'run')
     return [{ ...command, argv: words.slice(words.findIndex((word, at) => at > 0 && !word.startsWith('-'))) }];

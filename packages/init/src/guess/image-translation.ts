@@ -1,0 +1,128 @@
+// Turns the commands and copies of a Dockerfile into steps, around those of the stack.
+import { posix } from 'node:path';
+import type { Facts } from '../facts.ts';
+import type { BuildStep, Language } from '../model.ts';
+import { argvOf, asTolerant, FOR_SERVING, isSameBuild, withFlags } from './image-argv.ts';
+import type { ClassifiedCommand, ImageCopy } from './image-commands.ts';
+import { quotedWord } from './shell-line.ts';
+
+const BUILD_MS = 1_800_000;
+
+export interface ImageBuild {
+  /** The facts of the repository's top, where the paths of the actions begin. */
+  readonly top: Facts;
+  /** Makes such a path relative to the app's directory. */
+  readonly here: (path: string) => string;
+  readonly language: Language;
+  readonly actions: readonly (ClassifiedCommand | ImageCopy)[];
+  /** The stack's steps. */
+  readonly usual: readonly BuildStep[];
+  readonly programs: readonly string[];
+}
+
+interface Translation extends ImageBuild {
+  readonly steps: BuildStep[];
+  /** The stack's steps that have no place yet. */
+  readonly pending: BuildStep[];
+  /** The directories where packages were installed, apart from the server's own. */
+  readonly fronts: Set<string>;
+}
+
+export const commandsFor = (actions: ImageBuild['actions'], ...purposes: readonly ClassifiedCommand['purpose'][]) =>
+  actions.filter((one) => 'argv' in one).filter(({ purpose }) => purposes.includes(purpose));
+
+/** The stack puts the compiled program where the recipe expects it. */
+export function isProgram({ top, actions }: ImageBuild, path: string): boolean {
+  const words = commandsFor(actions, 'compile').flatMap(({ argv }) => argv.map((word) => posix.basename(word)));
+  const isOutput = /(?:^|\/)(?:target|bin|libs)(?:\/|$)/.test(path) || words.includes(posix.basename(path));
+  return words.length > 0 && isOutput && !top.tracked.includes(path);
+}
+
+export function translated(build: ImageBuild): { readonly steps: BuildStep[]; readonly fronts: string[] } {
+  const state: Translation = { ...build, steps: [], pending: [...build.usual], fronts: new Set() };
+  for (const [at, one] of build.actions.entries()) {
+    if (!('argv' in one)) copy(state, one, at);
+    else if (one.purpose === 'install') install(state, one);
+    else if (one.purpose === 'compile' || (one.purpose === 'python' && one.argv.includes('collectstatic')))
+      replaceBuild(state, one);
+    else if (one.purpose === 'python' || one.purpose === 'build') run(state, one);
+    else if (one.purpose === 'arrange') arrange(state, one, at);
+  }
+  return { steps: [...state.steps, ...state.pending], fronts: [...state.fronts] };
+}
+
+function add({ steps }: Translation, name: string, argv: BuildStep['argv'], cwd = '.'): void {
+  steps.push({ id: `${name}-${steps.length + 1}`, stage: 'build', argv, cwd, timeoutMs: BUILD_MS });
+}
+
+/** Places the stack's steps up to the first that matches, or else all. */
+function placeUpTo({ steps, pending }: Translation, isNext: (step: BuildStep) => boolean): void {
+  const at = pending.findIndex(isNext);
+  steps.push(...pending.splice(0, at === -1 ? pending.length : at));
+}
+
+/** The step that installs the packages of a server in Node. */
+const ownInstall = ({ language, usual }: ImageBuild): BuildStep | undefined =>
+  language === 'node' ? usual.find(({ id }) => id === 'install') : undefined;
+const covers = (own: BuildStep | undefined, cwd: string): boolean => own !== undefined && ['.', own.cwd].includes(cwd);
+
+function copy(state: Translation, one: ImageCopy, at: number): void {
+  const { here, language, pending, usual, actions } = state;
+  // A jar is sealed alone, and a copy of the whole into a part of it would never end.
+  const isUseless = (language === 'java' && pending.length < usual.length) || one.to.startsWith(`${one.from}/`);
+  if (isUseless || isProgram(state, one.from) || /(?:\.md|LICEN[CS]E)$/.test(one.from)) return;
+  const [from, to] = [quotedWord(here(one.from)), quotedWord(here(one.to))];
+  const folder = one.isFile ? quotedWord(posix.dirname(here(one.to))) : to;
+  const line = `${folder === '.' ? '' : `mkdir -p ${folder} && `}cp -R ${from}${one.isFile ? '' : '/.'} ${to}`;
+  // A command that is not carried over may have made the source.
+  const mayLack = commandsFor(actions.slice(0, at), 'unknown').some(({ stage }) => stage !== one.stage);
+  add(state, 'copy', ['sh', '-c', mayLack ? `${line} || true` : line]);
+}
+
+function install(state: Translation, one: ClassifiedCommand): void {
+  const { steps, pending, fronts } = state;
+  const [own, cwd] = [ownInstall(state), state.here(one.cwd ?? '.')];
+  if (covers(own, cwd)) {
+    const at = pending.findIndex(({ id }) => id === 'install');
+    const builds = commandsFor(state.actions, 'build').some((other) => own?.cwd !== undefined || other.cwd === one.cwd);
+    const step = pending[at];
+    if (step !== undefined && one.argv[0] === step.argv[0]) pending[at] = asTolerant(step, one, builds);
+    return;
+  }
+  const argv = argvOf(one, []);
+  const isRepeated = steps.some((step) => step.cwd === cwd && step.argv.join() === argv.join());
+  // One folder stands for every stage here, so a later install must not remove what a build needs.
+  const removes = fronts.has(cwd) && FOR_SERVING.test(one.argv.join(' '));
+  if (!isRepeated && !removes) add(state, 'install', argv, cwd);
+  fronts.add(cwd);
+}
+
+/** The stack has the same command, which gets this place and these flags. */
+function replaceBuild(state: Translation, one: ClassifiedCommand): void {
+  const step = state.pending.find(({ id, argv }) => /^(?:build|assets)\b/.test(id) && isSameBuild(argv, one));
+  if (step === undefined) return;
+  placeUpTo(state, (next) => next === step);
+  state.pending.shift();
+  state.steps.push({ ...step, argv: argvOf({ ...one, argv: withFlags(step.argv, one) }, []) });
+}
+
+function run(state: Translation, one: ClassifiedCommand): void {
+  const { language, pending, fronts, programs } = state;
+  const [own, cwd] = [ownInstall(state), state.here(one.cwd ?? '.')];
+  const isOfServer = !fronts.has(cwd) && (own !== undefined || (language === 'python' && cwd === '.'));
+  if (one.purpose === 'python' || isOfServer) placeUpTo(state, ({ id }) => /^(?:build|assets|test|prune)$/.test(id));
+  if (covers(own, cwd) && pending[0]?.id === 'build' && /\b(?:build|compile|tsc)/.test(one.argv.join(' ')))
+    pending.shift();
+  add(state, 'run', argvOf(one, cwd === '.' ? programs : []), cwd);
+}
+
+function arrange(state: Translation, one: ClassifiedCommand, at: number): void {
+  const inStage = (actions: ImageBuild['actions']) => actions.filter(({ stage }) => stage === one.stage);
+  const later = commandsFor(inStage(state.actions.slice(at + 1)), 'build', 'python', 'arrange');
+  const makesDirectory = ({ argv }: ClassifiedCommand): boolean => argv[0] === 'mkdir';
+  // An empty directory at the end is one for data.
+  if ([one, ...later].every(makesDirectory)) return;
+  const argv = makesDirectory(one) ? [...new Set(['mkdir', '-p', ...one.argv])] : one.argv;
+  const mayFail = one.mayFail || commandsFor(inStage(state.actions.slice(0, at)), 'unknown').length > 0;
+  add(state, 'files', argvOf({ ...one, argv, mayFail, variables: [] }, []), state.here(one.cwd ?? '.'));
+}
