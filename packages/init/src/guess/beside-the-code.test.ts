@@ -24,11 +24,12 @@ const django = (settings: string, more = ''): Files => ({
   'site/settings.py': `BASE_DIR = Path(__file__).parent.parent\nAPPS = ['django.contrib.staticfiles']\n${settings}`,
 });
 
-test('every SQLite file at a fixed path is a store, with its directory unless that holds committed files', () => {
-  const source = "require('sqlite3')\nstore({ db: 's.db', dir: './var' })\nopen('./var/a.db')\nopen('var/a.db')";
-  assert.deepEqual(storesOf(proposedFor(node(source))), ['files var at var', 'sqlite var/s.db', 'sqlite var/a.db']);
-  const amongCode = proposedFor({ ...node(source), 'var/seed.sql': '' });
-  assert.deepEqual(storesOf(amongCode), ['sqlite s.db at var/s.db', 'sqlite a.db at var/a.db']);
+test('a SQLite file at a fixed path is a store, with its directory unless that holds committed files', () => {
+  const source = "require('sqlite3')\nopen('./var/a.db')";
+  assert.deepEqual(storesOf(proposedFor(node(source))), ['files var at var', 'sqlite var/a.db']);
+  assert.deepEqual(storesOf(proposedFor({ ...node(source), 'var/seed.sql': '' })), ['sqlite a.db at var/a.db']);
+  const apart = proposedFor(node("require('sqlite3')\nstore({ db: 's.db', dir: './var' })"));
+  assert.deepEqual([apart.stores, apart.untried], [[], 'it keeps no data, although it uses SQLite']);
   const queue = proposedFor(django('QUEUE = {"filename": BASE_DIR / "var" / "tasks.sqlite3"}'));
   assert.deepEqual(storesOf(queue), ['files var at var', 'sqlite var/tasks.sqlite3']);
   assert.match(stepsOf(queue), /makedirs.* var\n.*collectstatic/);
@@ -107,9 +108,4 @@ test('a native package is compiled with the headers of the Node that runs it', (
   assert.deepEqual(proposedFor(native, {}, { nodeDirectory: '/n' }).buildVariables, { npm_config_nodedir: '/n' });
   assert.equal(proposedFor(native).steps[0]?.timeoutMs, 1_800_000);
   assert.deepEqual(proposedFor(node(''), {}, { nodeDirectory: '/n' }).buildVariables, {});
-});
-
-test('a further database that is committed stays in the release', () => {
-  const files = { ...node("require('sqlite3'); open('app.db');\nopen('cities.db');"), 'cities.db': '' };
-  assert.deepEqual(storesOf(proposedFor(files)), ['sqlite app.db at app.db']);
 });

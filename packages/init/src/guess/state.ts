@@ -1,5 +1,5 @@
 import { basename, posix } from 'node:path';
-import { type evidence, type Facts, placeOf, sources } from '../facts.ts';
+import { evidence, type Facts, sources } from '../facts.ts';
 import { type Doubt, type Guess, type ProposedArgument, type Store, type Variable } from '../model.ts';
 import { findDependency } from './dependencies.ts';
 import type { ReadVariable } from './environment.ts';
@@ -9,8 +9,8 @@ import { DECLARE, serverSigns, sqliteSign } from './state-signs.ts';
 const DATABASE_FILE = /["'`](?!django\.)([^"'`\n]*?[\w-]\.(?:db|sqlite3?))(?:\?[^"'`\n]*)?["'`]/;
 /** The code before a path that is relative to its source file's directory. */
 const BESIDE_SOURCE = /(?:__dirname|import\.meta\.dirname|dirname\(__file__\)|Path\(__file__\)\.parent)\s*[,/]\s*$/;
-/** The directory as a separate option: `{ db: 'a.db', dir: './var' }`. */
-const DIRECTORY_OPTION = /[{(,]\s*dir(?:ectory)?\s*[:=]\s*(?:["'`]([^"'`$]+)["'`])?/;
+/** The directory is a separate option: `{ db: 'a.db', dir: './var' }`. */
+const DIRECTORY_OPTION = /[{(,]\s*dir(?:ectory)?\s*[:=]/;
 /** The prefixes of URLs that name a SQLite file. */
 const SQLITE_URL = /^(?:sqlite(?:\+\w+)?:\/\/\/|(?:jdbc:)?sqlite:(?:\/\/)?|file:)/;
 
@@ -41,19 +41,12 @@ export function guessStores(
   const isChosen = hasPostgres && serverSigns(facts)[0]?.isDeclared === true;
   const sqlite = isReplaced || isChosen ? null : sqliteSign(facts);
   if (sqlite === null || (named === undefined && roots.length > 0)) return directories;
-  const literals = databaseFiles(facts);
-  const [literal = null] = literals;
-  const mount = named === undefined ? (literal?.mount ?? null) : null;
-  const path = fileName(named?.fallback) ?? fileName(literal?.written) ?? fileName(lyingIn(facts)) ?? `${target}.db`;
+  const literal = evidence(sources(facts), DATABASE_FILE);
+  const mount = named === undefined && literal !== null ? placeInTree(facts, literal) : null;
+  const path = fileName(named?.fallback) ?? fileName(literal?.match[1]) ?? fileName(lyingIn(facts)) ?? `${target}.db`;
   const id = directories.some((one) => one.id === 'data') ? 'database' : 'data';
   const guess = literal === null ? sqlite : `${sqlite}, and ${literal.where} names the file`;
-  // A further database that is committed is read-only data, and a store would hide it.
-  const further = literals.flatMap(({ mount: other, where }): Store[] =>
-    mount === null || other === null || other === mount || facts.tracked.includes(other)
-      ? []
-      : [{ id: '', kind: 'sqlite', path: basename(other), mount: other, guess: `${where} names it` }],
-  );
-  return [{ id, kind: 'sqlite', path, ...(mount === null ? {} : { mount }), guess }, ...further, ...directories];
+  return [{ id, kind: 'sqlite', path, ...(mount === null ? {} : { mount }), guess }, ...directories];
 }
 
 /** The file of a variable that names a database of its own, by its default or as in `CACHE_DATABASE_PATH`. */
@@ -63,15 +56,6 @@ export const fileOf = ({ name, fallback }: ReadVariable): string | null =>
 export const defaultsToSqlite = ({ purpose, fallback }: ReadVariable): boolean =>
   purpose === 'state-url' && SQLITE_URL.test(fallback ?? '');
 
-/** Every database file that a source names. */
-const databaseFiles = (facts: Facts) =>
-  sources(facts).flatMap(({ path, text }) =>
-    [...text.matchAll(new RegExp(DATABASE_FILE, 'g'))].map((match) => {
-      const where = placeOf(path, text, match.index);
-      return { where, written: match[1], mount: placeInTree(facts, { where, match }) };
-    }),
-  );
-
 /** Resolves a path from the source within the program's tree. `null` if the path is computed or leads outside. */
 function placeInTree(facts: Facts, { where, match }: NonNullable<ReturnType<typeof evidence>>): string | null {
   const before = match.input.slice(match.input.lastIndexOf('\n', match.index) + 1, match.index);
@@ -80,8 +64,7 @@ function placeInTree(facts: Facts, { where, match }: NonNullable<ReturnType<type
   if (path.startsWith('/')) return null;
   if (BESIDE_SOURCE.test(before)) return inTree(posix.join(posix.dirname(where), path));
   if (/[+/]\s*$|(?:join|resolve|Join)\(.*,\s*$/.test(before)) return null;
-  const beside = DIRECTORY_OPTION.exec(before + match.input.slice(match.index).split('\n', 1)[0]);
-  if (beside !== null) return beside[1] === undefined ? null : inTree(posix.join(beside[1], path));
+  if (DIRECTORY_OPTION.test(before + match.input.slice(match.index).split('\n', 1)[0])) return null;
   // Flask-SQLAlchemy resolves a relative URL against the instance folder.
   return inTree(path !== written && findDependency(facts, /^flask-sqlalchemy$/) !== null ? `instance/${path}` : path);
 }
