@@ -30,7 +30,7 @@ export function proposedFor(files: Files, wishes: Partial<Wishes> = {}, facts: P
 
 export const storesOf = ({ stores }: Proposal): string[] =>
   stores.map(({ kind, path, mount }) => `${kind} ${path}${mount === undefined ? '' : ` at ${mount}`}`);
-export const doubtsOf = ({ doubts }: Proposal): string => doubts.map(({ what }) => what).join('\n');
+export const doubtsOf = ({ doubts }: Pick<Proposal, 'doubts'>): string => doubts.map(({ what }) => what).join('\n');
 export const stepsOf = ({ steps }: Proposal): string => steps.map(({ argv }) => argv.join(' ')).join('\n');
 
 export function variableOf({ variables }: Proposal, name: string): string | undefined {
