@@ -97,6 +97,16 @@ test('init can be run again: it shows the difference, and writes it only when as
   assert.equal(await readFile(`${binding}.old`, 'utf8'), first);
   assert.match(await readFile(recipe, 'utf8'), /a note/);
 
+  const edited = (await readFile(recipe, 'utf8')).replace('path = "/"', 'path = "/mine"');
+  await writeAll(source, {
+    'deployment/idunn/recipe.toml': edited,
+    'app.json': '{"healthchecks":{"web":[{"path":"/up"}]}}',
+  });
+  git(source, 'add', 'app.json');
+  assert.match((await init('--overwrite')).out, /your edits of health\.path are kept/);
+  await init('--overwrite', '--health', '/said');
+  assert.match(await readFile(recipe, 'utf8'), /path = "\/said"/);
+
   git(source, 'checkout', '--quiet', '-b', 'feature');
   assert.match((await init('--overwrite')).err, /names another origin or branch/);
   assert.equal(await readFile(binding, 'utf8'), first.replace('8123', '8124'));

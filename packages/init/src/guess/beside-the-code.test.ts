@@ -29,7 +29,8 @@ test('a SQLite file at a fixed path is a store, with its directory unless that h
   assert.deepEqual(storesOf(proposedFor(node(source))), ['files var at var', 'sqlite var/a.db']);
   assert.deepEqual(storesOf(proposedFor({ ...node(source), 'var/seed.sql': '' })), ['sqlite a.db at var/a.db']);
   const apart = proposedFor(node("require('sqlite3')\nstore({ db: 's.db', dir: './var' })"));
-  assert.deepEqual([apart.stores, apart.untried], [[], 'it keeps no data, although it uses SQLite']);
+  assert.deepEqual(apart.stores, []);
+  assert.match(doubtsOf(apart), /nothing tells the program where its data is/);
   const queue = proposedFor(django('QUEUE = {"filename": BASE_DIR / "var" / "tasks.sqlite3"}'));
   assert.deepEqual(storesOf(queue), ['files var at var', 'sqlite var/tasks.sqlite3']);
   assert.match(stepsOf(queue), /makedirs.* var\n.*collectstatic/);

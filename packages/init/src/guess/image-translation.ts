@@ -8,7 +8,7 @@ import { quotedWord } from './shell-line.ts';
 
 const BUILD_MS = 1_800_000;
 
-export interface ImageBuild {
+interface ImageBuild {
   /** The facts of the repository's top, where the paths of the actions begin. */
   readonly top: Facts;
   /** Makes such a path relative to the app's directory. */

@@ -73,7 +73,7 @@ test('what a person changed or removed stays so while the proposal for it is the
   assert.equal(mergedText(own, NEXT, NEXT.replace('"1"', '"2"')), own.replace('"1"', '"2"'));
 });
 
-test('an edited value stays and is named when its proposal changes, unless the command line demands the new one', () => {
+test('an edited value stays and is named when its proposal changes, unless a flag sets it', () => {
   const file = (path: string, a: string, b: string): string =>
     `[service]\npath = "${path}"\n[runner.build]\nenvironment = { A = "${a}", B = "${b}" }\n`;
   const [earlier, own, next] = [file('a.js', '1', '1'), file('mine.js', 'mine', '1'), file('b.js', '2', '2')];
