@@ -75,10 +75,11 @@ export function withTools(plan: AnyPlan, tools: readonly PinnedTool[], hasCompil
 
 const partsIn = (value: LaunchValue): readonly LaunchPart[] => ('parts' in value ? value.parts : [value]);
 
-function stepVariables({ name, directory }: PinnedTool, hasCompiler: boolean): Readonly<Record<string, string>> {
+function stepVariables({ name, version, directory }: PinnedTool, hasCompiler: boolean): Readonly<Record<string, string>> {
   // node-gyp would download the headers.
   if (name === 'node') return { npm_config_nodedir: directory };
-  if (name === 'java') return { JAVA_HOME: join(directory, 'lib/jvm') };
+  // conda-forge puts Java 8 at the top, and later ones below it.
+  if (name === 'java') return { JAVA_HOME: version.startsWith('8.') ? directory : join(directory, 'lib/jvm') };
   // Go's own builds use cgo wherever there is a compiler. This one must be told.
   return name === 'go' && hasCompiler ? { CGO_ENABLED: '1', CC: 'gcc', CXX: 'g++' } : {};
 }

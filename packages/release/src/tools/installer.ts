@@ -137,7 +137,7 @@ export async function openInstaller(
     // The system's root certificates get its updates, and include the operator's own.
     await link('ssl/cacert.pem', systemBundle());
     const javaRoots = ['/etc/ssl/certs/java/cacerts', '/etc/pki/java/cacerts'].find((file) => existsSync(file));
-    await link('lib/jvm/lib/security/cacerts', javaRoots);
+    for (const home of ['lib/jvm', 'jre']) await link(`${home}/lib/security/cacerts`, javaRoots);
     // Native modules are built with the system's compiler. Python's own linker would not find the system's libraries.
     for (const folder of ['compiler_compat', 'share/python_compiler_compat']) await link(`${folder}/ld`, '/usr/bin/ld');
     // node-gyp looks here too, and the headers of libuv and OpenSSL are not among those of this Node.
