@@ -34,6 +34,8 @@ export interface FoundDockerfile {
   readonly isForDevelopment: boolean;
   /** Why it gives no image for a server, as a sentence that begins with its path. */
   readonly obstacle: string | null;
+  /** Its steps can be taken over. Git's own files give a build only its version. */
+  readonly isTranslatable: boolean;
 }
 
 /** The repository's Dockerfiles, the best for a server first. */
@@ -92,33 +94,36 @@ function examine(
     registries: [],
     image: null,
     isOfApp: isPlain,
+    isTranslatable: false,
     isForDevelopment: FOR_DEVELOPMENT.test(path),
   };
   try {
     const { stage, read, image, development } = stageOf(path, text, build.stage, args);
     const copied = copiedBy(read, args);
+    const files = copied.filter((one) => !/^\.git(?:\/|$)/.test(one));
     const hasManifest = (at: string): boolean =>
       facts.tracked.some((file) => posix.dirname(file) === at && MANIFEST.test(posix.basename(file)));
     const fromTop = !hasManifest(folder) && (hasManifest('.') || /docker/i.test(folder));
     const usual = fromTop ? ['.', folder] : [folder, '.'];
     const contexts = build.context === undefined ? usual : [posix.join(build.context, '.')];
-    const lacks = (context: string) => copied.find((source) => !isInGit(facts, posix.join(context, source)));
+    const lacks = (context: string) => files.find((source) => !isInGit(facts, posix.join(context, source)));
     const context = contexts.find((one) => lacks(one) === undefined) ?? contexts[0] ?? '.';
     const bases = originsOf(read).flatMap((one) => (one.kind === 'image' ? one.image : []));
     const open = bases.find(({ reference }) => /PLEASE|CHANGE_?ME|REQUIRED/.test(reference));
     const isForDevelopment = found.isForDevelopment || (development && start === undefined);
-    const [obstacle = null] = [
+    const [fault] = [
       isForDevelopment && `${path} is for development`,
       lacks(context) !== undefined && `${path} copies ${lacks(context)}, which is not in Git`,
       open !== undefined && `${path} needs a build argument for ${open.reference}`,
       /\blitefs mount\b/.test(image.command?.value ?? '') && `${path} runs LiteFS, which needs Fly.io`,
     ].filter((one) => one !== false);
+    const obstacle = fault ?? (files.length < copied.length ? `${path} copies .git, which a build does not get` : null);
     // Without a program at the top, even a laptop's file shows which folder holds the app.
     const isOnlyApp = build.context !== undefined && !hasManifest('.');
     const isOfApp =
       isPlain || isOnlyApp || (context === '.' && copied.some((one) => one === '.' || MANIFEST.test(one)));
     const registries = [...new Set(bases.map(({ registry }) => registry))];
-    return { ...found, context, stage, registries, image, isOfApp, isForDevelopment, obstacle };
+    return { ...found, context, stage, registries, image, isOfApp, isForDevelopment, obstacle, isTranslatable: !fault };
   } catch (error) {
     if (!(error instanceof DockerfileFault)) throw error;
     return { ...found, obstacle: `${path}:${error.line}: ${error.message}` };

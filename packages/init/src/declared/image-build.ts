@@ -22,12 +22,22 @@ export interface StageLayout {
 
 const isBelow = (path: string, top: string): boolean => top === '/' || `${path}/`.startsWith(`${top}/`);
 
+const movesBelowTop = ({ keyword, text }: BuildStage['instructions'][number]): boolean =>
+  keyword === 'WORKDIR' && text !== '/';
+
 /** The path in the repository, by the nearest directory that has one. */
 function within(places: Iterable<readonly [string, string]>, path: string): string | null {
   const [nearest] = [...places].filter(([top]) => isBelow(path, top)).toSorted(([a], [b]) => b.length - a.length);
   return nearest === undefined ? null : posix.join(nearest[1], posix.relative(nearest[0], path));
 }
 export const locate = ({ roots, placed }: StageLayout, path: string) => within([...roots, ...placed], path);
+
+/** A pattern for committed files, other than `NAME*` for a file that may be missing, or for manifests. */
+const namesFiles = (facts: Facts, pattern: string): boolean =>
+  /^[\w./-]*\*[\w.*-]*$/.test(pattern) &&
+  !isTracked(facts, pattern.replaceAll('*', '')) &&
+  !MANIFEST.test(posix.basename(pattern)) &&
+  facts.tracked.some((one) => posix.dirname(one) === posix.dirname(pattern) && posix.matchesGlob(one, pattern));
 
 /** Follows the stages. `app` is the folder that the last working directory stands for, unless a COPY shows another. */
 export function followImage(facts: Facts, { text, stage, args, context }: FoundDockerfile, app: string) {
@@ -49,7 +59,10 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
       const [to, isRoot] = [within(layout.roots, target), layout.roots.has(target)];
       if (from === '.' || folders.has(from)) layout.roots.set(target, from);
       else if (isFile && MANIFEST.test(posix.basename(from))) {
-        if (!layout.roots.has(posix.dirname(target))) layout.roots.set(posix.dirname(target), posix.dirname(from));
+        // `/requirements.txt` does not make all of the image a project.
+        const isAside = posix.dirname(target) === '/' && at.instructions.some(movesBelowTop);
+        if (!isAside && !layout.roots.has(posix.dirname(target)))
+          layout.roots.set(posix.dirname(target), posix.dirname(from));
       } else if (to === null) placed.set(target, from);
       // The release keeps the whole project, so an output that replaces it in the image stays where it was built.
       else if (to !== from && !(isRoot && !isFolder(from)) && !TOOL_CACHE.test(from))
@@ -57,9 +70,17 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
     };
     const copy = (words: readonly string[], source: StageLayout | null, cwd: string): void => {
       const target = posix.resolve(cwd, words.at(-1) ?? '');
-      for (const word of words.slice(0, -1).map((one) => one.replace(/\/\*$/, '').replace(/(?<=package)\*|\*$/, ''))) {
-        const path = posix.resolve(source === layout ? cwd : '/', word);
-        const from = source === null ? posix.join(context, path, '.').replace(/\/$/, '') : locate(source, path);
+      const pathOf = (word: string): string => posix.resolve(source === layout ? cwd : '/', word);
+      const originOf = (path: string): string | null =>
+        source === null ? posix.join(context, path, '.').replace(/\/$/, '') : locate(source, path);
+      for (const word of words.slice(0, -1).map((one) => one.replace(/\/\*$/, ''))) {
+        const pattern = originOf(pathOf(word)) ?? '';
+        if (namesFiles(facts, pattern)) {
+          if (within(layout.roots, target) !== null) place(pattern, posix.join(target, posix.basename(pattern)), true);
+          continue;
+        }
+        const path = pathOf(word.replace(/(?<=package)\*|\*$/, ''));
+        const from = originOf(path);
         const below = [...(source?.roots ?? []), ...(source?.placed ?? [])].filter(
           ([one]) => one !== path && isBelow(one, path),
         );

@@ -58,6 +58,10 @@ export function deploymentOf(facts: Facts): ExistingDeployment {
 /** What the app's deployment files declare for a server, merged. For a build by its stack. */
 export const declaredOf = (facts: Facts): DeclaredDeployment => deploymentOf(facts).declared;
 
+/** The Dockerfile that builds the app in the inspected directory, for a server. */
+export const usedDockerfile = (facts: Facts): FoundDockerfile | undefined =>
+  deploymentOf(facts).dockerfiles.find(({ isOfApp, isForDevelopment }) => isOfApp && !isForDevelopment);
+
 /** Of each fact, what the first file that has it says. */
 export function merged(files: readonly DeploymentFile[]): Omit<DeclaredDeployment, 'doubts'> {
   const all = <T>(pick: (file: DeploymentFile) => readonly T[] | T | undefined): readonly Stated<T>[] =>

@@ -67,7 +67,7 @@ export function chooseBuilder(
   const { path, image, obstacle } = dockerfile;
   if (image === null || (obstacle !== null && !isAsked)) {
     const remedy = `To use a Dockerfile, commit one that builds the app for a server.${ready}`;
-    if (mayUseStack) return stack([], [{ what: `${obstacle}, so the app is built without it`, remedy }]);
+    if (mayUseStack) return stack([], [{ what: `${obstacle}, so the app is not built as an image`, remedy }]);
     return declined('init-unrecognised', obstacle ?? '', `${remedy} Or do without: idunn init --builder stack.`);
   }
   const { socket = 'its socket', answers = false } = facts.engine ?? {};
@@ -130,7 +130,7 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
           where: wishes.start.length > 0 ? 'your command' : service?.file,
         }
       : (image.command ?? { value: 'the command of its base image', where: `no CMD in ${dockerfile.path}` });
-  const chosen = service?.build?.dockerfile === undefined ? 'Git tracks it' : `${service.file} names it`;
+  const chosen = service?.build?.dockerfile === dockerfile.path ? `${service.file} names it` : 'Git tracks it';
   const guesses: Guess[] = [
     declaredFact(
       `it is built from ${stage === undefined ? '' : `the stage ${stage} of `}${dockerfile.path}`,

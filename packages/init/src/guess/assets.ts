@@ -9,7 +9,8 @@ import { factsIn, stepIn } from './subfolder.ts';
 
 type Assets = StackBuild & { readonly lastSteps: readonly BuildStep[] };
 
-const FRONT_END = /^(?:[\w-]+\/){0,2}(?:front-?end|web(?:-?app|-?ui)?|ui|client|assets|static_src)\/package\.json$/;
+export const FRONT_END =
+  /^(?:[\w-]+\/){0,2}(?:front-?end|web(?:-?app|-?ui)?|ui|client|assets|static_src)\/package\.json$/;
 const NONE: Assets = { ...NO_STEPS, lastSteps: [] };
 const HEROKU = 'heroku-postbuild';
 const REMOVE = "fs.rmSync('node_modules', { recursive: true, force: true })";

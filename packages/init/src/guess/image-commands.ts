@@ -13,6 +13,7 @@ const PURPOSES = {
     /^(?:apt\S*|apk|dpkg\S*|(?:user|group)(?:add|mod|del)|add(?:user|group)|ch(?:own|mod|grp)|setcap|corepack)\b/,
     /^(?:set|rm|ls|true|echo|printf|source|\.|strip|upx|update-ca-\S+|locale-gen|ln|jlink|pipx|virtualenv)(?: |$)/,
     /^(?:python\S* -m )?(?:pip3?|uv|poetry|pipenv|pdm|venv|compileall)\b|^go (?:mod|test|vet|version|env)\b/,
+    /^(?:gem|bundle (?:install|config|clean|lock))\b|^bundle$|\bbootsnap precompile|\bassets:(?:precompile|clean)/,
     /^(?:npm|pnpm|yarn|bun) (?:run )?(?:cache|config|set|store|fetch|prune|test|lint|-v|--version)\b/,
     /^npm (?=.* (?:-g|--global)\b).*\b(?:npm|pnpm|yarn|corepack)\b|^(?:mvnw?|gradlew?) .*\bdependenc(?:y:|ies)/,
   ),
@@ -51,6 +52,10 @@ function purposeOfCommand(facts: Facts, { argv, cwd, isPlain, text }: ImageComma
   if (purpose === 'none') return /^(?:echo|printf).*> *[\w.]/.test(text) ? 'unknown' : purpose;
   if (purpose === 'system' || purpose === 'compile') return purpose;
   if (purpose === 'arrange' && isOutside) return 'none';
+  // The stack compiles the program itself, and needs no static libraries for it.
+  const code = isScript ? (textOf(facts, posix.join(cwd ?? '/', script)) ?? '') : '';
+  if (/\bgo build\b/.test(code) && !/\b(?:np[mx]|pnpm|yarn|bun|make|cp|go (?:generate|run)) /.test(code))
+    return 'unknown';
   // A script that installs needs the image's own system.
   if (isOutside || !isPlain || (isScript && /install|setup|deps/.test(script))) return 'unknown';
   return purpose as keyof typeof PURPOSES;

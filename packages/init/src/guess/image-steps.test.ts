@@ -101,3 +101,56 @@ test('a Node app has a home as in its image, unless its code may keep data there
   assert.equal(variableOf(node('listen(process.env.PORT)'), 'HOME'), '/idunn-home');
   assert.notEqual(variableOf(node('open(os.homedir())'), 'HOME'), '/idunn-home');
 });
+
+test('a pattern copies its files, and a manifest at the top of an image makes no project of the rest', () => {
+  const files = { ...FLASK, 'icons/a-16.png': '', 'tasks.conf': '' };
+  const Dockerfile = 'FROM python\nCOPY requirements.txt /\nWORKDIR /a\nCOPY . .\nCOPY tasks.conf /etc/\n';
+  const copies = stepsOf(files, `${Dockerfile}COPY icons/a* public/`).filter((one) => one.includes('cp '));
+  assert.deepEqual(copies, ['.: mkdir -p public && cp -R icons/a* public']);
+});
+
+test('a Node server keeps the packages that only its Dockerfile installs', () => {
+  const files = { 'server.js': '', 'setup/package.json': '{}', 'client/package.json': TOOLING };
+  const run = 'RUN cp setup/package.json . && npm install && cd client && npm ci';
+  const { steps } = of(files, `FROM node\nWORKDIR /a\nCOPY . .\n${run}`);
+  assert.deepEqual(
+    steps.flatMap(({ id, cwd }) => (id.includes('prune') ? cwd : [])),
+    ['client'],
+  );
+});
+
+test('a copy of .git stops no translation, and a script that only compiles is left to the stack', () => {
+  const files = { ...GO, 'web/package.json': TOOLING, 'compile.sh': 'go build -o x .' };
+  const last = 'FROM golang\nWORKDIR /a\nCOPY .git .git\nCOPY . .\nCOPY --from=ui /ui/dist d\nRUN ./compile.sh';
+  const Dockerfile = UI + last;
+  assert.match(stepsOf(files, Dockerfile).join('\n'), /npm run generate\n.*cp -R.*\n.*go build/);
+  assert.match(doubtsOf(of(files, Dockerfile)), /not carried over: \.\/compile\.sh/);
+});
+
+test('Ruby gets the settings that its Dockerfile renames', () => {
+  const files = { Gemfile: 'gem "puma"', 'config.ru': '', 'site.docker.yml': '' };
+  const Dockerfile = 'FROM ruby\nWORKDIR /a\nCOPY . .\nCOPY site.docker.yml site.yml\nRUN bundle install';
+  assert.deepEqual(stepsOf(files, Dockerfile).slice(0, 2), ['.: cp -R site.docker.yml site.yml', '.: bundle install']);
+  assert.doesNotMatch(doubtsOf(of(files, Dockerfile)), /not carried over/);
+});
+
+test('Go builds the declared package, and no file that a build constraint leaves out', () => {
+  const files = { ...GO, 'cmd/counter/main.go': '//go:build linux || darwin\npackage main' };
+  assert.match(stepsOf(files, 'FROM golang\nRUN go build ./cmd/counter').join(), /program \.\/cmd\/counter$/);
+  assert.match(stepsOf(files, 'FROM golang\nRUN go build -o cmd/counter').join(), /program \.$/);
+  const generator = { ...files, 'main.go': '//go:build generator\n\npackage main' };
+  assert.match(stepsOf(generator, 'FROM golang').join(), /program \.\/cmd\/counter$/);
+});
+
+test('Python gets the groups and extras that its Dockerfile installs', () => {
+  const sets =
+    '[project.optional-dependencies]\npg = []\nldap = ["python-ldap"]\n[dependency-groups]\nfly = []\ndev = []';
+  const files = { 'app.py': '', 'uv.lock': '', 'pyproject.toml': `[project]\ndependencies = ["a"]\n${sets}` };
+  const [install = ''] = stepsOf(files, 'FROM python\nRUN uv sync --group fly --group dev \\\n --all-extras');
+  assert.match(install, /--no-dev --extra pg --group fly --no-editable/);
+});
+
+test('a script beside a project in another language is not the server', () => {
+  const files = { 'Cargo.toml': '[workspace]', 'assets/shot.py': 'if __name__ == "__main__": a()' };
+  assert.throws(() => proposedFor(files), /nothing in the repository shows/);
+});

@@ -3,11 +3,11 @@ import { DockerfileFault } from '@idunn/kernel/dockerfile';
 import { followImage, locate, type StageLayout } from '../declared/image-build.ts';
 import { holdsInBuild } from '../declared/image-variables.ts';
 import { deploymentOf, TOOL_CACHE } from '../declared/index.ts';
-import { evidence, type Facts, sources } from '../facts.ts';
-import { type BuildStep, type Doubt, declaredFact, type Language } from '../model.ts';
+import { evidence, type Facts, isTracked, sources } from '../facts.ts';
+import { type BuildStep, type Doubt, type Language, suspicion } from '../model.ts';
 import { isWithin } from '../paths.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
-import { pruneStep } from './assets.ts';
+import { FRONT_END, pruneStep } from './assets.ts';
 import { classified, type ImageCommand } from './image-commands.ts';
 import { commandsFor, isProgram, translated } from './image-translation.ts';
 import { factsIn, stepIn } from './subfolder.ts';
@@ -30,7 +30,7 @@ export function imageSteps(
 ) {
   const { folder: app = '.', facts: top = facts } = facts.outer ?? {};
   const file = deploymentOf(top).dockerfiles.find(
-    ({ obstacle, context, isOfApp }) => obstacle === null && (context === '.' ? isOfApp : context === app),
+    ({ isTranslatable, context, isOfApp }) => isTranslatable && (context === '.' ? isOfApp : context === app),
   );
   if (file === undefined || language === null) return null;
   let image: ReturnType<typeof followImage>;
@@ -43,12 +43,17 @@ export function imageSteps(
   const here = (path: string): string => posix.relative(`/${app}`, `/${path}`) || '.';
   const actions = classified(top, image.actions);
   const build = { top, here, language, actions, usual, programs };
-  const carried = language === 'ruby' || language === 'rust' ? [] : actions;
+  // Rails builds its own assets, so it only needs the files that are renamed.
+  const isForRuby = (one: (typeof actions)[number]): boolean =>
+    'argv' in one ? one.purpose === 'unknown' || one.argv[0] === 'cp' : isTracked(top, one.from);
+  const carried = language === 'rust' ? [] : actions.filter((one) => language !== 'ruby' || isForRuby(one));
   const { steps, fronts } = translated({ ...build, actions: carried });
   const added = steps.filter(({ id }) => !usual.some((one) => one.id === id)).length;
   const factsOf = (cwd: string): Facts => factsIn(top, posix.join(app, cwd));
   const installs = fronts.map((cwd) => npmSteps(factsOf(cwd), 'output'));
-  const pruned = fronts.flatMap((cwd, at) =>
+  // Any other packages may be the server's own.
+  const spare = fronts.filter((cwd) => language !== 'node' || FRONT_END.test(`${posix.basename(cwd)}/package.json`));
+  const pruned = spare.flatMap((cwd, at) =>
     pruneStep(facts, language, factsOf(cwd)).map((step) => stepIn(cwd, { ...step, id: `prune-${at + 1}` })),
   );
   const { variables, lost } = outputsOutside(top, image.layout, app, (path) => (facts.workspace ? path : here(path)));
@@ -70,7 +75,7 @@ export function imageSteps(
     buildVariables: Object.fromEntries(installs.flatMap(({ buildVariables = {} }) => Object.entries(buildVariables))),
     registries: installs.flatMap(({ registries = [] }) => registries),
     guesses:
-      added === 0 ? [] : [declaredFact(`${added} of its build steps follow ${file.path}`, 'it declares the build')],
+      added === 0 ? [] : [suspicion(`${added} of its build steps do what ${file.path} does`, 'they are translated')],
     doubts: [
       ...naming(`these parts of ${file.path} are not carried over`, left, '; ', ADD_STEP),
       ...naming(

@@ -73,7 +73,8 @@ function copy(state: Translation, one: ImageCopy, at: number): void {
   if (isUseless || isProgram(state, one.from) || /(?:\.md|LICEN[CS]E)$/.test(one.from)) return;
   const [from, to] = [quotedWord(here(one.from)), quotedWord(here(one.to))];
   const folder = one.isFile ? quotedWord(posix.dirname(here(one.to))) : to;
-  const line = `${folder === '.' ? '' : `mkdir -p ${folder} && `}cp -R ${from}${one.isFile ? '' : '/.'} ${to}`;
+  const paths = one.from.includes('*') ? `${here(one.from)} ${folder}` : `${from}${one.isFile ? '' : '/.'} ${to}`;
+  const line = `${folder === '.' ? '' : `mkdir -p ${folder} && `}cp -R ${paths}`;
   // A command that is not carried over may have made the source.
   const mayLack = commandsFor(actions.slice(0, at), 'unknown').some(({ stage }) => stage !== one.stage);
   add(state, 'copy', ['sh', '-c', mayLack ? `${line} || true` : line]);

@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
-import { declaredOf } from '../declared/index.ts';
+import { declaredOf, usedDockerfile } from '../declared/index.ts';
 import { CHORES, evidence, type Facts, isTracked, type SourceText, sources, textOf } from '../facts.ts';
 import { ALONE, type Started } from '../guess/started.ts';
-import { type BuildStep, declaredFact } from '../model.ts';
+import { type BuildStep, declaredFact, suspicion } from '../model.ts';
 import type { BuildNeeds, Stack, StackBuild } from './stack.ts';
 
 const BUILD_MS = 1_800_000;
@@ -21,24 +21,38 @@ interface MainPackage {
 function mainPackages(facts: Facts): readonly MainPackage[] {
   const module = /^module\s+(\S+)/m.exec(textOf(facts, 'go.mod') ?? '')?.[1]?.replace(/\/v\d+$/, '');
   if (module === undefined) return [];
+  const tags = new Set(tagsOf(facts)?.split(/[ ,]/));
   const isMain = ({ path, text }: SourceText): boolean =>
-    path.endsWith('.go') && /^package main\b/m.test(text) && !/^\/\/go:build (?:ignore|tools|mage)/m.test(text);
+    path.endsWith('.go') && /^package (\w+)/m.exec(text)?.[1] === 'main' && isCompiled(text, tags);
   const files = sources(facts).filter((one) => isMain(one) && !CHORES.test(one.path));
-  const built = buildLines(facts).flatMap((line) =>
-    line.split(/\s+/).map((word) => word.replace(/^\.\/|\/(?:\S*\.go)?$/g, '')),
-  );
+  const all = [...new Set(files.map(({ path }) => posix.dirname(path)))];
+  const built = buildLines(facts).flatMap((line) => {
+    const words = line.replace(/ -o[ =]\S+/, '').split(/\s+/);
+    const named = all.filter((one) => words.some((word) => packageIn(word.replace(module, '.')) === one));
+    return named.length > 0 ? named : '.';
+  });
   const rank = (directory: string): number =>
-    (built.includes(directory) || directory === '.' ? 0 : 100) +
+    (built.includes(directory) ? 0 : directory === '.' ? 50 : 100) +
     (directory === '.' || SERVER.test(directory)
       ? 1
       : module.endsWith(`/${posix.basename(directory)}`)
         ? 2
         : directory.length);
-  const directories = [...new Set(files.map(({ path }) => posix.dirname(path)))].toSorted((a, b) => rank(a) - rank(b));
+  const directories = all.toSorted((a, b) => rank(a) - rank(b));
   return directories.map((directory, at) => {
     const name = posix.basename(directory === '.' ? module : directory);
     return { directory, name, output: at === 0 ? PROGRAM : `out/${name}` };
   });
+}
+
+const packageIn = (word: string): string => word.replace(/^\.\/|\/(?:[^/]*\.go)?$/g, '');
+
+/** Whether a file's build constraint may hold on a server. One with brackets is taken to hold. */
+function isCompiled(text: string, tags: ReadonlySet<string>): boolean {
+  const constraint = /^\/\/(?:go:| \+)build (.*)/m.exec(text)?.[1] ?? '(';
+  const holds = (term: string): boolean => /^(?:!|go1|(?:linux|unix|cgo|amd64|arm64)\b)/.test(term) || tags.has(term);
+  const options = constraint.split('||').map((one) => one.split('&&').map((term) => term.trim()));
+  return constraint.includes('(') || options.some((terms) => terms.every(holds));
 }
 
 export const go: Stack = {
@@ -105,12 +119,14 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
   );
   // Go turns cgo off where it finds no compiler, and this driver then fails only at run time.
   const needsC = /mattn\/go-sqlite3 \S+$|driver\/sqlite /m.test(textOf(facts, 'go.mod') ?? '');
-  const cgo = /CGO_ENABLED=([01])/.exec(buildLines(facts)[0] ?? '')?.[1] ?? (needsC ? '1' : null);
+  const inImage = /^ENV\b.*\bCGO_ENABLED[= ]"?([01])/im.exec(usedDockerfile(facts)?.text ?? '')?.[1];
+  const cgo = /CGO_ENABLED=([01])/.exec(buildLines(facts)[0] ?? '')?.[1] ?? (needsC ? '1' : (inImage ?? null));
+  const said = all.length > 1 ? suspicion : declaredFact;
   return {
     steps: [...steps, ...(facts.tracked.some((file) => file.endsWith('_test.go')) ? [TEST] : [])],
     ...(cgo !== null && { buildVariables: { CGO_ENABLED: cgo, ...(cgo === '1' && { CC: 'cc' }) } }),
     registries: isTracked(facts, 'go.sum') ? ['proxy.golang.org', 'sum.golang.org'] : [],
-    guesses: built.map((main) => declaredFact(`go builds ${from(main)} to ${main.output}`, 'it is a main package')),
+    guesses: built.map((main) => said(`go builds ${from(main)} to ${main.output}`, 'it is a main package')),
     doubts: [],
   };
 }
@@ -118,11 +134,14 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
 /** The tags and linker settings of the project's own build. Those that need a variable are left out. */
 function flagsOf(facts: Facts): readonly string[] {
   const lines = buildLines(facts);
-  const tags = lines.map((line) => /-tags[ =]+(?:["']([\w, ]+)["']|([\w,]+)(?:\s|$))/.exec(line)).find(Boolean);
+  const tags = tagsOf(facts);
   const values = new Set(lines.flatMap((line) => line.match(/-X [\w./-]+=[\w.-]+(?=["'\s])/g) ?? []));
   const linker = values.size === 0 ? [] : ['-ldflags', [...values].join(' ')];
-  return [...(tags ? ['-tags', tags[1] ?? tags[2] ?? ''] : []), ...linker];
+  return [...(tags ? ['-tags', tags] : []), ...linker];
 }
+
+const tagsOf = (facts: Facts): string | undefined =>
+  /-tags[ =]+(?:["']([\w, ]+)["']|([\w,]+)(?:\s|$))/.exec(buildLines(facts).join('\n'))?.slice(1).join('');
 
 /** The `go build` commands of its Dockerfiles, and then of its Makefile. */
 const buildLines = ({ texts }: Facts): readonly string[] =>

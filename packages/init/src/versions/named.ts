@@ -77,12 +77,13 @@ const NODE_LINES: Readonly<Record<string, string>> = {
   iron: '20',
   jod: '22',
   krypton: '24',
+  lts: '24',
 };
 /** Other names of a tool, in version managers and as images. */
 const NAMES: Partial<Record<ToolName, string>> = {
   node: 'node(?:js)?',
   go: 'go(?:lang)?',
-  java: '(?:java|openjdk|eclipse-temurin)',
+  java: '(?:java|openjdk|eclipse-temurin|amazoncorretto)',
 };
 
 /** Every version that the repository names for a tool, the most binding first. `directories` are those of the steps. */
@@ -104,13 +105,16 @@ export function namedVersions(facts: Facts, tool: ToolName, directories: readonl
       }),
     );
   const ranges = find(RANGES[tool] ?? []);
+  const tag = tool === 'node' ? String.raw`(\d+(?:\.\d+){0,2}|${Object.keys(NODE_LINES).join('|')})` : version;
   const image = new RegExp(
-    String.raw`^(?:FROM\s+(?:--\S+\s+)?(?:\S+/)?${name}:|ARG ${name}_VERSION="?)${version}`,
+    String.raw`^(?:(?:FROM\s+(?:--\S+\s+)?|COPY\s.*--from=)(?:\S+/)?${name}:|ARG ${name}_VERSION="?)${tag}`,
     'im',
   );
   const used = [
     ...deploymentOf(facts).dockerfiles.flatMap(({ path: file, text, isOfApp, isForDevelopment }) => {
       const range = isOfApp && !isForDevelopment ? image.exec(withArguments(text))?.[1] : undefined;
+      const line = NODE_LINES[range ?? ''];
+      if (line !== undefined) return { range: line, file: `node:${range} in ${file}` };
       // `python:3` and `golang:1` name no release.
       return range === undefined || /^[134]$/.test(range) ? [] : { range, file };
     }),

@@ -61,6 +61,16 @@ const CASES: readonly (readonly [Files, Record<string, string> | undefined])[] =
   [node({ engines: { node: '>=23' } }), { node: '24' }],
   [node({ volta: { node: '18.20.2' } }), { node: '18.20.2' }],
   [{ ...node(), '.nvmrc': 'lts/jod' }, { node: '22' }],
+  [{ ...node(), Dockerfile: 'FROM node:lts-slim' }, { node: '24' }],
+  [
+    {
+      ...GO,
+      'go.mod': 'module a',
+      Makefile: 'all:\n\t@npx vite build',
+      Dockerfile: 'FROM alpine\nCOPY --from=node:26-alpine /usr /usr\nWORKDIR /a\nCOPY . .\nRUN make',
+    },
+    { node: '26' },
+  ],
   [{ ...node(), '.nvmrc': 'lts/*' }, undefined],
   [{ ...node(), '.tool-versions': 'nodejs 24.1.0\npython 3.8' }, { node: '24.1.0' }],
   [{ ...node({ packageManager: 'pnpm@9.1.0+sha512.0' }), 'pnpm-lock.yaml': '' }, { pnpm: '9.1.0' }],

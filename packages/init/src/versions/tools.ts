@@ -1,5 +1,6 @@
+import { posix } from 'node:path';
 import { compareToolVersions, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
-import type { Facts } from '../facts.ts';
+import { type Facts, textOf } from '../facts.ts';
 import { type AnyProposal, declaredFact } from '../model.ts';
 import { packageManager } from '../stacks/node/managers.ts';
 import { namedVersions } from './named.ts';
@@ -52,13 +53,24 @@ export function programsOf(proposal: AnyProposal): readonly string[] {
   return commands.flatMap(([name = '', ...words]) => (/^(?:ba)?sh$/.test(name) ? words.flatMap(firstWords) : name));
 }
 
+/** The tools for a front end that a step may start by a Makefile or a script. */
+const behindScripts = (facts: Facts, { steps }: AnyProposal): readonly string[] =>
+  steps.flatMap(({ argv, cwd = '.' }) =>
+    argv
+      .flatMap((word) => word.split(/[\s;]+/))
+      .map((word) => posix.join(cwd, word === 'make' ? 'Makefile' : word))
+      .flatMap((path) => (/(?:^|\/)(?:[\w-]+|.*\.sh)$/.test(path) && textOf(facts, path)?.match(RUNS_NODE)) || [])
+      .map((program) => (program === 'npx' ? 'npm' : program)),
+  );
+const RUNS_NODE = /(?<!#.*)(?<=^|[\s@;(])(?:npm|npx|node|pnpm|yarn|bun)(?= )/gm;
+
 /**
  * Adds the tools that Idunn must install: each that the proposal uses, unless the machine has it in a version that the
  * repository accepts.
  */
 export function withTools<P extends AnyProposal>(proposal: P, facts: Facts): P {
   if (proposal.kind === 'dockerfile') return proposal;
-  const used = programsOf(proposal);
+  const used = [...programsOf(proposal), ...behindScripts(facts, proposal)];
   const tools: Partial<Record<ToolName, string>> = {};
   const [guesses, doubts] = [[...proposal.guesses], [...proposal.doubts]];
   for (const name of TOOL_NAMES.filter((one) => used.some((word) => toolOf(word) === one || RUNS_ON[word] === one))) {

@@ -2,12 +2,18 @@ import { posix } from 'node:path';
 import { decodeJson } from '@idunn/kernel';
 import { parse } from 'smol-toml';
 import { z } from 'zod';
+import { FOR_DEVELOPMENT, FOR_OTHERS } from '../../declared/files.ts';
+import { usedDockerfile } from '../../declared/index.ts';
 import { type Facts, firstTracked, isTracked, type SourceText, textOf } from '../../facts.ts';
 
 const FILES = ['/production', '/prod', '-production', '-prod', '', '/base', '/common', '/main', '/requirements'].map(
   (name) => `requirements${name}.txt`,
 );
 const INCLUDE = /^\s*(?:-r|--requirement)[ =]*(\S+)/gm;
+const INSTALLS = /(?<!#.*)\b(?:uv (?:sync|export)|poetry (?:install|export)|pip3? install) [^&;\n]*/g;
+const NAMES_SETS = /(?:(?:--(?:group|extras?|with|only)|-E)[ =]["']?|\.\[)([\w-]+(?:, ?[\w-]+)*)/g;
+/** Optional drivers that compile only with the image's system packages. */
+const NEEDS_HEADERS = /psycopg(?:2(?!-binary)|\[c|-c)|mysqlclient|python-ldap|auth-ldap|uwsgi/i;
 const REQUIREMENT = /^\s*([A-Za-z0-9][\w.-]*)\s*(?:\[([^\]]*)\])?/;
 
 const Sets = z.record(z.string(), z.array(z.unknown())).optional();
@@ -83,15 +89,22 @@ function pipenvRequirements(facts: Facts): readonly string[] {
   return locked.map(([name, { version = '', markers }]) => `${name}${version}${markers ? `; ${markers}` : ''}`);
 }
 
-/** The extras and groups whose names say that a server needs them. */
+/** The extras and groups that the Dockerfile installs, or whose names say that a server needs them. */
 export function productionSets(facts: Facts) {
   const { project, tool, 'dependency-groups': groups } = pyprojectOf(facts);
   const ofPoetry = Object.entries(tool?.poetry?.group ?? {}).map(
     ([name, { dependencies = {} }]) => [name, Object.keys(dependencies)] as const,
   );
+  const installs = usedDockerfile(facts)?.text.replaceAll('\\\n', ' ').match(INSTALLS)?.join(' ') ?? '';
+  const named = [...installs.matchAll(NAMES_SETS)].flatMap(([, list = '']) => list.split(/\s*,\s*/));
+  const isNeeded = (kind: string, name: string, list: readonly unknown[]): boolean =>
+    /^(?:prod|production|deploy|deployment|server)$/.test(name) ||
+    ((named.includes(name) || installs.includes(`--all-${kind}s`)) &&
+      !NEEDS_HEADERS.test(list.join(' ')) &&
+      ![FOR_DEVELOPMENT, FOR_OTHERS].some((one) => one.test(name)));
   const sets = (kind: 'extra' | 'group', all: readonly (readonly [string, readonly unknown[]])[]) =>
     all
-      .filter(([name]) => /^(?:prod|production|deploy|deployment|server)$/.test(name))
+      .filter(([name, list]) => isNeeded(kind, name, list))
       .map(([name, list]) => ({ kind, name, requirements: list.filter((one) => typeof one === 'string') }));
   const extras = Object.entries(project?.['optional-dependencies'] ?? {});
   return [...sets('extra', extras), ...sets('group', [...Object.entries(groups ?? {}), ...ofPoetry])];

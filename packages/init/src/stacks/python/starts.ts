@@ -4,6 +4,7 @@ import { installed } from './added.ts';
 import { projectScripts } from './requirements.ts';
 
 const ENTRIES = ['app.py', 'main.py', 'server.py', 'wsgi.py', 'run.py', '__main__.py', 'src/main.py', 'src/app.py'];
+const OTHER_PROJECTS = ['Cargo.toml', 'go.mod', 'pom.xml', 'build.gradle', 'build.gradle.kts', 'Gemfile'];
 
 /** Matches the assignment of an application, created by one of these calls, to a variable. */
 const made = (calls: string): RegExp =>
@@ -65,7 +66,9 @@ export function served(facts: Facts): readonly StartCandidate[] {
 /** Start candidates: an application under its server, the project's one program, or a script that is run directly. */
 export function pythonStarts(facts: Facts): readonly StartCandidate[] {
   const named = firstTracked(facts, ENTRIES);
-  const main = evidence(ownCode(facts), /^if __name__ == ["']__main__["']/m);
+  // Beside a project in another language, such a script is a maintainer's tool.
+  const isStray = firstTracked(facts, OTHER_PROJECTS) !== null && installed(facts).length === 0;
+  const main = isStray ? null : evidence(ownCode(facts), /^if __name__ == ["']__main__["']/m);
   const script = (path: string, because: string) => [{ argv: ['python3', path], because, isSuspected: true }];
   const programs = projectScripts(facts).map((name) => ({ argv: [name], because: '[project.scripts] names it' }));
   return [
