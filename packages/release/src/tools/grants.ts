@@ -75,7 +75,10 @@ export function withTools(plan: AnyPlan, tools: readonly PinnedTool[], hasCompil
 
 const partsIn = (value: LaunchValue): readonly LaunchPart[] => ('parts' in value ? value.parts : [value]);
 
-function stepVariables({ name, version, directory }: PinnedTool, hasCompiler: boolean): Readonly<Record<string, string>> {
+function stepVariables(
+  { name, version, directory }: PinnedTool,
+  hasCompiler: boolean,
+): Readonly<Record<string, string>> {
   // node-gyp would download the headers.
   if (name === 'node') return { npm_config_nodedir: directory };
   // conda-forge puts Java 8 at the top, and later ones below it.
