@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Facts } from '../facts.ts';
 import { declared, IMAGE, NODE, namesOf, proposed, STACK } from '../testing/declared.ts';
 import { doubtsOf, type Files } from '../testing/proposed.ts';
+import { entryOf } from './entry.ts';
 
 test("the migration of an entry script is a stack's release command, and stays in an image", async () => {
   const files = {
@@ -50,8 +52,60 @@ test('workers of uWSGI, supervisord and an entry script are processes, unless a 
   ]);
 });
 
-test("an entry script's arguments for the server are named", async () => {
-  assert.match((await declared(entered('set -- --fast "$@"\nexec node server.js "$@"'))).doubts, /server with --fast,/);
+const followed = (script: string, files: Files = {}, args = 'prod') => {
+  const texts = Object.entries({ 'run.sh': script, ...files }).map(([path, text]) => ({ path, text }));
+  const facts = { texts, tracked: texts.map(({ path }) => path) } as unknown as Facts;
+  return entryOf(facts, `tini -- /app/run.sh ${args}`, [['MODE', 'web']], '/app');
+};
+
+test('an entry script is followed as a shell would follow it', () => {
+  const files = { 'next.sh': 'exec node "$1".js', 'api/a.js': '' };
+  for (const [script = '', command] of [
+    ['set -- --fast "$@"\nexec node a.js "$@"', 'node a.js --fast prod'],
+    ['if [ "$1" = dev ]; then nodemon; elif [ $1 = prod ]; then node a.js; else exit 1; fi', 'node a.js'],
+    ['case "$MODE" in\n job) exec node job.js;;\n w*|all) exec node a.js;;\n *) exec sh;;\nesac', 'node a.js'],
+    ['N=${N:-2}\n: "${K:=x}"\nexec gunicorn -w $N -k "$K" -b :${PORT:-80} a', 'gunicorn -w 2 -k x -b ":$PORT" a'],
+    ['exec su-exec "$(whoami)" dumb-init -- /app/next.sh b', 'node b.js'],
+    ['if [ "$(id -u)" = 0 ]; then exec gosu app "$0" "$@"; fi\nmain() {\n exec node $1.js\n}\nmain c', 'node c.js'],
+    ['exec litestream replicate -exec "node a.js"', 'node a.js'],
+    ['cd api\nnode a.js', 'cd api && node a.js'],
+    ['if [ -f x ]; then exec node a.js; else exec node b.js; fi', 'tini -- /app/run.sh prod'],
+    ['./run.sh; ./run.sh; node a.js', 'tini -- /app/run.sh prod'],
+  ]) {
+    assert.equal(followed(script, files).command, command, script);
+  }
+  for (const line of ['./a --install && ./a', "sh -c './a --install && ./a'"]) {
+    assert.equal(followed('exec "$@"', {}, line).command, './a --install && ./a');
+  }
+});
+
+test('exports and set-up are carried over in order, and what only a run decides is named', () => {
+  const script =
+    'export A=1 B=$(date)\n[ -f db ] || node db-init.js\nif ! npx knex migrate:up; then exit 1; fi\nnode seed.js';
+  assert.partialDeepStrictEqual(followed(`${script}\nexec node a.js`), {
+    exported: [['A', '1']],
+    setup: ['npx knex migrate:up', 'node seed.js'],
+    lost: ['node db-init.js'],
+  });
+});
+
+test('a start that stands in for the declared one is a suspicion, and a stray script is none', async () => {
+  const Dockerfile = 'FROM node\nCMD ["/opt/serve", "--all"]';
+  const { guesses } = await proposed({ ...NODE, Dockerfile }, STACK);
+  assert.equal(guesses.find(({ because }) => because.endsWith('not followed: serve --all'))?.kind, 'suspected');
+  const stray = { Dockerfile, 'Cargo.toml': '[workspace]', 'shot.py': 'if __name__ == "__main__":\n  pass' };
+  await assert.rejects(proposed(stray, STACK), /nothing in the repository shows/);
+});
+
+test('a script that starts servers for development is not the start, and the output of tsc is', async () => {
+  const files = (start: string): Files => ({
+    'package.json': JSON.stringify({ scripts: { start, front: 'webpack serve', build: 'tsc' } }),
+    'tsconfig.json': '{ "compilerOptions": { "outDir": "./built" } }',
+    'all.sh': 'npm run front &\nwait',
+    'server.js': '',
+  });
+  assert.equal((await proposed(files('bash all.sh'))).service.path, 'server.js');
+  assert.equal((await proposed(files('node built/a.js'))).service.path, 'built/a.js');
 });
 
 test('Django is found behind a script, and without a default for its settings', async () => {

@@ -1,54 +1,139 @@
 import { posix } from 'node:path';
-import { type Facts, isShell, type SourceText } from '../facts.ts';
+import { anyOf, type Facts, type SourceText } from '../facts.ts';
 import { COMMAND_CHARACTERS } from '../guess/procfile.ts';
-import { migrates } from './files.ts';
+import { lineOf } from './documents.ts';
+import { migrates, SUPERVISOR_FILES } from './files.ts';
+import { followShell, type ShellCall } from './shell.ts';
+import { isUnknown } from './shell-words.ts';
 
-const INIT = /^(?:exec |(?:\S*\/)?(?:tini|dumb-init|thrust)(?: -\S+)* )+/;
-const SHELL = /^(?:\S*\/)?(?:ba)?sh (?:-c '([^']*)'$|(?!-))/;
-
-/** The committed file behind a path in an image. The build may have copied it anywhere, so its name decides. */
-export function fileBehind({ texts }: Facts, path: string): SourceText | undefined {
-  const name = posix.basename(path);
-  const all = texts.filter((one) => one.text.startsWith('#!') || one.path.endsWith('.sh'));
-  return all.find((one) => `/${path}`.endsWith(`/${one.path}`)) ?? all.find((one) => posix.basename(one.path) === name);
-}
+/** A command that runs the app's own code, unlike one that prepares a container. */
+const RUNS_A_PROGRAM = anyOf(
+  /^(?:\w+=\S* )*(?:\S*\/)?(?:python3?|node|np[mx]|yarn|pnpm|bundle|flask|celery|rq|uv|poetry|manage\.py) /,
+  /^(?:\w+=\S* )*(?:\.\/)?bin\/\w+ /,
+);
+const SETS_UP = /migrat|seed|\b(?:db|init|setup|upgrade|loaddata|bootstrap)\b|initial|init_?db/i;
+const SERVES = /gunicorn|uvicorn|daphne|puma|uwsgi|server|\b(?:start|serve|PORT|port|(?:app|index|main)\.\w+$)\b/;
 
 /** A container's command, taken apart. */
 export interface DeclaredEntry {
-  /** Without an init process and entry scripts, which prepare a container. */
+  /** The server, without wrappers and entry scripts. The line itself, if only a run shows where it leads. */
   readonly command: string;
-  /** What runs before the server to migrate the database. */
-  readonly migration: string | undefined;
-  /** The entry scripts, which `command` leaves out. */
+  /** What runs before the server to migrate and fill the database, in its order. */
+  readonly setup: readonly string[];
+  /** What uWSGI, supervisord or a script starts beside the server. */
+  readonly workers: readonly (readonly [name: string, command: string])[];
+  readonly exported: readonly (readonly [name: string, value: string])[];
+  /** The other commands that may matter to the app. */
+  readonly lost: readonly string[];
   readonly scripts: readonly SourceText[];
 }
 
-export function entryOf(facts: Facts, line: string, scripts: readonly SourceText[] = []): DeclaredEntry {
-  const plain = line.replace(INIT, '').replace(SHELL, '$1');
-  const [first = '', ...rest] = plain.split(' ');
-  const script = fileBehind(facts, first);
-  if (script !== undefined && isShell(script) && !scripts.includes(script) && rest[0] !== '&&') {
-    const lines = linesOf(script);
-    const last = lines.findLast((one) => one.startsWith('exec ')) ?? lines.at(-1) ?? '';
-    const passes = /"?\$\{?@\}?"?/;
-    // Most entry scripts end by running their arguments, often as another user.
-    const next =
-      rest.length > 0 && passes.test(script.text) && (!passes.test(last) || /^exec (?:"?\$|gosu|su-exec)/.test(last));
-    return entryOf(facts, next ? rest.join(' ') : last.replace(passes, () => rest.join(' ')).trim(), [
-      ...scripts,
-      script,
-    ]);
-  }
-  const parts = plain.split(' && ');
-  const before = parts.slice(0, -1).filter(migrates);
+const textOfCall = ({ words }: ShellCall): string =>
+  words
+    .map((word) => {
+      const [, name = '', value = word] = /^(\w+=)(.+)/.exec(word) ?? [];
+      return name + (value.includes('$') ? `"${value.replaceAll('$?', '$…')}"` : lineOf([value]));
+    })
+    .join(' ');
+
+export function entryOf(
+  facts: Facts,
+  line: string,
+  known: readonly (readonly [string, string])[] = [],
+  directory = '/',
+): DeclaredEntry {
+  const whole = facts.outer?.facts ?? facts;
+  const { calls: own, scripts, exported } = followShell(whole, line, known, directory);
+  const programs = supervisedBy(whole, own.map(textOfCall).join('\n')).map(
+    (one) => followShell(whole, one, [...known, ...exported], directory).calls,
+  );
+  const supervised = programs.flatMap((calls) => calls.slice(-1));
+  const works = (text: string): boolean => /celery|worker(?![-\w])/.test(text) || !SERVES.test(text);
+  const last = own.findLast(({ how }) => how !== 'background');
+  const isSupervisor = /supervisord$/.test(last?.words[0] ?? '');
+  const server =
+    (isSupervisor ? supervised.find((one) => !works(textOfCall(one))) : undefined) ??
+    (last?.how === 'exec' ? last : undefined) ??
+    // A script may start its server in the background, and wait.
+    own.findLast(
+      (one) => one.how === 'background' && !works(textOfCall(one)) && !SERVES.test(last ? textOfCall(last) : ''),
+    ) ??
+    last;
+  const earlier = programs.flatMap((calls) => calls.slice(0, -1)).map((one) => ({ ...one, script: scripts[0] }));
+  const others = [...own, ...earlier].filter((one) => !server || textOfCall(one) !== textOfCall(server));
+  const isClear =
+    server !== undefined &&
+    server.how !== 'piped' &&
+    !others.some(({ script, how }) => script === undefined && how === 'piped') &&
+    (server.isCertain || (server.how === 'exec' && others.every(({ how }) => how !== 'exec')));
+  // A working directory below the app's is a folder of the repository, in which the command finds its file.
+  const placed = (all: readonly ShellCall[]): string => {
+    const parts = (all[0]?.directory ?? '').split('/');
+    const has = (folder: string): boolean =>
+      all.some(({ words }) =>
+        words.some((word) => word.includes('.') && facts.tracked.includes(posix.join(folder, word))),
+      );
+    const moved = posix.relative(directory, parts.join('/') || '/');
+    const isEntered = facts.tracked.some((path) => path.startsWith(`${moved}/`));
+    const folders = isEntered ? [moved] : has('.') ? [] : parts.map((_, at) => parts.slice(at + 1).join('/'));
+    const folder = folders.find((one) => isEntered || (one !== '' && has(one)));
+    return [...(folder === undefined ? [] : [`cd ${folder}`]), ...all.map(textOfCall)].join(' && ');
+  };
+  const before = others.filter(
+    ({ how, words, isCertain }) => (how === 'waits' || (how === 'exec' && isCertain)) && !words.some(isUnknown),
+  );
+  const isSure = (one: ShellCall): boolean => one.isCertain && migrates(textOfCall(one));
+  const migration = before.find(isSure) ?? before.find((one) => migrates(textOfCall(one)));
+  const setsUp = (text: string): boolean => RUNS_A_PROGRAM.test(text) && SETS_UP.test(text);
+  const setup = before.filter(
+    (one) => one === migration || isSure(one) || (one.script && one.isCertain && setsUp(textOfCall(one))),
+  );
+  const inLine = before.filter((one) => one.script === undefined && one.isCertain && !setup.includes(one));
+  const beside = [...supervised, ...others.filter(({ how }) => how === 'background')].filter((one) => one !== server);
+  const workers = beside.filter((one) => {
+    const text = textOfCall(one);
+    return one.isCertain && RUNS_A_PROGRAM.test(text) && works(text) && !/\$…|migrat/.test(text);
+  });
+  const names = workers.map(
+    (one) => /([a-z][\w-]*)(?:\.\w+)?$/i.exec(textOfCall(one).replaceAll(/ -\S+(?: [^-\s]\S*)?/g, ''))?.[1],
+  );
+  const lost = [...new Set([...others, ...beside])]
+    .filter((one) => ![...setup, ...inLine, ...workers].includes(one))
+    .filter(
+      (one) =>
+        beside.includes(one) ||
+        RUNS_A_PROGRAM.test(textOfCall(one)) ||
+        ['litestream', server?.words[0]].includes(one.words[0]),
+    );
   return {
-    command: parts.filter((part) => !before.includes(part)).join(' && '),
-    migration:
-      before.join(' && ') ||
-      scripts.flatMap(linesOf).find((one) => migrates(one) && !/^(?:echo|printf|if|exec)\b|[${}]|\)$/.test(one)),
+    command: isClear ? placed([...inLine, server]) : line,
+    setup: setup.length === 0 ? [] : placed(setup).split(' && '),
+    workers: workers.map((one, at) => [
+      names.indexOf(names[at]) === at ? (names[at] ?? 'worker') : `worker-${at}`,
+      placed([one]),
+    ]),
+    exported: [...exported].filter(([, value]) => !value.includes('$')),
+    lost: [...new Set(lost.map(textOfCall))],
     scripts,
   };
 }
+
+/** The commands in the settings of uWSGI or supervisord, unless a condition guards them. */
+const supervisedBy = ({ texts }: Facts, run: string): readonly string[] =>
+  texts
+    .filter(({ path }) => SUPERVISOR_FILES.test(path))
+    .filter(
+      ({ path }) =>
+        run.includes(posix.basename(path)) || (/supervisord(?: -n)?$/.test(run) && path.endsWith('supervisord.conf')),
+    )
+    .flatMap(({ text }) => [
+      ...text.replaceAll(/^(?:if|for)\b[^]*?^end(?:if|for)\b/gm, '').matchAll(/^attach-daemon *= *(.+)/gm),
+      ...text
+        .split(/^(?=\[)/m)
+        .filter((section) => !/^autostart *= *false/m.test(section))
+        .flatMap((section) => [...section.matchAll(/^command *= *(.+)/gm)]),
+    ])
+    .map(([, command = '']) => command.replaceAll(/%\((?:ENV_)?(\w+)\)\w+/g, '$${$1}'));
 
 export const linesOf = ({ text }: SourceText): readonly string[] =>
   text

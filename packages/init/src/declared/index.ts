@@ -36,8 +36,8 @@ export function deploymentOf(facts: Facts): ExistingDeployment {
     ...files.filter(({ build }) => (build?.context ?? '.') === '.'),
     ...(own ? [asDeploymentFile(own)] : []),
   ];
-  const { port } = merged(all);
-  const moved = all.map((file) => onHost(facts, file, own?.image ?? null, port?.value));
+  const written = merged(all);
+  const moved = all.map((file) => onHost(facts, file, own?.image ?? null, written));
   const plain = merged(moved);
   const { variables, doubts: unread } = withoutScriptVariables(
     facts,
@@ -78,7 +78,7 @@ export function merged(files: readonly DeploymentFile[]): Omit<DeclaredDeploymen
           ? one.written?.split(/[@/:,]/)
           : [];
         const isGone = others.some(({ name }) => hosts?.some((host) => `-${host}`.endsWith(`-${name}`)));
-        return { ...one, where, ...(isGone && { value: null, isRequired: !/CACHE/i.test(one.name) }) };
+        return { where, ...one, ...(isGone && { value: null, isRequired: !/CACHE/i.test(one.name) }) };
       }),
   );
   // An example only names a variable, so any file that says more comes first.

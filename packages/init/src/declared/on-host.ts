@@ -1,11 +1,12 @@
 import { posix } from 'node:path';
 import { type Facts, textOf } from '../facts.ts';
-import { RUNS_A_PROGRAM, setupOf, workersOf } from './beside.ts';
 import type { FoundDockerfile } from './dockerfile.ts';
 import { lineOf, variable } from './documents.ts';
 import { entryOf, linesOf } from './entry.ts';
+import { migrates } from './files.ts';
 import { holdsInService } from './image-variables.ts';
-import type { DeploymentFile } from './model.ts';
+import type { DeclaredDeployment, DeploymentFile } from './model.ts';
+import { UNKNOWN } from './shell-words.ts';
 
 /** A version or a checksum, or what a step downloads. */
 const isOfTheBuild = (name: string, value: string, dockerfile: string): boolean =>
@@ -16,8 +17,8 @@ const isOfTheBuild = (name: string, value: string, dockerfile: string): boolean 
     ));
 /** The path of a request in a script. */
 const REQUEST = /(?:https?:\/\/[^/\n]+|\bpath: *["'])(\/[\w./-]*)/;
-/** Only the entry script or the image gave this one a value. */
-const UNKNOWN_VARIABLE = /\$(?!\{?(?:PORT|HOST)\b|\{\w+:?-)/;
+/** A script's login to a server does not hold here, nor does the address of a program that it starts. */
+const LOGIN = /(?:HOST|PORT|USER(?:NAME)?|PASS\w*|(?:DB|DATABASE)_NAME)$/;
 
 /** What a Dockerfile says about the app in its image. */
 export const asDeploymentFile = ({ path, text, image }: FoundDockerfile): DeploymentFile => ({
@@ -37,7 +38,7 @@ export function onHost(
   facts: Facts,
   file: DeploymentFile,
   image: FoundDockerfile['image'],
-  port: number | undefined,
+  all: Pick<DeclaredDeployment, 'port' | 'variables' | 'releaseCommand'>,
 ): DeploymentFile {
   // A working directory that is a volume holds the data, not the app.
   const isData = [...(file.volumes ?? []), ...(image?.volumes ?? []).map(({ value }) => value)].includes(
@@ -48,38 +49,49 @@ export function onHost(
     text.replaceAll(/(?<=^|[\s='"]|:(?:\/{2,3})?)\/(?!\/)[\w./-]*/g, (path) =>
       `${path}/`.startsWith(`${top}/`) ? `.${path.slice(top?.length)}` : path,
     );
-  const here = (line: string): string => within(line).replace(/^\/\S*\//, '');
-  const variables = (file.variables ?? []).flatMap(({ name, value, ...rest }) => {
+  const here = (line: string): string => within(line).replaceAll(/(?<=^|&& )\/\S*\//g, '');
+  const known = [
+    ['DATABASE_URL', UNKNOWN] as const,
+    ...[...(image?.environment ?? [])].map(([name, { value }]) => [name, value] as const),
+    ...all.variables.flatMap(({ name, value, isRequired }) =>
+      value || isRequired ? [[name, value ?? UNKNOWN] as const] : [],
+    ),
+  ];
+  const follow = (line: string) => entryOf(facts, line, known, image?.workingDirectory);
+  const entrypoint = file.entrypoint === undefined ? image?.entrypoint : lineOf(file.entrypoint);
+  const entry = file.start === undefined || file.isNative ? null : follow(`${entrypoint ?? ''} ${file.start}`.trim());
+  const exported = (entry?.exported ?? [])
+    .map(([name, value]) => ({
+      ...variable(name, value),
+      where: entry?.scripts.findLast(({ text }) => text.includes(name))?.path ?? file.file,
+    }))
+    .filter(
+      ({ name, value }) =>
+        value !== null &&
+        !LOGIN.test(name) &&
+        !/localhost|127\.0\.0\.1/.test(value) &&
+        new Map(known).get(name) !== value,
+    );
+  const variables = [...exported, ...(file.variables ?? [])].flatMap(({ name, value, ...rest }) => {
     const listens = /^(?:0\.0\.0\.0)?:\d+$|^0\.0\.0\.0$/.test(value ?? '') || name.endsWith('_PORT');
     const moved =
       value &&
       (listens
-        ? value.replace('0.0.0.0', '{endpoint-host}').replace(new RegExp(`\\b${port}$`), '{endpoint-port}')
+        ? value.replace('0.0.0.0', '{endpoint-host}').replace(new RegExp(`\\b${all.port?.value}$`), '{endpoint-port}')
         : within(value));
     return holdsInService(name) ? { ...rest, name, value: moved } : [];
   });
   const volumes = (file.volumes ?? []).map((path) => posix.join(within(path), '.'));
   if (file.isNative === true) return { ...file, variables, volumes, doubts: [] };
-  const entrypoint = file.entrypoint === undefined ? image?.entrypoint : lineOf(file.entrypoint);
-  const entry = file.start === undefined ? null : entryOf(facts, `${entrypoint ?? ''} ${file.start}`.trim());
-  const command = entry === null || UNKNOWN_VARIABLE.test(entry.command) ? undefined : here(entry.command);
-  const setup = entry === null || file.releaseCommand !== undefined ? [] : setupOf(entry);
+  const setup = entry?.setup ?? [];
   // A script that the Procfile runs starts its workers itself.
   const isRun = entry?.scripts.some(({ path }) => textOf(facts, 'Procfile')?.includes(path));
-  const workers = entry === null || isRun ? [] : workersOf(facts, entry);
-  const taken = [...setup, entry?.migration, entry?.command];
-  const isLost = (line: string): boolean =>
-    (RUNS_A_PROGRAM.test(line) ||
-      line.startsWith('set -- -') ||
-      (workers.length === 0 && /\bsupervisord /.test(line))) &&
-    !taken.includes(line) &&
-    !workers.some(([, command]) => line.includes(command));
-  const skipped = (entry?.scripts ?? [])
-    .flatMap(linesOf)
-    .filter(isLost)
-    .map((line) => line.replace(/ *\|\|.*| "\$@"/, '').replace('set --', 'the server with'));
+  const workers = entry === null || isRun ? [] : entry.workers;
+  const replaced =
+    all.releaseCommand === null ? [] : setup.filter((one) => one !== setup.find(migrates) && !one.startsWith('cd '));
+  const skipped = [...replaced, ...(entry?.lost ?? [])];
   const left = {
-    what: `${entry?.scripts[0]?.path} also runs ${skipped.join('; ')}, which is not carried over`,
+    what: `${entry?.scripts.at(-1)?.path ?? file.file} also runs ${skipped.join('; ')}, which is not carried over`,
     remedy: 'Add what the app needs to the recipe: as a [[step]], as args, to [release_command], or as a [[process]].',
   };
   const release = file.releaseCommand ?? (setup.map(here).join(' && ') || undefined);
@@ -88,12 +100,9 @@ export function onHost(
   return {
     ...file,
     healthPath: file.healthPath ?? (check && REQUEST.exec(linesOf(check).join('\n'))?.[1]),
-    start: command,
+    start: entry === null ? undefined : here(entry.command),
     releaseCommand: release && here(release),
-    processes: [...(file.processes ?? []), ...workers].map(([name, line]) => [
-      name,
-      here(entryOf(facts, line).command),
-    ]),
+    processes: [...(file.processes ?? []), ...workers].map(([name, line]) => [name, here(follow(line).command)]),
     volumes,
     variables,
     doubts: skipped.length === 0 ? [] : [left],

@@ -12,7 +12,7 @@ export function withoutScriptVariables(
   command: string,
   all: readonly DeclaredVariable[],
 ): Pick<DeclaredDeployment, 'variables' | 'doubts'> {
-  const { scripts } = entryOf(facts.outer?.facts ?? facts, command);
+  const { scripts } = entryOf(facts, command);
   const written = new Set(
     scripts.flatMap(
       ({ text }) =>

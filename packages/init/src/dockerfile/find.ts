@@ -29,7 +29,7 @@ export function findingsOf(
 /** A declared command that does more than serve, and that a build by the stack could not take over. */
 export function unusedStart({ start, processes }: DeclaredDeployment, { guesses }: AnyProposal): readonly Doubt[] {
   const doesMore = start !== null && start.where !== 'Procfile' && /&&|\b(?:uwsgi|supervisord)\b/.test(start.value);
-  if (!doesMore || guesses.some(({ because }) => because.includes(start.value))) return [];
+  if (!doesMore || guesses.some(({ because }) => because.startsWith(`${start.where} starts`))) return [];
   const taken = processes.length > 0 ? 'the server and its workers' : 'the server';
   const what = `${start.where} starts ${start.value}, and what that runs besides ${taken} is not carried over`;
   return [{ what, remedy: 'Add its setup to [release_command] of the recipe, and each worker as a [[process]].' }];

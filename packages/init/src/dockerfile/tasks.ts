@@ -1,8 +1,9 @@
 import { lineOf } from '../declared/documents.ts';
-import { entryOf, fileBehind } from '../declared/entry.ts';
+import { entryOf } from '../declared/entry.ts';
 import { migrates } from '../declared/files.ts';
 import type { Stated } from '../declared/model.ts';
 import { migrationScript } from '../declared/scripts.ts';
+import { fileBehind } from '../declared/shell.ts';
 import type { Facts } from '../facts.ts';
 import { manifestOf, scriptOf } from '../guess/manifest.ts';
 import { guessMigrations } from '../guess/migrations.ts';
@@ -88,8 +89,10 @@ function releaseCommandOf(
   const own = entryOf(
     facts,
     known.found.service?.start === undefined ? start : `${image.entrypoint ?? ''} ${start}`.trim(),
+    [...image.environment].map(([name, { value }]) => [name, value]),
   );
-  if (usual === null || migrates(start) || own.migration !== undefined) return { found: null, doubts: [] };
+  if (usual === null || migrates(start) || own.setup.some(migrates) || own.lost.some(migrates))
+    return { found: null, doubts: [] };
   const [program = '', ...rest] = usual.argv;
   const text = program === 'node' || program === 'npm' ? dockerfile.text : '';
   const tool = program === 'npm' ? scriptOf(facts, rest[1] ?? '')?.split(' ')[0] : rest[0]?.split('/')[1];

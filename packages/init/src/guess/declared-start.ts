@@ -1,9 +1,11 @@
 import { entryOf, linesOf } from '../declared/entry.ts';
 import { declaredOf } from '../declared/index.ts';
+import { isUnknown } from '../declared/shell-words.ts';
 import type { Facts } from '../facts.ts';
 import type { StartCandidate } from '../stacks/stack.ts';
 import { withoutBuilds } from './build-commands.ts';
 import { startedByLine } from './follow.ts';
+import { onOwnPort } from './production-start.ts';
 import { wholeShellLine } from './shell-line.ts';
 import type { Started } from './started.ts';
 
@@ -14,6 +16,8 @@ export function declaredStarts(facts: Facts): readonly StartCandidate[] {
   const { value: line, where } = start;
   const started = startedByLine(facts, where === 'Procfile' ? unwrapped(facts, line) : line, where);
   if (where === 'Procfile') return [{ started: started ?? unfollowed(line), because: `Procfile says "web: ${line}"` }];
+  // A script that was not followed to its end prepares a container.
+  if (isUnknown(line) || entryOf(facts, line).scripts.length > 0) return [];
   // The stack and the framework know more about the start script. A jar is renamed on its way into an image.
   if (!started?.language || started.language === 'java' || /^\w+(?: run)? start$/.test(line)) return [];
   // A program such as nginx, and a file at an absolute path, came with the image.
@@ -21,11 +25,28 @@ export function declaredStarts(facts: Facts): readonly StartCandidate[] {
   return isInstalled && !/[ =]\/(?!dev\/|tmp\b)/.test(line) ? [{ started, because: `${where} starts ${line}` }] : [];
 }
 
+/** Names the declared start, if `started` is not what that leads to. */
+export function passedOver(facts: Facts, started: Started): string | null {
+  const { start } = declaredOf(facts);
+  if (start === null) return null;
+  const { value: line, where } = start;
+  // A compiled program is renamed on its way into an image.
+  const isCompiled = started.language === 'java' || started.service.interpreter === null;
+  if (isCompiled && /^(?:java .*-jar )?\S+(?<!\.sh)$/.test(line)) return null;
+  const own = startedByLine(facts, line, where);
+  const program = ({ service }: Started) => (service.becomes ?? service).path;
+  const isSame =
+    own !== null &&
+    program(own) === program(started) &&
+    onOwnPort(own).args.every((word) => started.args.includes(word));
+  return isSame ? null : `${where} declares another start, which is not followed: ${line}`;
+}
+
 /** A script that only migrates and then starts the server is taken as that one line, so the server gets its address. */
 function unwrapped(facts: Facts, line: string): string {
   const entry = entryOf(facts, line);
   const lines = entry.scripts.flatMap(linesOf).filter((one) => !/^set -\w+$/.test(one));
-  const isPlain = lines.length === 2 && lines[0] === entry.migration && lines[1] === entry.command;
+  const isPlain = lines.length === 2 && lines[0] === entry.setup[0] && !lines[1]?.startsWith('exec ');
   return isPlain ? lines.join(' && ') : line;
 }
 

@@ -24,12 +24,12 @@ export function startedBy(facts: Facts, { argv, variables }: CommandLine, depth 
 
 /** Like `startedBy`, for a shell line from `file`. */
 export const startedByLine = (facts: Facts, command: string, file: string): Started | null =>
-  lineOf(command, file, (line) => startedBy(facts, line));
+  lineOf(facts, command, file, (line) => startedBy(facts, line));
 
-function lineOf(command: string, file: string, follow: Follow): Started | null {
+function lineOf(facts: Facts, command: string, file: string, follow: Follow): Started | null {
   const { line: rest, builds } = withoutBuilds(command);
   const line = plainWords(rest);
-  const started = line === null ? shellLine(rest, file, follow) : follow(line);
+  const started = line === null ? shellLine(facts, rest, file, follow) : follow(line);
   return started && { ...started, builds: [...builds, ...(started.builds ?? [])] };
 }
 
@@ -37,7 +37,7 @@ function resolved(facts: Facts, argv: readonly string[], follow: Follow): Starte
   const inner = unwrapped(facts, argv);
   if (inner === 'unknown') return null;
   if (typeof inner === 'object' && inner !== null) {
-    return 'script' in inner ? lineOf(inner.script, 'package.json', follow) : follow(inner);
+    return 'script' in inner ? lineOf(facts, inner.script, 'package.json', follow) : follow(inner);
   }
   for (const stack of stacksOf(facts)) {
     const own = stack.resolve?.(facts, argv, follow) ?? null;

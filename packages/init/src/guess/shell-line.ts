@@ -1,3 +1,5 @@
+import { posix } from 'node:path';
+import { type Facts, isTracked } from '../facts.ts';
 import type { Follow } from '../stacks/stack.ts';
 import { plainWords } from './split-command.ts';
 import { ALONE, type Started } from './started.ts';
@@ -19,17 +21,28 @@ const wordsOf = ({ service: { interpreter, interpreterArgs = [], module, path },
  * A command line from `file` that needs a shell: `sh -c LINE FILE`. The shell runs the last command with `exec`, so
  * that Idunn can verify that program. `null` if that command resolves to no program.
  */
-export function shellLine(command: string, file: string, follow: Follow): Started | null {
+export function shellLine(facts: Facts, command: string, file: string, follow: Follow): Started | null {
   const [, before = '', last = ''] = LAST_COMMAND.exec(command.trim().replace(/;$/, '')) ?? [];
-  // After a `cd`, the last command's paths would be relative to another directory.
-  if (/(?:^|[;&]\s*)cd\s/.test(before)) return null;
+  // One `cd` at the start is followed, unless it leads to a package of its own.
+  const [entered = '', folder] = /^cd ([\w./-]+) *&& */.exec(before) ?? [];
+  const inFolder = (word: string): string => posix.join(folder ?? '.', word);
+  if (/(?:^|[;&]\s*)cd\s/.test(before.slice(entered.length))) return null;
+  if (folder !== undefined && !/^(?:\w+=\S* )*(?:node|npx) /.test(last)) return null;
+  if (folder !== undefined && isTracked(facts, inFolder('package.json'))) return null;
   const variables: string[] = [];
   const masked = last.replaceAll(
     VARIABLE,
     (one) => `${FLAGS.test(one) ? '-%flags' : '%word'}${variables.push(one) - 1}%`,
   );
   const line = plainWords(masked);
-  const inner = line === null ? null : follow(line);
+  const inner =
+    line &&
+    follow({
+      ...line,
+      argv: line.argv.map((word, at) =>
+        folder !== undefined && at === 1 && line.argv[0] === 'node' ? inFolder(word) : word,
+      ),
+    });
   if (inner === null || inner.service.artifact !== 'app') return null;
   const { path, interpreter, module, becomes } = inner.service;
   if ([path, interpreter, module].some((word) => word?.includes('%word'))) return null;
@@ -43,7 +56,10 @@ export function shellLine(command: string, file: string, follow: Follow): Starte
     const built = follow({ argv: [program], variables: [] });
     return built?.language && built.service.interpreter === null ? `./${built.service.path}` : program;
   });
-  const script = `${earlier}${own}exec ${wordsOf(inner).map(shown).join(' ')}`;
+  const words = wordsOf(inner).map((word) =>
+    folder !== undefined && word === path ? `"$OLDPWD"/${shown(word)}` : shown(word),
+  );
+  const script = `${earlier}${own}exec ${words.join(' ')}`;
   const turnsInto = becomes ?? { path, interpreter, ...(module === undefined ? {} : { module }) };
   return { ...inner, service: { ...shell(script, file), becomes: turnsInto }, args: [], variables: [] };
 }

@@ -1,10 +1,10 @@
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { declaredOf } from '../declared/index.ts';
-import type { Facts } from '../facts.ts';
+import { type Facts, isTracked } from '../facts.ts';
 import { frameworksOf } from '../frameworks/index.ts';
 import { stackOf, stacksOf } from '../stacks/index.ts';
 import type { StartCandidate } from '../stacks/stack.ts';
-import { declaredStarts } from './declared-start.ts';
+import { declaredStarts, passedOver } from './declared-start.ts';
 import { startedBy } from './follow.ts';
 import { manifestFault, manifestOf } from './manifest.ts';
 import { onOwnPort, unfitness } from './production-start.ts';
@@ -53,12 +53,19 @@ function given(facts: Facts, argv: readonly string[]): Answer<FoundStart> {
 function shown(facts: Facts): Answer<FoundStart> {
   const frameworks = frameworksOf(facts);
   const [obstacle] = frameworks.flatMap((one) => one.obstacle?.(facts) ?? []);
+  const declared = declaredStarts(facts);
+  const manifested = stacksOf(facts).filter(({ manifests }) => manifests.some((one) => isTracked(facts, one)));
+  // A script in a language without a manifest is a maintainer's tool, where anything else says what the app is.
+  const isStray = ({ started, isSuspected }: FoundStart): boolean =>
+    isSuspected === true &&
+    !manifested.some(({ language }) => language === started.language) &&
+    (manifested.some(({ language }) => language !== 'node') || passedOver(facts, started) !== null);
   const all = [
-    ...declaredStarts(facts),
+    ...declared,
     ...frameworks.flatMap((one) => one.starts?.(facts) ?? []),
     ...(obstacle === undefined ? stacksOf(facts).flatMap((one) => one.starts(facts)) : []),
   ].flatMap((one) => followed(facts, one) ?? []);
-  const fit = all.filter(({ started }) => unfitness(facts, started) === null);
+  const fit = all.filter(({ started }) => unfitness(facts, started) === null).filter((one) => !isStray(one));
   const line = declaredOf(facts).start?.value ?? '';
   const language = Object.entries(STARTS).find(([, program]) => program.test(line))?.[0];
   const isTooling = ({ because }: FoundStart): boolean =>
@@ -80,11 +87,15 @@ function shown(facts: Facts): Answer<FoundStart> {
   const found = other ?? sure[0] ?? fitting[0];
   const unfit = all[0] === undefined ? null : unfitness(facts, all[0].started);
   const passed = unfit === null ? [] : [{ what: `${all[0]?.because}, which ${unfit}`, remedy: GIVE }];
-  if (found !== undefined)
+  if (found !== undefined) {
+    const started = onOwnPort({ ...found.started, doubts: [...found.started.doubts, ...passed] });
+    const dropped = found.because === declared[0]?.because ? null : passedOver(facts, started);
     return answered({
       ...found,
-      started: onOwnPort({ ...found.started, doubts: [...found.started.doubts, ...passed] }),
+      started,
+      ...(dropped && { because: `${found.because}; ${dropped}`, isSuspected: true }),
     });
+  }
   const broken = manifestFault(facts);
   if (broken !== null) return declined('init-unrecognised', broken, CORRECT);
   const { what, remedy } = obstacle ?? passed[0] ?? { what: NO_START, remedy: GIVE };

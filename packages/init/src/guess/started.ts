@@ -1,4 +1,4 @@
-import { type Facts, isTracked } from '../facts.ts';
+import { type Facts, isTracked, textOf } from '../facts.ts';
 import type { Doubt, Language, ProposedLaunch } from '../model.ts';
 import type { BuildCommand } from './build-commands.ts';
 import type { CommandLine } from './split-command.ts';
@@ -25,7 +25,11 @@ export const ALONE = { variables: [], several: null, brought: null, doubts: [] }
 export const relative = (path: string): string => path.replace(/^\.\//, '');
 
 /** True for a file that is committed, or whose path suggests a build output. */
-export const isThere = (facts: Facts, path: string): boolean => isTracked(facts, path) || BUILT.test(path);
+export const isThere = (facts: Facts, path: string): boolean =>
+  isTracked(facts, path) ||
+  BUILT.test(path) ||
+  path.startsWith(`${OUT_DIR.exec(textOf(facts, 'tsconfig.json') ?? '')?.[1]}/`);
+const OUT_DIR = /^[^/\n]*"outDir": *"(?:\.\/)?([^"]+?)\/?"/m;
 const BUILT = /^(?:dist|build|out|output|target|bin|lib|\.next|\.output|\.svelte-kit|node_modules)\/./;
 
 /** Python servers that use worker processes. */

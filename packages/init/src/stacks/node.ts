@@ -16,7 +16,7 @@ const ENTRIES = ['js', 'mjs', 'ts'].flatMap((ending) =>
 export const node: Stack = {
   language: 'node',
   manifests: ['package.json'],
-  reads: /^yarn\.lock$|(?:^|\/)(?:pnpm-workspace\.yaml|project\.json)$/,
+  reads: /^(?:yarn\.lock|tsconfig\.json)$|(?:^|\/)(?:pnpm-workspace\.yaml|project\.json)$/,
   programs: ['node', ...MANAGERS.map(({ program }) => program)],
   isUsed: (facts) => isTracked(facts, 'package.json'),
   nameOf,

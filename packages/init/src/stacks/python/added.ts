@@ -37,6 +37,6 @@ export function addedPackages(facts: Facts): readonly Added[] {
 
 /** The names of all packages that the build installs. */
 export const installed = (facts: Facts): readonly string[] => [
-  ...needed(facts),
+  ...needed(facts).flatMap((name) => (name === 'uvicorn-worker' ? [name, 'gunicorn'] : name)),
   ...addedPackages(facts).map(({ name }) => name),
 ];

@@ -1,0 +1,71 @@
+import { COMMAND_CHARACTERS } from '../guess/procfile.ts';
+
+/** What a shell knows. A value with `$` in it is known only when the app runs. */
+export interface ShellScope {
+  readonly values: Map<string, string>;
+  args: readonly string[];
+}
+
+export const UNKNOWN = '$?';
+export const isUnknown = (word: string): boolean => /\$(?!\{?(?:PORT|HOST)\b)/.test(word);
+
+// Each closing sign is optional, so that a malformed script causes no backtracking.
+const INNER = String.raw`\$\((?:[^()]|\((?:[^()]|\([^()]*\)?)*\)?)*\)?|\$\{(?:[^{}]|\{[^{}]*\}?)*\}?|\x60[^\x60]*\x60?`;
+const PIECE = String.raw`'([^']*)'?|"((?:${INNER}|\\.|[^"])*)"?|\\(.)|((?:${INNER}|[^\s'"\\;&|<>()])+)`;
+const TOKEN = new RegExp(String.raw`#.*|&&|\|\||;;|[\d&]?[<>]+&?|[;&|()\n]|(?:${PIECE})+`, 'g');
+const HERE_DOCUMENT = /<<-? ?["']?([A-Za-z_]\w*)["']?(.*)\n(?:[^]*?^[ \t]*\1$|[^]*)/gm;
+
+export const tokensOf = (text: string): readonly string[] =>
+  (
+    text
+      .replaceAll(/\r|\\\r?\n/g, '')
+      .replaceAll(HERE_DOCUMENT, '< text$2')
+      .match(TOKEN) ?? []
+  ).filter((one) => !one.startsWith('#'));
+
+/** The words that a token expands to. `unset` stands for a variable that nothing sets. */
+export function wordsIn(token: string, scope: ShellScope, unset = UNKNOWN): readonly string[] {
+  if (/^"?\$\{?@\}?"?$/.test(token)) return scope.args;
+  const isWhole = /^\w+=|["']/.test(token);
+  const word = token.replaceAll(new RegExp(PIECE, 'g'), (_, single, double, escaped, bare) => {
+    return single ?? escaped ?? expanded(double ?? bare, scope, unset);
+  });
+  if (word.length > COMMAND_CHARACTERS) return [UNKNOWN];
+  return isWhole ? [word] : word.split(/\s+/).filter((one) => one !== '');
+}
+
+function expanded(text: string, scope: ShellScope, unset: string): string {
+  const { values, args } = scope;
+  return text.replaceAll(new RegExp(String.raw`\\(["\\])|${INNER}|\$(?:\w+|[@*#?!$])`, 'g'), (all, escaped) => {
+    // A service is never root.
+    if (/^\$\(id -u\)$|^\$\{?EUID\}?$/.test(all)) return '1000';
+    if (/^\$\(dirname [- "]*\$\{?(?:0|BASH_SOURCE)[^/]*$/.test(all))
+      return values.get('0')?.replace(/\/[^/]*$/, '') ?? '.';
+    const [, name, colon, sign, other = ''] = /^\$\{?(\w+|[@*#])(?:(:?)([-=+?])(.*)\}|\}?)$/.exec(all) ?? [];
+    if (name === undefined) return escaped ?? UNKNOWN;
+    const positional = name === '#' ? `${args.length}` : /^[@*]$/.test(name) ? args.join(' ') : args[Number(name) - 1];
+    const value = values.get(name) ?? positional;
+    const isSet = value !== undefined && (colon === '' || value !== '');
+    if (sign === undefined || sign === '?') return value ?? (/^\d|OPT(?:ION)?S$|ARGS$|FLAGS$/.test(name) ? '' : unset);
+    const fallback = expanded(other.replaceAll(/["']/g, ''), scope, unset);
+    if (sign === '=' && !isSet) values.set(name, fallback);
+    return sign === '+' ? (isSet ? fallback : '') : isSet ? value : fallback;
+  });
+}
+
+/** Decides the words of `test`. `null` if only a run can. */
+export function holds(words: readonly string[]): boolean | null {
+  const [left = '', sign = '', right = ''] = words;
+  const and = words.indexOf('-a', 1);
+  if (and > 0) return both(holds(words.slice(0, and)), holds(words.slice(and + 1)));
+  if (left === '!') return not(holds(words.slice(1)));
+  if (words.length > 3 || words.some((word) => /[$*]/.test(word))) return null;
+  if (words.length < 2) return left !== '';
+  if (left === '-n' || left === '-z') return (sign === '') === (left === '-z');
+  if (/^(?:[!=]?=|-eq|-ne)$/.test(sign)) return (left === right) !== /!|ne/.test(sign);
+  return sign === '-gt' ? Number(left) > Number(right) : null;
+}
+
+export const not = (value: boolean | null): boolean | null => (value === null ? null : !value);
+export const both = (one: boolean | null, other: boolean | null): boolean | null =>
+  one === false || other === false ? false : one && other;

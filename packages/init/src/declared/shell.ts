@@ -1,0 +1,202 @@
+import { posix } from 'node:path';
+import { type Facts, isShell, type SourceText } from '../facts.ts';
+import { DOCKERFILES } from './files.ts';
+import { both, holds, isUnknown, not, type ShellScope, tokensOf, UNKNOWN, wordsIn } from './shell-words.ts';
+
+/** A program that a shell line runs, itself or through scripts. */
+export interface ShellCall {
+  /** With its leading assignments, and without wrappers. */
+  readonly words: readonly string[];
+  readonly directory: string;
+  /** `undefined` for the line itself. */
+  readonly script: SourceText | undefined;
+  /** No condition that only a run can decide guards it. */
+  readonly isCertain: boolean;
+  readonly how: 'waits' | 'exec' | 'background' | 'piped';
+}
+
+/** `null` is "perhaps". */
+type Truth = boolean | null;
+const MAX_COMMANDS = 5_000;
+const MAX_DEPTH = 40;
+const WRAPPER = /^(?:exec|env|nohup|tini(?:-static)?|dumb-init|catatonit|thrust|setpriv|(gosu|su-exec|s6-setuidgid))$/;
+const SILENT = /^(?::|echo|printf|trap|wait|sleep|umask|ulimit|unset|read|break|continue)$/;
+const CLOSES = /^(?:then|elif|else|fi|do|done|esac|;;|[)}])$/;
+
+/** The committed script behind a path in an image, by its name or by a COPY that renames it. */
+export function fileBehind({ texts }: Facts, path: string): SourceText | undefined {
+  const name = posix.basename(path);
+  const all = texts.filter((one) => one.text.startsWith('#!') || one.path.endsWith('.sh'));
+  const renamed = texts
+    .filter((one) => DOCKERFILES.test(one.path))
+    .flatMap(({ text }) => [...text.matchAll(/^COPY (?:--\S+ )*(?:\.\/)?(\S+) \S*\/(\S+)$/gm)])
+    .find(([, , to]) => to === name)?.[1];
+  return (
+    all.find((one) => one.path === renamed) ??
+    all.find((one) => `/${path}`.endsWith(`/${one.path}`)) ??
+    all.find((one) => posix.basename(one.path) === name)
+  );
+}
+
+/** Follows a line as a shell would with these variables, and runs nothing. Past its limits it finds no calls. */
+export function followShell(facts: Facts, line: string, known: Iterable<readonly [string, string]>, start: string) {
+  const values = new Map([...known, ['PORT', '$PORT'], ['HOST', '$HOST']]);
+  const [calls, scripts] = [[] as ShellCall[], new Set<SourceText>()];
+  const [exported, functions] = [new Map<string, string>(), new Map<string, readonly string[]>()];
+  let [directory, depth, commands, isOver] = [start, 0, 0, false];
+
+  function run(tokens: readonly string[], scope: ShellScope, outer: Truth, current?: SourceText): boolean {
+    let [at, hasLeft, hasExecuted, conditions] = [0, false, false, 0];
+    const take = (token: string): boolean => tokens[at] === token && ++at > 0;
+    const until = (end: RegExp): readonly string[] => {
+      const from = at;
+      while (at < tokens.length && !end.test(tokens[at] ?? '')) at++;
+      return tokens.slice(from, at++);
+    };
+    const list = (when: Truth): Truth => {
+      let status: Truth = true;
+      for (; at < tokens.length && !CLOSES.test(tokens[at] ?? '') && !isOver; ) {
+        if (take('\n') || take(';') || take('&')) continue;
+        status = command(when);
+        for (let sign = tokens[at]; sign === '&&' || sign === '||'; sign = tokens[at]) {
+          for (at++; take('\n'); );
+          const flip = (one: Truth): Truth => (sign === '||' ? not(one) : one);
+          status = flip(both(flip(status), flip(command(both(when, flip(status))))));
+        }
+      }
+      return status;
+    };
+    const command = (when: Truth): Truth => {
+      isOver ||= ++depth > MAX_DEPTH || ++commands > MAX_COMMANDS;
+      const status = isOver ? null : compound(when);
+      depth--;
+      return status;
+    };
+    const compound = (when: Truth): Truth => {
+      if (take('!')) return not(command(when));
+      if (take('function') || (tokens[at + 1] === '(' && tokens[at + 2] === ')')) {
+        const [name = ''] = until(/^\{$/);
+        const from = at;
+        list(false);
+        functions.set(name, tokens.slice(from, at++));
+      } else if (take('if')) {
+        let open = when;
+        do {
+          conditions++;
+          const status = list(open);
+          conditions--;
+          take('then');
+          list(both(open, status));
+          open = both(open, not(status));
+        } while (take('elif'));
+        if (take('else')) list(open);
+        take('fi');
+      } else if (take('case')) {
+        const [word = ''] = wordsIn(until(/^in$/)[0] ?? '', scope, '');
+        for (let open = when; at < tokens.length && !isOver && !take('esac'); ) {
+          if (take('\n') || take(';;')) continue;
+          const patterns = until(/^\)$/).flatMap((one) => wordsIn(one, scope, ''));
+          const fits = (one: string): boolean => one === '*' || one === word || posix.matchesGlob(word, one);
+          const status = isUnknown(word) ? null : patterns.some(fits);
+          list(both(open, status));
+          open = both(open, not(status));
+        }
+      } else if (take('while') || take('until') || take('for')) {
+        until(/^do$/);
+        list(both(when, null));
+        take('done');
+      } else if (take('{') || take('(')) {
+        const [before, isSubshell] = [directory, tokens[at - 1] === '('];
+        list(isSubshell ? both(when, null) : when);
+        if (take('}') || (take(')') && isSubshell)) directory = isSubshell ? before : directory;
+      } else {
+        const own = take('[[') ? ['test', ...until(/^\]\]$/)] : until(/^(?:&&|\|\||;;|[;&)\n])$/);
+        if (tokens[at - 1] !== ']]') at--;
+        return when === false || hasLeft ? null : simple(own, when);
+      }
+      return null;
+    };
+    const simple = (own: readonly string[], when: Truth): Truth => {
+      const plain = own
+        .join('\0')
+        .replaceAll(/\0[\d&]?>+&?\0(?:\d|\/dev\/\w+)(?=\0|$)/g, '')
+        .split('\0');
+      const isTest = /^(?:test|\[)$/.test(plain[0] ?? '');
+      const words = plain.flatMap((one) => wordsIn(one, scope, isTest ? '' : UNKNOWN));
+      if (isTest) return holds(words.slice(1, plain[0] === '[' ? -1 : undefined));
+      const isPiped = plain.some((one) => /^(?:\||[\d&]?[<>]+&?)$/.test(one));
+      return call(words, when, isPiped ? 'piped' : tokens[at] === '&' ? 'background' : 'waits');
+    };
+    const assign = (words: readonly string[], when: Truth, exports: boolean): void => {
+      for (const [, name = '', value = scope.values.get(name)] of words.map(
+        (one) => /^(\w+)(?:=(.*))?$/s.exec(one) ?? [],
+      )) {
+        if (value === undefined) continue;
+        scope.values.set(name, when || value === scope.values.get(name) ? value : UNKNOWN);
+        if (exports || exported.has(name)) exported.set(name, scope.values.get(name) ?? value);
+      }
+    };
+    const call = (words: readonly string[], when: Truth, how: ShellCall['how']): Truth => {
+      const first = words.findIndex((word) => !/^\w+=/.test(word));
+      const [set, [program = '', ...rest]] = first === -1 ? [words, []] : [words.slice(0, first), words.slice(first)];
+      const name = posix.basename(program);
+      const [wrapper, user] = WRAPPER.exec(name) ?? [];
+      const flag = /^(?:(?:ba|a|da)?sh|su|runuser|litestream)$/.test(name)
+        ? rest.findIndex((one) => /^-\w?c$|^-exec$/.test(one))
+        : -1;
+      const text = name === 'eval' ? rest.join(' ') : flag === -1 ? undefined : rest[flag + 1];
+      const isSourced = program === '.' || name === 'source';
+      const [path = '', ...args] = isSourced || /^(?:ba|a|da)?sh$/.test(name) ? operands(rest) : [program, ...rest];
+      const file = fileBehind(facts, path);
+      const body = functions.get(program);
+      // What a script runs as its arguments is the line's own.
+      const script = scope.args.join() === [program, ...rest].join() ? undefined : current;
+      if (first === -1 || /^(?:export|local|readonly|declare)$/.test(name))
+        assign([...set, ...rest], when, name === 'export');
+      else if (wrapper !== undefined) {
+        const inner = operands(operands(rest).slice(user === undefined ? 0 : 1));
+        return call([...set, ...inner], when, name === 'exec' && how === 'waits' && inner.length > 0 ? 'exec' : how);
+      } else if (name === 'cd') directory = when ? posix.resolve(directory, rest[0] ?? '.') : directory;
+      else if (name === 'shift') scope.args = when ? scope.args.slice(Number(rest[0] ?? 1)) : [UNKNOWN];
+      else if (name === 'set') scope.args = rest[0] !== '--' ? scope.args : when ? rest.slice(1) : [UNKNOWN];
+      // A script that fails lacks a variable, which the operator will give.
+      else if (name === 'exit' || name === 'return')
+        hasLeft ||= when === true && (name === 'return' || (rest[0] ?? '0') === '0');
+      else if (name === 'true' || name === 'false') return name === 'true';
+      else if (how === 'waits' || how === 'exec' ? (body ?? text ?? (file && isShell(file))) : false) {
+        const [before, isInline] = [directory, body !== undefined || isSourced || name === 'eval'];
+        const inner = { values: isInline ? scope.values : new Map(scope.values), args: body ? rest : args };
+        const source = body === undefined && text === undefined ? file : undefined;
+        if (name === 'litestream')
+          calls.push({ words: [name, rest[0] ?? ''], directory, script, isCertain: false, how: 'piped' });
+        if (source !== undefined) scripts.add(source);
+        if (source !== undefined && !isInline) inner.values.set('0', path.includes('/') ? path : `./${path}`);
+        const given = tokensOf(
+          set.length === 0 ? '' : `export ${set.map((one) => one.replace(/=(.*)/, "='$1'")).join(' ')}\n`,
+        );
+        const replaces = run(
+          [...given, ...(body ?? tokensOf(text ?? source?.text ?? ''))],
+          inner,
+          when,
+          source ?? script,
+        );
+        hasExecuted ||= when === true && (how === 'exec' || (isInline && replaces));
+        if (!isInline) directory = before;
+      } else if (!SILENT.test(name) && !isSourced) {
+        calls.push({ words, directory, script, isCertain: when === true, how });
+        hasExecuted ||= how === 'exec' && when === true;
+      }
+      hasLeft ||= hasExecuted;
+      return conditions > 0 || how === 'piped' || /^(?:grep|command|which|id|type)$/.test(name) ? null : true;
+    };
+    for (; at < tokens.length && !isOver; at++) list(outer);
+    return hasExecuted;
+  }
+
+  run(tokensOf(line), { values, args: [] }, true);
+  return { calls: isOver ? [] : calls, scripts: [...scripts], exported };
+}
+
+/** The words after the leading options. */
+const operands = (words: readonly string[]): readonly string[] =>
+  words.slice([...words, ''].findIndex((word) => !word.startsWith('-')));
