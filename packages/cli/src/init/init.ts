@@ -35,7 +35,7 @@ import { chooseUsers, createUsers, setUpFleet } from '../setup/target-users.ts';
 import { admittedIn, clusterChoicesIn, decidedIn, differencesOf, targetIn, textAt } from './again.ts';
 import { checkNamesFree, domainDoubts, loopbackDoubt, withAuthority } from './domains.ts';
 import { ownUserFindings } from './own-user.ts';
-import { demandedBy, keepProposal, storesWithData, withOwnLines } from './proposed.ts';
+import { keepProposal, storesWithData, withOwnLines } from './proposed.ts';
 import { type InitReport, renderDifferences, renderInit } from './render.ts';
 import { valueCommands } from './value-commands.ts';
 import { openWorkTree, type WorkTree } from './work-tree.ts';
@@ -129,8 +129,8 @@ async function initialise(
   const createsUsers = site === null ? environment.root : site.unit.manager === 'system';
   const placed = { ...options, ...fleet.value, text, ...(stateRoot !== undefined && { stateRoot }) };
   const again = options.overwrite === true ? 'overwrite' : options.json === true ? 'refuse' : 'show';
-  const demanded = demandedBy({ ...given, start: words[0] });
-  const place = { ...tree, facts: { ...facts, commit }, fleet: placed, createsUsers, again, demanded } as const;
+  const flags = Object.entries({ ...given, start: words[0] }).flatMap(([name, one]) => (one === undefined ? [] : name));
+  const place = { ...tree, facts: { ...facts, commit }, fleet: placed, createsUsers, again, flags } as const;
   const isUnreachable = environment.caller !== undefined && domains.length === 0 && options.host === undefined;
   const doubts = [...proposal.doubts, ...(isUnreachable ? [loopbackDoubt(placed.port)] : [])];
   return writeProposal(environment, { ...proposal, doubts }, place, options.print === true);
@@ -165,8 +165,8 @@ export interface ProposalPlace extends Pick<WorkTree, 'recipe' | 'writeRecipe'> 
   readonly createsUsers: boolean;
   /** What to do about files that differ from the proposal. `show` also refuses. Defaults to `refuse`. */
   readonly again?: 'overwrite' | 'show' | 'refuse';
-  /** Matches the names of the values that replace a person's edits. */
-  readonly demanded?: RegExp;
+  /** The names of the options that were given. */
+  readonly flags?: readonly string[];
   /** The service is being adopted from a systemd unit, and its data is copied in later. */
   readonly isAdopted?: boolean;
 }
@@ -193,7 +193,7 @@ export async function writeProposal(
   const merged =
     print || place.again === undefined
       ? answered({ ...proposed, doubts: [] })
-      : await withOwnLines(proposed, place.recipe, bindingFile, place.demanded);
+      : await withOwnLines(proposed, place.recipe, bindingFile, place.flags);
   if (!merged.ok) return merged;
   const { recipe, binding } = merged.value;
   const files = [

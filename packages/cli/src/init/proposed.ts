@@ -2,7 +2,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { type Doubt, keptEdits, mergedText, RECIPE, type Store, storesIn } from '@idunn/init';
+import { type Doubt, mergedText, RECIPE, type Store, storesIn } from '@idunn/init';
 import { exists, replaceFile, writeOnce } from '@idunn/install/system';
 import { textAt } from './again.ts';
 
@@ -11,14 +11,15 @@ export interface ProposedTexts {
   readonly binding: string;
 }
 
-const SET_BY = {
-  start: 'service.(?:path|interpreter|interpreter_args|module|args|becomes.*)',
-  health: 'health.(?:kind|path|status|argv)',
-  tcp: 'health.(?:kind|path|status|argv|host)|(?:service|route).protocol',
-  host: 'route.listen',
-  port: 'route.listen',
-  domain: 'route.(?:listen|names)',
-  prefix: 'route.prefixes',
+/** The values that an option sets. It replaces a person's edit of them. */
+const SET_BY: Readonly<Record<string, RegExp>> = {
+  start: /^service\.(?:path|interpreter|interpreter_args|module|args|becomes\..*)$/,
+  health: /^health\.(?:kind|path|status|argv)$/,
+  tcp: /^health\.(?:kind|path|status|argv|host)$|\.protocol$/,
+  host: /^route\.listen$/,
+  port: /^route\.listen$/,
+  domain: /^route\.(?:listen|names)$/,
+  prefix: /^route\.prefixes$/,
 };
 
 const fileOf = (bindingFile: string): string => `${bindingFile}.proposed`;
@@ -30,34 +31,24 @@ export async function withOwnLines(
   proposed: ProposedTexts,
   recipe: string | null,
   bindingFile: string,
-  demanded?: RegExp,
+  flags: readonly string[] = [],
 ): Promise<Answer<ProposedTexts & { readonly doubts: readonly Doubt[] }>> {
   const binding = await textAt(bindingFile);
   // Without its binding, the last proposal is that of a service which was removed.
   const last = binding === null ? [] : ((await textAt(fileOf(bindingFile)))?.split(SEPARATOR) ?? []);
   const [lastRecipe = null, lastBinding = null] = last.length === 2 ? last : [];
-  const newRecipe = recipe === null ? proposed.recipe : mergedText(recipe, lastRecipe, proposed.recipe, demanded);
-  const newBinding = binding === null ? proposed.binding : mergedText(binding, lastBinding, proposed.binding, demanded);
-  if (newRecipe !== null && newBinding !== null) {
-    const kept = [
-      ...keptEdits(newRecipe, lastRecipe, proposed.recipe),
-      ...keptEdits(newBinding, lastBinding, proposed.binding),
-    ];
-    const what = `your edits of ${kept.join(', ')} are kept, although the proposal for them has changed`;
-    const doubts = kept.length === 0 ? [] : [{ what, remedy: 'Compare them with idunn init --print.' }];
-    return answered({ recipe: newRecipe, binding: newBinding, doubts });
-  }
+  const kept: string[] = [];
+  const keeps = (name: string): boolean => !flags.some((one) => SET_BY[one]?.test(name)) && kept.push(name) > 0;
+  const newRecipe = recipe === null ? proposed.recipe : mergedText(recipe, lastRecipe, proposed.recipe, keeps);
+  const newBinding = binding === null ? proposed.binding : mergedText(binding, lastBinding, proposed.binding, keeps);
+  const what = `your edits of ${kept.join(', ')} are kept, although the proposal for them has changed`;
+  const doubts = kept.length === 0 ? [] : [{ what, remedy: 'Compare them with idunn init --print.' }];
+  if (newRecipe !== null && newBinding !== null) return answered({ recipe: newRecipe, binding: newBinding, doubts });
   return declined(
     'init-exists',
     `${newRecipe === null ? RECIPE : bindingFile} already exists, and its lines cannot be merged; nothing was written`,
     'It is no valid TOML, or spells its tables another way. Correct it or move it away; --print shows the proposal.',
   );
-}
-
-/** Matches the names of the values that these options set. They replace a person's edit. */
-export function demandedBy(options: { readonly [option in keyof typeof SET_BY]?: unknown }): RegExp {
-  const names = Object.entries(SET_BY).filter(([option]) => options[option as keyof typeof SET_BY] !== undefined);
-  return new RegExp(`^(?:${names.map(([, name]) => name).join('|')})$`);
 }
 
 export async function keepProposal({ recipe, binding }: ProposedTexts, bindingFile: string): Promise<void> {

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'smol-toml';
-import { keptEdits, mergedText } from './merge.ts';
+import { mergedText } from './merge.ts';
 import { sectionsOf, textOfSections } from './sections.ts';
 
+const always = (): boolean => true;
 const EARLIER = `# Head
 target = "shop"
 
@@ -56,7 +57,7 @@ test('sections give the same text back, and name the elements of an array by the
 
 test('a new proposal changes its own lines, and keeps those of a person', () => {
   for (const earlier of [EARLIER, null]) {
-    const text = mergedText(OWN, earlier, NEXT) ?? '';
+    const text = mergedText(OWN, earlier, NEXT, always) ?? '';
     const { service, environment, process, health, state } = JSON.parse(JSON.stringify(parse(text)));
     assert.equal(service.path, 'b.js');
     assert.deepEqual(service.required_environment, ['PORT', ...(earlier === null ? ['OLD'] : []), 'MINE', 'NEW']);
@@ -69,22 +70,27 @@ test('a new proposal changes its own lines, and keeps those of a person', () => 
 
 test('what a person changed or removed stays so while the proposal for it is the same', () => {
   const own = NEXT.replace('b.js', 'mine.js').replace('\n# Added.\n[health]\npath = "/up"\n', '');
-  assert.equal(mergedText(own, NEXT, NEXT), own);
-  assert.equal(mergedText(own, NEXT, NEXT.replace('"1"', '"2"')), own.replace('"1"', '"2"'));
+  assert.equal(mergedText(own, NEXT, NEXT, always), own);
+  assert.equal(mergedText(own, NEXT, NEXT.replace('"1"', '"2"'), always), own.replace('"1"', '"2"'));
 });
 
 test('an edited value stays and is named when its proposal changes, unless a flag sets it', () => {
   const file = (path: string, a: string, b: string): string =>
     `[service]\npath = "${path}"\n[runner.build]\nenvironment = { A = "${a}", B = "${b}" }\n`;
   const [earlier, own, next] = [file('a.js', '1', '1'), file('mine.js', 'mine', '1'), file('b.js', '2', '2')];
-  const text = mergedText(own, earlier, next) ?? '';
-  assert.equal(text, file('mine.js', 'mine', '2'));
-  assert.deepEqual(keptEdits(text, earlier, next), ['service.path', 'runner.build.environment.A']);
-  assert.deepEqual(keptEdits(text, next, next), []);
-  assert.equal(mergedText(own, null, next), next);
-  assert.equal(mergedText(own, earlier, next, /^service\.path$/), file('b.js', 'mine', '2'));
+  const asked: string[] = [];
+  assert.equal(
+    mergedText(own, earlier, next, (name) => asked.push(name) > 0),
+    file('mine.js', 'mine', '2'),
+  );
+  assert.deepEqual(asked, ['service.path', 'runner.build.environment.A']);
+  assert.equal(
+    mergedText(own, earlier, next, (name) => name !== 'service.path'),
+    file('b.js', 'mine', '2'),
+  );
+  assert.equal(mergedText(own, null, next, always), next);
 });
 
 test('a file that is no TOML is not replaced', () => {
-  assert.equal(mergedText('target = ', EARLIER, NEXT), null);
+  assert.equal(mergedText('target = ', EARLIER, NEXT, always), null);
 });

@@ -21,16 +21,16 @@ const OF_ONE_PROPOSAL = [
 
 /**
  * Returns the file with the changes that lead from the earlier proposal to the new one. All else stays as a person, or
- * `idunn try`, left it: an edited value too, unless `demanded` matches its name, as in `health.path`. Without the
+ * `idunn try`, left it: an edited value too, if `keeps` says so for its name, such as `health.path`. Without the
  * earlier proposal, the new one replaces values and removes only what contradicts it.
  * Returns `null` for a file that is no TOML, or spells its tables another way.
  */
-export function mergedText(file: string, earlier: string | null, proposal: string, demanded?: RegExp): string | null {
+export function mergedText(file: string, earlier: string | null, proposal: string, keeps: Keeps): string | null {
   if (file === earlier || file === '') return proposal;
   try {
     const [own, next] = [sectionsOf(file), sectionsOf(proposal)];
     const before = earlier === null ? presumed(own, next) : sectionsOf(earlier);
-    const text = textOfSections(merged(own, before, next, demanded));
+    const text = textOfSections(merged(own, before, next, earlier === null ? () => false : keeps));
     sectionsOf(text);
     return text;
   } catch {
@@ -38,28 +38,7 @@ export function mergedText(file: string, earlier: string | null, proposal: strin
   }
 }
 
-/** The names of the values that the new proposal changes, and that the merged text has otherwise. */
-export function keptEdits(text: string, earlier: string | null, proposal: string): readonly string[] {
-  const [own, before] = [valuesIn(text), valuesIn(earlier ?? proposal)];
-  return [...valuesIn(proposal)].flatMap(([name, value]) =>
-    isSame(before.get(name), value) || isSame(own.get(name), value) ? [] : name,
-  );
-}
-
-/** A list of independent items is always merged, so it is left out. */
-function valuesIn(text: string): ReadonlyMap<string, unknown> {
-  const values = sectionsOf(text).flatMap((section) =>
-    section.entries.flatMap(({ key, value }): (readonly [string, unknown])[] => {
-      const name = nameOf(section, key);
-      if (!COLLECTIONS.test(key)) return [[name, value]];
-      return Object.entries(isTable(value) ? value : {}).map(([item, one]) => [`${name}.${item}`, one]);
-    }),
-  );
-  return new Map(values);
-}
-
-const nameOf = ({ name }: TomlSection, key: string): string => (name === '' ? key : `${name}.${key}`);
-
+type Keeps = (name: string) => boolean;
 type Sections = readonly TomlSection[];
 const named = (sections: Sections, name: string): TomlSection | undefined => sections.find((one) => one.name === name);
 const entryIn = (section: TomlSection | undefined, key: string): TomlEntry | undefined =>
@@ -69,25 +48,19 @@ function presumed(own: Sections, next: Sections): Sections {
   return own.flatMap((section) => {
     const proposed = named(next, section.name);
     const isDatabase = entryIn(section, 'kind')?.value === 'postgres';
-    const entries = section.entries.flatMap((entry) => {
-      const other = entryIn(proposed, entry.key);
-      if (other === undefined)
-        return isDatabase || OF_ONE_PROPOSAL.some((pattern) => pattern.test(`${section.name} ${entry.text}`))
-          ? entry
-          : [];
-      if (!COLLECTIONS.test(entry.key)) return entry;
-      const [items, others] = [entry.value, other.value];
-      if (!isTable(items) || !isTable(others)) return [];
-      return { ...entry, value: Object.fromEntries(Object.entries(items).filter(([key]) => key in others)) };
-    });
+    const entries = section.entries.filter(({ key, text }) =>
+      entryIn(proposed, key) === undefined
+        ? isDatabase || OF_ONE_PROPOSAL.some((pattern) => pattern.test(`${section.name} ${text}`))
+        : !COLLECTIONS.test(key),
+    );
     return entries.length === 0 ? [] : [{ ...section, entries }];
   });
 }
 
-function merged(own: Sections, earlier: Sections, next: Sections, demanded?: RegExp): Sections {
+function merged(own: Sections, earlier: Sections, next: Sections, keeps: Keeps): Sections {
   let result: Sections = own.flatMap((section) => {
     const [before, proposed] = [named(earlier, section.name), named(next, section.name)];
-    const entries = mergedEntries(section, before, proposed, demanded);
+    const entries = mergedEntries(keeps, section, before, proposed);
     const isUntouched = section.entries.every(({ key, value }) => isSame(entryIn(before, key)?.value, value));
     if (before !== undefined && proposed === undefined) {
       // An element of an array means nothing without its other keys.
@@ -108,19 +81,18 @@ function merged(own: Sections, earlier: Sections, next: Sections, demanded?: Reg
 
 const valuesOf = ({ entries }: TomlSection): unknown => entries.map(({ key, value }) => [key, value]);
 
-function mergedEntries(
-  own: TomlSection,
-  earlier?: TomlSection,
-  next?: TomlSection,
-  demanded?: RegExp,
-): readonly TomlEntry[] {
+/** An edit is in question only where the proposal has changed to something else. */
+const chosen = (own: unknown, earlier: unknown, next: unknown, keeps: () => boolean): unknown =>
+  isSame(earlier, next) || (!isSame(own, earlier) && !isSame(own, next) && keeps()) ? own : next;
+
+function mergedEntries(keeps: Keeps, own: TomlSection, earlier?: TomlSection, next?: TomlSection): TomlEntry[] {
   const kept = own.entries.flatMap((entry) => {
-    const [before, proposed] = [entryIn(earlier, entry.key), entryIn(next, entry.key)];
-    if (isSame(before?.value, proposed?.value)) return [entry];
-    const value = COLLECTIONS.test(entry.key) ? mergedItems(entry.value, before?.value, proposed?.value) : undefined;
-    if (value !== undefined) return [isSame(value, entry.value) ? entry : entryFor(entry.key, value, entry.lead)];
-    const isEdited = !isSame(entry.value, before?.value) && demanded?.test(nameOf(own, entry.key)) !== true;
-    return isEdited || isSame(entry.value, proposed?.value) ? entry : (proposed ?? []);
+    const [before, proposed] = [entryIn(earlier, entry.key)?.value, entryIn(next, entry.key)];
+    const name = own.name === '' ? entry.key : `${own.name}.${entry.key}`;
+    const items = COLLECTIONS.test(entry.key) && mergedItems(entry.value, before, proposed?.value, name, keeps);
+    const value = items || chosen(entry.value, before, proposed?.value, () => keeps(name));
+    if (isSame(value, entry.value) || isSame(before, proposed?.value)) return entry;
+    return items ? entryFor(entry.key, items, entry.lead) : (proposed ?? []);
   });
   const added = (next?.entries ?? []).filter(
     ({ key, value }) => entryIn(own, key) === undefined && !isSame(entryIn(earlier, key)?.value, value),
@@ -128,7 +100,7 @@ function mergedEntries(
   return [...kept, ...added];
 }
 
-function mergedItems(own: unknown, earlier: unknown, next: unknown): unknown {
+function mergedItems(own: unknown, earlier: unknown, next: unknown, name: string, keeps: Keeps): unknown {
   if (Array.isArray(own)) {
     const [before = [], proposed = []] = [earlier, next].map((list) => (Array.isArray(list) ? list : []));
     const kept = own.filter((one) => proposed.includes(one) || !before.includes(one));
@@ -138,7 +110,7 @@ function mergedItems(own: unknown, earlier: unknown, next: unknown): unknown {
   const [before = {}, proposed = {}] = [earlier, next].map((table) => (isTable(table) ? table : {}));
   const items = Object.keys({ ...own, ...proposed }).map((key) => [
     key,
-    isSame(own[key], before[key]) ? proposed[key] : own[key],
+    chosen(own[key], before[key], proposed[key], () => keeps(`${name}.${key}`)),
   ]);
   return Object.fromEntries(items.filter(([, value]) => value !== undefined));
 }
