@@ -9,18 +9,18 @@ import { give, unreached, usuallyRead, wordsGiven } from './given.ts';
 import { inAppFolder } from './guess/app-folder.ts';
 import { embedsWorkload, guessContract, sdkHealthPath } from './guess/embedded.ts';
 import { readVariables } from './guess/environment.ts';
-import { ANY_ANSWER, forks, guessHost, SUCCESS_OR_REDIRECT } from './guess/health.ts';
+import { ACCEPTS_CONNECTIONS, ANY_ANSWER, forks, guessHost, namedHealth } from './guess/health.ts';
 import { launched } from './guess/launched.ts';
 import { manifestFault, nameOf } from './guess/manifest.ts';
 import { guessMigrations } from './guess/migrations.ts';
 import { findReleaseCommand, guessProcesses, guessReleaseCommand } from './guess/processes.ts';
-import { procfileEntry } from './guess/procfile.ts';
+import { procfileCommand } from './guess/procfile.ts';
 import { reachedBy } from './guess/reach.ts';
 import { withoutCommand } from './guess/shell-line.ts';
 import { CORRECT, findStart } from './guess/start.ts';
 import { type Started } from './guess/started.ts';
 import { storeNamedBy } from './guess/state.ts';
-import { serverNotes, sqliteSign } from './guess/state-signs.ts';
+import { serverDoubts, sqliteSign } from './guess/state-signs.ts';
 import { guessSite } from './guess/static.ts';
 import { uploadScratch, withUploads } from './guess/uploads.ts';
 import { withWholeWorkspace } from './guess/whole-workspace.ts';
@@ -90,7 +90,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   if (broken !== null) doubts.push({ what: broken, remedy: CORRECT });
   const target = wishes.target ?? targetName(launch.name, facts);
   const variables = [...readVariables(running), ...usuallyRead(launch)];
-  const health = withHost(running, settings, healthOf(running, settings, wishes));
+  const health = healthOf(running, settings, wishes);
   const usesSdk = health.value.kind === 'idunn';
   const contract = usesSdk ? guessContract(facts) : null;
   const isGuessed = wishes.stores.length === 0;
@@ -126,14 +126,12 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const stores = state.stores.filter((store) => !isUnused(store));
   const outdated = state.stores.filter(isUnused).map((store) => keptFact(store, '').what);
   const guesses = [...state.guesses.filter(({ what }) => !outdated.includes(what)), ...given.guesses];
-  const servers = serverNotes(running, stores, postgres !== null, doubts);
-  for (const notes of [servers, ...(isGuessed && !usesSdk ? [unkept(running, stores, settings)] : [])]) {
-    guesses.push(...notes.guesses);
-    doubts.push(...notes.doubts);
-  }
+  const rest = isGuessed && !usesSdk ? unkept(running, stores, settings) : { guesses: [], doubts: [] };
+  guesses.push(...rest.guesses);
+  doubts.push(...serverDoubts(running, stores, postgres !== null, doubts), ...rest.doubts);
   const port = isAsItIs || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
   // A Procfile or a framework implies that the program reads PORT.
-  const readsPort = settings.serves || procfileEntry(facts, 'web') !== null;
+  const readsPort = settings.serves || procfileCommand(facts, 'web') !== undefined;
   const reached = [...all, ...(readsPort ? port : [])];
   if (!usesSdk) doubts.push(...unreached(launch, reached, stores));
   guesses.push(...health.guesses);
@@ -159,7 +157,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   }
   const mayMigrate = stores.length > 0 && postgres === null && wishes.asItIs !== true && releaseCommand === undefined;
   const migrates = !mayMigrate ? null : guessMigrations(facts, launch);
-  if (migrates !== null) guesses.push(declaredFact(migrates.what, migrates.because));
+  if (migrates !== null) guesses.push(migrates.guess);
   const mayLoseData = isGuessed && stores.length === 0 && postgres === null && sqliteSign(running) !== null;
   const untried = isSuspected === true ? because : mayLoseData ? 'it keeps no data, although it uses SQLite' : null;
   const proposal: Proposal = {
@@ -227,45 +225,27 @@ function targetName(name: string, { repository, prefix }: Facts): string {
   return names.find((one) => one !== '' && one !== 'main' && one !== 'app') ?? 'app';
 }
 
-interface HealthGuess {
-  readonly value: ProposedHealth;
-  readonly guesses: readonly Guess[];
-}
-
-function withHost(facts: Facts, { health: known }: MergedSettings, health: HealthGuess): HealthGuess {
-  const found = guessHost(facts);
-  const host = known?.host ?? found?.host;
-  if (host === undefined || health.value.kind !== 'http') return health;
-  const because = known?.host === undefined ? `${found?.where} allows no other host` : known.because;
-  const guess = declaredFact(`probes use the host name ${host}`, because);
-  return { ...health, value: { ...health.value, host }, guesses: [...health.guesses, guess] };
-}
-
 function healthOf(facts: Facts, { health: known }: MergedSettings, wishes: Wishes): HealthGuess {
-  if (wishes.tcp) {
-    const speaks = declaredFact('it is healthy while it accepts connections, in any protocol', 'you said --tcp');
-    return { value: { kind: 'tcp' }, guesses: [speaks] };
-  }
+  if (wishes.tcp) return ACCEPTS_CONNECTIONS;
+  const named = namedHealth(wishes, declaredOf(facts).healthPath, known);
+  const answers = (at: string): string => `Idunn checks its health at ${at}`;
+  const said = named && declaredFact(answers(named.value.path), named.because);
   const imports = embedsWorkload(facts);
   const embedded = wishes.embedded ? 'you said --embedded' : imports && `${imports} imports @idunn/workload`;
-  const kind = embedded === null ? 'http' : 'idunn';
-  const speaks = embedded === null ? [] : [declaredFact('it reports its own health', embedded)];
-  const declared = declaredOf(facts).healthPath;
-  const [path, because] = [
-    [wishes.health, 'you said --health'],
-    [declared?.value, `${declared?.where} names it`],
-    [known?.path, known?.because],
-  ].find(([one]) => typeof one === 'string') ?? [null, ''];
-  const answers = (at: string): string => `Idunn checks its health at ${at}`;
-  const status = kind === 'http' && declared !== null && wishes.health === null && { status: SUCCESS_OR_REDIRECT };
-  if (typeof path === 'string')
-    return { value: { kind, path, ...status }, guesses: [...speaks, declaredFact(answers(path), because ?? '')] };
-  if (kind === 'idunn') {
-    const guessed = sdkHealthPath(facts);
-    return { value: { kind, path: guessed }, guesses: [...speaks, suspicion(answers(guessed), NO_PATH)] };
+  if (embedded !== null) {
+    const path = named?.value.path ?? sdkHealthPath(facts);
+    const guesses = [declaredFact('it reports its own health', embedded), said ?? suspicion(answers(path), NO_PATH)];
+    return { value: { kind: 'idunn', path }, guesses };
   }
-  const lenient = declaredFact('it counts as healthy while / answers, even with a redirect or 404', NO_PATH);
-  return { value: { kind, path: '/', status: ANY_ANSWER }, guesses: [lenient] };
+  const { host, where } = guessHost(facts) ?? {};
+  return {
+    value: { kind: 'http', ...(named?.value ?? { path: '/', status: ANY_ANSWER }), ...(host && { host }) },
+    guesses: [
+      said ?? declaredFact('it counts as healthy while / answers, even with a redirect or 404', NO_PATH),
+      ...(host ? [declaredFact(`probes use the host name ${host}`, `${where} allows no other host`)] : []),
+    ],
+  };
 }
 
+type HealthGuess = { readonly value: ProposedHealth; readonly guesses: readonly Guess[] };
 const NO_PATH = 'no health path is declared; --health names one';

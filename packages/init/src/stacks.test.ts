@@ -65,12 +65,6 @@ test('Bun runs a script or a file, and watches nothing', () => {
   }
 });
 
-test('the server of Bun reads PORT, unless the source names a port', () => {
-  const doubts = (text: string): string => doubtsOf(proposed({ ...manifest({}), 'bun.lock': '', 'index.ts': text }));
-  assert.doesNotMatch(doubts("import { serve } from 'bun'; serve({ routes })"), /PORT|HTTP/);
-  assert.match(doubts('Bun.serve({ port: 3000 })'), /PORT/);
-});
-
 test('what serves only development is left out of the start', () => {
   const starts = [
     { start: 'nodemon a.js' },

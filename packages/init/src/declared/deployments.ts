@@ -1,5 +1,5 @@
 import type { Facts } from '../facts.ts';
-import { COMMAND_CHARACTERS, procfileEntry, procfileOf } from '../guess/procfile.ts';
+import { COMMAND_CHARACTERS, procfileCommand, procfileOf } from '../guess/procfile.ts';
 import type { Doubt } from '../model.ts';
 import { readAppJson } from './app-json.ts';
 import { baseOf, readCompose } from './compose.ts';
@@ -101,9 +101,9 @@ const unusable = (file: string, why: string): Doubt => ({
 
 const readProcfile: Reader = (file, text, facts) => {
   if (text.split('\n').some((line) => line.length > COMMAND_CHARACTERS)) throw new Error(TOO_LONG);
-  const start = procfileEntry(facts, 'web')?.command;
+  const start = procfileCommand(facts, 'web');
   // Without `web`, one of the entries is the service itself.
   const others = procfileOf(facts).filter(({ name }) => start !== undefined && name !== 'web' && name !== 'release');
-  const releaseCommand = procfileEntry(facts, 'release')?.command;
+  const releaseCommand = procfileCommand(facts, 'release');
   return { file, isNative: true, start, releaseCommand, processes: others.map(({ name, command }) => [name, command]) };
 };

@@ -198,10 +198,9 @@ test('a tool that the Dockerfile may have pruned is a doubt, and the state is ba
   assert.match(said(pruned), /migrate deploy does not run: after --omit=dev/);
 });
 
-test('an image gets the entries of a Procfile, and a database server is a question', () => {
+test('an image gets the entries of a Procfile', () => {
   const Procfile = 'web: a\nrelease: b --now\nworker: c $QUEUE';
-  const files = { ...IMAGE, Procfile, 'package.json': '{"dependencies":{"pg":"8"}}' };
-  assert.match(said(proposed(files)), /server for PostgreSQL/);
+  const files = { ...IMAGE, Procfile };
   assert.partialDeepStrictEqual(proposed(files), {
     releaseCommand: { args: ['b', '--now'] },
     processes: [{ id: 'worker', args: ['sh', '-c', 'c $QUEUE'] }],

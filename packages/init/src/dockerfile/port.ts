@@ -2,7 +2,7 @@ import { type Described, tcpPort } from '../declared/described.ts';
 import { LOCAL_URL, pathOf } from '../declared/index.ts';
 import type { Stated } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
-import { ANY_ANSWER, guessHost, SUCCESS_OR_REDIRECT } from '../guess/health.ts';
+import { ACCEPTS_CONNECTIONS, ANY_ANSWER, guessHost, namedHealth } from '../guess/health.ts';
 import { type Doubt, declaredFact, type Guess, type ProposedHealth, type Wishes } from '../model.ts';
 import type { Findings } from './find.ts';
 import type { Known } from './known.ts';
@@ -71,23 +71,18 @@ export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings 
           guesses: [declaredFact('it is healthy while its health check passes', `${check.where} has one`)],
           doubts: wishes.tcp ? [] : [{ what: 'it is served as HTTP', remedy: 'Use --tcp if it does not speak HTTP.' }],
         };
-  if (wishes.tcp) {
-    const guess = declaredFact('it is healthy while it accepts connections, in any protocol', 'you said --tcp');
-    return byCommand ?? { value: { kind: 'tcp' }, guesses: [guess], doubts: [] };
-  }
-  const host = settings.health?.host ?? guessHost(facts)?.host;
-  const http = { kind: 'http', ...(host === undefined ? {} : { host }) } as const;
-  const { healthPath } = found.declared;
-  const url = healthPath?.value ?? pathOf(check?.value ?? '') ?? null;
-  const [path, because] = [
-    [wishes.health, 'you said --health'],
-    [url, `the health check of ${(healthPath ?? check)?.where} asks for it`],
-    [settings.health?.path, settings.health?.because],
-  ].find(([one]) => typeof one === 'string') ?? [null, ''];
-  if (typeof path === 'string') {
-    const status = url === null || wishes.health !== null ? {} : { status: SUCCESS_OR_REDIRECT };
-    const guess = declaredFact(`${path} answers while it is healthy`, because ?? '');
-    return { value: { ...http, path, ...status }, guesses: [guess], doubts: [] };
+  if (wishes.tcp) return byCommand ?? { ...ACCEPTS_CONNECTIONS, doubts: [] };
+  const host = guessHost(facts)?.host;
+  const http = { kind: 'http', ...(host && { host }) } as const;
+  const own = check && pathOf(check.value);
+  const named = namedHealth(
+    wishes,
+    found.declared.healthPath ?? (own ? { ...check, value: own } : null),
+    settings.health,
+  );
+  if (named !== undefined) {
+    const guess = declaredFact(`${named.value.path} answers while it is healthy`, named.because);
+    return { value: { ...http, ...named.value }, guesses: [guess], doubts: [] };
   }
   if (byCommand !== null) return byCommand;
   const isCommand = check !== null && check.value.toUpperCase() !== 'NONE';

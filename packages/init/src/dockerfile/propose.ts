@@ -5,7 +5,7 @@ import type { Facts } from '../facts.ts';
 import { frameworksOf, settingsOf } from '../frameworks/index.ts';
 import { readVariables } from '../guess/environment.ts';
 import { reachedBy } from '../guess/reach.ts';
-import { serverNotes } from '../guess/state-signs.ts';
+import { serverDoubts } from '../guess/state-signs.ts';
 import { withUploads } from '../guess/uploads.ts';
 import { type AnyProposal, type Doubt, declaredFact, type Guess, type Proposal, type Wishes } from '../model.ts';
 import { decidePostgres, withDatabase } from '../postgres/database.ts';
@@ -140,8 +140,7 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
   ];
   const hasState = stores.length > 0 || postgres !== null;
   const tasks = tasksOf(facts, known, start.value, hasState);
-  const servers = serverNotes(facts, stores, postgres !== null, settings.doubts);
-  const parts = [port, health, databases, volumes, variables, servers];
+  const parts = [port, health, databases, volumes, variables];
   const proposal: Proposal = {
     kind: 'dockerfile',
     name: target,
@@ -171,6 +170,7 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
     guesses: [...guesses, ...parts.flatMap((part) => part.guesses), ...tasks.guesses],
     doubts: [
       ...parts.flatMap((part) => part.doubts),
+      ...serverDoubts(facts, stores, postgres !== null, settings.doubts),
       ...stateDoubts(hasState, wishes),
       ...settings.doubts,
       ...tasks.doubts,

@@ -11,7 +11,7 @@ import { guessProcesses, guessReleaseCommand, says } from '../guess/processes.ts
 import { plainWords } from '../guess/split-command.ts';
 import type { FoundStart } from '../guess/start.ts';
 import { ALONE, type Started } from '../guess/started.ts';
-import { type Doubt, declaredFact, type Proposal } from '../model.ts';
+import type { Doubt, Proposal } from '../model.ts';
 import type { Known } from './known.ts';
 
 /** An image's programs are found only through such a tool if its own command uses it. */
@@ -68,7 +68,7 @@ export function tasksOf(
     processes: further.processes,
     ...(releaseCommand && { releaseCommand }),
     ...(own && { migrations: own.migrations }),
-    guesses: [...release.guesses, ...(own ? [declaredFact(own.what, own.because)] : []), ...further.guesses],
+    guesses: [...release.guesses, ...(own ? [own.guess] : []), ...further.guesses],
     doubts: [...doubts, ...release.doubts, ...further.doubts],
   };
 }

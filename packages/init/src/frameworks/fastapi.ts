@@ -1,4 +1,3 @@
-import { evidence, sources } from '../facts.ts';
 import { needed, pyprojectOf } from '../stacks/python/requirements.ts';
 import { served } from '../stacks/python/starts.ts';
 import type { Framework } from './framework.ts';
@@ -13,8 +12,5 @@ export const fastApi: Framework = {
     const argv = ['uvicorn', '--host', '{host}', '--port', '{port}', entrypoint];
     return [{ argv, because: '[tool.fastapi] of pyproject.toml names the application' }];
   },
-  settings: (facts) =>
-    evidence(sources(facts), /\bopenapi_url\b/) === null
-      ? { health: { path: '/openapi.json', because: 'FastAPI serves its schema there' } }
-      : {},
+  settings: () => ({}),
 };

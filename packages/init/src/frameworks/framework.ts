@@ -39,8 +39,7 @@ export interface FrameworkSettings {
    */
   readonly steps?: readonly BuildStep[];
   readonly keepsDevelopmentPackages?: boolean;
-  /** Either may be omitted. `host` is the host name that probes request. */
-  readonly health?: { readonly path?: string; readonly host?: string; readonly because: string };
+  readonly health?: { readonly path: string; readonly because: string };
   /** Runs in every deployment, unless the Procfile has a `release:`. */
   readonly releaseCommand?: { readonly argv: readonly string[]; readonly because: string };
   /** Directories of the app that it writes and need not keep. */

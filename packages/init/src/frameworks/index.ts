@@ -3,7 +3,6 @@ import { declaredFact, type Wishes } from '../model.ts';
 import { findDatabase } from '../postgres/database.ts';
 import { alembic } from './alembic.ts';
 import { astro } from './astro.ts';
-import { bunServe } from './bun-serve.ts';
 import { django } from './django/django.ts';
 import { drizzle } from './drizzle.ts';
 import { fastApi } from './fastapi.ts';
@@ -33,7 +32,6 @@ export const FRAMEWORKS: readonly Framework[] = [
   next,
   nuxt,
   svelteKit,
-  bunServe,
   drizzle,
   prisma,
   knex,

@@ -32,16 +32,9 @@ export function stepsOfBuilds(
   directories: readonly string[],
 ): { readonly steps: readonly BuildStep[]; readonly guesses: readonly Guess[] } {
   const path = [...directories.map((one) => `$PWD/${one}`), '$PATH'].join(':');
+  const words = new Set(known.flatMap(({ argv }) => argv.join(' ').split(' ')));
   const steps = builds
-    .filter(({ command }) =>
-      known.every(
-        ({ argv }) =>
-          !argv
-            .join(' ')
-            .split(' ')
-            .includes(BUILDS.exec(command)?.[0] ?? ''),
-      ),
-    )
+    .filter(({ command }) => !words.has(BUILDS.exec(command)?.[0] ?? ''))
     .map(
       ({ command, mayFail }, at): BuildStep => ({
         id: `prepare-${at + 1}`,

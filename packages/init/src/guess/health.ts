@@ -1,15 +1,32 @@
+import type { Stated } from '../declared/model.ts';
 import { anyOf, evidence, type Facts, sources } from '../facts.ts';
+import { declaredFact, type Wishes } from '../model.ts';
 
 /** What passes a check that a deployment file declares. `curl --fail`, `wget` and Render accept a redirect. */
-export const SUCCESS_OR_REDIRECT = [200, 204, 301, 302, 303, 307, 308];
+const SUCCESS_OR_REDIRECT = [200, 204, 301, 302, 303, 307, 308];
 /** The statuses that count as healthy when no health path is known. `/` may ask for a password, or be no page. */
 export const ANY_ANSWER = [...SUCCESS_OR_REDIRECT, 401, 403, 404];
+
+export const ACCEPTS_CONNECTIONS = {
+  value: { kind: 'tcp' },
+  guesses: [declaredFact('it is healthy while it accepts connections, in any protocol', 'you said --tcp')],
+} as const;
+
+type UsualHealth = { readonly path: string; readonly because: string };
+
+/** The user's health path, else that of a deployment file, else the framework's. */
+export function namedHealth({ health }: Wishes, declared: Stated<string> | null, usual?: UsualHealth) {
+  if (health !== null) return { value: { path: health }, because: 'you said --health' };
+  if (declared === null) return usual && { value: { path: usual.path }, because: usual.because };
+  return { value: { path: declared.value, status: SUCCESS_OR_REDIRECT }, because: `${declared.where} names it` };
+}
 
 const LISTENS = anyOf(
   /\.listen\(|createServer\(|\bexpress\(|fastify\(|\bHono\(/,
   /HTTPServer\(|serve_forever|make_server\(|\bFlask\(|\bFastAPI\(|uvicorn|get_wsgi_application/,
   /ListenAndServe|\b(?:gin\.(?:Default|New)|echo\.New|fiber\.New)\(|HttpServer\.create|SpringApplication\.run/,
-  /\bBun\.serve\(|\bElysia\(|\baxum::serve|HttpServer::new|\bwarp::serve|TcpListener::bind|Server::http/,
+  /\bBun\.serve\(|\bserve\b[^}]*\}\s*from\s*["']bun["']|\bElysia\(/,
+  /\baxum::serve|HttpServer::new|\bwarp::serve|TcpListener::bind|Server::http/,
 );
 
 const STARTS_PROCESSES = anyOf(

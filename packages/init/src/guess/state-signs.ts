@@ -1,6 +1,6 @@
 import { declaredOf } from '../declared/index.ts';
 import { anyOf, evidence, type Facts, type SourceText, sources, textOf } from '../facts.ts';
-import { type Doubt, type Proposal, type Store, suspicion } from '../model.ts';
+import type { Doubt, Store } from '../model.ts';
 import { dependenciesOf, findDependency } from './dependencies.ts';
 
 /** Matches package names in any language. `*` matches any text. */
@@ -66,27 +66,15 @@ export function serverSigns(facts: Facts): readonly { name: string; because: str
   });
 }
 
-/** A driver shows a need only if the program has no other place for its data. It may just support that server. */
-export function serverNotes(
-  facts: Facts,
-  stores: readonly Store[],
-  hasPostgres: boolean,
-  said: readonly Doubt[],
-): Pick<Proposal, 'guesses' | 'doubts'> {
+/** A driver shows a need only if the program has no other place for its data. A trial sees which others it dials. */
+export function serverDoubts(facts: Facts, stores: readonly Store[], hasPostgres: boolean, said: readonly Doubt[]) {
   const signs = serverSigns(facts).filter(({ name }) => !hasPostgres || name !== 'PostgreSQL');
   const isOnly = stores.length === 0 && !hasPostgres && signs.filter(({ name }) => name !== 'Redis').length <= 1;
-  const unsaid = signs.filter(({ name }) => !said.some(({ what }) => what.startsWith(`it uses a ${name} server`)));
   const hasSqlite = stores.some(({ kind }) => kind === 'sqlite');
-  const optional = isOnly
-    ? []
-    : unsaid.filter(({ name, isDeclared }) => !isDeclared || (hasSqlite && name.includes('SQL')));
-  const names = optional.map(({ name }) => name).join(' or ');
-  return {
-    guesses: optional
-      .slice(0, 1)
-      .map(({ because }) => suspicion(`it runs without a server for ${names}`, `${because}, but it may be optional`)),
-    doubts: unsaid.filter((one) => !optional.includes(one)).map(serverDoubt),
-  };
+  return signs
+    .filter(({ name }) => !said.some(({ what }) => what.startsWith(`it uses a ${name} server`)))
+    .filter(({ name, isDeclared }) => isOnly || (isDeclared && !(hasSqlite && name.includes('SQL'))))
+    .map(serverDoubt);
 }
 
 export const serverDoubt = ({ name, because }: { readonly name: string; readonly because: string }): Doubt => ({

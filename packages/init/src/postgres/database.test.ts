@@ -62,10 +62,9 @@ test('a database that the user names, or that Idunn could give no login for, sta
   }
 });
 
-test('drivers for several servers choose none, and are one question', () => {
+test('drivers for several servers choose none, and are left to the trial', () => {
   const proposal = proposedFor(node('pg mysql2 mongodb', URL));
   assert.deepEqual([proposal.postgres, doubtsOf(proposal)], [undefined, '']);
-  assert.match(JSON.stringify(proposal.guesses), /"suspected","what":"[^"]*PostgreSQL or MySQL or MongoDB"/);
 });
 
 test('the URL names the driver that SQLAlchemy would not choose', () => {

@@ -16,7 +16,7 @@ export type SpringSettings = ReadonlyMap<string, { readonly value: string; reado
 
 const ENDINGS = ['yaml', 'yml', 'properties'];
 
-export const resourcesOf = (facts: Facts): string =>
+const resourcesOf = (facts: Facts): string =>
   `${gradleProduct(facts)?.project ?? mavenModule(facts) ?? ''}src/main/resources`;
 
 /** The profile for production, or else that for PostgreSQL, if the project has a file for one. */

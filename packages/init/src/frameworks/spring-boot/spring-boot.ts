@@ -1,15 +1,8 @@
-import { type Facts, isTracked } from '../../facts.ts';
+import type { Facts } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import type { Variable } from '../../model.ts';
 import type { Framework } from '../framework.ts';
-import {
-  resourcesOf,
-  type SpringSettings,
-  springDatabase,
-  springProfile,
-  springSettings,
-  springState,
-} from './settings.ts';
+import { type SpringSettings, springDatabase, springProfile, springSettings, springState } from './settings.ts';
 
 const PORT = { slot: 'endpoint-port' };
 
@@ -48,24 +41,13 @@ export const springBoot: Framework = {
       variables: [...variables, ...state.variables],
       ...(health === null ? {} : { health }),
       knowsState: state.stores.length + state.doubts.length > 0,
-      doubts: [...state.doubts, ...(health === null ? [NO_HEALTH] : [])],
     };
   },
-};
-
-const NO_HEALTH = {
-  what: 'Spring Boot answers 404 for a path that nothing maps, and the project has no Actuator',
-  remedy: 'Add spring-boot-starter-actuator, commit it, and run idunn init again.',
 };
 
 function healthOf(facts: Facts, settings: SpringSettings): { readonly path: string; readonly because: string } | null {
   const said = (key: string): string | undefined => settings.get(key)?.value.replace(/\/$/, '');
   const context = said('server.servlet.contextpath') ?? said('spring.webflux.basepath') ?? '';
-  if (findDependency(facts, /^spring-boot-starter-actuator$/) !== null) {
-    const base = said('management.endpoints.web.basepath') ?? '/actuator';
-    return { path: `${context}${base}/health`, because: 'it has Actuator' };
-  }
-  if (isTracked(facts, `${resourcesOf(facts)}/static/index.html`))
-    return { path: `${context}/`, because: 'static/index.html is there' };
-  return null;
+  const path = `${context}${said('management.endpoints.web.basepath') ?? '/actuator'}/health`;
+  return findDependency(facts, /^spring-boot-starter-actuator$/) && { path, because: 'it has Actuator' };
 }

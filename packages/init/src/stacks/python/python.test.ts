@@ -12,7 +12,7 @@ test('uv fills a cached virtual environment, which the admitted interpreter uses
   assert.deepEqual(proposal.steps[0]?.cache?.outputs, ['.venv']);
   assert.match(startOf(proposal), /^\.venv\/bin\/uvicorn .* app\.main:app$/);
   assert.equal(variableOf(proposal, 'PYTHONUSERBASE'), '{artifact:app}/.venv');
-  assert.deepEqual([proposal.health, doubtsOf(proposal)], [{ kind: 'http', path: '/openapi.json' }, '']);
+  assert.equal(doubtsOf(proposal), '');
 });
 
 test('a command is followed through uv run and .venv/bin, and a shell gets scripts that it can start', () => {
