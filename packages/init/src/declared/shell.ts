@@ -19,6 +19,7 @@ export interface ShellCall {
 type Truth = boolean | null;
 const MAX_COMMANDS = 5_000;
 const MAX_DEPTH = 40;
+const MAX_WORDS = 200;
 const WRAPPER = /^(?:exec|env|nohup|tini(?:-static)?|dumb-init|catatonit|thrust|setpriv|(gosu|su-exec|s6-setuidgid))$/;
 const SILENT = /^(?::|echo|printf|trap|wait|sleep|umask|ulimit|unset|read|break|continue)$/;
 const CLOSES = /^(?:then|elif|else|fi|do|done|esac|;;|[)}])$/;
@@ -123,6 +124,7 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
         .split('\0');
       const isTest = /^(?:test|\[)$/.test(plain[0] ?? '');
       const words = plain.flatMap((one) => wordsIn(one, scope, isTest ? '' : UNKNOWN));
+      if (words.length > MAX_WORDS) return call([UNKNOWN], when, 'piped');
       if (isTest) return holds(words.slice(1, plain[0] === '[' ? -1 : undefined));
       const isPiped = plain.some((one) => /^(?:\||[\d&]?[<>]+&?)$/.test(one));
       return call(words, when, isPiped ? 'piped' : tokens[at] === '&' ? 'background' : 'waits');
