@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { proposed, STACK } from './testing/declared.ts';
 import { doubtsOf, type Files, proposedFor, variableOf } from './testing/proposed.ts';
 import { recipeText } from './write/recipe.ts';
 
@@ -48,4 +49,43 @@ test('a name alone gives no value, and what rests on a suspicion is marked', () 
   for (const name of names) assert.equal(variableOf(proposal, name), undefined);
   assert.equal(variableOf(proposal, 'PLACE'), '{state-path:data}');
   assert.match(recipeText(proposal, ''), /^# Guess: .*\n\[\[state\.store\]\]/m);
+});
+
+test('a name of a place, a comment, a class for tests and a shipped login are not asked for or called unsafe', () => {
+  const source = `os.getenv("SECRET_DIR", "keys")\nos.getenv("OIDC_TOKEN_URL", "https://a.org/token")
+os.getenv("IGDB_ID", "abc")\nos.getenv("IGDB_SECRET", "def")\n# os.getenv("JWT_SECRET")
+class TestingConfig(Config):\n    SECRET_KEY = "AAAA"\n`;
+  const proposal = proposedFor(flask(source));
+  assert.deepEqual([proposal.asked, variableOf(proposal, 'JWT_SECRET')], [[], undefined]);
+  assert.doesNotMatch(doubtsOf(proposal), /holds a secret key/);
+});
+
+test('an image’s /data is kept, and the variables of its sidecar and its private port are only named', async () => {
+  const Dockerfile = 'FROM python\nENV PREFIX=/data/dbs LITESTREAM_BUCKET=mine DB_EXPOSE_PORT=81\nEXPOSE 80\nCMD flask';
+  const proposal = await proposed({ ...flask(''), Dockerfile }, STACK);
+  const values = ['PREFIX', 'LITESTREAM_BUCKET', 'DB_EXPOSE_PORT'].map((name) => variableOf(proposal, name));
+  assert.deepEqual(values, ['{state-path:data}/dbs', undefined, undefined]);
+  assert.match(doubtsOf(proposal), /sets LITESTREAM_BUCKET, DB_EXPOSE_PORT/);
+});
+
+test('a declared database server is replaced by the default SQLite file, or by Idunn’s login', () => {
+  const compose = (image: string, variables: string): Files => ({
+    'compose.yml': `services: { app: { build: ., environment: [${variables}] }, db: { image: ${image} } }`,
+  });
+  const sqlite = {
+    ...flask('DATABASE_URL = ini["url"] or "sqlite:///a.db"'),
+    ...compose('mariadb', 'DATABASE_URL=mysql://a:b@db/a'),
+  };
+  assert.equal(variableOf(proposedFor(sqlite), 'DATABASE_URL'), 'sqlite:///{state-path:data}');
+  const postgres = { ...flask('DATABASE_URL'), ...compose('postgres', 'DB_HOST=db, DB_PASSWORD=abc') };
+  assert.deepEqual([askedOf(postgres), variableOf(proposedFor(postgres), 'DB_HOST')], [[], '{state-host:db}']);
+});
+
+test('a database server on the developer’s machine in Spring’s settings is asked for', () => {
+  const files = {
+    'pom.xml': `<dependency><artifactId>spring-boot-starter-web</artifactId></dependency>
+<plugin><artifactId>spring-boot-maven-plugin</artifactId></plugin>`,
+    'src/main/resources/application.properties': 'spring.datasource.url=jdbc:mysql://localhost:3306/a',
+  };
+  assert.match(askedOf(files).join(), /^SPRING_DATASOURCE_URL,\w+_USERNAME,\w+_PASSWORD$/);
 });

@@ -5,7 +5,7 @@ import { ENV_EXAMPLES } from './declared/files.ts';
 import { declaredOf, deploymentOf } from './declared/index.ts';
 import type { Stated } from './declared/model.ts';
 import { evidence, type Facts, isTracked, sources, textOf } from './facts.ts';
-import { ownPrefix, purposeOf, readVariables } from './guess/environment.ts';
+import { ownPrefix, purposeOf, type ReadVariable, readVariables } from './guess/environment.ts';
 import {
   type AskedVariable,
   type Doubt,
@@ -15,12 +15,14 @@ import {
   type Variable,
   type Wishes,
 } from './model.ts';
-import { loginPartOf } from './postgres/logins.ts';
+import { login, loginPartOf } from './postgres/logins.ts';
 
 /** Keys that only the app itself checks, so that any random value will do. Not so `STRIPE_SECRET_KEY`. */
 const SIGNS = '(?:JWT|SESSION|COOKIE|CSRF|(?:NEXT_?|BETTER_)?AUTH|(?:JWT_)?(?:ACCESS|REFRESH)(?:_TOKEN)?|TOKEN)';
+const LINKS = '(?:RESET_PASSWORD|PASSWORD_RESET|VERIFICATION|MAGIC_LINK)(?:_TOKEN)?';
 export const SIGNING_KEY = new RegExp(
-  `^(?:SECRET(?:_KEY(?:_BASE)?)?|(?:PASSWORD_|HASH_)?SALT|${SIGNS}_(?:SECRET(?:_KEY)?|SIGNING_KEY))$`,
+  '^(?:SECRET(?:_KEY(?:_BASE)?)?|(?:PASSWORD_|HASH_)?SALT|(?:NICEGUI_STORAGE|PAYLOAD|APP)_SECRET|' +
+    `(?:${SIGNS}|${LINKS}|[A-Z]+_(?:SESSION|COOKIE|CSRF))_(?:SECRET(?:_KEY)?|SIGNING_KEY))$`,
 );
 const KEY_NAME = String.raw`\b(?:secret_key|(?:jwt|session)_?secret|secret(?=:))(?:["']\])?`;
 const FIXED_KEY = new RegExp(String.raw`^(?!.*\benv)[^#/\n]*${KEY_NAME} *:?[=:] *b?["'][^"'\s]{3,}["'][,;)\s]*$`, 'im');
@@ -35,6 +37,7 @@ const OFF: Readonly<Record<string, string>> = {
   on: 'off',
   yes: 'no',
   development: 'production',
+  dev: 'prod',
 };
 const MODE = /^(?:DEBUG|(?:NODE_|RAILS_|RACK_)?ENV|ENVIRONMENT)$/;
 const FOR_DEVELOPMENT =
@@ -43,7 +46,7 @@ const DEBUGGER = /^[^#\n]*\.run\(.*\bdebug\s*=\s*True/m;
 
 /** Also in a comment. */
 const FIRST_ADMIN =
-  /(?<=^[# \t-]*)(?!PG|SHOW_|KEYCLOAK|GF_)\w*(?:ADMIN|SUPERUSER)_(?:USER(?:NAME)?|NAME|EMAIL|PASS(?:WORD)?)(?=[=:])/gm;
+  /(?<=^[# \t-]*)(?!PG|SHOW_|KEYCLOAK|GF_|DB_|SMTP)\w*(?:ADMIN|USER)_(?:USER|NAME|EMAIL|PASS)(?:NAME|WORD)?(?=[=:])/gm;
 /** How many variables one doubt names. */
 const LISTED = 12;
 
@@ -87,7 +90,8 @@ export function withAskedVariables(
   const guesses = [...proposal.guesses];
   // Many programs load a committed .env by themselves.
   const committed = parseEnv(textOf(facts, '.env') ?? '');
-  const [declared, read] = [declaredOf(facts).variables, readVariables(facts)];
+  const declared = declaredOf(facts).variables;
+  const read = [...readVariables(facts), ...keysBesideCode(facts)];
   for (const name of new Set([...declared, ...read].map((one) => one.name).concat([...preset.keys()]))) {
     const [inFile, inCode] = [declared.find((one) => one.name === name), read.find((one) => one.name === name)];
     const { value: given, isSecret: isStored = false } = variables.get(name) ?? {};
@@ -113,7 +117,13 @@ export function withAskedVariables(
       variables.delete(name);
       asked.set(name, { name, why, isSecret: isSecret || holdsSecret(name) });
     };
-    if (
+    const part = proposal.postgres && (inFile?.isRequired || inFile?.value) ? loginPartOf(bare) : null;
+    // The author ships a login for another service. A new secret would not match its id.
+    const id = name.replace(/_(?:SECRET|KEY)$/, '_ID');
+    const isShipped = where === inCode?.where && read.some((one) => one.name === id && id !== name && one.fallback);
+    if (part !== null && part !== 'url') {
+      variables.set(name, login(name, part, `named in ${inFile?.where}`));
+    } else if (
       inFile?.isGenerated === true ||
       (SIGNING_KEY.test(bare) && !(bare.endsWith('SALT') && isSetting(name, value)))
     ) {
@@ -124,7 +134,7 @@ export function withAskedVariables(
       const address = `${local[1] === undefined ? '' : 'https://'}${domain}${local[2]}`;
       set({ name, value: address, why: `${where} would make it ${local[0]}`, isGuess: true }, `${name} is ${address}`);
     } else if (local !== null) ask(`its public address; ${where} would make it ${local[0]}`);
-    else if (isSecret && value !== '' && loginPartOf(bare) === null && inCode?.need !== 'conditional')
+    else if (isSecret && value !== '' && loginPartOf(bare) === null && inCode?.need !== 'conditional' && !isShipped)
       ask(`its value in ${where} is public`);
     else if (
       given === undefined &&
@@ -146,6 +156,17 @@ export function withAskedVariables(
     doubts: [...unsafe(facts, proposal), ...proposal.doubts, ...optional(facts, isSettled)],
   };
 }
+
+/** The keys that an entry script or Phoenix's settings name. Without one, they may fall back to a public key. */
+const keysBesideCode = (facts: Facts): readonly ReadVariable[] =>
+  [
+    ...facts.texts
+      .filter(({ path }) => /^(?:docker\/)?[\w-]*entrypoint[\w.-]*$/.test(path))
+      .flatMap(({ path, text }) => [...text.matchAll(/\$\{(\w+):?-/g)].map(([, name = '']) => ({ name, where: path }))),
+    ...facts.tracked
+      .filter((path) => /^lib\/\w+_web\/endpoint\.ex$/.test(path))
+      .map((where) => ({ name: 'SECRET_KEY_BASE', where })),
+  ].flatMap((one) => (SIGNING_KEY.test(one.name) ? { ...one, fallback: null, purpose: 'secret' } : []));
 
 /** What the operator may want to give: the first account, and the example of a file of variables. */
 function optional(facts: Facts, isSettled: (variable: { readonly name: string }) => boolean): readonly Doubt[] {

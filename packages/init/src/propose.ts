@@ -40,7 +40,7 @@ import {
 import { isWithin } from './paths.ts';
 import { decidePostgres, isLoginOf, withDatabase } from './postgres/database.ts';
 import { stackOf } from './stacks/index.ts';
-import { storesOf, unkept, withVolumes, withWholeDirectories } from './stores.ts';
+import { declaredDatabases, storesOf, unkept, withVolumes, withWholeDirectories } from './stores.ts';
 
 /** Proposes the image of the repository's Dockerfile, or else a build by its stack. */
 export function proposeAny(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
@@ -89,7 +89,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const broken = manifestFault(facts);
   if (broken !== null) doubts.push({ what: broken, remedy: CORRECT });
   const target = wishes.target ?? targetName(launch.name, facts);
-  const variables = [...readVariables(running), ...usuallyRead(launch)];
+  const variables = [...readVariables(running), ...declaredDatabases(running), ...usuallyRead(launch)];
   const health = healthOf(running, settings, wishes);
   const usesSdk = health.value.kind === 'idunn';
   const contract = usesSdk ? guessContract(facts) : null;
@@ -177,7 +177,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
     schema: contract?.schema ?? `${target}/1`,
     capabilities: contract?.capabilities ?? [],
     variables: [...all, ...port],
-    asked: [],
+    asked: wishes.asItIs === true ? [] : settings.asked,
     open: given.open,
     singleProcess,
     guesses,

@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
-import { declaredOf, LOGS } from './declared/index.ts';
-import type { Facts } from './facts.ts';
+import { declaredOf, LOGS, USUAL_VOLUME } from './declared/index.ts';
+import { evidence, type Facts, sources } from './facts.ts';
 import type { MergedSettings } from './frameworks/index.ts';
 import { keptFact, withStore } from './frameworks/settings-state.ts';
-import type { ReadVariable } from './guess/environment.ts';
+import { purposeOf, type ReadVariable, readVariables } from './guess/environment.ts';
 import { existingData, fileOf, type GuessedState, guessStores, holdsFiles, inTree } from './guess/state.ts';
 import { DECLARE, sqliteSign, uploadDoubts } from './guess/state-signs.ts';
 import { type Guess, type Proposal, type Store, suspicion, type Variable } from './model.ts';
@@ -26,8 +26,11 @@ export function storesOf(
   );
   const guessed = guessStores(facts, variables, target, postgres !== null);
   const databases = variables.filter(({ purpose }) => purpose === 'state-path');
+  const isOpen = declaredDatabases(facts).length > 0;
   const hasDatabase =
-    knowsState || declared.some(({ kind }) => kind === 'sqlite') || (declared.length > 0 && databases.length === 0);
+    knowsState ||
+    declared.some(({ kind }) => kind === 'sqlite') ||
+    (declared.length > 0 && databases.length === 0 && !isOpen);
   const state = { stores: [...declared], guesses: [] as Guess[] };
   for (const store of guessed) {
     const isTaken = declared.some(({ id, path }) => id === store.id || path === store.path);
@@ -43,6 +46,15 @@ export function storesOf(
   return state;
 }
 
+/** A library for settings hides the read of a declared variable. Its default in the code shows that SQLite will do. */
+export const declaredDatabases = (facts: Facts): readonly ReadVariable[] =>
+  declaredOf(facts).variables.flatMap(({ name, value }) => {
+    if (value !== null || purposeOf(name) !== 'state-url' || readVariables(facts).some((one) => one.name === name))
+      return [];
+    const found = evidence(sources(facts), new RegExp(`\\b${name}\\b.*["'](sqlite[+\\w]*:[^"'\\n]*)`));
+    return found === null ? [] : { name, where: found.where, fallback: found.match[1] ?? null, purpose: 'state-url' };
+  });
+
 /**
  * Adds the volumes of the app's deployment files, for a build without a container. One outside the app's directory
  * needs a declared variable that leads there, which then leads to the store.
@@ -52,7 +64,14 @@ export function withVolumes(facts: Facts, settings: MergedSettings): MergedSetti
   const state = { stores: [] as Store[], guesses: [...settings.guesses] };
   const variables: Variable[] = [...settings.variables];
   const scratch = new Set(settings.scratch);
-  for (const { value, where } of volumes) {
+  const implied = declared.flatMap(({ name, value, where }) => {
+    const [path] = value?.match(USUAL_VOLUME) ?? [];
+    const isNew = path !== undefined && !volumes.some((one) => isWithin(path, one.value) || isWithin(one.value, path));
+    return isNew && !/\.(?:ya?ml|json|toml|ini|conf)$/.test(value ?? '')
+      ? { value: path, where, guess: `${name} of ${where} leads there` }
+      : [];
+  });
+  for (const { value, where, guess } of [...volumes.map((one) => ({ ...one, guess: undefined })), ...implied]) {
     const mount = inTree(value);
     const path = posix.basename(value);
     const inside = new RegExp(`^([\\w+:]+:/*?)?(?:\\./)?${value.replaceAll(/[^\w/-]/g, '.')}(?=/|$)`);
@@ -69,7 +88,11 @@ export function withVolumes(facts: Facts, settings: MergedSettings): MergedSetti
       stores: [...settings.stores.filter((one) => !isWithin(one.mount ?? '', value)), ...state.stores],
       guesses: state.guesses,
     };
-    const store = withStore(all, { kind: 'files', path, ...(mount !== null && { mount }) }, `${where} names it`);
+    const store = withStore(
+      all,
+      { kind: 'files', path, ...(mount !== null && { mount }), ...(guess && { guess }) },
+      guess ?? `${where} names it`,
+    );
     if (!state.stores.includes(store)) state.stores.push(store);
     // A driver may resolve a relative URL against another directory.
     for (const { name, value: text, where: at } of leading.filter((one) => mount === null || one.value?.includes(':')))
@@ -124,8 +147,9 @@ export function unkept(
     stores.some(
       ({ path, mount }) => path === posix.basename(volume) || isWithin(volume, mount) || isWithin(mount ?? '', volume),
     );
-  const lost = declaredOf(facts).volumes.flatMap(({ value, where }) =>
-    isKept(value) ? [] : `${where} keeps ${value}`,
+  const open = declaredOf(facts).volumes.filter(({ value }) => !isKept(value));
+  const lost = [...Map.groupBy(open, ({ where }) => where)].map(
+    ([where, all]) => `${where} keeps ${all.map(({ value }) => value).join(' and ')}`,
   );
   const isEmpty = stores.length === 0 && postgres === null && !knowsState;
   const sign = lost.join(', ') || (isEmpty ? sqliteSign(facts) : null);

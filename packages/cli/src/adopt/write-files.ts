@@ -70,7 +70,8 @@ export async function writeFiles(
   // Git refuses to run as root in another user's repository.
   const asOwner = (words: string): string =>
     isForeign && words.startsWith('git ') ? `sudo -u '#${owner.uid}' ${words}` : words;
-  const next = [...report.value.next.slice(0, -2).map(asOwner), againWords(commandOf(unit), place.flag, options)];
+  // `try`, `plan` and `up` are for a service that does not run yet.
+  const next = [...report.value.next.slice(0, -3).map(asOwner), againWords(commandOf(unit), place.flag, options)];
   return { ok: true, value: { ...report.value, next } };
 }
 

@@ -151,7 +151,7 @@ test('what only the operator knows is asked for, and is no mistake in the files'
   const text = JSON.stringify(doubts);
   assert.match(text, /nothing tells the program where its data is/);
   assert.deepEqual(faults, []);
-  assert.match(next.join('\n'), / env set \S+ MODE=VALUE\n.* plan /);
+  assert.match(next.join('\n'), / env set \S+ MODE=VALUE\n.* try.*\n.* plan /);
 });
 
 test('a project is understood however its files were saved, and a broken one is named at its place', async (t) => {

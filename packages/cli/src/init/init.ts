@@ -384,6 +384,7 @@ async function nextWords(
     ...(named === '' ? [] : [`git${at} add ${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
     ...(serves ? [] : [`${idunn} daemon --detach`]),
     ...valueCommands(idunn, target, asked),
+    ...(proposal.kind === 'static' ? [] : [`${idunn} try${isHere ? '' : ` --repository ${pasted(directory)}`}`]),
     'postgres' in proposal ? `${idunn} postgres setup ${target}` : `${idunn} plan ${target}${from}`,
     `${idunn} up ${target}${from}`,
   ];

@@ -63,7 +63,7 @@ export function renderInit(report: InitReport, style: Style): string[] {
     ),
     '',
     ...(faults.length === 0
-      ? [`${style.good(signs.yes)} both files are valid on ${machine}${startText(report)}`]
+      ? [`${style.good(signs.yes)} both files are valid on ${machine}`, ...startText(report)]
       : [`${style.bad(signs.no)} ${plural(faults.length, 'mistake')} to correct before the first plan`]),
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(state === null ? [] : [`  its data is kept in ${report.stores?.join(', ') ?? state}`]),
@@ -111,16 +111,19 @@ export const renderDifferences = (differences: readonly Difference[], style: Sty
     ...lines.map((line) => (line.startsWith('+') ? style.good : line.startsWith('-') ? style.bad : style.dim)(line)),
   ]);
 
-function startText({ start, postgres }: InitReport): string {
+/** What Idunn will do. No tick, since nothing has shown yet that the app bears it. */
+function startText({ start, postgres }: InitReport): string[] {
   switch (start) {
     case 'embedded':
-      return '; a deployment pauses writes for milliseconds';
+      return ['  a deployment pauses writes for milliseconds'];
     case 'overlapping':
-      if (postgres !== undefined) return '; the old build serves on, unless a migration would break it';
-      return '; old and new build run side by side, so a deployment loses no request';
+      if (postgres !== undefined) return ['  the old build serves on, unless a migration would break it'];
+      return [
+        '  a deployment starts the new build beside the old one; that needs an app without a fixed port or a lock',
+      ];
     case 'gated':
-      return '; a new build is tested on a copy of the data, and starts after the old one exits';
+      return ['  a new build is tested on a copy of the data, and starts after the old one exits'];
     case null:
-      return '';
+      return [];
   }
 }

@@ -43,6 +43,7 @@ const healthTest = z.union([scalar.transform((line) => ['CMD-SHELL', line]), z.a
   return { value: [form, ...rest].join(' '), argv: all.some(isOpen) ? [] : argv };
 });
 
+const asTable = (all: unknown) => (Array.isArray(all) ? Object.fromEntries(all.map((name) => [name, {}])) : all);
 const service = z.object({
   image: text.optional(),
   build: z
@@ -61,7 +62,7 @@ const service = z.object({
   environment: pairs,
   env_file: z.unknown().optional(),
   restart: scalar.optional(),
-  depends_on: z.record(z.string(), z.object({ condition: z.string().optional() })).catch({}),
+  depends_on: z.preprocess(asTable, z.record(z.string(), z.object({ condition: z.string().optional() }))).catch({}),
   ports: z.array(port).nullish(),
   expose: z.array(text).nullish(),
   volumes: z.array(volume).nullish(),

@@ -10,6 +10,7 @@ import type { DeploymentFile } from './model.ts';
 const BESIDE = /^(?:db|database|postgres|mysql|maria|mongo|redis|nginx|caddy|traefik|proxy)/;
 /** Directories whose scripts are served, not run. */
 const ASSETS = /(?:^|\/)(?:public|static|assets|media|uploads)\/|\.sh$/;
+const isCode = (path: string): boolean => CODE.test(path) && !ASSETS.test(path);
 /** A single file, or built assets that are shared with a web server. */
 const NO_DATA = /\w\.\w+$|\/\.(?:env|\w+rc|ht\w+)$|\/(?:public|static)(?:files|_collected)?$/;
 const OF_THE_SYSTEM = /^\/(?:etc|dev|proc|sys|run|var\/run)(?:\/|$)/;
@@ -41,8 +42,14 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
       commandOf(one) &&
       (sourceOf(one) === sourceOf(app) || (one.image && one.image === app.image)),
   );
+  // The file may offer the app twice, with different databases.
+  const variants = services.filter(
+    (one) => one !== app && one.image !== undefined && one.image === app?.image && !tasks.includes(one),
+  );
+  const isOfVariant = ({ name }: ComposeService): boolean =>
+    app?.depends_on[name] === undefined && variants.some((one) => one.name === name || name in one.depends_on);
   const others = services
-    .filter((one) => one !== app && !tasks.includes(one))
+    .filter((one) => one !== app && !tasks.includes(one) && !isOfVariant(one))
     .map(({ name, image, build }) => ({ name, image: image ?? `built from ${at(build?.context ?? '.')}` }));
   if (app === undefined) {
     const ready = ranked.find(({ name, image = '' }) => !BESIDE.test(name) && !BESIDE.test(image));
@@ -69,7 +76,8 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
   const setting = [...app.environment].find(([name, value]) => selectsDevelopment(name, settled(value)));
   const signs = [
     FOR_DEVELOPMENT.test(file) && 'its name says so',
-    mounts.flatMap(held).some((path) => CODE.test(path) && !ASSETS.test(path)) && 'it mounts the sources',
+    // A server may mount its checkout, but does not write to it.
+    mounts.flatMap((one) => (one.isReadOnly && app.restart ? [] : held(one))).some(isCode) && 'it mounts the sources',
     watches(commandOf(app) ?? '') && 'it runs a development server',
     FOR_DEVELOPMENT.test(`${build?.dockerfile}/${build?.target}`) && 'it builds for development',
     /:(?:dev|develop|development|local)$/.test(app.image ?? '') && build !== undefined && `it builds ${app.image}`,

@@ -56,7 +56,9 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
       .toSorted((one, other) => distance(one) - distance(other)),
   );
   const [server, ...others] = platforms.filter(({ laptop }) => laptop === undefined);
-  const rivals = others.map(({ file }) => file).filter((file) => file !== baseOf(server?.file ?? ''));
+  const isBase = ({ file, others = [] }: DeploymentFile): boolean =>
+    file === baseOf(server?.file ?? '') && others.every(({ name }) => server?.others?.some((one) => one.name === name));
+  const rivals = others.filter((one) => !isBase(one)).map(({ file }) => file);
   const platform = server ?? platforms.find(({ build }) => build) ?? platforms[0] ?? null;
   if (rivals.length > 0) {
     doubts.push({

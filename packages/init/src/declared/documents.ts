@@ -41,8 +41,9 @@ export const lineOf = (words: readonly string[]): string =>
  */
 export function variable(name: string, value: string | null, isRequired = false): Omit<DeclaredVariable, 'where'> {
   // By Docker's convention, NAME_FILE names a file that holds the value of NAME.
-  if (name.endsWith('_FILE') && value?.startsWith('/run/secrets/') === true)
-    return { ...variable(name.replace(/_+FILE$/, ''), null, purposeOf(name) === 'secret'), isSecret: true };
+  const held = name.replace(/_+FILE$/, '');
+  if (held !== name && value?.startsWith('/run/secrets/') === true)
+    return { ...variable(held, null, purposeOf(held) === 'secret'), isSecret: true };
   const isSecret = (purposeOf(name) === 'secret' && !isSetting(name, value)) || /:\/\/[^/]*:[^/]*@/.test(value ?? '');
   const isOpen = isSecret || /(?<!@)\bexample\.(?:com|org|net)\b|\byour[-_.]|change[-_]?me/i.test(value ?? '');
   return {

@@ -8,6 +8,10 @@ import { holdsInService } from './image-variables.ts';
 import type { DeclaredDeployment, DeploymentFile } from './model.ts';
 import { UNKNOWN } from './shell-words.ts';
 
+/** The settings of a program that runs beside the app in its container. The app may take them as a sign of it. */
+const OF_A_SIDECAR = /^(?:LITESTREAM|LITEFS|S6|NGINX|SUPERVISORD?)_/;
+/** A further port that the app opens, and that only its container kept private. */
+const FURTHER_PORT = /(?:EXPOSE|METRICS|DEBUG|PPROF|INSPECT|ADMIN)_PORT$/;
 /** A version or a checksum, or what a step downloads. */
 const isOfTheBuild = (name: string, value: string, dockerfile: string): boolean =>
   /_(?:VERSION|SHA\d*(?:SUM)?|CHECKSUM)$/.test(name) ||
@@ -72,17 +76,23 @@ export function onHost(
         !/localhost|127\.0\.0\.1/.test(value) &&
         new Map(known).get(name) !== value,
     );
-  const variables = [...exported, ...(file.variables ?? [])].flatMap(({ name, value, ...rest }) => {
+  const stated = [...exported, ...(file.variables ?? [])];
+  const dropped = stated.flatMap(({ name, value }) =>
+    value && (OF_A_SIDECAR.test(name) || (FURTHER_PORT.test(name) && value !== `${all.port?.value}`)) ? name : [],
+  );
+  const what = `${file.file} sets ${dropped.join(', ')}, for a sidecar or a private port, which is not carried over`;
+  const doubts = dropped.length === 0 ? [] : [{ what, remedy: 'If the app needs one, give it with idunn env set.' }];
+  const variables = stated.flatMap(({ name, value, ...rest }) => {
     const listens = /^(?:0\.0\.0\.0)?:\d+$|^0\.0\.0\.0$/.test(value ?? '') || name.endsWith('_PORT');
     const moved =
       value &&
       (listens
         ? value.replace('0.0.0.0', '{endpoint-host}').replace(new RegExp(`\\b${all.port?.value}$`), '{endpoint-port}')
         : within(value));
-    return holdsInService(name) ? { ...rest, name, value: moved } : [];
+    return !holdsInService(name) || dropped.includes(name) ? [] : { ...rest, name, value: moved };
   });
   const volumes = (file.volumes ?? []).map((path) => posix.join(within(path), '.'));
-  if (file.isNative === true) return { ...file, variables, volumes, doubts: [] };
+  if (file.isNative === true) return { ...file, variables, volumes, doubts };
   const setup = entry?.setup ?? [];
   // A script that the Procfile runs starts its workers itself.
   const isRun = entry?.scripts.some(({ path }) => textOf(facts, 'Procfile')?.includes(path));
@@ -105,6 +115,6 @@ export function onHost(
     processes: [...(file.processes ?? []), ...workers].map(([name, line]) => [name, here(follow(line).command)]),
     volumes,
     variables,
-    doubts: skipped.length === 0 ? [] : [left],
+    doubts: skipped.length === 0 ? doubts : [left, ...doubts],
   };
 }

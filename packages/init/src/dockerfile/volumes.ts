@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { LOGS, TEMPORARY, TOOL_CACHE } from '../declared/index.ts';
+import { LOGS, TEMPORARY, TOOL_CACHE, USUAL_VOLUME } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { purposeOf } from '../guess/environment.ts';
 import { type Doubt, declaredFact, type Store, suspicion, type Wishes } from '../model.ts';
@@ -43,6 +43,12 @@ export function volumesOf(
       if (!isDatabase && (purposeOf(name) !== 'state-root' || path === '')) return [];
       return { value: at(isDatabase ? posix.dirname(path) : path), where: `${name} in ${where}` };
     }),
+    ...[
+      ...(found.dockerfile.text.match(/\bmkdir [^&;\n]*/g) ?? []),
+      ...[...image.environment.values()].map(({ value }) => value),
+    ]
+      .flatMap((words) => words.match(USUAL_VOLUME) ?? [])
+      .map((value) => ({ value, where: BY_CODE })),
     // A store would hide the program's own files.
   ].filter(
     ({ value }) => !isWithin(image.workingDirectory, value) && !declared.some((one) => isWithin(value, one.value)),

@@ -1,5 +1,5 @@
 import type { Facts } from '../facts.ts';
-import type { BuildStep, Doubt, Guess, Language, Store, Variable, Wishes } from '../model.ts';
+import type { AskedVariable, BuildStep, Doubt, Guess, Language, Store, Variable, Wishes } from '../model.ts';
 import type { FoundDatabase } from '../postgres/database.ts';
 import type { StartCandidate } from '../stacks/stack.ts';
 
@@ -32,6 +32,7 @@ export interface FrameworkSettings {
   readonly variables?: readonly Variable[];
   /** Variables that get a random value once, as a secret of the target. */
   readonly generatedSecrets?: readonly string[];
+  readonly asked?: readonly AskedVariable[];
   readonly buildVariables?: Readonly<Record<string, string>>;
   /**
    * Extra build steps, such as the asset step. They run after the stack's build, and before its `test` and `prune`

@@ -54,6 +54,7 @@ export function settingsOf(frameworks: readonly Framework[], facts: Facts, wishe
     postgres,
     variables: all.flatMap((one) => one.variables ?? []),
     generatedSecrets: all.flatMap((one) => one.generatedSecrets ?? []),
+    asked: all.flatMap((one) => one.asked ?? []),
     buildVariables: Object.fromEntries(all.toReversed().flatMap((one) => Object.entries(one.buildVariables ?? {}))),
     steps: all.flatMap((one) => one.steps ?? []),
     keepsDevelopmentPackages: all.some((one) => one.keepsDevelopmentPackages === true),

@@ -1,5 +1,5 @@
 import { textOf } from '../facts.ts';
-import { declaredFact } from '../model.ts';
+import { suspicion } from '../model.ts';
 import type { Framework } from './framework.ts';
 
 export const pocketBase: Framework = {
@@ -16,6 +16,6 @@ export const pocketBase: Framework = {
   settings: () => ({
     health: { path: '/api/health', because: 'PocketBase answers there' },
     stores: [{ id: 'data', kind: 'files', path: 'pb_data' }],
-    guesses: [declaredFact('its state is the directory pb_data', 'PocketBase keeps databases and uploads there')],
+    guesses: [suspicion('its state is the directory pb_data', 'PocketBase keeps databases and uploads there')],
   }),
 };

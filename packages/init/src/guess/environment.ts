@@ -16,7 +16,7 @@ const NAME = '([A-Za-z_][A-Za-z0-9_]*)';
 const FALLBACK = `(?:\\s*(?:\\?\\?|\\|\\|)\\s*["'\`]([^"'\`\\n]*)["'\`])?`;
 const DEFAULT = `(?:\\s*,\\s*(?:default\\s*=\\s*)?["']([^"'\\n]*)["'])?`;
 const READS: readonly RegExp[] = [
-  new RegExp(`\\b(?:process|Bun)\\.env\\.${NAME}${FALLBACK}`, 'g'),
+  new RegExp(`\\b(?:process|Bun)\\.env\\.${NAME}\\b(?!\\()${FALLBACK}`, 'g'),
   new RegExp(`\\benv\\.([A-Z][A-Z0-9_]+)\\b${FALLBACK}`, 'g'),
   new RegExp(`\\b(?:env|environ|ENV)\\[["']${NAME}["']\\](?!\\s*=[^=])${FALLBACK}`, 'g'),
   // Each language's own call, and the helpers that libraries and apps name after it.
@@ -40,7 +40,7 @@ const SQLITE_DEFAULT =
 
 /** A class of pydantic-settings, and one of its fields. */
 const SETTINGS_CLASS = /^class \w+\(.*BaseSettings.*\):\r?\n((?:[ \t].*\n|\r?\n)*)/gm;
-const FIELD = /^ {4}(\w+): ([^=\n#]+)(=\s*(?:["']([^"'\n]*))?)?/gm;
+const FIELD = /^ {4}(\w+): ([^=\n#]+)(=\s*(?:f?["']([^"'\n]*))?)?/gm;
 
 /** The tag of a field in Go that must have a value. A struct may get a prefix, and then the name is not whole. */
 const REQUIRED_TAG = /\benv:"([A-Z]\w+),(?:required|notEmpty)"(?!.*[dD]efault)/g;
@@ -57,6 +57,8 @@ export function readVariables(facts: Facts, withScripts = true): readonly ReadVa
       const later = purposeOf(name) === 'state-url' && !written ? SQLITE_DEFAULT.exec(text.slice(index)) : null;
       const fallback = known?.fallback ?? later?.[1] ?? written;
       const line = text.slice(text.lastIndexOf('\n', index) + 1).split('\n', 1)[0] ?? '';
+      // In Ruby, a lower-case `env` is the request.
+      if (/^\s*(?:#|\/\/)/.test(line) || (path.endsWith('.rb') && text.startsWith('env[', index))) return;
       const purpose = shownPurpose(name.toUpperCase().replace(own, ''), fallback, line);
       found.set(name, {
         name,
@@ -88,7 +90,7 @@ export function readVariables(facts: Facts, withScripts = true): readonly ReadVa
       }
     }
   }
-  return [...found.values()].filter(({ name }) => !name.startsWith('IDUNN_'));
+  return [...found.values()].filter(({ name }) => !/^(?:IDUNN|TEST(?:ING)?)_/.test(name));
 }
 
 /** Python fails on a variable that it reads without a default, and under no condition, while it loads a module. */
@@ -161,7 +163,10 @@ export function purposeOf(name: string): Purpose {
   if (/(?:^|_)(?:DATABASE|DB|SQLITE)(?:_?(?:PATH|FILE|FILENAME|NAME))?$/.test(upper)) return 'state-path';
   if (/(?:^|_)(?:DATA|STATE|STORAGE|UPLOADS?)_?(?:DIR|DIRECTORY|PATH|ROOT)$/.test(upper)) return 'state-root';
   if (/(?:^|_)(?:DATA|STATE|STORAGE|STORE)_?(?:FILE|FILENAME)$/.test(upper)) return 'state-file';
-  if (/SECRET|TOKEN|PASSWORD|PASSWD|API_?KEY|PRIVATE_?KEY|CREDENTIAL/.test(upper)) return 'secret';
+  if (/SECRET|TOKEN|PASSWORD|PASSWD|API_?KEY|PRIVATE_?KEY|CREDENTIAL/.test(upper))
+    return /_(?:DIR(?:NAME|ECTORY)?|FOLDER|PATH|FILE|NAME)$|(?:TOKEN|PASSWORD|RESET)_UR[LI]$/.test(upper)
+      ? 'other'
+      : 'secret';
   return KNOWN.test(upper) ? 'known' : 'other';
 }
 

@@ -10,6 +10,8 @@ const ASIDE = new RegExp(
 /** Files that a server or a tool for migrations loads by their names. */
 const LOADED = /(?:^|\/)(?:knexfile\.\w+|gunicorn\.conf\.py|manage\.py|(?:alembic|migrations)\/env\.py)$/;
 const LOADS_BUILD = /["'`](?:(?:\.\.?\/)+(?:build|dist)\/\S*(?:server|handler|entry|index\.[cm]?js)|virtual:|next["'])/;
+/** A class of settings for tests, beside the one for production. */
+const FOR_TESTS = /^class (?:Unit)?Test\w*(?:Config|Settings)\w*\b.*:\r?\n(?:[ \t].*\r?\n|\r?\n)*/gm;
 const FILES = {
   node: /\.[cm]?[jt]sx?$/,
   python: /\.py$/,
@@ -54,7 +56,12 @@ export function reachedBy(facts: Facts, commands: readonly Started[]): Facts {
   // The packages of a workspace are imported by their names.
   const further = usual.filter(({ path }) => !isFollowed || LOADED.test(path) || path.startsWith('../'));
   follow([...named.flat(), ...further.map(({ path }) => path)]);
-  return { ...facts, reached };
+  // Its lines stay, empty, so that the others keep their numbers.
+  const texts = facts.texts.map(({ path, text }) => ({
+    path,
+    text: path.endsWith('.py') ? text.replaceAll(FOR_TESTS, (all) => all.replaceAll(/.+/g, '')) : text,
+  }));
+  return { ...facts, texts, reached };
 }
 
 /** The files that the words of a command may name. */

@@ -28,6 +28,7 @@ const SERVERS: readonly (readonly [name: string, drivers: RegExp, declaredAs: Re
 ];
 
 const UPLOADS = packages('multer formidable express-fileupload @fastify/multipart carrierwave shrine flask-uploads');
+const FIXED_UPLOADS = /^[^#/*\n]*["'](\/(?:opt|var|srv|home|data|usr|mnt)\/[\w./-]*(?:upload|attachment)[\w/-]*)["']/im;
 const code = (facts: Facts): readonly SourceText[] => [
   ...sources(facts),
   ...facts.texts.filter(({ path }) => /(?:\.prisma|^alembic\.ini|^config\/database\.yml)$/.test(path)),
@@ -74,7 +75,16 @@ export function serverDoubts(facts: Facts, stores: readonly Store[], hasPostgres
   return signs
     .filter(({ name }) => !said.some(({ what }) => what.startsWith(`it uses a ${name} server`)))
     .filter(({ name, isDeclared }) => isOnly || (isDeclared && !(hasSqlite && name.includes('SQL'))))
-    .map(serverDoubt);
+    .map(serverDoubt)
+    .concat(hasPostgres ? extensionDoubts(facts) : []);
+}
+
+function extensionDoubts(facts: Facts): readonly Doubt[] {
+  const { name, where } = findDependency(facts, /postgis|pgvector|geoalchemy|timescale/) ?? {};
+  const remedy = 'Install it, and create it in template1 before the first deployment: docs/guides/postgres.md.';
+  return name === undefined
+    ? []
+    : [{ what: `it may need an extension of PostgreSQL (${where} needs ${name})`, remedy }];
 }
 
 export const serverDoubt = ({ name, because }: { readonly name: string; readonly because: string }): Doubt => ({
@@ -92,7 +102,8 @@ export const isPostgresDoubt = ({ remedy }: Doubt): boolean => remedy.endsWith(M
 export const DECLARE = 'Declare it with --state files:DIRECTORY or --state sqlite:FILE; otherwise nothing is kept.';
 
 export function uploadDoubts(facts: Facts): readonly Doubt[] {
-  const where = findDependency(facts, UPLOADS)?.where;
+  const fixed = evidence(sources(facts), FIXED_UPLOADS);
+  const where = fixed ? `${fixed.where} names ${fixed.match[1]}` : findDependency(facts, UPLOADS)?.where;
   if (where === undefined) return [];
   const remedy = 'If it saves them, let it take the directory from UPLOADS_DIR, and run idunn init again.';
   return [{ what: `it accepts uploads (${where}), and no store for them was found`, remedy }];

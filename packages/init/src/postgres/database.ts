@@ -4,7 +4,15 @@ import { embedsWorkload } from '../guess/embedded.ts';
 import { readVariables } from '../guess/environment.ts';
 import { defaultsToSqlite } from '../guess/state.ts';
 import { isPostgresDoubt, serverSigns, sqliteSign } from '../guess/state-signs.ts';
-import { declaredFact, type Guess, type Proposal, protocolOf, type Variable, type Wishes } from '../model.ts';
+import {
+  declaredFact,
+  type Guess,
+  type Proposal,
+  protocolOf,
+  suspicion,
+  type Variable,
+  type Wishes,
+} from '../model.ts';
 import { BUILD_URL, login, loginPartOf, loginSlot, loginsOf, POSTGRES_STORE, urlLogin } from './logins.ts';
 
 /** The evidence that a program uses PostgreSQL, and the variables that give it a login. */
@@ -82,7 +90,8 @@ export function withDatabase(proposal: Proposal, database: FoundDatabase | null,
   if (database === null) return postgres ? { ...proposal, doubts: [NO_LOGIN, ...proposal.doubts] } : proposal;
   const { stores, health, variables, guesses, doubts } = proposal;
   const names = database.variables.map(({ name }) => name);
-  const kept = declaredFact(
+  // A driver shows only that the app can use PostgreSQL.
+  const kept = (database.because.includes(' needs ') ? suspicion : declaredFact)(
     `Idunn creates its PostgreSQL database, and gives each build a login in ${names.join(', ')}`,
     database.because,
   );
@@ -106,7 +115,7 @@ export const isLoginOf = (database: FoundDatabase | null, variable: string): boo
 
 /** Why a directory that the settings name for uploads gets no store beside PostgreSQL. */
 export const noUploads = (directory: string): Guess =>
-  declaredFact(
+  suspicion(
     `${directory} is not kept; if you add uploads, run idunn init again`,
     'nothing shows uploads, and with files beside the database, requests wait in every deployment',
   );

@@ -35,6 +35,9 @@ export const loginPartOf = (name: string): LoginPart | null =>
 
 export const loginSlot = (part: LoginPart | 'sslmode'): string => `{state-${part}:${POSTGRES_STORE}}`;
 
+const PLACE = `${loginSlot('host')}:${loginSlot('port')}/${loginSlot('database')}`;
+export const LOGIN_AND_PLACE = `${loginSlot('user')}:${loginSlot('password')}@${PLACE}`;
+
 export const login = (name: string, part: LoginPart, why: string): Variable => ({ name, value: loginSlot(part), why });
 
 /** The variable that libpq, node-postgres and pgx read if the program leaves that part out. */
@@ -48,11 +51,10 @@ export function urlLogin(facts: Facts, name: string, why: string, fallback: stri
   const installed = has(/^psycopg2/) ? undefined : ['asyncpg', 'psycopg'].find((one) => has(new RegExp(`^${one}`)));
   const dbapi = named ?? (has(/sqlalchemy|^sqlmodel$/) ? installed : undefined);
   const [user, password] = [loginSlot('user'), loginSlot('password')];
-  const place = `${loginSlot('host')}:${loginSlot('port')}/${loginSlot('database')}`;
   const tls = `${dbapi === 'asyncpg' ? 'ssl' : 'sslmode'}=${loginSlot('sslmode')}`;
-  if (dbapi !== undefined) return { name, value: `postgresql+${dbapi}://${user}:${password}@${place}?${tls}`, why };
+  if (dbapi !== undefined) return { name, value: `postgresql+${dbapi}://${LOGIN_AND_PLACE}?${tls}`, why };
   if (fallback?.startsWith('jdbc:') !== true && !name.includes('JDBC')) return login(name, 'url', why);
-  return { name, value: `jdbc:postgresql://${place}?user=${user}&password=${password}&${tls}`, why };
+  return { name, value: `jdbc:postgresql://${PLACE}?user=${user}&password=${password}&${tls}`, why };
 }
 
 /** The variables from which the program takes a login. Empty if Idunn could not give it one. */

@@ -1,5 +1,5 @@
 import type { FoundDatabase } from '../../postgres/database.ts';
-import { login, loginSlot } from '../../postgres/logins.ts';
+import { LOGIN_AND_PLACE, login, loginSlot } from '../../postgres/logins.ts';
 
 /** One database of config/database.yml. A value from the variable NAME is `$NAME`. */
 export type DatabaseEntry = readonly [
@@ -41,7 +41,11 @@ export function railsDatabase(
     because,
     schemas: apart.map(([name]) => name),
     variables: [
-      ...[primary, ...further.filter(isSame)].map((one) => login(urlVariable(one), 'url', `its database ${one[0]}`)),
+      ...[primary, ...further.filter(isSame)].map((one) => ({
+        ...login(urlVariable(one), 'url', `its database ${one[0]}`),
+        // The scheme of a URL overrides the adapter.
+        ...(one[1].adapter === 'postgis' && { value: `postgis://${LOGIN_AND_PLACE}?sslmode=${loginSlot('sslmode')}` }),
+      })),
       ...apart.map((one) => ({
         name: urlVariable(one),
         value: `${loginSlot('url')}?schema_search_path=${one[0]}`,

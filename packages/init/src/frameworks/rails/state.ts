@@ -2,8 +2,9 @@ import { posix } from 'node:path';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import { declaredOf } from '../../declared/index.ts';
-import { type Facts, textOf } from '../../facts.ts';
-import { inTree } from '../../guess/state.ts';
+import { evidence, type Facts, textOf } from '../../facts.ts';
+import { findDependency } from '../../guess/dependencies.ts';
+import { holdsFiles, inTree } from '../../guess/state.ts';
 import { serverDoubt, serverSigns } from '../../guess/state-signs.ts';
 import type { Wishes } from '../../model.ts';
 import { noUploads, postgresSign } from '../../postgres/database.ts';
@@ -17,6 +18,12 @@ const Database = z.object({ adapter: Text, database: Text, url: Text, host: Text
 const Service = z.object({ service: z.string(), root: z.string().optional() });
 /** Every new project has a disk for Active Storage, but few use it. */
 const ATTACHES = /^[^#\n]*\b(?:has_(?:one|many)_attached|has_rich_text|active_storage_blobs)\b/m;
+/** Other gems for uploads, and where they usually keep them. */
+const UPLOADERS = [
+  [/^(?:kt-)?paperclip$/, 'public/system'],
+  [/^(?:carrierwave|shrine)$/, 'public/uploads'],
+] as const;
+const PAPERCLIP_PATH = /["']:rails_root\/(?!public\/?:)(\w[\w/-]*)\/[:#]/;
 const SERVERS: Readonly<Record<string, string>> = { postg: 'PostgreSQL', mysql: 'MySQL', trilogy: 'MySQL' };
 
 /** The production settings, without comments. */
@@ -91,13 +98,24 @@ export function railsPostgres(facts: Facts, { postgres }: Wishes): RailsDatabase
 export function railsState(facts: Facts, hasPostgres: boolean): SettingsState & { readonly migrates: boolean } {
   const state = emptyState();
   const servers = new Map<string, string>();
-  const directory = (mount: string, because: string) =>
-    withStore(state, { kind: 'files', path: posix.basename(mount), mount }, because);
+  const directory = (mount: string, because: string, isUsual = false) =>
+    withStore(
+      state,
+      { kind: 'files', path: posix.basename(mount), mount, ...(isUsual && { guess: because }) },
+      because,
+    );
   const uploads = uploadsOf(facts);
   const databases = databasesOf(facts);
-  const needsNoFiles = hasPostgres && !databases.some(isSqlite) && !facts.texts.some(({ text }) => ATTACHES.test(text));
+  const attaches = facts.texts.some(({ text }) => ATTACHES.test(text));
+  const isUsual = !attaches && !databases.some(isSqlite);
+  const needsNoFiles = hasPostgres && !databases.some(isSqlite) && !attaches;
   if (uploads !== null && needsNoFiles) state.guesses.push(noUploads(`${uploads}/`));
-  else if (uploads !== null) directory(uploads, 'config/storage.yml keeps the files of Active Storage there');
+  else if (uploads !== null) directory(uploads, 'config/storage.yml keeps the files of Active Storage there', isUsual);
+  for (const [gem, usual] of UPLOADERS) {
+    const { name, where } = findDependency(facts, gem) ?? {};
+    const mount = (usual === 'public/system' && evidence(facts.texts, PAPERCLIP_PATH)?.match[1]) || usual;
+    if (name !== undefined && !holdsFiles(facts, mount)) directory(mount, `${where} needs ${name}`, true);
+  }
   for (const entry of databases) {
     const [name, { adapter, database, url }] = entry;
     if (!isSqlite(entry)) {
@@ -110,7 +128,7 @@ export function railsState(facts: Facts, hasPostgres: boolean): SettingsState & 
     const path = named ?? `storage/production${name === 'primary' ? '' : `_${name}`}.sqlite3`;
     const because = `${DATABASES} ${named === null ? 'names no file for' : 'names'} the database ${name}`;
     // Active Storage files and further databases end up in the same directory.
-    if (path.startsWith('storage/')) directory('storage', because);
+    if (path.startsWith('storage/')) directory('storage', because, named === null);
     else withStore(state, { kind: 'sqlite', path: posix.basename(path), mount: path }, because);
     if (named !== null) continue;
     state.variables.push({ name: urlVariable(entry), value: `sqlite3:${path}`, why: because });

@@ -35,9 +35,17 @@ export const springBoot: Framework = {
       variables.push({ name: 'MANAGEMENT_SERVER_PORT', value: PORT, why: 'two builds cannot share a fixed port' });
     if (profile !== null)
       variables.push({ name: 'SPRING_PROFILES_ACTIVE', value: profile, why: 'it has this profile' });
+    const postgres = state.stores.length > 0 ? null : springDatabase(facts, settings, wishes);
+    const { value: url = '', file } = settings.get('spring.datasource.url') ?? {};
+    const isLocal = postgres === null && /^jdbc:\w+:\/\/(?:127\.0\.0\.1|[\w-]+)[:/]/.test(url);
     return {
       ...state,
-      postgres: state.stores.length > 0 ? null : springDatabase(facts, settings, wishes),
+      postgres,
+      asked: (isLocal ? ['URL', 'USERNAME', 'PASSWORD'] : []).map((part) => ({
+        name: `SPRING_DATASOURCE_${part}`,
+        why: `${file} names a developer’s database server`,
+        isSecret: part === 'PASSWORD',
+      })),
       variables: [...variables, ...state.variables],
       ...(health === null ? {} : { health }),
       knowsState: state.stores.length + state.doubts.length > 0,
