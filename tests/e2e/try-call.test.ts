@@ -23,6 +23,7 @@ import { DatabaseSync } from 'node:sqlite';
 const { MODE, HOME, UPLOADS, KEY } = process.env;
 if (MODE === 'crash') throw new Error('no start with ' + KEY);
 if (MODE === 'hang') fs.writeFileSync(UPLOADS + '/hangs', ''), await new Promise(() => setInterval(() => {}, 1e6));
+if (MODE === 'cache') fs.mkdirSync(HOME + '/.cache/idunn-test');
 if (MODE === 'busy') {
   new DatabaseSync('app.data').exec('CREATE TABLE notes (text)');
   for (const path of ['empty', '/idunn-test-data']) fs.mkdirSync(path);
@@ -38,6 +39,9 @@ createServer(({ url, headers }, response) => {
 }).listen(MODE === 'busy' ? 8123 : Number(process.argv[2]), '127.0.0.1');
 process.on('SIGTERM', () => process.exit(0));`,
   'fails.mjs': 'console.error(process.argv[2] + " fails"); process.exit(3);',
+  'redis.mjs': `import { connect } from 'node:net';
+const { hostname, port } = new URL(process.env.BROKER);
+const socket = connect(Number(port), hostname, () => socket.destroy());`,
   'query.mjs': `import { execFileSync } from 'node:child_process';
 execFileSync('/usr/bin/psql', [process.env.DATABASE_URL, '-Atc', process.argv[2]], { stdio: 'inherit' });`,
 };
@@ -229,4 +233,14 @@ while (accept(my $client, $server)) {
   assert.deepEqual(seen.writes, ['elsewhere /app/new file', 'elsewhere /data/notes file', 'store one file']);
   assert.deepEqual([seen.listening, seen.lookedUp[0]?.name], [[{ address: '0.0.0.0', port: 80 }], 'cache']);
   assert.deepEqual([await podman('ps', '--all', '--quiet'), await podman('volume', 'ls', '--quiet')], ['', '']);
+});
+
+const WITH_REDIS = { skip: needsGroups || (!existsSync('/usr/bin/redis-server') && 'it needs Redis') };
+test('a trial has neither the cache nor the Redis that a deployment would lack', WITH_REDIS, async (t) => {
+  const { fleet, recipe } = await shop(t);
+  const more = `[release_command]\n${byNode('redis.mjs', '')}`;
+  const variables = { MODE: 'cache', BROKER: 'redis://127.0.0.1:6379' };
+  const { runs, writes } = await tried(fleet, { recipe: `${recipe}${STORE}${more}`, variables });
+  assert.match(JSON.stringify(runs), /has no network, so no Redis/);
+  assert.deepEqual(writes, ['home  directory']);
 });

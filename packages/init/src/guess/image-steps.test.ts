@@ -92,16 +92,6 @@ test('without a Dockerfile, heroku-postbuild is declared, and a usual script onl
   assert.deepEqual([kindOf('heroku-postbuild'), kindOf('build')], ['declared', 'suspected']);
 });
 
-test('a Node app has a home as in its image, unless its code may keep data there', () => {
-  const node = (code: string) =>
-    of(
-      { 'package.json': json({ scripts: { start: 'node a.js' } }), 'a.js': code },
-      'FROM node\nCOPY . .\nCMD node a.js',
-    );
-  assert.equal(variableOf(node('listen(process.env.PORT)'), 'HOME'), '/idunn-home');
-  assert.notEqual(variableOf(node('open(os.homedir())'), 'HOME'), '/idunn-home');
-});
-
 test('a pattern copies its files, and a manifest at the top of an image makes no project of the rest', () => {
   const files = { ...FLASK, 'icons/a-16.png': '', 'tasks.conf': '' };
   const Dockerfile = 'FROM python\nCOPY requirements.txt /\nWORKDIR /a\nCOPY . .\nCOPY tasks.conf /etc/\n';

@@ -3,7 +3,7 @@ import { DockerfileFault } from '@idunn/kernel/dockerfile';
 import { followImage, locate, type StageLayout } from '../declared/image-build.ts';
 import { holdsInBuild } from '../declared/image-variables.ts';
 import { deploymentOf, TOOL_CACHE } from '../declared/index.ts';
-import { evidence, type Facts, isTracked, sources } from '../facts.ts';
+import { type Facts, isTracked } from '../facts.ts';
 import { type BuildStep, type Doubt, type Language, suspicion } from '../model.ts';
 import { isWithin } from '../paths.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
@@ -11,9 +11,6 @@ import { FRONT_END, pruneStep } from './assets.ts';
 import { classified, type ImageCommand } from './image-commands.ts';
 import { commandsFor, isProgram, translated } from './image-translation.ts';
 import { factsIn, stepIn } from './subfolder.ts';
-
-/** The path that a trial gives. Without the variable, some libraries skip the app's own settings file too. */
-const HOME = { name: 'HOME', value: '/idunn-home', why: 'a container has a home; this one is not writable' };
 
 /** How many commands or packages a doubt names. */
 const NAMED = 12;
@@ -67,11 +64,7 @@ export function imageSteps(
     /** Whether it shows the whole build. Otherwise it may expect a front end that was built before. */
     buildsFrontEnd:
       fronts.length > 0 || commandsFor(actions, 'build').some(({ argv }) => !/^(?:go|make)$/.test(argv[0] ?? '')),
-    variables: [
-      ...variables.map((one) => ({ ...one, why: `where the build puts what ${file.path} copies there` })),
-      // The home of an app that names it may need a store.
-      ...(language === 'node' && evidence(sources(facts), /\bHOME\b|homedir/) === null ? [HOME] : []),
-    ],
+    variables: variables.map((one) => ({ ...one, why: `where the build puts what ${file.path} copies there` })),
     buildVariables: Object.fromEntries(installs.flatMap(({ buildVariables = {} }) => Object.entries(buildVariables))),
     registries: installs.flatMap(({ registries = [] }) => registries),
     guesses:

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, before, describe, test } from 'node:test';
@@ -44,6 +44,12 @@ for (const version of [14, 18]) {
         left.filter((name) => !name.startsWith('template-')),
         [],
       );
+    });
+
+    const skip = !existsSync('/usr/bin/redis-server') && 'it needs Redis';
+    test('a migration that will reach Redis is rehearsed with an empty one', { skip }, async (t) => {
+      const { findings } = await databaseBench(t, server, null);
+      assert.deepEqual((await findings({ migrate: ['redis', 'CREATE TABLE a ()'] })).changes, ['adds the table a']);
     });
 
     test('a first deployment refuses an unfit server', async (t) => {

@@ -30,7 +30,7 @@ import type { RunTask } from '../tasks/task.ts';
 import { viewWords } from '../writable/mounts.ts';
 import { prepareView } from '../writable/view.ts';
 import { companionWords } from './companion-commands.ts';
-import { emptyRedis } from './empty-redis.ts';
+import { emptyRedis, NO_REDIS } from './empty-redis.ts';
 import { type ProgramView, searchFor, treeOf } from './outside-stores.ts';
 import type { RehearsalPaths } from './place.ts';
 import type { RehearsalOrders } from './result.ts';
@@ -136,11 +136,10 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
         ? { replay: { requests: request.replay.requests, repeated: request.replay.repeated } }
         : { search: searchFor(seen, runs?.uid ?? process.getuid?.() ?? 0) }),
     };
-    await placePrivate(
-      ordersFile,
-      JSON.stringify({ ...orders, trial: staging.trial?.orders }),
-      (manager && runs) ?? undefined,
-    );
+    // Only a migration of PostgreSQL has the network when it is live.
+    const withoutRedis = redis && !request.database ? emptyRedis(given, before, NO_REDIS)?.environment : undefined;
+    const trial = staging.trial && { ...staging.trial.orders, withoutRedis };
+    await placePrivate(ordersFile, JSON.stringify({ ...orders, trial }), (manager && runs) ?? undefined);
     const marks = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
     return {
       argv: redis === null ? [...rehearser.argv, ordersFile] : [...redis.words, ...rehearser.argv, ordersFile],

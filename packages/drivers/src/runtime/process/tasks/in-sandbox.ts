@@ -5,6 +5,7 @@ import { filesToReach } from '../database-relay/addresses.ts';
 import { behindRelay } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';
 import { packageOf } from '../managed/paths.ts';
+import { emptyRedis } from '../rehearsal/empty-redis.ts';
 import type { ProcessContext } from '../start.ts';
 import { prepareView } from '../writable/view.ts';
 import { runAsChild } from './runner.ts';
@@ -29,7 +30,10 @@ export async function inSandbox(
   if (!writable.ok) return writable;
   const running = await executed(request.command);
   if (!running.ok) return running;
-  const { words } = running.value;
+  const own = running.value.words;
+  // The live run of this rehearsal will have the network, and so the real Redis.
+  const redis = request.login?.socket && bubblewrap !== null && !network ? emptyRedis(own.environment, []) : null;
+  const words = redis ? { ...own, environment: redis.environment, argv: [...redis.words, ...own.argv] as const } : own;
   const release = options.artifactFile(request.release, '', '');
   const view = {
     temporary,
@@ -38,7 +42,7 @@ export async function inSandbox(
     writable: writable.value,
     cwd: words.cwd,
     state: { source: copy?.path ?? state.root, root: state.root },
-    interpreter: words.argv[0].startsWith(release) ? null : words.argv[0],
+    interpreter: own.argv[0].startsWith(release) ? null : own.argv[0],
     hidden,
     sockets,
     network,

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { libc } from '@idunn/kernel/ownership';
 import type { ObservedRun } from '@idunn/release';
+import { NO_REDIS } from '../rehearsal/empty-redis.ts';
 import { listeningSockets, openDecoys } from './network.ts';
 import type { ExplorerOrders, ExplorerResult } from './orders.ts';
 import { askPage, askPages, type ServiceAddress } from './pages.ts';
@@ -16,6 +17,7 @@ const OUTPUT_CHARACTERS = 32_768;
 const LOOK_MS = 100;
 /** A port for metrics or a debugger may open shortly before the right one. A program without a port runs this long. */
 const GRACE_MS = 2_000;
+const NO_NETWORK = 'Error: this release command has no network, so no Redis. Let the service do that when it starts.';
 
 const [, , ordersFile = ''] = process.argv;
 const orders = JSON.parse(readFileSync(ordersFile, 'utf8')) as ExplorerOrders;
@@ -41,6 +43,9 @@ const ports = listening();
 await settled;
 await runEach('command');
 const { written, unseen } = await listWritten();
+const home = trial.places.find(({ place }) => place === 'home')?.path;
+if (runs.some(({ exitCode, output }) => exitCode && output.includes(`${home}/.cache`)))
+  written.push({ place: 'home', store: null, path: '', kind: 'directory', bytes: 0, existed: false });
 const explored: ExplorerResult = {
   runs,
   givenPort,
@@ -68,7 +73,8 @@ function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof prog
   const output = openSync(fifo, constants.O_WRONLY);
   fchmodSync(output, 0o666);
   const [file = '', ...args] = argv;
-  const child = spawn(file, args, { cwd, env: orders.environment, stdio: ['ignore', output, output], detached: true });
+  const env = (kind === 'migration' && trial.withoutRedis) || orders.environment;
+  const child = spawn(file, args, { cwd, env, stdio: ['ignore', output, output], detached: true });
   closeSync(output);
   const ended = new Promise((resolve) => {
     child.on('error', ({ message }) => resolve(Object.assign(run, { end: 'not-started', output: message })));
@@ -80,7 +86,9 @@ function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof prog
 async function runEach(kind: ObservedRun['kind']): Promise<void> {
   for (const one of programs.filter((program) => program.kind === kind)) {
     const { run, ended, pid } = begin(kind, one);
-    if ((await Promise.race([ended, pause(one.timeoutMs, 'late')])) !== 'late' || pid === undefined) continue;
+    const isLate = (await Promise.race([ended, pause(one.timeoutMs, 'late')])) === 'late';
+    if (run.exitCode && trial.withoutRedis && run.output.includes(NO_REDIS)) run.output += `\n${NO_NETWORK}\n`;
+    if (!isLate || pid === undefined) continue;
     process.kill(-pid, 'SIGKILL');
     await ended;
     run.end = 'timed-out';

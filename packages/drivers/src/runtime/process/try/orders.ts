@@ -15,6 +15,8 @@ export interface ExplorationOrders {
   readonly places: readonly (Pick<ObservedWrite, 'place' | 'store'> & { readonly path: string })[];
   /** The relay to a PostgreSQL store has that server's port. */
   readonly relayPort: number | null;
+  /** The variables of a migration that will have no network, if the service has an empty Redis. */
+  readonly withoutRedis?: Readonly<Record<string, string>>;
 }
 
 export type ExplorerOrders = RehearsalOrders & { readonly trial: ExplorationOrders };

@@ -7,7 +7,7 @@ import { isDirectory, makeDirectory } from '../../../system/files.ts';
 import { giveTo, letPass } from '../../../system/user/give.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 
-/** The home of a program whose binding gives it none. */
+/** Stands for the user's home, unless the binding gives a `HOME`. */
 export const TRIAL_HOME = '/idunn-home';
 /** Most of a release's files, and hardly ever changed in place. */
 const DEPENDENCIES = /^(?:node_modules|gems)$/;
@@ -32,6 +32,8 @@ export async function makeWritablePlaces(directory: string, order: PlacesOrder) 
   const [state, top, path, resolver] = [at('state'), at('top'), at('release'), at('resolv.conf')];
   const inState = stores.map((store) => join(state, store.kind === 'files' ? store.path : dirname(store.path)));
   for (const made of [state, ...inState, path, join(top, TRIAL_HOME)]) await makeDirectory(made);
+  // `init` overlooks a cache there, so a trial must show that the app does without one, as in a read-only home.
+  await symlink('/usr', join(top, TRIAL_HOME, '.cache'));
   const root = realpathSync(isDirectory(order.root) ? order.root : state);
   await writeFile(resolver, 'nameserver 127.0.0.1\n');
   await chmod(resolver, 0o644);

@@ -17,15 +17,17 @@ import { createPostgresStore } from '../../postgres/store.ts';
 import type { TestPostgres } from '../../postgres/testing/server.ts';
 import { postgresSite } from '../../postgres/testing/site.ts';
 
-/** Runs each statement, or writes a file for the word `touch`; `tls` demands TLS. With a port it then serves. */
+/** Runs each statement, but `touch` writes a file, `redis` dials it and `tls` demands TLS. With a port it serves. */
 const PROGRAM = `import pg from '${import.meta.resolve('pg')}';
   import { writeFileSync } from 'node:fs';
   import { createServer } from 'node:http';
+  import { connect } from 'node:net';
   const [port, root, ...statements] = process.argv.slice(2);
   const client = new pg.Client(process.env.DATABASE_URL + (statements[0] === 'tls' ? '&sslmode=no-verify' : ''));
   await client.connect();
   for (const text of statements) {
     if (text === 'touch') writeFileSync(root + '/uploads/a', 'new');
+    else if (text === 'redis') connect(Number(new URL(process.env.BROKER).port), '127.0.0.1').end();
     else await client.query(text).catch((error) => { console.error(error.message); process.exit(1); });
   }
   if (port === 'none') await client.end();
@@ -60,7 +62,7 @@ export async function databaseBench(
     await sql(schema);
   }
   writeFileSync(bench.file('service.mjs'), PROGRAM);
-  const service = await bench.program('service');
+  const service = await bench.program('service', { environment: { BROKER: { literal: 'redis://127.0.0.1:1' } } });
   const program = { ...service.program, digest: (await bench.driver.context.digests.of(process.execPath)).digest };
   const files = [{ path: 'service.mjs', digest: digestBytes(PROGRAM) }];
   const directoryOf = async (): Promise<string> => bench.root;
