@@ -38,6 +38,8 @@ export interface PlanOrder {
   readonly choices?: BuildChoices;
   /** Hears of the tools that are installed. */
   readonly progress?: ReleaseProgress;
+  /** Called before a tool is installed, which may take much longer than planning. */
+  readonly onInstall?: (() => void) | undefined;
   /** For an adoption: the program that listens on the route's ports will have exited before the deployment. */
   readonly portsTaken?: true;
   /** For `idunn try`. Such a plan must never be deployed. */

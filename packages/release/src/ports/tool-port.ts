@@ -12,6 +12,7 @@ export interface ToolOrder {
   /** Proxies, certificates and mirrors. */
   readonly network: Readonly<Record<string, string>>;
   readonly progress: ReleaseProgress;
+  readonly onInstall?: (() => void) | undefined;
 }
 
 /** The languages and package tools of this machine, which all targets share. */
@@ -27,5 +28,5 @@ export interface ToolPort {
 export interface ToolInstaller {
   resolve(name: ToolName, asked: string): Promise<Outcome<Pick<PinnedTool, 'version' | 'packages'>>>;
   /** Fills `draft` with synced, read-only files that will work once it is renamed to the tool's directory. */
-  install(tool: PinnedTool, draft: string): Promise<Outcome<unknown>>;
+  install(tool: PinnedTool, draft: string, say: (text: string) => void): Promise<Outcome<unknown>>;
 }

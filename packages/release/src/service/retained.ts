@@ -20,6 +20,7 @@ export async function checkRetained(
   { plan, release }: NonNullable<PlanOrder['retained']>,
   signal: AbortSignal,
   resolve: (request: SourceRequest) => Promise<Outcome<unknown>>,
+  listener: Pick<PlanOrder, 'progress' | 'onInstall'> = {},
 ): Promise<Outcome<Planned<AnyPlan>>> {
   const { target, source } = plan;
   const fleet = ports.fleet();
@@ -39,7 +40,7 @@ export async function checkRetained(
     const helps = installed.refusal.code === 'release-missing' || hasSharedDamage(installed.refusal);
     return helps ? refused({ ...installed.refusal, remedy: `Build its commit again: ${rebuild}` }) : installed;
   }
-  const provided = await withRetainedTools(ports, plan, bound, signal);
+  const provided = await withRetainedTools(ports, plan, bound, signal, listener);
   if (!provided.ok) return provided;
   const host = await place.value.host.look(hostQuestions(place.value.fleet, provided.value));
   if (host.ungranted !== undefined) return refused(host.ungranted);

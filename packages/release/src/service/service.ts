@@ -220,7 +220,13 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     retained === undefined
       ? lanes(target, () => orDiskRefusal(`Planning ${target}`, () => plan({ target, ...order }, signal)))
       : orDiskRefusal(`Checking a release of ${target}`, () =>
-          checkRetained(ports, retained, signal, (request) => lanes(target, () => source.resolve(request, signal))),
+          checkRetained(
+            ports,
+            retained,
+            signal,
+            (request) => lanes(target, () => source.resolve(request, signal)),
+            order,
+          ),
         );
 
   return {

@@ -30,7 +30,7 @@ export function assumingTools(inputs: PlanInputs): PlanInputs {
 export async function compileWithTools(
   ports: ReleaseServicePorts,
   inputs: PlanInputs,
-  { target, choices, progress = () => {} }: PlanOrder,
+  { target, choices, progress = () => {}, onInstall }: PlanOrder,
   signal: AbortSignal,
 ): Promise<Outcome<AnyPlan>> {
   const checked = compileAnyPlan(assumingTools(inputs));
@@ -38,7 +38,7 @@ export async function compileWithTools(
   if (!checked.ok || asked.length === 0) return checked;
   const known = (await ports.served(target))?.plan.tools ?? [];
   const [pins, network] = [choices?.updateTools ? 'newest' : 'kept', networkOf(inputs.binding.binding)] as const;
-  const tools = await ports.tools.provide({ target, asked, known, pins, network, progress }, signal);
+  const tools = await ports.tools.provide({ target, asked, known, pins, network, progress, onInstall }, signal);
   if (!tools.ok) return tools;
   const binding = withToolPrograms(inputs.binding, tools.value);
   const { interpreters, programs } = await ports.host.look(hostQuestions(inputs.fleet, binding));
@@ -52,11 +52,20 @@ export async function withRetainedTools(
   { target, tools = [] }: AnyPlan,
   bound: BindingDocument,
   signal: AbortSignal,
+  { progress = () => {}, onInstall }: Pick<PlanOrder, 'progress' | 'onInstall'>,
 ): Promise<Outcome<BindingDocument>> {
   const known = tools.filter(({ name }) => bound.binding.tools?.includes(name));
   if (known.length === 0) return ok(bound);
   const asked = known.map((tool) => [tool.name, tool.asked] as const);
-  const order = { target, asked, known, pins: 'exact', network: networkOf(bound.binding), progress() {} } as const;
+  const order = {
+    target,
+    asked,
+    known,
+    pins: 'exact',
+    network: networkOf(bound.binding),
+    progress,
+    onInstall,
+  } as const;
   const provided = await ports.tools.provide(order, signal);
   return provided.ok ? ok(withToolPrograms(bound, provided.value)) : provided;
 }

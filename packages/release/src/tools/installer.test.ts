@@ -27,13 +27,16 @@ test('Python from conda-forge compiles an extension and has root certificates; Y
     clock: systemClock(),
     openInstaller: (work, _order, signal) => openInstaller(work, process.env, signal),
   });
-  const order = { target: 'app', known: [], pins: 'kept', network: {}, progress() {} } as const;
+  const notes: string[] = [];
+  const progress = ({ text }: { text: string }) => void notes.push(text);
+  const order = { target: 'app', known: [], pins: 'kept', network: {}, progress } as const;
   const asked = [
     ['python', '3.12'],
     ['yarn', '4.5.1'],
   ] as const;
   const tools = await store.provide({ ...order, asked }, t.signal);
   assert.ok(tools.ok, JSON.stringify(tools));
+  assert.match(notes.join('\n'), /, [1-9]\d* of \d+ packages downloaded/);
   const PATH = [
     ...tools.value.map(({ directory }) => programsOfTool(directory)),
     join(process.execPath, '..'),

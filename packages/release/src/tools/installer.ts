@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { chmod, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { type Outcome, ok, refusal, refused, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, systemTimers, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { z } from 'zod';
 import type { PinnedTool } from '../model/plan.ts';
@@ -22,6 +22,7 @@ const UNZIPPERS = [
   ['/usr/lib/apt/apt-helper', 'cat-file'],
   ['/usr/bin/python3', '-c', 'import bz2, sys; sys.stdout.buffer.write(bz2.open(sys.argv[1]).read())'],
 ];
+const COUNT_MS = 2_000;
 const LIMITS = { timeout: 30 * 60_000, maxBuffer: 64 * 1_048_576 };
 
 /** Each tool's package at conda-forge, and further words for its solver. Maven and Gradle use the service's Java. */
@@ -165,6 +166,17 @@ export async function openInstaller(
     return ok('installed');
   }
 
+  /** Without a terminal micromamba says nothing of its downloads. It keeps them below the channel's URL. */
+  const isUnpacked = ({ file }: { readonly file: string }): boolean =>
+    existsSync(
+      join(
+        work,
+        'conda/pkgs',
+        mirrors.conda.replace('://', '/').replace(':', '_'),
+        file.replace(/\.(?:conda|tar\.bz2)$/, ''),
+      ),
+    );
+
   const orRefusal = <T>(tool: string, outcome: Promise<Outcome<T>>): Promise<Outcome<T>> =>
     outcome.catch((error: Error) => {
       if (signal.aborted) return refused(refusal('work-aborted', `The installation of ${tool} was withdrawn.`));
@@ -182,6 +194,14 @@ export async function openInstaller(
       const found = conda ? fromConda(name, asked, conda) : fromNpm(name, asked, npmPackage(name, asked));
       return orRefusal(`${name} ${asked}`, found);
     },
-    install: (tool, draft) => orRefusal(`${tool.name} ${tool.version}`, install(tool, draft)),
+    install(tool, draft, say) {
+      let cancel = (): void => {};
+      const count = (): void => {
+        say(`${tool.packages.filter(isUnpacked).length} of ${tool.packages.length} packages downloaded`);
+        cancel = systemTimers.after(COUNT_MS, count);
+      };
+      if (tool.name in CONDA) count();
+      return orRefusal(`${tool.name} ${tool.version}`, install(tool, draft)).finally(() => cancel());
+    },
   };
 }

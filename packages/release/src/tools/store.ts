@@ -64,8 +64,10 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
       if (!found.ok) return found;
       const tool = placed({ name, asked, version: found.value.version, packages: found.value.packages });
       if (!(await isInstalled(tool))) {
-        order.progress({ step: `install ${name}`, text: `version ${tool.version}, once for all services` });
-        const made = await installer.install(tool, join(draft, name));
+        const say = (text: string) =>
+          order.progress({ step: `install ${name}`, text: `version ${tool.version}, ${text}` });
+        say('once for all services');
+        const made = await installer.install(tool, join(draft, name), say);
         if (!made.ok) return made;
         await rename(join(draft, name), tool.directory);
         await chmod(tool.directory, 0o555);
@@ -94,6 +96,7 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
         const pinned = await pinOf(order, name, asked);
         const isReady = pinned !== undefined && (await isInstalled(pinned));
         hasWorked ||= !isReady;
+        if (!isReady) order.onInstall?.();
         const tool = isReady
           ? ok(pinned)
           : await inTurn(WORK, () => inBackground(signal, (stop) => install(order, name, asked, stop)));

@@ -31,7 +31,7 @@ import { passFreeze } from '../operator/freeze.ts';
 import { whyNotBesideReplicas } from '../replicas/joining.ts';
 import { kindChanged } from '../site/flips.ts';
 import { asksForNewState, beginNewState } from '../state/steps.ts';
-import { deadlineMs, isPast, nextLookMs, outOfTime, unplanned } from '../steps/deadline.ts';
+import { deadlineMs, isPast, nextLookMs, outOfTime, plannedUntilMs, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, isGone, NOT_READ, planOf } from '../steps/evidence.ts';
@@ -86,7 +86,7 @@ export function* checkedPlan(
   e: DeployEvidence,
   asked: EffectShapes['plan']['asks'],
 ): Fallible<Planned> {
-  const untilMs = deadlineMs(tx, 'planned', null);
+  const untilMs = plannedUntilMs(tx, e);
   const { admitted } = e.target;
   if (isPast(e, untilMs)) yield fail(whyUnplanned(tx, e));
   const running = admitted === null ? {} : { running: admitted.document.activation };
@@ -146,10 +146,10 @@ export function isSamePlan(plan: AnyPlan, admitted: AnyPlan): boolean {
   return planDigest(alike) === planDigest(admitted);
 }
 
-const whyUnplanned = (tx: TransactionRecord, { answers, claim }: DeployEvidence): Refusal =>
-  answers['plan']?.outcome.ok === true && claim.kind === 'unknown' && claim.because !== ''
-    ? refusal('claim-unreadable', `The owner claim: ${claim.because}.`)
-    : unplanned(tx.target);
+const whyUnplanned = (tx: TransactionRecord, e: DeployEvidence): Refusal =>
+  e.answers['plan']?.outcome.ok === true && e.claim.kind === 'unknown' && e.claim.because !== ''
+    ? refusal('claim-unreadable', `The owner claim: ${e.claim.because}.`)
+    : unplanned(tx.target, e);
 
 /** Warns the operator that the program will run without something that the binding offers. */
 export const unasked = ({ unasked: names }: AnyPlan): { readonly note?: string } =>

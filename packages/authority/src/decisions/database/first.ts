@@ -1,7 +1,7 @@
 import { refusal } from '@idunn/kernel';
 import { type Plan, traitsOf } from '@idunn/release';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { deadlineMs, nextLookMs } from '../steps/deadline.ts';
+import { nextLookMs, plannedUntilMs } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { type Fallible, fail } from '../steps/steps.ts';
@@ -10,7 +10,7 @@ import { type Fallible, fail } from '../steps/steps.ts';
 export function* passFirstDatabase(tx: TransactionRecord, e: DeployEvidence, { state, target }: Plan): Fallible {
   if (!traitsOf(state).hasServer || (tx.request.kind === 'up' && tx.request.newState === true)) return;
   if (e.rows.kind === 'unknown') {
-    const untilMs = deadlineMs(tx, 'planned', null);
+    const untilMs = plannedUntilMs(tx, e);
     yield wait(`the database of ${target}: ${e.rows.because}`, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
   }
   if (e.rows.kind === 'seen' && Object.values(e.rows.value).some(({ epoch }) => epoch > 0)) return;

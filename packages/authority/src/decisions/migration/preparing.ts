@@ -9,7 +9,7 @@ import { awaitRestart, blockedBy, type CandidateContext, isRestarting } from '..
 import { prepareStop } from '../candidate/stopping.ts';
 import { passFirstDatabase } from '../database/first.ts';
 import { arrivedSchemas } from '../region/home.ts';
-import { deadlineMs, isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
+import { deadlineMs, isPast, nextLookMs, outOfTime, plannedUntilMs } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, outcomeOf, repeat } from '../steps/steps.ts';
@@ -125,7 +125,7 @@ function* currentState(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fa
   // A lease file does not move with the data, so the one here is missing or old.
   const arrived = arrivedSchemas(e.target, e.home);
   if (arrived !== undefined && plan.state?.lease === 'file') return { schema: arrived.current, state: plan.state };
-  const untilMs = deadlineMs(tx, 'planned', null);
+  const untilMs = plannedUntilMs(tx, e);
   const what = 'the schema in the lease rows';
   const last = lastServed(e.target)?.plan ?? e.target.cut?.plan ?? null;
   const effect = last === null ? null : ({ kind: 'read-state', plan: last } as const);

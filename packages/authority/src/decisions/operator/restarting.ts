@@ -9,7 +9,7 @@ import { passPermit } from '../checks/permit.ts';
 import { checkFiles, checkServingFiles, isSharedByReplicas, recordWarning } from '../checks/release-files.ts';
 import { endIsProvable } from '../checks/strategy.ts';
 import { whyUnfit } from '../migration/cut.ts';
-import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { isPast, nextLookMs, plannedUntilMs } from '../steps/deadline.ts';
 import { conclude, type Decision, persist, resultAbout, wait } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { type Fallible, fail, failOn } from '../steps/steps.ts';
@@ -53,7 +53,7 @@ function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, 
 function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): Fallible {
   const other = e.target.takenBy ?? e.target.restart;
   if (other === null) return;
-  const untilMs = deadlineMs(tx, 'planned', null);
+  const untilMs = plannedUntilMs(tx, e);
   if (isPast(e, untilMs)) {
     const remedy = 'idunn incidents shows what it waits on; run idunn restart again when that has ended.';
     yield fail({ ...refusal('phase-deadline', `${other} is already restarting the service.`), remedy });

@@ -11,7 +11,7 @@ import { checkServingFiles } from '../checks/release-files.ts';
 import { mayMove, moved } from '../machine/moving.ts';
 import { unpublish } from '../recovery/clearing.ts';
 import { acceptState } from '../state/steps.ts';
-import { deadlineMs, isPast, unplanned } from '../steps/deadline.ts';
+import { isPast, plannedUntilMs, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectOf, EffectResult } from '../steps/effects.ts';
 import { type DeployEvidence, isGone, isRunning, planOf } from '../steps/evidence.ts';
@@ -138,8 +138,8 @@ function* planFirstDatabase(tx: TransactionRecord, e: DeployEvidence, otherwise:
 
 /** What `idunn up` would deploy. */
 function* nextPlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Plan> {
-  const untilMs = deadlineMs(tx, 'planned', null);
-  if (isPast(e, untilMs)) yield fail(unplanned(tx.target));
+  const untilMs = plannedUntilMs(tx, e);
+  if (isPast(e, untilMs)) yield fail(unplanned(tx.target, e));
   const what = 'the source and its plan';
   const { plan } = yield* attempt(e, { kind: 'plan', ref: null }, { what, untilMs, failFast: true });
   return plan;

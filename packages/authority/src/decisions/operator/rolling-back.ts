@@ -7,7 +7,7 @@ import { withCandidate } from '../checks/retention.ts';
 import { chooseRelease, whyStateMovedOn } from '../checks/rollback-choice.ts';
 import { whyUnfit } from '../migration/cut.ts';
 import { rehearsalOnly, stateIn } from '../migration/preparing.ts';
-import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { isPast, nextLookMs, plannedUntilMs } from '../steps/deadline.ts';
 import { type Decision, enter, wait } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
 import { type Fallible, fail, failOn } from '../steps/steps.ts';
@@ -22,7 +22,7 @@ export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: str
   const subject = deployableOf(chosen.value);
   yield* passPermit({ tx, e, subject }, 'deploy');
   const asked = { ref: null, retained: { plan: subject.plan, release: subject.release } };
-  const untilMs = deadlineMs(tx, 'planned', null);
+  const untilMs = plannedUntilMs(tx, e);
   const unread = e.rows.kind === 'unknown' ? `The lease rows cannot be read: ${e.rows.because}.` : null;
   const known = answerTo(e, { kind: 'plan', ...asked })?.outcome;
   if (unread !== null && known?.ok === true && known.value.plan.state !== null && isPast(e, untilMs)) {

@@ -3,7 +3,7 @@ import type { OwnerClaim } from '../../ports/lease-port.ts';
 import { requesterIn } from '../../records/requester.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { isOwnClaim } from '../checks/claim.ts';
-import { deadlineMs, isPast, nextLookMs, unplanned } from '../steps/deadline.ts';
+import { isPast, nextLookMs, plannedUntilMs, unplanned } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, resultAbout, wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail } from '../steps/steps.ts';
@@ -11,9 +11,9 @@ import { setAside, type TakeoverContext } from './set-aside.ts';
 
 /** `idunn takeover`: the operator names a foreign owner or an unknown activation that blocks the target. */
 export function* takeOver(tx: TransactionRecord, e: DeployEvidence, confirm: string): Fallible<Decision> {
-  const untilMs = deadlineMs(tx, 'planned', null);
+  const untilMs = plannedUntilMs(tx, e);
   if (isPast(e, untilMs) && e.answers['plan']?.outcome.ok !== true) {
-    yield fail(unplanned(tx.target));
+    yield fail(unplanned(tx.target, e));
   }
   const what = 'the source and its plan';
   const { plan } = yield* attempt(e, { kind: 'plan', ref: null }, { what, untilMs, failFast: true });

@@ -5,7 +5,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { isSamePlan, planRecord, unasked } from '../candidate/preparing.ts';
 import { isRevoked, passPermit, whySourceRevoked } from '../checks/permit.ts';
 import { whyNotThere } from '../machine/moving.ts';
-import { deadlineMs, isPast, outOfPlanningTime } from '../steps/deadline.ts';
+import { isPast, outOfPlanningTime, plannedUntilMs } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, resultAbout } from '../steps/decision.ts';
 import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
 import { attempt, bestEffort, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
@@ -23,7 +23,7 @@ export function* beginSiteUp(
   yield* failOn(whyNotThere(e, plan));
   const served = servedSite(e.target);
   if (served !== null) yield* failOn(whyMoved(sitePlan(e, served.plan), plan));
-  yield* readLink(e, plan, deadlineMs(tx, 'planned', null));
+  yield* readLink(e, plan, plannedUntilMs(tx, e));
   const isServed = served !== null && !isRevoked(e, served.build) && isSamePlan(plan, sitePlan(e, served.plan));
   if (isServed) yield* endIfServed(tx, e, served);
   yield* failOn(whySourceRevoked(e, plan));
@@ -50,7 +50,7 @@ export function* beginSiteRollback(tx: TransactionRecord, e: DeployEvidence, to:
   yield* passPermit({ tx, e, subject: site }, 'deploy');
   const [newest = chosen.value] = flipsOf(e.target);
   const plan = sitePlan(e, newest.plan);
-  const untilMs = deadlineMs(tx, 'planned', null);
+  const untilMs = plannedUntilMs(tx, e);
   if (isPast(e, untilMs)) {
     const remedy = `Run idunn doctor, and idunn rollback ${tx.target} again once the site’s disk is less busy.`;
     yield fail(outOfPlanningTime('The release was not checked in time.', remedy));

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { evidence, laterBy, NEW, NOW, transaction } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import { givenUp, step } from '../testing/before-fence.ts';
-import { deadlineMs, PLAN_DEADLINE_MS } from './deadline.ts';
+import { deadlineMs, PLAN_DEADLINE_MS, TOOLS_DEADLINE_MS } from './deadline.ts';
 
 test('F29: a wall clock that jumps ends no deadline, a monotonic one does', () => {
   assert.equal(step({ now: { ...NOW, wallMs: NOW.wallMs + 3_600_000 } }).kind, 'persist');
@@ -21,4 +21,11 @@ test('planning that is late says that its limit is fixed, and how a long first f
   const late = decide(transaction({ phase: 'planned' }), evidence({ now: laterBy(PLAN_DEADLINE_MS) }));
   const remedy = late.kind === 'persist' ? late.result?.refusal?.remedy : undefined;
   assert.match(remedy ?? '', /run idunn plan app\b.* a fixed 120 s/);
+});
+
+test('the installation of tools has a time limit of its own', () => {
+  const after = (ms: number) =>
+    decide(transaction({ phase: 'planned' }), { ...evidence({ now: laterBy(ms) }), installsTools: true });
+  assert.notEqual(after(PLAN_DEADLINE_MS).kind, 'persist');
+  assert.match(JSON.stringify(after(PLAN_DEADLINE_MS + TOOLS_DEADLINE_MS)), /tools were not installed within 30 min/);
 });

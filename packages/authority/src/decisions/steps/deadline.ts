@@ -11,6 +11,8 @@ import type { CommonEvidence, DeployEvidence } from './evidence.ts';
 
 /** The deadline for resolving and compiling a plan. No plan can set it. */
 export const PLAN_DEADLINE_MS = 120_000;
+/** What planning gets on top once it has to install a language or a package tool. */
+export const TOOLS_DEADLINE_MS = 1_800_000;
 /** The polling interval for a condition that no event announces. */
 export const LOOK_AGAIN_MS = 500;
 
@@ -35,12 +37,16 @@ export const outOfPlanningTime = (reason: string, remedy: string): Refusal =>
   });
 
 /** `idunn plan` fills the same object cache, and has no deadline. */
-export const unplanned = (target: string): Refusal =>
-  outOfPlanningTime(
-    'No plan could be made in time.',
-    `If the repository is large or a download slow, run idunn plan ${targetOf(target)}, which fetches for as long ` +
-      'as it takes. Then repeat this command.',
-  );
+export const unplanned = (target: string, { installsTools }: DeployEvidence): Refusal =>
+  installsTools
+    ? refusal('phase-deadline', `The tools were not installed within ${TOOLS_DEADLINE_MS / 60_000} minutes.`, {
+        remedy: 'Repeat this command, which goes on with what was downloaded.',
+      })
+    : outOfPlanningTime(
+        'No plan could be made in time.',
+        `If the repository is large or a download slow, run idunn plan ${targetOf(target)}, which fetches for as long ` +
+          'as it takes. Then repeat this command.',
+      );
 
 /** `overdue` for the phase's own deadline. */
 export function overdueIn(why: Refusal, plan: Plan, phase: Phase): Refusal {
@@ -61,6 +67,11 @@ export function deadlineMs(tx: TransactionRecord, phase: Phase, plan: Plan | nul
   // A rollout may last for days. After a reboot, the new launch of its candidate gets the usual deadline.
   if (isInStages(tx) && (phase === 'warming' || fencedMigration(tx) !== undefined)) return null;
   return spanEndMs(tx, phase, plan);
+}
+
+export function plannedUntilMs(tx: TransactionRecord, { installsTools }: DeployEvidence): number | null {
+  const untilMs = deadlineMs(tx, 'planned', null);
+  return untilMs !== null && installsTools ? untilMs + TOOLS_DEADLINE_MS : untilMs;
 }
 
 /** When the phase's time is used up, even for a restart, which has no deadline. */

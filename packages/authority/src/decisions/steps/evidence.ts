@@ -139,6 +139,8 @@ export interface DeployEvidence extends CommonEvidence {
   readonly others: Evidence<readonly RunningLaunch[]>;
   /** Absent if the phase needs nothing from other targets. */
   readonly graph?: GraphEvidence;
+  /** This transaction's planning has had to install a tool. */
+  readonly installsTools?: true;
   /** Set during planning to the binding's machine, if that or the plan's machine differs from the record's. */
   readonly boundTo?: string | undefined;
 }

@@ -22,6 +22,7 @@ export interface EffectMemory {
 export class EffectRunner {
   /** By effect key, oldest first. Decisions read this object itself, so that no step has to copy it. */
   readonly answers: Record<string, EffectAnswer> = {};
+  installsTools = false;
   readonly #running = new Map<string, { readonly effect: Effect; readonly abort: AbortController }>();
 
   get memory(): EffectMemory {
@@ -69,7 +70,8 @@ export class EffectRunner {
     const { target, progress, onAnswer } = owner;
     const attempts = (this.answers[key]?.attempts ?? 0) + 1;
     const machine = machineFor(ports, target);
-    const context = { ports, machine, library, target, signal: abort.signal, progress, takenPorts };
+    const onInstall = (): void => void (this.installsTools = true);
+    const context = { ports, machine, library, target, signal: abort.signal, progress, takenPorts, onInstall };
     if (effect.kind === 'erase' && effect.part === 'files') core.removing?.(context.target, effect.by.actor);
     let outcome: EffectAnswer['outcome'] | null = null;
     try {

@@ -44,7 +44,7 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const again =
         retained === undefined ? {} : { retained: { ...retained, plan: await anyPlanOf(context, retained) } };
       const asked = { target, ...(ref === null ? {} : { ref }), ...(choices === undefined ? {} : { choices }) };
-      const order = { ...asked, ...again, progress };
+      const order = { ...asked, ...again, progress, onInstall: context.onInstall };
       const planned = await (machine.release.planAny?.(order, signal) ?? machine.release.plan(order, signal));
       if (!planned.ok || effect.running === undefined || isStaticPlan(planned.value.plan)) return planned;
       const { launch, state } = planned.value.plan;

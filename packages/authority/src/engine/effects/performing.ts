@@ -12,6 +12,7 @@ export interface Performing {
   readonly target: string;
   readonly signal: AbortSignal;
   readonly progress: (note: { readonly step: string; readonly text: string }) => void;
+  readonly onInstall?: () => void;
   readonly takenPorts: (except: string | null) => readonly number[];
 }
 

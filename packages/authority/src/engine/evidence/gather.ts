@@ -71,6 +71,7 @@ export async function gather(
     ...(beside !== undefined && isForcedStop(beside.tx) ? { isTakingOff: true } : null),
     ...(machine === undefined ? null : { machine }),
     ...(isPlanning ? { boundTo: core.machines?.boundTo(target, plan?.machine) } : null),
+    ...(run.effects.installsTools ? { installsTools: true } : null),
     now: moment(core.ports.clock),
     capabilities: capabilitiesFor(core.ports, target.target, currentRoute(plan, plans)),
     home: core.ports.home?.standing(target.target),

@@ -98,3 +98,10 @@ test('I11: a tool that the binding does not grant is not installed', async (t) =
   assert.match(`${reason} ${remedy}`, /"node"[^]*tools = \["python", "node"\]/);
   assert.deepEqual(mock.installed, []);
 });
+
+test('planning says when it has to install, and only then', async (t) => {
+  const { release } = await fleetOf(t);
+  const onInstall = t.mock.fn();
+  for (const target of ['app', 'app']) valueOf(await release.plan({ target, onInstall }, never()));
+  assert.equal(onInstall.mock.callCount(), 1);
+});
