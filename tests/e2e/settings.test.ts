@@ -90,3 +90,32 @@ routed = true`,
     assert.equal(status, 200);
   });
 });
+
+test('a changed build secret builds anew, and an unchanged one changes no plan', async (t) => {
+  const fleet = await makeFleet(t);
+  await fleet.daemon();
+  const port = Number(new URL(fleet.url).port) + 18;
+  const server = SERVER.replace(/readFileSync\(process.*/, "readFileSync('baked', 'utf8');");
+  await addAttended(fleet, {
+    target: 'baker',
+    files: { 'server.mjs': server },
+    service: 'path = "server.mjs"\ninterpreter = "node"\nargs = ["{endpoint-port}"]\nprotocol = "http"\nrouted = true',
+    health: 'kind = "http"\npath = "/"\ninterval_ms = 200',
+    interpreter: { name: 'node', path: realpathSync(process.execPath) },
+    port,
+    recipe: `[runner.build]\nprograms = ["sh"]\nenvironment = ["TOKEN"]
+[[step]]\nid = "bake"\nprofile = "build"\nargv = ["sh", "-c", "printf $TOKEN > baker/baked"]`,
+    binding: `[runner.build]\nkind = "host-native"\nallowed_programs = { sh = "/bin/sh" }
+environment = { TOKEN = { secret = "token" } }\n[secret.token]\nfile = "${join(fleet.work, 'token')}"`,
+  });
+  const upWith = async (token: string) => {
+    await writeFile(join(fleet.work, 'token'), token, { mode: 0o600 });
+    const { outcome } = await fleet.up('baker');
+    assert.equal(outcome.refusal, null);
+    return [outcome.outcome, await json(`http://127.0.0.1:${port}`, '/')];
+  };
+  assert.deepEqual(await upWith('one'), ['admitted', [null, 'one']]);
+  assert.doesNotMatch((await fleet.idunn('plan', 'baker', '--json')).out, /cacheClearedBy/);
+  assert.deepEqual(await upWith('two'), ['admitted', [null, 'two']]);
+  assert.notEqual((await upWith('two'))[0], 'admitted');
+});

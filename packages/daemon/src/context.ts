@@ -4,6 +4,7 @@ import { RECORD_KINDS } from '@idunn/authority';
 import { OPERATOR_SOCKET } from '@idunn/client';
 import {
   BOOTSTRAP_KIND,
+  BUILD_SECRETS_KIND,
   createSecretStore,
   type Keyring,
   openKeyring,
@@ -29,6 +30,7 @@ import { REGION_RECORD_KINDS } from '@idunn/region/records';
 import { AUTHORIZATION_KIND, type Directories, type DirectoryOwner } from '@idunn/release';
 import type { Logger } from 'pino';
 import { TRIAL_KIND } from './backups/trial-record.ts';
+import { BUILD_SECRETS_KIND } from './build-secrets.ts';
 import { withCachedRecords } from './cached-store.ts';
 import { EXEC_KINDS } from './exec/record.ts';
 import { type FleetSource, openFleet } from './fleet/fleet-source.ts';

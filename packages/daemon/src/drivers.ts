@@ -38,6 +38,7 @@ import {
   stagesDirectory,
 } from '@idunn/release';
 import { admitDrivers } from './admit-drivers.ts';
+import { withBuildSecrets } from './build-secrets.ts';
 import { checkPlanInCluster } from './clusters/check-plan.ts';
 import { Clusters } from './clusters/clusters.ts';
 import { type DaemonContext, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './context.ts';
@@ -183,7 +184,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     return alsoRefused(why, await whyUnset(target, asked, secrets, serverStoreOf(binding.state)?.secret));
   }
   // Reloads the bindings first, so that the plan uses the files as they are now.
-  const planAny: typeof local.planAny = async (request, signal) => {
+  const checkedPlan: typeof local.planAny = async (request, signal) => {
     const admitted = await admitBindings(context, request.target);
     if (lacksGit(fleet.last.fleet.bindings.get(request.target))) return gitMissing();
     const planned = admitted.ok ? await local.planAny(request, signal) : admitted;
@@ -209,6 +210,12 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     if (!generated.ok) return generated;
     const readable = await checkReadable(plan.target, needed, secrets, 'state' in plan ? plan.state : null);
     return readable.ok ? planned : readable;
+  };
+  const planAny: typeof local.planAny = async (request, signal) => {
+    const planned = await checkedPlan(request, signal);
+    if (!planned.ok || request.retained !== undefined) return planned;
+    const plan = await withBuildSecrets(context, planned.value.plan, (secret) => readSecret(secret, secrets));
+    return plan.ok ? ok({ ...planned.value, plan: plan.value }) : plan;
   };
   const release: ReleaseService = {
     ...local,

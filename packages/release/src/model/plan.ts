@@ -77,7 +77,7 @@ export interface Plan {
   readonly unasked?: readonly string[];
   /** The languages and package tools that Idunn provides, if any. */
   readonly tools?: readonly PinnedTool[];
-  /** The transaction of the last `up --no-cache`. No step result from before it is reused. */
+  /** The last `up --no-cache`, and after `+` a mark of changed build secrets. No result from before is reused. */
   readonly cacheClearedBy?: string;
   /** Omitted if the steps build the artifacts. */
   readonly prebuilt?: PrebuiltContract;
