@@ -84,6 +84,21 @@ test('a shallow origin proves no ancestry: refused, at first and when it was who
   assert.equal(codeOf(await resolve({ origin: shallow, minimumRevision: first })), 'source-shallow');
 });
 
+test('a partial clone is refused as one, and its remedy works', async (context) => {
+  const { root, repository, resolve } = await bench(context);
+  for (const text of ['1', '2']) {
+    await repository.write('a', text);
+    await repository.commit(text);
+  }
+  const origin = join(root, 'partial');
+  await repository.git('config', 'uploadpack.allowFilter', 'true');
+  await repository.git('clone', '--quiet', '--filter=blob:none', `file://${repository.path}`, origin);
+  const why = JSON.stringify(await resolve({ origin }));
+  const [, words = ''] = /is a partial clone.*run there: git ([^"]+)/.exec(why) ?? assert.fail(why);
+  await repository.git('-C', origin, ...words.split(' '));
+  valueOf(await resolve({ origin }));
+});
+
 test('replacements, grafts and a lying commit-graph of the origin prove no ancestry', async (context) => {
   const { repository, first, objects: own, resolve } = await bench(context);
   await repository.git('checkout', '--quiet', '--orphan', 'fresh');

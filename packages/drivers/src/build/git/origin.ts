@@ -10,6 +10,7 @@ import type { Git } from './process.ts';
 import { firstShut, wayTo } from './way.ts';
 
 const REFS_LIMIT_BYTES = 1_048_576;
+const MAKE_WHOLE = 'git fetch --refetch --no-filter';
 /** Where the admitted ref is kept in an object cache. */
 export const HEAD = 'refs/idunn/head';
 
@@ -127,6 +128,11 @@ async function unread(
   stderr: string,
   signal: AbortSignal,
 ): Promise<Outcome<never>> {
+  if (transportOf(origin) === 'file' && /promisor remote|lazy fetching disabled/.test(stderr)) {
+    const reason = `${origin} is a partial clone: it lacks files of its history, and Idunn needs them all.`;
+    const remedy = `Clone it again without --filter, or run there: ${MAKE_WHOLE}`;
+    return refused(refusal('source-shallow', reason, { remedy, detail: { stderr } }));
+  }
   const { account } = git.reader;
   if (account !== null && !signal.aborted) {
     if (opening !== null && stderr.startsWith('bwrap:')) return closedTo(account, opening.closed, origin, true, stderr);
