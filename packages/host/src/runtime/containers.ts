@@ -18,7 +18,9 @@ export interface Containers {
   forget(target: string): Promise<void>;
 }
 
-export function createContainers({ name: fleet, directories, environment, settings, timers }: HostOptions): Containers {
+export function createContainers(options: HostOptions): Containers {
+  const { name: fleet, directories, environment, settings, timers } = options;
+  const warn = (text: string, target: string): void => options.warn('containers', text, target);
   const directory = join(directories.state, 'images');
   async function load() {
     const driver = await import('@idunn/drivers/containers');
@@ -31,7 +33,14 @@ export function createContainers({ name: fleet, directories, environment, settin
       directory,
       releaseDirectory: (release) => releaseDirectory(directories.releases, release),
     });
-    const manager = driver.createContainerManager({ engine, images, fleet, runtime: directories.runtime, timers });
+    const manager = driver.createContainerManager({
+      engine,
+      images,
+      fleet,
+      runtime: directories.runtime,
+      timers,
+      warn,
+    });
     return { socket, images, manager, trial: () => driver.tryContainers(socket()) };
   }
   let loading: ReturnType<typeof load> | undefined;

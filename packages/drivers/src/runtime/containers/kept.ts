@@ -30,6 +30,7 @@ export function keptContainers(
   ofFleet: Readonly<Record<string, string>>,
   daemon: string,
   timers: Timers,
+  warn?: (text: string, target: string) => void,
 ) {
   const turns = new Turns();
   const isKept = ({ Name = '' }: Container): boolean => Name.endsWith(KEPT);
@@ -62,7 +63,11 @@ export function keptContainers(
     }
     const ranMs = ({ State }: Container): number => Date.parse(State.FinishedAt ?? '') - Date.parse(State.StartedAt);
     const [, ...shorter] = kept.slice(0, -NEWEST_KEPT).toSorted((a, b) => ranMs(b) - ranMs(a) || 0);
-    for (const { Id } of shorter) await engine.remove(Id);
+    for (const one of shorter) {
+      const [name, lost] = [one.Name?.replace('/', ''), (await placesOf(one))?.join(', ') ?? 'its files'];
+      const text = `The kept container ${name} was deleted, with ${lost}, for a newer one. Add a store to keep such data.`;
+      if ((await engine.remove(one.Id)).ok) warn?.(text, target);
+    }
   }
 
   async function copyOut(container: string, path: string, draft: string): Promise<string | null> {

@@ -42,6 +42,7 @@ export interface ContainerManagerOptions {
   readonly fleet: string;
   readonly runtime: string;
   readonly timers: Timers;
+  readonly warn?: (text: string, target: string) => void;
 }
 
 type Start = ManagedStart<ContainerContract>;
@@ -57,7 +58,7 @@ export function createContainerManager(
   /** Label by runtime directory: two fleets may have the same id, but never the same directory. */
   const ofFleet = { 'idunn.runtime': runtime };
   const daemon = randomUUID();
-  const kept = keptContainers(engine, ofFleet, daemon, timers);
+  const kept = keptContainers(engine, ofFleet, daemon, timers, options.warn);
 
   /**
    * Removes containers that a dead daemon requested. The engine may create one after the next daemon already found none
