@@ -45,7 +45,13 @@ async function guests(t: TestContext) {
   const wrote = await idunn('init', '--port', String(port));
   assert.equal(wrote.code, 0, wrote.all);
   await fleet.daemon();
-  return { source, idunn, url: `http://127.0.0.1:${port}`, recipe: join(source, 'deployment/idunn/recipe.toml') };
+  return {
+    fleet,
+    source,
+    idunn,
+    url: `http://127.0.0.1:${port}`,
+    recipe: join(source, 'deployment/idunn/recipe.toml'),
+  };
 }
 
 test('one patch of idunn try takes an app live, and init keeps it', { skip: needsGroups }, async (t) => {
@@ -81,7 +87,7 @@ test('one patch of idunn try takes an app live, and init keeps it', { skip: need
 });
 
 test('a first up says what a trial finds, after a failure or in place of a guess', { skip: needsGroups }, async (t) => {
-  const { source, idunn, recipe } = await guests(t);
+  const { fleet, source, idunn, recipe } = await guests(t);
   const certain = (await readFile(recipe, 'utf8')).replaceAll('# Guess:', '#');
   await writeFile(recipe, certain);
   commitAll(source, 'Say how guests is deployed');
@@ -93,4 +99,11 @@ test('a first up says what a trial finds, after a failure or in place of a guess
   commitAll(source, 'Guess');
   const refused = await idunn('up', '--json');
   assert.deepEqual([refused.code, JSON.parse(refused.out).refusal.code], [3, 'guess-unconfirmed'], refused.all);
+
+  const elsewhere = await fleet.idunn('up', 'guests');
+  assert.match(elsewhere.err, /a trial found that[^]*kept-here/);
+  const asked = { kind: 'up', operationId: 'op-untried', target: 'guests', ref: null } as const;
+  const batch = { kind: 'up', operationId: 'op-batch', title: 'up', targets: [{ target: 'guests', ref: null }] };
+  for (const answer of [await fleet.client.command(asked), await fleet.client.submitBatch({ ...batch, kind: 'up' })])
+    assert.equal(answer.ok || answer.refusal.code, 'guess-unconfirmed');
 });

@@ -63,6 +63,7 @@ import { stopChanger } from './stops.ts';
 import type { Telemetry } from './telemetry/compose.ts';
 import { driverChecks } from './trials.ts';
 import { targetTrier } from './try/try-target.ts';
+import { untriedGuard } from './try/untried.ts';
 import { upcoming } from './upcoming.ts';
 import { variableParts } from './variables/variables.ts';
 import { dossierAnswer } from './verify/answer.ts';
@@ -173,6 +174,7 @@ export function apiParts(
       const revoked = whySourceRevoked(engine.releases, planned.value.plan);
       return revoked === null ? ok(planned.value.plan) : refused(revoked);
     },
+    whyUntried: untriedGuard(context, drivers.release),
     waitsOf(plan) {
       if (isStaticPlan(plan)) return null;
       const bound = context.fleet.last.fleet.bindings.get(plan.target);

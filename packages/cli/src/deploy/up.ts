@@ -1,5 +1,3 @@
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import type { CommandRequest, RefusalAnswer } from '@idunn/client';
 import type { Digest } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
@@ -9,6 +7,8 @@ import type { FollowOptions } from '../follow/follow.ts';
 import { reject, run } from '../follow/submit.ts';
 import type { ArtifactWord } from './artifact-option.ts';
 import { refToDeploy } from './ref.ts';
+
+const OF_THE_PROGRAM = /^(?:candidate-|rehearsal-failed|migration-(?:rehearsal-)?failed|process-exited)/;
 
 export interface UpOptions extends CommonOptions, FollowOptions {
   readonly ref?: string;
@@ -44,7 +44,7 @@ export async function up(environment: Environment, target: string, options: UpOp
     const planned = await context.client.updateTools(target, ref.value);
     if (!planned.ok) return reject(context, target, planned.refusal);
   }
-  const request: CommandRequest = {
+  const request: CommandRequest & { kind: 'up' } = {
     kind: 'up',
     operationId,
     ...asked,
@@ -64,16 +64,19 @@ export async function up(environment: Environment, target: string, options: UpOp
       alone,
     );
   };
-  const deploy = (follow: FollowOptions = {}): Promise<number> =>
-    run(context, request, { ...options, ...follow }, isAlone ? {} : { 'providers-needed': withProviders });
-  if (brought !== null || !(await mayBeFirst(context, target))) return deploy();
-  return (await import('../try/first-up.ts')).firstUp(context, target, ref.value, deploy);
-}
-
-/** Whether the command runs in an app's directory, for a service that has never been live. */
-async function mayBeFirst({ environment, client }: Context, target: string): Promise<boolean> {
-  if (!existsSync(join(environment.directory, 'deployment/idunn/recipe.toml'))) return false;
-  const status = await client.status(target);
-  const known = status.ok ? status.value.targets[0] : undefined;
-  return known !== undefined && !(known.admitted ?? known.static ?? known.down);
+  const others = isAlone ? {} : { 'providers-needed': withProviders };
+  let code = '';
+  const watched: FollowOptions = { ...options, onOutcome: ({ refusal }) => void (code = refusal?.code ?? '') };
+  const first = () => import('../try/first-up.ts');
+  const exit = await run(context, request, watched, {
+    ...others,
+    async 'guess-unconfirmed'(why) {
+      const tried = await (await first()).confirmGuesses(context, asked, why, options.from);
+      if (!tried.ok) return reject(context, target, tried.refusal);
+      return run(context, { ...request, triedCommit: tried.value }, options, others);
+    },
+  });
+  if (OF_THE_PROGRAM.test(code) && brought === null && !context.json)
+    await (await first()).explainFailure(context, asked);
+  return exit;
 }

@@ -53,6 +53,7 @@ import type { PackageTransfers } from '../registry/transfers.ts';
 import type { RouteSettingsKeeper } from '../routes/settings.ts';
 import type { ChangeStop } from '../stops.ts';
 import type { TryTarget } from '../try/try-target.ts';
+import type { WhyUntried } from '../try/untried.ts';
 import type { Sampler } from '../usage/sampler.ts';
 import type { EndingParts } from './ending-deps.ts';
 import type { MachineParts } from './machine-routes.ts';
@@ -120,6 +121,7 @@ export interface ApiParts {
   /** Reloads the fleet's files. Naming one target in `about` is cheaper, and still returns the whole fleet. */
   fleet(about?: string): Promise<Outcome<FleetAnswer>>;
   plan(target: string, ref: string | null, signal: AbortSignal, choices?: BuildChoices): Promise<Outcome<AnyPlan>>;
+  readonly whyUntried?: WhyUntried;
   /** Keeps a prebuilt artifact, if the target's binding admits uploads. */
   keepUpload(
     target: string,

@@ -109,6 +109,8 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     const command = { ...body, ...(named && { transaction: named.id }), ...(await by()) };
     const checked = await checkCommand(parts, command, known);
     if (!checked.ok) return checked;
+    const untried = command.kind === 'up' ? await parts.whyUntried?.(command, signal) : null;
+    if (untried) return untried;
     const needsOthers = 'target' in command ? await whyNotAlone(parts, command, signal) : null;
     if (needsOthers !== null) return needsOthers;
     const receipt = await (command.kind === 'restart'

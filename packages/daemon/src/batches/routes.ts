@@ -48,6 +48,10 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
     if (again !== null) return answer(again);
     if (parts.ending.isEnding()) return refused(refusal('fleet-ending', 'The daemon is about to exit.'));
     const order = (await whyUnknown(targets)) ?? (await orderOf(parts, body, signal));
+    for (const { target, request } of order.ok ? order.value.entries : []) {
+      const untried = request.kind === 'up' ? await parts.whyUntried?.({ target, ref: request.ref }, signal) : null;
+      if (untried) return untried;
+    }
     // If the client has left, the order may lack the targets whose plans were cut off.
     if (signal.aborted) return refused(refusal('intake-uncertain', 'The request was withdrawn.'));
     return answer(order.ok ? await batches.submit(asking, order.value) : order);

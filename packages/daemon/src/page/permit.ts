@@ -98,7 +98,7 @@ async function ofCommand(asked: Routed): Promise<Need> {
     // A further replica has the record TARGET~N.
     return stewardOf(target?.replace(/~\d+$/, ''));
   }
-  if ('newState' in asked.body || 'withoutUndo' in asked.body) return null;
+  if ('newState' in asked.body || 'withoutUndo' in asked.body || 'triedCommit' in asked.body) return null;
   if (kind === 'takeover' || ('allowBreaking' in asked.body && isOneOf(kind, 'up', 'rollback'))) {
     return bringsArtifacts(asked.body) ? null : 'operate';
   }

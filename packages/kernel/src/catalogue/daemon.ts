@@ -45,7 +45,7 @@ export const daemonErrors = entries({
     remedy: 'Correct the named file, or name another fleet with --fleet.',
   }),
   'guess-unconfirmed': userFinal({
-    reason: 'A trial before the first deployment contradicted what idunn init had guessed.',
+    reason: 'No trial before the first deployment confirmed what idunn init had guessed.',
     remedy: 'Run idunn try --apply, and commit the recipe.',
   }),
   'init-exists': userFinal({

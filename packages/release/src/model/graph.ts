@@ -62,6 +62,8 @@ export interface Declaration extends Omit<GraphContract, 'dependencies'>, Offeri
   readonly dependencies: readonly OpenDependency[];
   /** The dependencies that the binding satisfies from outside the fleet. They do not affect ordering. */
   readonly external?: readonly PlannedDependency[];
+  /** The commit, if a service's recipe or binding has a line that `init` marked as a guess. */
+  readonly guessedIn?: string;
 }
 
 const LOOPBACK: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };

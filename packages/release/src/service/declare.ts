@@ -54,7 +54,9 @@ export async function declare(
   const external = recipe.dependency
     .filter(({ capability }) => externalOf(binding, capability) !== undefined)
     .map((need) => bindDependency(fleet, binding, { ...need, provider: null }));
-  return ok({ ...declarationOf(fleet, recipe, binding), external });
+  const isGuessed = recipe.service && [parsed.value, bound].some(({ document }) => /^# Guess:/m.test(document.text));
+  const guessed = isGuessed && { guessedIn: resolved.value.facts.commit };
+  return ok({ ...declarationOf(fleet, recipe, binding), external, ...guessed });
 }
 
 /** A ref that equals the serving commit selects the serving package, even if its tag has moved. */
