@@ -4,7 +4,6 @@ import { RECORD_KINDS } from '@idunn/authority';
 import { OPERATOR_SOCKET } from '@idunn/client';
 import {
   BOOTSTRAP_KIND,
-  BUILD_SECRETS_KIND,
   createSecretStore,
   type Keyring,
   openKeyring,
@@ -54,6 +53,7 @@ export const DAEMON_KINDS = [
   BOOTSTRAP_KIND,
   ...EXEC_KINDS,
   ...PAGE_KINDS,
+  BUILD_SECRETS_KIND,
   POLL_KIND,
   TRIAL_KIND,
   WATCH_KIND,

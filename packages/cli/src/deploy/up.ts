@@ -1,6 +1,6 @@
 import type { CommandRequest, RefusalAnswer } from '@idunn/client';
 import type { Digest } from '@idunn/kernel';
-import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
+import { type CommonOptions, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
