@@ -137,7 +137,9 @@ async function deploy(context: Context, { target, commit }: TargetRecovery): Pro
     return Promise.resolve(EXIT.failed);
   };
   const request = { kind: 'up', operationId: operation(context.environment), target, ref: commit } as const;
-  const code = await run(context, request, {}, { 'providers-needed': later });
+  // That commit was live before, so its guesses need no trial.
+  const asTried = () => run(context, { ...request, triedCommit: commit ?? '' }, {}, { 'providers-needed': later });
+  const code = await run(context, request, {}, { 'providers-needed': later, 'guess-unconfirmed': asTried });
   return code === EXIT.done ? 'serving' : outcome;
 }
 

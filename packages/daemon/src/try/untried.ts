@@ -1,6 +1,7 @@
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { ReleaseService } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
+import { readRecord } from '../records.ts';
 import { builtLast } from '../verify/dossier.ts';
 
 export type WhyUntried = (
@@ -20,12 +21,16 @@ export function untriedGuard({ fleet, store }: DaemonContext, release: ReleaseSe
     // The request waits for this fetch, which a binding by hand with a remote origin is spared.
     const isSpared = /:\/\/|@/.test(origin) && bound?.document.text.includes('Written by') !== true;
     if (bound === undefined || isSpared || (await builtLast(store, target)) !== null) return null;
+    // On a restored server, only this shows that it has been live.
+    if ((await readRecord(store, 'target', target))?.state !== undefined) return null;
     if (triedCommit !== undefined) tried.set(target, triedCommit);
     const declared = await release.declare({ target, ...(ref !== null && { ref }) }, signal);
     const commit = declared.ok ? declared.value.guessedIn : undefined;
     if (commit === undefined || commit === tried.get(target)) return null;
     const reason = `${target} has never been live, and no trial has confirmed the guesses of idunn init.`;
-    const remedy = `Run idunn up ${target} in a clone of the app, which tries them. Or delete the lines "# Guess:".`;
+    const remedy =
+      `Run idunn up ${target} in a clone of the app, which tries them. ` +
+      'Or check the lines "# Guess:" in its recipe and binding, and delete them.';
     return refused(refusal('guess-unconfirmed', reason, { remedy, detail: { commit, origin } }));
   };
 }

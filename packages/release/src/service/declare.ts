@@ -54,7 +54,10 @@ export async function declare(
   const external = recipe.dependency
     .filter(({ capability }) => externalOf(binding, capability) !== undefined)
     .map((need) => bindDependency(fleet, binding, { ...need, provider: null }));
-  const isGuessed = recipe.service && [parsed.value, bound].some(({ document }) => /^# Guess:/m.test(document.text));
+  // The page's own recipe is in the binding. Its guesses were shown there, and no command could try them.
+  const isCommitted = parsed.value.document.text !== binding.source.fallback?.recipe;
+  const isGuessed =
+    recipe.service && isCommitted && [parsed.value, bound].some(({ document }) => /^# Guess:/m.test(document.text));
   const guessed = isGuessed && { guessedIn: resolved.value.facts.commit };
   return ok({ ...declarationOf(fleet, recipe, binding), external, ...guessed });
 }

@@ -44,8 +44,8 @@ export const unplanned = (target: string, { installsTools }: DeployEvidence): Re
       })
     : outOfPlanningTime(
         'No plan could be made in time.',
-        `If the repository is large or a download slow, run idunn plan ${targetOf(target)}, which fetches for as long ` +
-          'as it takes. Then repeat this command.',
+        `If the repository is large or a download slow, run idunn plan ${targetOf(target)}, which fetches for ` +
+          'as long as it takes. Then repeat this command.',
       );
 
 /** `overdue` for the phase's own deadline. */

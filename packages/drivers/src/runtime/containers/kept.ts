@@ -65,7 +65,7 @@ export function keptContainers(
     const [, ...shorter] = kept.slice(0, -NEWEST_KEPT).toSorted((a, b) => ranMs(b) - ranMs(a) || 0);
     for (const one of shorter) {
       const [name, lost] = [one.Name?.replace('/', ''), (await placesOf(one))?.join(', ') ?? 'its files'];
-      const text = `The kept container ${name} was deleted, with ${lost}, for a newer one. Add a store to keep such data.`;
+      const text = `The kept container ${name} was deleted, with ${lost}, for a newer one. A store would keep that.`;
       if ((await engine.remove(one.Id)).ok) warn?.(text, target);
     }
   }
