@@ -11,6 +11,8 @@ const LACKS = /missing|required|not (?:set|defined|f(?:ou|i)nd|configured|provid
 const NAMED = /KeyError: '([A-Z]\w+)'|Set the (\w+) env|resolve placeholder '([A-Z]\w+)'|^(\w+)\n +Field required/gm;
 const NO_VARIABLE = /^(?:ERR|ERROR|E[A-Z]+$|MODULE_NOT|FATAL|WARN|INFO|DEBUG|NULL|NOT$|SQL|JSON|URL$|API$|HTTP$|TLS$)/;
 const DJANGO_SETTING = /\b(?:[Rr]equested setting |settings\.)\w+/g;
+/** "KEY or KEY_FILE must be set": the first is enough, and both together may be an error. */
+const ALTERNATIVES = /(?<=\b[A-Z][A-Z0-9_]{2,63}['"`]?),? \(?(?:or|nor) ['"`$]?[A-Z][A-Z0-9_]{2,63}\b/g;
 const INFORMS = /^.{0,40}\bINFO\b.*/gm;
 const VARIABLES_LIMIT = 24;
 const NO_TABLES =
@@ -42,7 +44,7 @@ function missingVariables(start: TrialStart, errors: string): readonly TrialFind
   const named = [...errors.matchAll(NAMED)].map((match) => (match.slice(1).find(Boolean) ?? '').toUpperCase());
   // A traceback quotes source lines, which are indented by four, and a warning has not stopped the app.
   const complaints = errors.split('\n').filter((line) => LACKS.test(line) && !/warn|^ {4}\S.*\(/i.test(line));
-  const plain = complaints.map((line) => line.replaceAll(DJANGO_SETTING, ''));
+  const plain = complaints.map((line) => line.replaceAll(DJANGO_SETTING, '').replaceAll(ALTERNATIVES, ''));
   const mentioned = namesIn(plain, /./).filter((name) => mayBeVariable(start, name));
   const missing = [...new Set([...named, ...mentioned.filter((name) => !NO_VARIABLE.test(name))])];
   // An app may check the form of a value, so a failed start is tried again with likely ones.

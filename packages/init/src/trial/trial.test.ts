@@ -119,6 +119,13 @@ test('variables that an app names one by one end in one list, and a signing key 
   assert.deepEqual(recipe.service.required_environment, ['PORT', 'JWT_SECRET', ...asked]);
 });
 
+test('of two variables that an error offers, only the first is asked for', async () => {
+  for (const crash of ['PS_LOGIN or PS_LOGIN_FILE must be set', 'missing: neither "PS_LOGIN" nor "PS_HASH"']) {
+    const { asked, open } = await tried((given) => ('PS_LOGIN' in given ? {} : { crash }));
+    assert.deepEqual([asked, open], [['PS_LOGIN'], []]);
+  }
+});
+
 test('a name in an error is not asked for if a value changes nothing', async () => {
   const { asked, open } = await tried(() => ({ crash: 'Error: table USER_ROLES is missing' }));
   assert.deepEqual([asked, open], [[], ['service main']]);
