@@ -57,7 +57,9 @@ function healthFindings({ seen: { pages }, recipe: { health } }: TrialStart): re
         id: 'health',
         kind: 'fault',
         what: `the health path ${answerOf(probe)}`,
-        remedy: 'Set health.path in the recipe to a path that answers 200 while the app is healthy.',
+        remedy: isWrongPath
+          ? 'Set health.path in the recipe to a path that answers 200 while the app is healthy.'
+          : 'The app itself fails. A server that it connects to, or its output, may be the cause.',
         attempts: isWrongPath ? [...better.slice(0, 1), probing('/', ANY_ANSWER)] : [],
       },
     ];

@@ -131,6 +131,16 @@ test('a name in an error is not asked for if a value changes nothing', async () 
   assert.deepEqual([asked, open], [[], ['service main']]);
 });
 
+test('sibling directories that the app makes are one store, and two of one name are two', async () => {
+  const paths = ['dbs/_users/LOG', 'dbs/users/LOG', 'dbs/uploads/a.png', 'a/uploads/x.png', 'b/uploads/y.png'];
+  const { recipe, open } = await tried(() => ({ writes: paths.map((path) => ({ path })) }));
+  const stores = recipe.state.store.map(({ id, mount }: { id: string; mount: string }) => `${id} ${mount}`);
+  assert.deepEqual(
+    [stores.slice(0, 2), stores[2].split(' ')[1], open],
+    [['dbs dbs', 'uploads a/uploads'], 'b/uploads', []],
+  );
+});
+
 test('a directory with a database is kept whole, a cache is scratch, and a person’s lines stay', async () => {
   const writes = [
     { path: 'data/db/shop.db', kind: 'sqlite' as const },

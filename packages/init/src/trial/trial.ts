@@ -1,3 +1,4 @@
+import { isDeepStrictEqual as isSame } from 'node:util';
 import type { TrialObservation, TryRequest } from '@idunn/schemas';
 import { type Answer, answered } from '@idunn/schemas/answer';
 import { parse } from 'smol-toml';
@@ -42,6 +43,12 @@ function findingsOf(start: TrialStart): readonly TrialFinding[] {
   return [...judges, ...(hasAnswered(start.seen) ? [settingsFindings] : [])].flatMap((judge) => judge(start));
 }
 
+/** Two attempts would give one name to different tables. The second gets another name in the next start. */
+const clash = (one: Tried, other: Tried): boolean =>
+  one.edits.some((a) =>
+    other.edits.some((b) => a.kind === 'table' && b.kind === 'table' && a.section === b.section && !isSame(a, b)),
+  );
+
 /** How far a start got. An attempt that lowers this has done harm. */
 const progressOf = (seen: TrialObservation): number =>
   hasAnswered(seen) ? 2 : seen.runs.some((run) => run.kind === 'build' && hasFailed(run)) ? 0 : 1;
@@ -80,6 +87,7 @@ export async function runTrial(
           ? []
           : [{ ...attempt, id, what, isNeeded: kind !== 'hint' || id.startsWith('variable ') }];
       })
+      .filter((one, at, all) => !all.slice(0, at).some((other) => clash(one, other)))
       .slice(0, atOnce);
     if (added.length === 0) break;
     const next = await start(added);

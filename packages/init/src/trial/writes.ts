@@ -95,11 +95,21 @@ function placeOf(start: TrialStart, { place, path, kind }: ObservedWrite): strin
   const directories = parts.slice(0, kind === 'directory' ? undefined : -1);
   const upTo = (at: number): string => parts.slice(0, at + 1).join('/');
   const named = directories.findIndex(
-    (part, at) => (PASSING_DIRECTORY.test(part) || DATA.test(part)) && !hasCode(start, upTo(at)),
+    (part, at) =>
+      (PASSING_DIRECTORY.test(part) || DATA.test(part) || (place === 'release' && isDataParent(start, upTo(at)))) &&
+      !hasCode(start, upTo(at)),
   );
   const directory = named === -1 ? directories.join('/') : upTo(named);
   const isOwn = directory === '' || directory === start.recipe.service?.cwd;
   return isOwn || (kind === 'sqlite' && hasCode(start, directory)) ? path : directory;
+}
+
+/** The app fills several folders of a directory that Git does not have. It may add more later, so all of it is kept. */
+function isDataParent({ seen, facts }: TrialStart, directory: string): boolean {
+  const inside = seen.written.filter(({ place, path }) => place === 'release' && isWithin(path, directory));
+  const folders = new Set(inside.map(({ path }) => path.slice(directory.length + 1).split('/')[0] ?? ''));
+  const ofData = [...folders].filter((name) => !PASSING_DIRECTORY.test(name) && !NEEDLESS.test(name));
+  return ofData.length > 1 && !facts.tracked.some((path) => isWithin(path, directory));
 }
 
 function hasCode({ facts }: TrialStart, directory: string): boolean {
@@ -118,7 +128,9 @@ function findingsFor(start: TrialStart, id: string, all: readonly ObservedWrite[
   const lost = (what: string, attempts: readonly TrialAttempt[]): readonly TrialFinding[] => {
     return [{ id, kind: 'fault', what, remedy: ADD_STORE, attempts }];
   };
-  const keeping = (edits: readonly TrialEdit[]): readonly TrialAttempt[] => [{ change: 'a store keeps it', edits }];
+  const keeping = (edits: readonly TrialEdit[]): readonly TrialAttempt[] => [
+    { change: `a store keeps ${place}`, edits },
+  ];
   if (first.place === 'store') return inStore(start, id, first.store ?? '', databases);
   if (first.place === 'state') {
     const edits = databases.includes(place) ? [store(start, 'sqlite', place)] : directory(start, place, '', databases);
