@@ -14,7 +14,11 @@ export interface Guess {
   readonly because: string;
 }
 
-export const declaredFact = (what: string, because: string): Guess => ({ kind: 'declared', what, because });
+/** A line of code may run only under a condition, or never. So what cites one is no more than a suspicion. */
+export const declaredFact = (what: string, because: string): Guess =>
+  /\.(?:[cm]?[jt]sx?|py|go|java|kt|rb|rs):\d/.test(because)
+    ? suspicion(what, because)
+    : { kind: 'declared', what, because };
 export const suspicion = (what: string, because: string): Guess => ({ kind: 'suspected', what, because });
 
 /** Something that could not be determined, and what the user should do about it. */

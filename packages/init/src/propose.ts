@@ -123,17 +123,18 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
     !state.stores.some((one) => one.path !== path && isWithin(path, one.path)) &&
     !words.includes(`{state-path:${id}}`) &&
     !words.includes('{state-root}');
-  const stores = state.stores.filter((store) => !isUnused(store));
+  const used = state.stores.filter((store) => !isUnused(store));
   const outdated = state.stores.filter(isUnused).map((store) => keptFact(store, '').what);
   const guesses = [...state.guesses.filter(({ what }) => !outdated.includes(what)), ...given.guesses];
-  const rest = isGuessed && !usesSdk ? unkept(running, stores, settings) : { guesses: [], doubts: [] };
+  const { stores, ...rest } =
+    isGuessed && !usesSdk ? unkept(running, used, settings, isAsItIs) : { stores: used, guesses: [], doubts: [] };
   guesses.push(...rest.guesses);
-  doubts.push(...serverDoubts(running, stores, postgres !== null, doubts), ...rest.doubts);
+  doubts.push(...serverDoubts(running, used, postgres !== null, doubts), ...rest.doubts);
   const port = isAsItIs || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
   // A Procfile or a framework implies that the program reads PORT.
   const readsPort = settings.serves || procfileCommand(facts, 'web') !== undefined;
   const reached = [...all, ...(readsPort ? port : [])];
-  if (!usesSdk) doubts.push(...unreached(launch, reached, stores));
+  if (!usesSdk) doubts.push(...unreached(launch, reached, used));
   guesses.push(...health.guesses);
   const { releaseCommand, ...released } = guessReleaseCommand(facts, release, stores.length > 0 || postgres !== null);
   guesses.push(...further.guesses, ...released.guesses);
@@ -158,7 +159,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const mayMigrate = stores.length > 0 && postgres === null && wishes.asItIs !== true && releaseCommand === undefined;
   const migrates = !mayMigrate ? null : guessMigrations(facts, launch);
   if (migrates !== null) guesses.push(migrates.guess);
-  const mayLoseData = isGuessed && stores.length === 0 && postgres === null && sqliteSign(running) !== null;
+  const mayLoseData = isGuessed && used.length === 0 && postgres === null && sqliteSign(running) !== null;
   const untried = isSuspected === true ? because : mayLoseData ? 'it keeps no data, although it uses SQLite' : null;
   const proposal: Proposal = {
     ...launch,

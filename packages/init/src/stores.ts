@@ -135,32 +135,41 @@ export function withWholeDirectories(facts: Facts, { stores, guesses }: GuessedS
 
 const NO_PLACE = 'nothing tells the program where its data is';
 
-/** What may be data, and has no store. */
+/** What may be data, and has no store. A declared volume gets one here, although nothing leads the program to it. */
 export function unkept(
   facts: Facts,
   stores: readonly Store[],
   settings: MergedSettings,
-): Pick<Proposal, 'guesses' | 'doubts'> {
+  isAdopted: boolean,
+): Pick<Proposal, 'stores' | 'guesses' | 'doubts'> {
   const { postgres, knowsState } = settings;
   const isKept = (volume: string): boolean =>
     LOGS.test(volume) ||
     stores.some(
       ({ path, mount }) => path === posix.basename(volume) || isWithin(volume, mount) || isWithin(mount ?? '', volume),
     );
-  const open = declaredOf(facts).volumes.filter(({ value }) => !isKept(value));
-  const lost = [...Map.groupBy(open, ({ where }) => where)].map(
-    ([where, all]) => `${where} keeps ${all.map(({ value }) => value).join(' and ')}`,
-  );
-  const isEmpty = stores.length === 0 && postgres === null && !knowsState;
-  const sign = lost.join(', ') || (isEmpty ? sqliteSign(facts) : null);
+  const open = declaredOf(facts).volumes.filter(({ value }) => !isAdopted && !isKept(value));
+  const state = { stores: [...stores], guesses: [] as Guess[] };
+  const unplaced = open.map(({ value, where }) => {
+    // Outside its container, a program usually takes the directory of the same name in its own.
+    const [path, guess] = [posix.basename(value).replace(/^\.*/, '') || 'data', `${where} keeps ${value}`];
+    const mount = inTree(value) ?? inTree(posix.basename(value)) ?? '.';
+    const isFree = !holdsFiles(facts, mount) && !stores.some((one) => isWithin(one.mount ?? '', mount));
+    const { id } = withStore(state, { kind: 'files', path, guess, ...(isFree && { mount }) }, guess);
+    return {
+      what: `${guess}, but ${NO_PLACE}${isFree ? `, unless it takes ./${mount} by itself` : ''}`,
+      remedy: `idunn try shows what it writes. Give it {state-path:${id}} in a variable or argument of the binding.`,
+    };
+  });
+  const isEmpty = state.stores.length === 0 && postgres === null && !knowsState;
+  const sign = isEmpty ? sqliteSign(facts) : null;
   const remedy = `idunn try shows what it writes. ${DECLARE}`;
   const doubts = [
-    ...(sign === null
-      ? []
-      : [{ what: `${sign}, but ${stores.length === 0 ? NO_PLACE : 'no store is there'}`, remedy }]),
+    ...unplaced,
+    ...(sign === null ? [] : [{ what: `${sign}, but ${NO_PLACE}`, remedy }]),
     ...(knowsState || stores.some(({ kind }) => kind === 'files') ? [] : uploadDoubts(facts)),
     ...(postgres === null ? existingData(facts, stores) : []),
   ];
-  const guesses = isEmpty && doubts.length === 0 ? [suspicion('it keeps no files', 'nothing declares any')] : [];
-  return { guesses, doubts };
+  if (isEmpty && doubts.length === 0) state.guesses.push(suspicion('it keeps no files', 'nothing declares any'));
+  return { ...state, doubts };
 }

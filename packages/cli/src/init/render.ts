@@ -66,8 +66,8 @@ export function renderInit(report: InitReport, style: Style): string[] {
       ? [`${style.good(signs.yes)} both files are valid on ${machine}`, ...startText(report)]
       : [`${style.bad(signs.no)} ${plural(faults.length, 'mistake')} to correct before the first plan`]),
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
-    ...(state === null ? [] : [`  its data is kept in ${report.stores?.join(', ') ?? state}`]),
-    ...(state === null && report.postgres === undefined ? [] : [`  its data is backed up ${DAILY_BACKUPS}`]),
+    ...(state === null ? [] : [`  the only files that Idunn keeps are in ${report.stores?.join(', ') ?? state}`]),
+    ...(state === null && report.postgres === undefined ? [] : [`  what it keeps is backed up ${DAILY_BACKUPS}`]),
     ...(asked.length === 0 ? [] : ['', style.bold('It needs these values from you')]),
     ...asked.map(({ name, why }) => `  ${name}  ${style.dim(why)}`),
     '',

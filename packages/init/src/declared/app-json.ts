@@ -19,7 +19,9 @@ export function readAppJson(file: string, text: string): DeploymentFile {
     releaseCommand: scripts?.dokku?.predeploy,
     healthPath: healthchecks?.web.find(({ path }) => path)?.path,
     variables: Object.entries(env).map(([name, { value = null, required, generator }]) =>
-      generator === 'secret' ? generated(name) : variable(name, value, required && !value),
+      generator === 'secret'
+        ? generated(name)
+        : { ...variable(name, value, !value), ...(!required && { isRequired: false }) },
     ),
     others: addons.map((image) => ({ name: 'an add-on', image })),
     doubts: notScheduled(

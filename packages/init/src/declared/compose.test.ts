@@ -55,12 +55,12 @@ test('only what the operator must decide is asked for, and a tick lists what the
   assert.deepEqual((await declared(composed('image: shop:dev\n    environment: [A=b]'))).variables, []);
 });
 
-test('each volume is a store, scratch or a doubt, and a URL into one leads to its store', async () => {
+test('each volume is a store or scratch, and a URL into one leads to its store', async () => {
   const files = composed(
     'volumes: [a:/srv/data, b:/srv/logs, c:/media, ./.env:/srv/.env]\n    environment: [DB=sqlite:////srv/data/a.db]',
   );
   const [stack, image] = [await proposed(files, STACK), await proposed(files)];
-  assert.deepEqual([stack.stores.map(({ mount }) => mount), stack.service.scratch], [['data'], ['logs']]);
+  assert.deepEqual([stack.stores.map(({ mount }) => mount), stack.service.scratch], [['data', 'media'], ['logs']]);
   assert.equal(stack.variables.find(({ name }) => name === 'DB')?.value, 'sqlite:///{state-path:data}/a.db');
   assert.match(doubtsOf(stack), /compose.yml keeps \/media, but/);
   assert.deepEqual([image.stores.map(({ id }) => id), image.service.scratch], [['data', 'media'], ['/srv/logs']]);

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { parseEnv } from 'node:util';
 import { CODE, type Facts, textOf } from '../facts.ts';
 import { isWithin } from '../paths.ts';
 import { type ComposeService, composeServices, settled } from './compose-file.ts';
@@ -13,6 +14,8 @@ const ASSETS = /(?:^|\/)(?:public|static|assets|media|uploads)\/|\.sh$/;
 const isCode = (path: string): boolean => CODE.test(path) && !ASSETS.test(path);
 /** A single file, or built assets that are shared with a web server. */
 const NO_DATA = /\w\.\w+$|\/\.(?:env|\w+rc|ht\w+)$|\/(?:public|static)(?:files|_collected)?$/;
+/** Such a directory holds data, even if Git has a first database or a sample in it. */
+const DATA = /[/_.-](?:data|db|databases?|sqlite|storage|state|uploads?|media|files|attachments|backups?)(?:\/|$)/;
 const OF_THE_SYSTEM = /^\/(?:etc|dev|proc|sys|run|var\/run)(?:\/|$)/;
 /** The beginning of a command that waits for another service. */
 const WAITS = /^.{0,200}?(?:wait-for|\/dev\/tcp|pg_isready|nc -z).*?(?:\bdone\s*(?:;|&&)| -- |&&)\s*/s;
@@ -70,10 +73,13 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
       one.isReadOnly ||
       OF_THE_SYSTEM.test(one.source) ||
       NO_DATA.test(one.target) ||
-      held(one).some((path) => !/\.(?:git)?(?:keep|ignore)$/.test(path)),
+      held(one).some((path) => (DATA.test(one.target) ? isCode(path) : !/\.(?:git)?(?:keep|ignore)$/.test(path))),
   );
   const link = /^include(?=:)|(?<=^ +)extends(?=:)/m.exec(text)?.[0];
   const setting = [...app.environment].find(([name, value]) => selectsDevelopment(name, settled(value)));
+  // Compose fills in variables from the .env beside it.
+  const dotEnv = parseEnv(textOf(facts, at('.env')) ?? '');
+  const fromDotEnv = (value: string | null) => dotEnv[/^\$\{?(\w+)\}?$/.exec(value ?? '')?.[1] ?? ''] ?? null;
   const signs = [
     FOR_DEVELOPMENT.test(file) && 'its name says so',
     // A server may mount its checkout, but does not write to it.
@@ -101,7 +107,7 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
     healthcheck: healthcheck?.disable === true ? null : healthcheck?.test,
     volumes: mounts.filter((one) => !lost.includes(one)).map(({ target }) => target),
     variables: [...app.environment].map(([name, value]) =>
-      variable(name, settled(value), /\$\{\w+:?\?/.test(value ?? '')),
+      variable(name, settled(value) ?? fromDotEnv(value), /\$\{\w+:?\?/.test(value ?? '')),
     ),
     hasEnvFile: app.env_file !== undefined,
     others,

@@ -58,7 +58,8 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
   const [server, ...others] = platforms.filter(({ laptop }) => laptop === undefined);
   const isBase = ({ file, others = [] }: DeploymentFile): boolean =>
     file === baseOf(server?.file ?? '') && others.every(({ name }) => server?.others?.some((one) => one.name === name));
-  const rivals = others.filter((one) => !isBase(one)).map(({ file }) => file);
+  const heroku = read(/^app\.json$/, readAppJson);
+  const rivals = [...others.filter((one) => !isBase(one)), ...(server ? heroku : [])].map(({ file }) => file);
   const platform = server ?? platforms.find(({ build }) => build) ?? platforms[0] ?? null;
   if (rivals.length > 0) {
     doubts.push({
@@ -75,12 +76,17 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
   );
   const files = [
     ...read(/^Procfile$/, readProcfile),
-    ...(server ? [server] : []),
-    ...read(/^app\.json$/, readAppJson),
+    ...(server ? [server, ...heroku.map(onlyKeys)] : heroku),
     ...examples,
   ];
   return { platform, files, doubts: [...doubts, ...files.flatMap((one) => one.doubts ?? [])] };
 }
+
+/** That a key may be random holds for the app in any deployment. */
+const onlyKeys = ({ file, variables = [] }: DeploymentFile): DeploymentFile => ({
+  file,
+  variables: variables.filter(({ isGenerated }) => isGenerated),
+});
 
 const isOfApp = (path: string): boolean => !FOR_OTHERS.test(path.replace(ENV_EXAMPLES, ''));
 

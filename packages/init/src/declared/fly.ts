@@ -20,6 +20,7 @@ const schema = z.object({
   // Older files have an empty list here.
   processes: z.record(z.string(), z.string()).catch({}),
   mounts: several(z.object({ destination: z.string() })),
+  checks: z.record(z.string(), z.object({ path: optionalText })).catch({}),
   http_service: services,
   services,
 });
@@ -35,7 +36,7 @@ export function readFly(file: string, text: string): DeploymentFile {
     releaseCommand: deploy?.release_command,
     processes: Object.entries(processes).filter(([name]) => name !== web),
     ports: service?.internal_port === undefined ? [] : [service.internal_port],
-    healthPath: (service?.checks[0] ?? service?.http_checks[0])?.path,
+    healthPath: (service?.checks[0] ?? service?.http_checks[0] ?? Object.values(read.checks)[0])?.path,
     volumes: mounts.map(({ destination }) => destination),
     variables: [...env].map(([name, value]) => variable(name, value)),
   };

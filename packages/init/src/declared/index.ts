@@ -115,6 +115,7 @@ export const serverOf = (image: string): string =>
 
 /** The path that a health check asks for, if it speaks HTTP. */
 export function pathOf(check: string): string | undefined {
-  const url = /\b(?:curl|wget|https?)\b/.test(check) ? LOCAL_URL.exec(check) : null;
-  return url === null ? undefined : (url[2] ?? '/');
+  const urls = /\b(?:curl|wget|https?)\b/.test(check) ? [...check.matchAll(new RegExp(LOCAL_URL, 'g'))] : [];
+  // A header may name the host before the URL does.
+  return urls.length === 0 ? undefined : (urls.find((url) => url[2])?.[2] ?? '/');
 }

@@ -80,11 +80,15 @@ services:
     envVars: [{ key: SALT, generateValue: true }, { key: MAIL, sync: false }, { fromGroup: common }]`;
   const all = await declared({
     'render.yaml': render,
-    'app.json': '{"addons":["heroku-redis"],"env":{"SIZE":"4","OWNER":{},"THEME":{"required":false}}}',
     '.env.sample': '# Required\nexport DOMAIN=localhost\n# Required for mail\nSENDER=a\nDEBUG=1\nSIZE=1\n',
   });
   assert.partialDeepStrictEqual(all, { start: 'node server.js', release: 'node migrate.js', volumes: ['uploads'] });
-  assert.equal(all.variables.join(' '), 'SALT=random MAIL=? SIZE=4 OWNER=? DOMAIN=? THEME= SENDER= DEBUG=');
-  assert.deepEqual(all.servers, ['postgres', 'redis']);
+  assert.equal(all.variables.join(' '), 'SALT=random MAIL=? DOMAIN=? SENDER= DEBUG= SIZE=');
+  const heroku = await declared({
+    'app.json': `{"addons":["heroku-redis"],
+      "env":{"SIZE":"4","OWNER":{},"FROM":{"required":false,"value":"a.example.com"}}}`,
+  });
+  assert.equal(heroku.variables.join(' '), 'SIZE=4 OWNER=? FROM=');
+  assert.deepEqual([all.servers, heroku.servers], [['postgres'], ['redis']]);
   assert.match(all.doubts, /node tidy.js on a schedule/);
 });

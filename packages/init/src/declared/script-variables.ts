@@ -6,6 +6,9 @@ import type { DeclaredDeployment, DeclaredVariable } from './model.ts';
 /** A here document, or a line that edits or writes a file. */
 const WRITES = /^.*\bcat\b.*<<-? ?(\w+)[^]*?^\s*\1$|\bsed .*-i.*|\b(?:echo|printf) .*[^\d]>>? ?(?!\/dev)["$/.\w].*/gm;
 
+/** No source names these, since a framework reads them itself. */
+const OF_A_FRAMEWORK = /^(?:SECRET_KEY_BASE$|RAILS_|SPRING_|NEXTAUTH_|DJANGO_SETTINGS_MODULE$)/;
+
 /** Leaves out the variables that only an image's entry script reads, to write them into a file of settings. */
 export function withoutScriptVariables(
   facts: Facts,
@@ -23,7 +26,7 @@ export function withoutScriptVariables(
     ),
   );
   for (const { name } of written.size > 0 ? readVariables(facts, false) : []) written.delete(name);
-  const lost = all.filter(({ name }) => written.has(name));
+  const lost = all.filter(({ name }) => written.has(name) && !OF_A_FRAMEWORK.test(name));
   const names = lost.map(({ name }) => name).join(', ');
   const doubt = {
     what: `only ${scripts[0]?.path} reads ${names}; without a container it does not run, so the app keeps its defaults`,

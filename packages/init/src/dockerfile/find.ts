@@ -19,7 +19,9 @@ export function findingsOf(
   dockerfile: FoundDockerfile,
   image: Described,
 ): Findings {
-  if (platform?.laptop === undefined) return { dockerfile, image, service: platform, declared: merged(files) };
+  // Beside a file that says how the image is run, a Procfile belongs to another deployment.
+  const own = files.filter(({ file }) => platform === null || file !== 'Procfile');
+  if (platform?.laptop === undefined) return { dockerfile, image, service: platform, declared: merged(own) };
   // The same image listens and writes in the same places on a laptop.
   const { file, build, ports = [], volumes = [] } = platform;
   const service = build?.dockerfile === dockerfile.path ? { file, ports, volumes } : null;

@@ -41,7 +41,10 @@ export function volumesOf(
       const path = value.replace(/^(?:file:|sqlite\d?:(?:\/\/\/)?)/, '');
       const isDatabase = /\.(?:db|sqlite3?)$/.test(path) && path.includes('/');
       if (!isDatabase && (purposeOf(name) !== 'state-root' || path === '')) return [];
-      return { value: at(isDatabase ? posix.dirname(path) : path), where: `${name} in ${where}` };
+      const directory = at(isDatabase ? posix.dirname(path) : path);
+      // Beside a declared volume, a path among the sources is a link into it, or a default that is not used.
+      const isLink = declared.length > 0 && holdsSource(facts, posix.relative(image.workingDirectory, directory));
+      return isLink ? [] : { value: directory, where: `${name} in ${where}` };
     }),
     ...[
       ...(found.dockerfile.text.match(/\bmkdir [^&;\n]*/g) ?? []),
@@ -84,7 +87,10 @@ export function volumesOf(
   return {
     value: { stores, scratch: all.flatMap((one) => (kept.includes(one) || one.value === '/tmp' ? [] : one.value)) },
     guesses: kept.map(({ value, where }) =>
-      (where === BY_CODE ? suspicion : declaredFact)(`all that it writes to ${value} is kept`, `${where} names it`),
+      (declared.some((one) => one.value === value) ? declaredFact : suspicion)(
+        `all that it writes to ${value} is kept`,
+        `${where} names it`,
+      ),
     ),
     doubts: [...lost.map(lostDatabase), ...unplaced.map(unplacedDatabase)],
   };

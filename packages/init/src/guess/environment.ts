@@ -127,6 +127,7 @@ const OPENS_DATABASE = /sqlite|Database(?:Sync)?\(/;
  */
 function shownPurpose(name: string, fallback: string | null, line: string): Purpose {
   const purpose = purposeOf(name);
+  if (purpose.startsWith('state-') && /^(?:true|false|yes|no|on|off|\d+)$/i.test(fallback ?? '')) return 'other';
   if (SQLITE_FILE.test(fallback ?? '')) return purpose === 'state-url' ? purpose : 'state-path';
   const listens =
     /^(?:(?:HTTP|SERVER|WEB|LISTEN|BIND)_)?(?:PORT|HOST|ADDRESS)$|^BIND$/.test(name) || /listen/i.test(line);

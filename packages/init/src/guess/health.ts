@@ -1,3 +1,4 @@
+import { FOR_DEVELOPMENT, FOR_OTHERS } from '../declared/files.ts';
 import type { Stated } from '../declared/model.ts';
 import { anyOf, evidence, type Facts, sources } from '../facts.ts';
 import { declaredFact, type Wishes } from '../model.ts';
@@ -51,6 +52,9 @@ const HOSTS = /^\s*(?:ALLOWED_HOSTS\s*=\s*\[|config\.hosts\s*<<)\s*["']([a-z0-9]
 
 /** The host name that probes must use, if the program's settings restrict hosts. */
 export function guessHost(facts: Facts): { readonly host: string; readonly where: string } | null {
-  const found = evidence(sources(facts), HOSTS);
+  const found = evidence(
+    sources(facts).filter(({ path }) => !FOR_DEVELOPMENT.test(path) && !FOR_OTHERS.test(path)),
+    HOSTS,
+  );
   return found === null ? null : { host: found.match[1] ?? '', where: found.where };
 }

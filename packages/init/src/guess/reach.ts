@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { DOCKERFILES } from '../declared/files.ts';
 import { type Facts, isShell, type SourceText, sources, textOf } from '../facts.ts';
 import type { Started } from './started.ts';
 
@@ -12,6 +13,7 @@ const LOADED = /(?:^|\/)(?:knexfile\.\w+|gunicorn\.conf\.py|manage\.py|(?:alembi
 const LOADS_BUILD = /["'`](?:(?:\.\.?\/)+(?:build|dist)\/\S*(?:server|handler|entry|index\.[cm]?js)|virtual:|next["'])/;
 /** A class of settings for tests, beside the one for production. */
 const FOR_TESTS = /^class (?:Unit)?Test\w*(?:Config|Settings)\w*\b.*:\r?\n(?:[ \t].*\r?\n|\r?\n)*/gm;
+const PYTHON = /python|\.py\b|\b(?:pip3?|uv|poetry|conda|django|flask)\b|wsgi|icorn/;
 const FILES = {
   node: /\.[cm]?[jt]sx?$/,
   python: /\.py$/,
@@ -31,9 +33,11 @@ const JS_ENDINGS = ['', '/index'].flatMap((name) =>
 export function reachedBy(facts: Facts, commands: readonly Started[]): Facts {
   const all = new Map(sources(facts).map((one) => [one.path, one]));
   const language = commands[0]?.language ?? null;
-  const usual = [...all.values()].filter(
-    (one) => !ASIDE.test(one.path) && !isShell(one) && (language === null || FILES[language].test(one.path)),
-  );
+  // An image without Python does not run the maintainers' scripts in it.
+  const hasPython =
+    commands.length > 0 || facts.texts.some(({ path, text }) => DOCKERFILES.test(path) && PYTHON.test(text));
+  const isRun = (path: string) => (language ? FILES[language].test(path) : hasPython || !FILES.python.test(path));
+  const usual = [...all.values()].filter((one) => !ASIDE.test(one.path) && !isShell(one) && isRun(one.path));
   const directories = Map.groupBy(all.keys(), (path) => posix.dirname(path));
   const inside = (directory: string): readonly string[] => directories.get(directory) ?? [];
   const named = commands.map(({ service: { path, module, becomes, interpreterArgs = [], cwd = '.' }, args }) =>

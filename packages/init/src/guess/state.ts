@@ -5,8 +5,8 @@ import { findDependency } from './dependencies.ts';
 import type { ReadVariable } from './environment.ts';
 import { DECLARE, serverSigns, sqliteSign } from './state-signs.ts';
 
-/** A quoted path or URL of a database file. Django's engine name has the same suffix, and is excluded. */
-const DATABASE_FILE = /["'`](?!django\.)([^"'`\n]*?[\w-]\.(?:db|sqlite3?))(?:\?[^"'`\n]*)?["'`]/;
+/** A quoted path or URL of a database file. Django's engine name and a setting’s dotted key have the same suffix. */
+const DATABASE_FILE = /["'`](?!django\.|\w+\.\w+\.db\b)([^"'`\n]*?[\w-]\.(?:db|sqlite3?))(?:\?[^"'`\n]*)?["'`]/;
 /** The code before a path that is relative to its source file's directory. */
 const BESIDE_SOURCE = /(?:__dirname|import\.meta\.dirname|dirname\(__file__\)|Path\(__file__\)\.parent)\s*[,/]\s*$/;
 /** The directory is a separate option: `{ db: 'a.db', dir: './var' }`. */

@@ -155,3 +155,9 @@ test('static files that were collected and committed are served as they are', ()
   const steps = stepsOf(proposedFor(project(settings, { 'static/staticfiles.json': '{}' })));
   assert.doesNotMatch(steps, /STATIC_ROOT|collectstatic/);
 });
+
+test('a declared PostgreSQL comes before a branch for SQLite, if the settings take its URL apart', () => {
+  const settings = `${SETTINGS}if "DATABASE_URL" in os.environ:\n    url = urlparse(os.environ["DATABASE_URL"])\n`;
+  const proposal = proposedFor(project(settings, { 'app.json': '{"addons":["heroku-postgresql:mini"]}' }));
+  assert.deepEqual([storesOf(proposal), loginsOf(proposal)], [[], 'DATABASE_URL=url']);
+});

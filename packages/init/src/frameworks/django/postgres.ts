@@ -1,3 +1,4 @@
+import { declaredOf } from '../../declared/index.ts';
 import type { Facts } from '../../facts.ts';
 import type { Wishes } from '../../model.ts';
 import { ASKED, type FoundDatabase, postgresSign } from '../../postgres/database.ts';
@@ -6,6 +7,8 @@ import { type DjangoSetting, type DjangoSettings, settingOf, valuesAfter, variab
 
 export const ENGINE = /["']ENGINE["']\s*[:\]]\s*=?\s*/g;
 export const BY_URL = /\bdj_database_url\.(?:config|parse)\(|\benv\.(?:db|db_url|dj_db_url)\(/g;
+/** The settings take the URL apart themselves. */
+const BY_HAND = /\burlparse\((?=.*\bDATABASE_URL\b)/gi;
 /** The settings leave SQLite as soon as the URL is set. */
 const PREFERS_URL = /\bif\b.*\bdatabase_url\b|\bDATABASES\[["']default["']\]\.update\(|^DATABASES\[/im;
 /** A host name or address that is not the developer's own machine. */
@@ -38,7 +41,8 @@ function asWritten(facts: Facts, settings: DjangoSettings): DjangoDatabase | nul
   const last = settingOf(settings, 'DATABASES');
   const applying = engines.filter(({ file }) => last === null || file === last.file);
   const hasOther = applying.some(({ value }) => !value.includes('postg'));
-  const byUrl = valuesAfter(files, BY_URL).at(-1);
+  const isDeclared = declaredOf(facts).servers.some(({ value }) => value === 'postgres');
+  const byUrl = valuesAfter(files, BY_URL).at(-1) ?? (isDeclared ? valuesAfter(files, BY_HAND)[0] : undefined);
   const sign = postgresSign(facts);
   if (byUrl !== undefined && sign !== null && (!hasOther || files.some(({ text }) => PREFERS_URL.test(text)))) {
     const name = /["']([A-Z_]*_URL)["']/.exec(`${byUrl.value} ${last?.value}`)?.[1] ?? 'DATABASE_URL';

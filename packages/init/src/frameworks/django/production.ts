@@ -16,7 +16,7 @@ export interface Production {
 export function debug(settings: DjangoSettings): Production {
   const found = settingOf(settings, 'DEBUG');
   if (found === null || found.value === 'False') return { lines: [] };
-  const because = `${found.where} may turn it on, and its error pages show code and settings to everybody`;
+  const because = 'the step "settings" sees to that, since its error pages show code and settings to everybody';
   return { lines: ['DEBUG = False'], guesses: [declaredFact('DEBUG is off', because)] };
 }
 

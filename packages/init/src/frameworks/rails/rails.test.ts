@@ -104,3 +104,22 @@ test('bundle exec leads to the program of a gem', () => {
   assert.equal(startOf(proposal), 'vendor/bin/puma -C config/puma.rb');
   assert.match(stepsOf(proposal), /bundle binstubs/);
 });
+
+test('a route is a suspicion, and the hosts for development are not those of production', () => {
+  const { health, guesses } = proposedFor(
+    project(one('database: storage/a.sqlite3'), {
+      'config/routes.rb': 'get "/up" => proc { [200, {}, []] }',
+      'config/environments/development.rb': 'config.hosts << "lvh.me"',
+    }),
+  );
+  assert.deepEqual(health, { kind: 'http', path: '/up' });
+  assert.equal(guesses.find(({ what }) => what.endsWith('/up'))?.kind, 'suspected');
+});
+
+test('PostGIS keeps its scheme, CarrierWave its uploads, and ERB’s choice of a database is left open', () => {
+  const postgis = proposedFor(project('  adapter: postgis\n', { Gemfile: 'gem "rails"\ngem "carrierwave"\n' }));
+  assert.match(variableOf(postgis, 'DATABASE_URL') ?? '', /^postgis:\/\//);
+  assert.deepEqual(storesOf(postgis), ['files uploads at public/uploads']);
+  const branches = '<% if ENV["A"] %>\n  adapter: mysql2\n<% else %>\n  adapter: sqlite3\n<% end %>\n';
+  assert.match(doubtsOf(proposedFor(project(branches))), /chooses its database by conditions/);
+});

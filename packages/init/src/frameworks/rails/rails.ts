@@ -67,9 +67,9 @@ function settings(facts: Facts, wishes: Wishes): FrameworkSettings {
 
 function healthOf(facts: Facts): { readonly path: string; readonly because: string } | null {
   const routes = facts.texts.filter(({ path }) => path === 'config/routes.rb');
-  const own = evidence(routes, /^\s*get\s+["']\/?([\w/-]+)["'].*rails\/health#show/m);
+  const own = evidence(routes, /^\s*get\s+["']\/?([\w/-]+(?=["'].*rails\/health#show)|(?:up|healthz?)(?=["']))/m);
   if (own !== null) return { path: `/${own.match[1]}`, because: `${own.where} names it` };
-  const because = 'it has no health route, and Rails serves this file once the app is loaded';
+  const because = 'no health path is declared, and Rails serves this file once the app is loaded';
   return isTracked(facts, 'public/robots.txt') ? { path: '/robots.txt', because } : null;
 }
 
@@ -92,5 +92,5 @@ function credentials(facts: Facts): readonly Doubt[] {
   const used = evidence(sources(facts), /^[^#\n]*(?:application\.credentials\b|require_master_key\s*=\s*true)/m);
   if (used === null) return [];
   const remedy = 'Give the content of config/master.key as the secret RAILS_MASTER_KEY: docs/guides/secrets.md.';
-  return [{ what: `${used.where} needs the key of the encrypted credentials`, remedy }];
+  return [{ what: `${used.where} may need the key of the encrypted credentials`, remedy }];
 }
