@@ -6,7 +6,11 @@ import { partNamed } from '../postgres/logins.ts';
 import { hasFailed, setting, storesOfRecipe, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
 import { linesWith, namesIn, prefixOf } from './suspects.ts';
 
-const LACKS = /missing|required|not (?:set|defined|f(?:ou|i)nd|configured|provided)|must|undefined|empty|unset/i;
+const LACKS = new RegExp(
+  'missing|required|must|undefined|empty|unset|too short|not (?:set|defined|f(?:ou|i)nd|configured|provided)|' +
+    '(?:please|need to|have to) (?:set|configure|provide|define|specify)',
+  'i',
+);
 /** Python, django-environ, Spring, and Pydantic, which names the field on the line before. */
 const NAMED = /KeyError: '([A-Z]\w+)'|Set the (\w+) env|resolve placeholder '([A-Z]\w+)'|^(\w+)\n +Field required/gm;
 const NO_VARIABLE = /^(?:ERR|ERROR|E[A-Z]+$|MODULE_NOT|FATAL|WARN|INFO|DEBUG|NULL|NOT$|SQL|JSON|URL$|API$|HTTP$|TLS$)/;

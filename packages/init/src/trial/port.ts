@@ -11,11 +11,11 @@ export function portFindings(start: TrialStart): readonly TrialFinding[] {
   const { seen, recipe } = start;
   const port = seen.askedPort ?? seen.listening[0]?.port;
   if (port === undefined || seen.givenPort === null) return [];
+  // A program that is still failing to start may hold a port, as gunicorn does while its workers die.
+  if (!hasAnswered(seen)) return [];
   if (seen.listening.some((one) => one.port === seen.givenPort)) {
     return [{ id: 'listens', kind: 'seen', what: 'it starts, and listens on the port that Idunn gives it' }];
   }
-  // A program that is still failing to start may hold a port for a moment.
-  if (!hasAnswered(seen)) return [];
   const fixed: TrialAttempt = {
     change: `service.port = ${port}`,
     edits: [{ kind: 'key', section: 'service', key: 'port', value: port }],

@@ -120,7 +120,7 @@ test('variables that an app names one by one end in one list, and a signing key 
 });
 
 test('of two variables that an error offers, only the first is asked for', async () => {
-  for (const crash of ['PS_LOGIN or PS_LOGIN_FILE must be set', 'missing: neither "PS_LOGIN" nor "PS_HASH"']) {
+  for (const crash of ['PS_LOGIN or PS_LOGIN_FILE must be set', 'Please set "PS_LOGIN", or "PS_HASH"']) {
     const { asked, open } = await tried((given) => ('PS_LOGIN' in given ? {} : { crash }));
     assert.deepEqual([asked, open], [['PS_LOGIN'], []]);
   }
