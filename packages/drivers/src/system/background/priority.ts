@@ -29,13 +29,19 @@ export function lowerPriority(pid: number, nice: number): void {
   if (session === String(pid)) ifAllowed(() => writeFileSync(`/proc/${pid}/autogroup`, String(nice)));
 }
 
-/** These processes and their descendants. */
-export function withDescendants(roots: readonly number[]): readonly number[] {
-  if (roots.length === 0) return [];
-  const children = Map.groupBy(ifAllowed(processIds) ?? [], (pid) => {
-    const stat = readStat(pid);
-    return stat.kind === 'seen' ? stat.value.parent : 0;
-  });
+/**
+ * These processes and their descendants. `parents` is the caller's cache, which this updates: to read every process of
+ * the machine at each search took a tenth of a core.
+ */
+export function withDescendants(roots: readonly number[], parents: Map<number, number>): readonly number[] {
+  const alive = new Set(roots.length === 0 ? [] : ifAllowed(processIds));
+  // An orphan has a new parent, and its old one's pid may be given to another process.
+  for (const [pid, parent] of parents) if (!alive.has(pid) || (parent !== 0 && !alive.has(parent))) parents.delete(pid);
+  for (const pid of alive) {
+    const stat = parents.has(pid) ? null : readStat(pid);
+    if (stat?.kind === 'seen') parents.set(pid, stat.value.parent);
+  }
+  const children = Map.groupBy(parents.keys(), (pid) => parents.get(pid));
   const tree = new Set(roots);
   for (const pid of tree) for (const child of children.get(pid) ?? []) tree.add(child);
   return [...tree];

@@ -23,6 +23,7 @@ export class WorkWatch implements BackgroundWork {
   readonly #options: WatchOptions;
   readonly #gauges = new Map<Gauge, number>();
   readonly #finders: (() => Promise<readonly number[]>)[] = [];
+  readonly #parents = new Map<number, number>();
   readonly #short = new AbortController();
   readonly #cancel = { look: (): void => {}, search: (): void => {} };
   #children: readonly Child[] = [];
@@ -110,7 +111,7 @@ export class WorkWatch implements BackgroundWork {
     // A pid names its child only until that is reaped (F12).
     this.#children = this.#children.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
     const roots = [...found, ...this.#children.flatMap(({ pid }) => pid ?? [])];
-    for (const pid of withDescendants(roots)) lowerPriority(pid, nice);
+    for (const pid of withDescendants(roots, this.#parents)) lowerPriority(pid, nice);
     this.#cancel.search = timers.after(SEARCH_MS, () => void this.#search());
   }
 }
