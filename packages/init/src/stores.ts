@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
-import { declaredOf, LOGS, USUAL_VOLUME } from './declared/index.ts';
+import { USUAL_VOLUME } from './declared/files.ts';
+import { declaredOf, LOGS } from './declared/index.ts';
 import { evidence, type Facts, sources } from './facts.ts';
 import type { MergedSettings } from './frameworks/index.ts';
 import { keptFact, withStore } from './frameworks/settings-state.ts';

@@ -89,6 +89,45 @@ test('exports and set-up are carried over in order, and what only a run decides 
   });
 });
 
+test("a container's users and permissions are left out of the start", () => {
+  const line = "sh -c 'chown -R a /app || true; find . -exec chmod 600 {} +; sudo -u a gunicorn --user=a -g a -w 2 b'";
+  assert.equal(followed('exec "$@"', {}, line).command, 'gunicorn -w 2 b');
+});
+
+test('a first run keeps its test if a variable names the file, and is otherwise named', async () => {
+  const first = (script: string) =>
+    declared({ ...entered(`${script}\nexec node a.js`), Dockerfile: `${IMAGE}ENV D=/data\nCMD ["./run.sh"]` });
+  const kept = await first('if [ ! -d $D/.git ]; then git init $D; node b.js; fi\n[ -f "$D/db" ] || node c.js');
+  const tests = ['test -d "${D:?}/.git"', 'test -f "${D:?}/db"'];
+  assert.equal(kept.release, `(${tests[0]} || (git init "$D" && node b.js)) && (${tests[1]} || (node c.js))`);
+  for (const script of [
+    '[ -f /data/db ] || shop init',
+    'if [ ! -f $D/done ]; then node init.js; echo 1 > $D/done; fi',
+    '[ -f $D/done ] || node init.js && touch $D/done',
+  ]) {
+    const { release, doubts } = await first(script);
+    assert.deepEqual([release, /also runs \w+ init/.test(doubts)], [undefined, true], script);
+  }
+});
+
+test('a built program keeps its arguments, and the volume that they name is a store', async () => {
+  const Dockerfile = 'FROM golang\nCMD ["/bin/shop", "serve", "-db", "/data/store.db"]';
+  const { args, stores } = await proposed({ Dockerfile, 'go.mod': 'module shop', 'main.go': 'package main' }, STACK);
+  assert.deepEqual([args, stores[0]?.mount], [['serve', '-db', './data/store.db'], 'data']);
+});
+
+test('a start that hands over to another package is followed there', async () => {
+  for (const prod of ['pnpm --filter api run live', 'yarn workspace api live', 'turbo run live --filter=api']) {
+    const files = {
+      Dockerfile: 'FROM node\nCMD npm run prod',
+      'package.json': JSON.stringify({ workspaces: ['src'], scripts: { prod } }),
+      'src/package.json': JSON.stringify({ name: 'api', scripts: { live: 'node a.js' } }),
+      'src/a.js': '',
+    };
+    assert.match((await proposed(files, STACK)).service.path ?? '', /a\.js$/, prod);
+  }
+});
+
 test('a start that stands in for the declared one is a suspicion, and a stray script is none', async () => {
   const Dockerfile = 'FROM node\nCMD ["/opt/serve", "--all"]';
   const { guesses } = await proposed({ ...NODE, Dockerfile }, STACK);

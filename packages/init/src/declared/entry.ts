@@ -36,6 +36,15 @@ const textOfCall = ({ words }: ShellCall): string =>
     })
     .join(' ');
 
+/** A command of a first run, with the variable of its test in place of the image's path. */
+const byVariable = (call: ShellCall, [name, value] = call.firstRun?.variable ?? ['', '']): string =>
+  textOfCall(call).replaceAll(` ${value}`, () => ` "$${name}"`);
+const isPortable = (call: ShellCall): boolean =>
+  call.how === 'waits' &&
+  !call.words.some(isUnknown) &&
+  !/[ =']\//.test(byVariable(call)) &&
+  (RUNS_A_PROGRAM.test(textOfCall(call)) || /^(?:git|mkdir|touch)$/.test(call.words[0] ?? ''));
+
 export function entryOf(
   facts: Facts,
   line: string,
@@ -77,16 +86,29 @@ export function entryOf(
     const isEntered = facts.tracked.some((path) => path.startsWith(`${moved}/`));
     const folders = isEntered ? [moved] : has('.') ? [] : parts.map((_, at) => parts.slice(at + 1).join('/'));
     const folder = folders.find((one) => isEntered || (one !== '' && has(one)));
-    return [...(folder === undefined ? [] : [`cd ${folder}`]), ...all.map(textOfCall)].join(' && ');
+    const texts = all.map((one, at) => {
+      const { firstRun } = one;
+      if (!firstRun?.test || one === server) return textOfCall(one);
+      const opens = all[at - 1]?.firstRun === firstRun ? '' : `(${firstRun.test} || (`;
+      return `${opens}${byVariable(one)}${all[at + 1]?.firstRun === firstRun ? '' : '))'}`;
+    });
+    return [...(folder === undefined ? [] : [`cd ${folder}`]), ...texts].join(' && ');
   };
+  // A block runs as a whole or not at all, since its last command may be what ends the first run.
+  for (const one of own) if (one.firstRun && !isPortable(one)) one.firstRun.test = null;
   const before = others.filter(
     ({ how, words, isCertain }) => (how === 'waits' || (how === 'exec' && isCertain)) && !words.some(isUnknown),
   );
   const isSure = (one: ShellCall): boolean => one.isCertain && migrates(textOfCall(one));
-  const migration = before.find(isSure) ?? before.find((one) => migrates(textOfCall(one)));
+  const migrations = before.filter((one) => migrates(textOfCall(one)));
+  const migration = before.find(isSure) ?? migrations.find((one) => !one.firstRun) ?? migrations[0];
   const setsUp = (text: string): boolean => RUNS_A_PROGRAM.test(text) && SETS_UP.test(text);
   const setup = before.filter(
-    (one) => one === migration || isSure(one) || (one.script && one.isCertain && setsUp(textOfCall(one))),
+    (one) =>
+      one === migration ||
+      isSure(one) ||
+      (one.script && one.isCertain && setsUp(textOfCall(one))) ||
+      (one.firstRun?.test && own.some(({ firstRun, words }) => firstRun === one.firstRun && words[0] !== 'mkdir')),
   );
   const inLine = before.filter((one) => one.script === undefined && one.isCertain && !setup.includes(one));
   const beside = [...supervised, ...others.filter(({ how }) => how === 'background')].filter((one) => one !== server);
@@ -101,9 +123,10 @@ export function entryOf(
     .filter((one) => ![...setup, ...inLine, ...workers].includes(one))
     .filter(
       (one) =>
-        beside.includes(one) ||
+        (beside.includes(one) && one.words[0] !== '<') ||
+        (one.firstRun && one.words[0] !== 'mkdir') ||
         RUNS_A_PROGRAM.test(textOfCall(one)) ||
-        ['litestream', server?.words[0]].includes(one.words[0]),
+        ['litestream', posix.basename(server?.words[0] ?? '')].includes(posix.basename(one.words[0] ?? '')),
     );
   return {
     command: isClear ? placed([...inLine, server]) : line,

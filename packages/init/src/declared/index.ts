@@ -12,8 +12,6 @@ export const LOGS = /(?:^|\/)logs?$|^\/var\/log\//;
 /** The downloads of a tool, which belong to the build. */
 export const TOOL_CACHE =
   /(?:^|\/)(?:node_modules|\.?venv|\.cache|\.npm|\.m2|\.gradle|\.next|bundle|go\/pkg|__pycache__)(?:\/|$)/;
-/** Where an image usually expects a volume, even if it declares none. */
-export const USUAL_VOLUME = /(?<=^|[\s:]|:\/\/\/?)\/(?:data|config|storage|uploads|downloads|db)(?=$|[\s/])/g;
 export const LOCAL_URL =
   /(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\])(?::(\d+|\$\w+|\$\{[^}]*\})?)?(\/[\w./~%?=-]*)?/;
 const SERVERS = { postgres: /postg|pgvector|timescale/, mysql: /mysql|mariadb|jawsdb|cleardb/, redis: /redis|valkey/ };

@@ -1,9 +1,10 @@
 import { posix } from 'node:path';
 import { type Facts, textOf } from '../facts.ts';
+import { isWithin } from '../paths.ts';
 import type { FoundDockerfile } from './dockerfile.ts';
 import { lineOf, variable } from './documents.ts';
 import { entryOf, linesOf } from './entry.ts';
-import { migrates } from './files.ts';
+import { migrates, USUAL_VOLUME } from './files.ts';
 import { holdsInService } from './image-variables.ts';
 import type { DeclaredDeployment, DeploymentFile } from './model.ts';
 import { UNKNOWN } from './shell-words.ts';
@@ -23,6 +24,9 @@ const isOfTheBuild = (name: string, value: string, dockerfile: string): boolean 
 const REQUEST = /(?:https?:\/\/[^/\n]+|\bpath: *["'])(\/[\w./-]*)/;
 /** A script's login to a server does not hold here, nor does the address of a program that it starts. */
 const LOGIN = /(?:HOST|PORT|USER(?:NAME)?|PASS\w*|(?:DB|DATABASE)_NAME)$/;
+/** A path as an argument. A file of settings there is one that the image or its operator brings. */
+const argumentIn = (path: string): RegExp =>
+  new RegExp(`(?<=[ =])${path.replaceAll(/[^\w/-]/g, '.')}(?=[ /]|$)(?!\\S*\\.(?:ya?ml|json|toml|ini|conf)\\b)`, 'g');
 
 /** What a Dockerfile says about the app in its image. */
 export const asDeploymentFile = ({ path, text, image }: FoundDockerfile): DeploymentFile => ({
@@ -91,7 +95,16 @@ export function onHost(
         : within(value));
     return !holdsInService(name) || dropped.includes(name) ? [] : { ...rest, name, value: moved };
   });
+  // A volume that only the start's arguments lead to becomes a folder beside the code, and so a store.
+  let start = entry === null ? undefined : here(entry.command);
   const volumes = (file.volumes ?? []).map((path) => posix.join(within(path), '.'));
+  for (const path of new Set([...volumes, ...(start?.match(USUAL_VOLUME) ?? [])])) {
+    const [name, named] = [posix.basename(path), argumentIn(path)];
+    const isTaken = facts.tracked.some((one) => isWithin(one, name)) || known.some(([, one]) => one.includes(path));
+    if (!path.startsWith('/') || isTaken || !start?.match(named)) continue;
+    start = start.replaceAll(named, `./${name}`);
+    volumes.splice(volumes.includes(path) ? volumes.indexOf(path) : volumes.length, 1, name);
+  }
   if (file.isNative === true) return { ...file, variables, volumes, doubts };
   const setup = entry?.setup ?? [];
   // A script that the Procfile runs starts its workers itself.
@@ -110,7 +123,7 @@ export function onHost(
   return {
     ...file,
     healthPath: file.healthPath ?? (check && REQUEST.exec(linesOf(check).join('\n'))?.[1]),
-    start: entry === null ? undefined : here(entry.command),
+    start,
     releaseCommand: release && here(release),
     processes: [...(file.processes ?? []), ...workers].map(([name, line]) => [name, here(follow(line).command)]),
     volumes,

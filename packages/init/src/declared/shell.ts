@@ -13,14 +13,23 @@ export interface ShellCall {
   /** No condition that only a run can decide guards it. */
   readonly isCertain: boolean;
   readonly how: 'waits' | 'exec' | 'background' | 'piped';
+  readonly firstRun?: FirstRun | undefined;
 }
+
+/** A block that runs only while a file is missing. `test` is `null` unless the block can be run elsewhere. */
+type FirstRun = { test: string | null; readonly variable: readonly [name: string, value: string] };
 
 /** `null` is "perhaps". */
 type Truth = boolean | null;
 const MAX_COMMANDS = 5_000;
 const MAX_DEPTH = 40;
 const MAX_WORDS = 200;
-const WRAPPER = /^(?:exec|env|nohup|tini(?:-static)?|dumb-init|catatonit|thrust|setpriv|(gosu|su-exec|s6-setuidgid))$/;
+const WRAPPER =
+  /^(?:exec|env|nohup|tini(?:-static)?|dumb-init|catatonit|thrust|setpriv|sudo|chpst|(gosu|su-exec|s6-setuidgid))$/;
+/** The users of an image do not exist here, and a service is never root. */
+const HOUSEKEEPING = /^(?:(?:find .* )?ch(?:own|mod|grp)|(?:user|group)(?:add|mod|del)|(?:add|del)(?:user|group)) /;
+const AS_USER = /(?<=\b(?:gunicorn|uwsgi|celery|sudo|chpst)(?:\0.*)?)\0(?:--(?:user|group|[ug]id)|-[ug])[=\0][^\0]*/g;
+const FILE_TEST = /^(?:test|\[) (! )?(-[defs]) "?(?:\$\{?(\w+)\}?"?([\w./-]*)|\S+?)"?(?: \])?$/;
 const SILENT = /^(?::|echo|printf|trap|wait|sleep|umask|ulimit|unset|read|break|continue)$/;
 const CLOSES = /^(?:then|elif|else|fi|do|done|esac|;;|[)}])$/;
 
@@ -41,10 +50,22 @@ export function fileBehind({ texts }: Facts, path: string): SourceText | undefin
 
 /** Follows a line as a shell would with these variables, and runs nothing. Past its limits it finds no calls. */
 export function followShell(facts: Facts, line: string, known: Iterable<readonly [string, string]>, start: string) {
-  const values = new Map([...known, ['PORT', '$PORT'], ['HOST', '$HOST']]);
+  const declared = new Map(known);
+  const values = new Map([...declared, ['PORT', '$PORT'], ['HOST', '$HOST']]);
   const [calls, scripts] = [[] as ShellCall[], new Set<SourceText>()];
   const [exported, functions] = [new Map<string, string>(), new Map<string, readonly string[]>()];
   let [directory, depth, commands, isOver] = [start, 0, 0, false];
+  /** The block that is being followed, and that which the last command opens if its status is `missing`. */
+  let firstRun: FirstRun | undefined;
+  let tested: { missing: boolean; block: FirstRun } | undefined;
+  const after = (status: boolean, follow: () => Truth): Truth => {
+    const outer = firstRun;
+    if (outer !== undefined && !status) outer.test = null;
+    firstRun ??= tested?.missing === status ? tested.block : undefined;
+    const result = follow();
+    firstRun = outer;
+    return result;
+  };
 
   function run(tokens: readonly string[], scope: ShellScope, outer: Truth, current?: SourceText): boolean {
     let [at, hasLeft, hasExecuted, conditions] = [0, false, false, 0];
@@ -59,10 +80,13 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       for (; at < tokens.length && !CLOSES.test(tokens[at] ?? '') && !isOver; ) {
         if (take('\n') || take(';') || take('&')) continue;
         status = command(when);
+        const first = tested;
         for (let sign = tokens[at]; sign === '&&' || sign === '||'; sign = tokens[at]) {
           for (at++; take('\n'); );
           const flip = (one: Truth): Truth => (sign === '||' ? not(one) : one);
-          status = flip(both(flip(status), flip(command(both(when, flip(status))))));
+          if (first && first !== tested) first.block.test = null;
+          const runs: Truth = both(when, flip(status));
+          status = flip(both(flip(status), flip(after(sign === '&&', () => command(runs)))));
         }
       }
       return status;
@@ -74,7 +98,12 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       return status;
     };
     const compound = (when: Truth): Truth => {
-      if (take('!')) return not(command(when));
+      if (firstRun && /^(?:if|case|while|until|for|cd|export|\w+=.*)$/.test(tokens[at] ?? '')) firstRun.test = null;
+      if (take('!')) {
+        const status = command(when);
+        if (tested) tested.missing = !tested.missing;
+        return not(status);
+      }
       if (take('function') || (tokens[at + 1] === '(' && tokens[at + 2] === ')')) {
         const [name = ''] = until(/^\{$/);
         const from = at;
@@ -87,7 +116,7 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
           const status = list(open);
           conditions--;
           take('then');
-          list(both(open, status));
+          after(true, () => list(both(open, status)));
           open = both(open, not(status));
         } while (take('elif'));
         if (take('else')) list(open);
@@ -121,7 +150,13 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       const plain = own
         .join('\0')
         .replaceAll(/\0[\d&]?>+&?\0(?:\d|\/dev\/\w+)(?=\0|$)/g, '')
+        .replaceAll(AS_USER, '')
         .split('\0');
+      const [isFileTest, negated, flag, name = '', below] = (when && FILE_TEST.exec(plain.join(' '))) || [];
+      // A test that looked in the wrong place would set the data up again, so only the app's own variable will do.
+      const value = directory === start ? (declared.get(name) ?? '') : '';
+      const test = value.startsWith('/') ? `test ${flag} "\${${name}:?}${below}"` : null;
+      tested = isFileTest ? { missing: negated !== undefined, block: { test, variable: [name, value] } } : undefined;
       const isTest = /^(?:test|\[)$/.test(plain[0] ?? '');
       const words = plain.flatMap((one) => wordsIn(one, scope, isTest ? '' : UNKNOWN));
       if (words.length > MAX_WORDS) return call([UNKNOWN], when, 'piped');
@@ -184,8 +219,10 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
         );
         hasExecuted ||= when === true && (how === 'exec' || (isInline && replaces));
         if (!isInline) directory = before;
-      } else if (!SILENT.test(name) && !isSourced) {
-        calls.push({ words, directory, script, isCertain: when === true, how });
+      } else if (SILENT.test(name) || isSourced) {
+        if (firstRun && how === 'piped') calls.push({ words, directory, script, isCertain: false, how, firstRun });
+      } else if (!HOUSEKEEPING.test([name, ...rest].join(' '))) {
+        calls.push({ words, directory, script, isCertain: when === true, how, firstRun });
         hasExecuted ||= how === 'exec' && when === true;
       }
       hasLeft ||= hasExecuted;

@@ -93,8 +93,9 @@ export function chooseBuilder(
     .slice(1)
     .filter((one) => one.image?.ports.length)
     .map((one) => one.path);
+  const why = byStack.ok ? '' : `, and the app cannot be built without one: ${byStack.refusal.reason}`;
   const doubts = [
-    !answers && { what: `no container engine answers at ${socket}`, remedy: START_ENGINE },
+    !answers && { what: `no container engine answers at ${socket}${why}`, remedy: START_ENGINE },
     obstacle !== null && { what: obstacle, remedy: `Correct it before the first deployment.${ready}` },
     rivals.length > 0 &&
       path !== (platform?.build?.dockerfile ?? 'Dockerfile') && {

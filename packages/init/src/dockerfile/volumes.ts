@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
-import { LOGS, TEMPORARY, TOOL_CACHE, USUAL_VOLUME } from '../declared/index.ts';
+import { USUAL_VOLUME } from '../declared/files.ts';
+import { LOGS, TEMPORARY, TOOL_CACHE } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { purposeOf } from '../guess/environment.ts';
 import { type Doubt, declaredFact, type Store, suspicion, type Wishes } from '../model.ts';

@@ -3,6 +3,7 @@ import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { CHORES, type Facts, isTracked, textOf } from '../facts.ts';
 import { type AnyProposal, declaredFact, type Proposal } from '../model.ts';
 import { STACKS } from '../stacks/index.ts';
+import { delegationOf } from './declared-start.ts';
 import { scriptOf } from './manifest.ts';
 import { findStart } from './start.ts';
 import { factsIn, stepIn } from './subfolder.ts';
@@ -30,12 +31,14 @@ export function inAppFolder(
     const reason = `it is written in ${other}, which Idunn builds only from a Dockerfile`;
     return declined('init-unrecognised', reason, 'Commit one, and run idunn init again: docs/guides/containers.md.');
   }
+  const sent = delegationOf(facts)?.folder;
   const command = textOf(facts, 'Procfile') ?? scriptOf(facts, 'start') ?? '';
   const isNamed = (folder: string): boolean =>
-    command.split(/[\s=]/).some((word) => basename(word) === basename(folder));
+    sent ? folder === sent : command.split(/[\s=]/).some((word) => basename(word) === basename(folder));
   const isDjango = (folder: string): boolean =>
     isTracked(facts, `${folder}/manage.py`) && !isTracked(facts, 'manage.py');
   const isBetter = (folder: string): boolean => {
+    if (folder === sent) return true;
     if (started === null) return !here.ok || BACK_END.test(folder) || isDjango(folder) || isNamed(folder);
     const isFollowed = started.service.interpreterArgs?.[1]?.endsWith('\nexit') !== true;
     return (started.language === 'python' && isDjango(folder)) || (!isFollowed && isNamed(folder));

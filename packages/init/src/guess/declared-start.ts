@@ -8,9 +8,15 @@ import { startedByLine } from './follow.ts';
 import { onOwnPort } from './production-start.ts';
 import { wholeShellLine } from './shell-line.ts';
 import type { Started } from './started.ts';
+import { delegated } from './unwrap.ts';
+
+export const delegationOf = (top: Facts) => delegated(top, declaredOf(top).start?.value ?? 'npm start');
 
 /** The start that the app's deployment files declare, as far as it holds outside their platform. */
 export function declaredStarts(facts: Facts): readonly StartCandidate[] {
+  const sent = facts.outer && delegationOf(facts.outer.facts);
+  const member = sent && sent.folder === facts.outer?.folder && startedByLine(facts, sent.line, 'package.json');
+  if (sent && member) return [{ started: member, because: `the start at the top leads to ${sent.line} there` }];
   const { start } = declaredOf(facts);
   if (start === null) return [];
   const { value: line, where } = start;

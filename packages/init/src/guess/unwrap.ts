@@ -1,9 +1,25 @@
+import { posix } from 'node:path';
 import { type Facts, isTracked } from '../facts.ts';
-import { dependsOn, scriptOf } from './manifest.ts';
+import { dependsOn, manifestOf, scriptOf } from './manifest.ts';
 import { type CommandLine, plainWords, withoutVariables } from './split-command.ts';
 
 /** npm commands that are short for `npm run NAME`. */
 const SHORT = /^(?:start|stop|restart|test)$/;
+const SELECTS = / (?:workspace|-[wFC]|--(?:workspace|filter|prefix|cwd|dir|scope))[ =]["']?([^\s"']+)["']?/;
+const MAX_SCRIPTS = 4;
+
+/** The package that a line hands over to, through the scripts at the top, and the line as that package runs it. */
+export function delegated(facts: Facts, line: string, depth = 0): { folder: string; line: string } | null {
+  const script = scriptOf(facts, /^(?:npm|pnpm|yarn|bun) (?:run )?(\S+)$/.exec(line)?.[1] ?? '');
+  if (script !== null) return depth < MAX_SCRIPTS ? delegated(facts, script, depth + 1) : null;
+  const [selector, name = ''] = SELECTS.exec(line) ?? [];
+  if (!selector || !/^(?:\w+=\S* |cross-env |npx )*(?:p?npm|yarn|bun|turbo|lerna) [^&;|]*$/.test(line)) return null;
+  const folder = facts.tracked
+    .flatMap((path) => (path.endsWith('/package.json') ? posix.dirname(path) : []))
+    .find((one) => one === posix.join(name, '.') || manifestOf(facts, one)?.name === name);
+  const own = line.replace(selector, '').replace(/(?:\w+ )?(?:turbo|lerna)(?: run)? (\S+).*/, 'npm run $1');
+  return folder === undefined ? null : { folder, line: own };
+}
 
 /**
  * The command behind a wrapper such as `npm start`, `npx`, `env` or `exec`. Returns `null` if it is not a wrapper,
@@ -14,6 +30,9 @@ export function unwrapped(
   argv: readonly string[],
 ): CommandLine | { readonly script: string } | 'unknown' | null {
   const [program = '', first = '', ...rest] = argv;
+  // Thruster is a proxy on ports of its own, and the route does its job.
+  const proxy = argv.slice(0, 3).findIndex((word) => /(?:^|\/)thrust$/.test(word));
+  if (proxy !== -1) return withoutVariables(argv.toSpliced(proxy, 1));
   switch (program) {
     case 'exec':
     case 'env':
@@ -47,8 +66,7 @@ export function unwrapped(
       return null;
   }
   // Such a command runs the script of another package.
-  if (argv.some((word) => /^(?:workspace|(?:-[wrFC]|--(?:workspace|filter|prefix|cwd|dir))(?:=.*)?)$/.test(word)))
-    return 'unknown';
+  if (argv.includes('-r') || SELECTS.test(argv.join(' '))) return 'unknown';
   if (first === 'exec') return withoutVariables(rest.filter((word) => word !== '--'));
   const runs = /^run(?:-script)?$/.test(first);
   const name = runs ? (rest[0] ?? '') : first;
