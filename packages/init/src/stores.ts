@@ -61,7 +61,7 @@ export const declaredDatabases = (facts: Facts): readonly ReadVariable[] =>
  * needs a declared variable that leads there, which then leads to the store.
  */
 export function withVolumes(facts: Facts, settings: MergedSettings): MergedSettings {
-  const { volumes, variables: declared } = declaredOf(facts);
+  const { start, volumes, variables: declared } = declaredOf(facts);
   const state = { stores: [] as Store[], guesses: [...settings.guesses] };
   const variables: Variable[] = [...settings.variables];
   const scratch = new Set(settings.scratch);
@@ -73,7 +73,9 @@ export function withVolumes(facts: Facts, settings: MergedSettings): MergedSetti
       : [];
   });
   for (const { value, where, guess } of [...volumes.map((one) => ({ ...one, guess: undefined })), ...implied]) {
-    const mount = inTree(value);
+    const { folder = '.', facts: whole = facts } = facts.outer ?? {};
+    const fromTop = inTree(posix.join(folder, value));
+    const mount = value.startsWith('../') && fromTop && !holdsFiles(whole, fromTop) ? value : inTree(value);
     const path = posix.basename(value);
     const inside = new RegExp(`^([\\w+:]+:/*?)?(?:\\./)?${value.replaceAll(/[^\w/-]/g, '.')}(?=/|$)`);
     const leading = declared.filter(
@@ -95,6 +97,8 @@ export function withVolumes(facts: Facts, settings: MergedSettings): MergedSetti
       guess ?? `${where} names it`,
     );
     if (!state.stores.includes(store)) state.stores.push(store);
+    const file = start?.value.split(` ./${value}/`)[1]?.match(/^\S+\.(?:db|sqlite3?)(?!\S)/)?.[0];
+    if (file) state.stores.push({ id: 'database', kind: 'sqlite', path: `${store.path}/${file}` });
     // A driver may resolve a relative URL against another directory.
     for (const { name, value: text, where: at } of leading.filter((one) => mount === null || one.value?.includes(':')))
       variables.push({ name, value: (text ?? '').replace(inside, `$1{state-path:${store.id}}`), why: `as in ${at}` });

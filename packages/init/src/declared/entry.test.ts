@@ -113,18 +113,22 @@ test('a first run keeps its test if a variable names the file, and is otherwise 
 test('a built program keeps its arguments, and the volume that they name is a store', async () => {
   const Dockerfile = 'FROM golang\nCMD ["/bin/shop", "serve", "-db", "/data/store.db"]';
   const { args, stores } = await proposed({ Dockerfile, 'go.mod': 'module shop', 'main.go': 'package main' }, STACK);
-  assert.deepEqual([args, stores[0]?.mount], [['serve', '-db', './data/store.db'], 'data']);
+  assert.deepEqual(
+    [args.join(' '), stores.map(({ path }) => path)],
+    ['serve -db ./data/store.db', ['data', 'data/store.db']],
+  );
 });
 
 test('a start that hands over to another package is followed there', async () => {
   for (const prod of ['pnpm --filter api run live', 'yarn workspace api live', 'turbo run live --filter=api']) {
     const files = {
-      Dockerfile: 'FROM node\nCMD npm run prod',
+      Dockerfile: 'FROM node\nWORKDIR /a\nVOLUME /a/var /a/src/up\nCMD npm run prod',
       'package.json': JSON.stringify({ workspaces: ['src'], scripts: { prod } }),
       'src/package.json': JSON.stringify({ name: 'api', scripts: { live: 'node a.js' } }),
       'src/a.js': '',
     };
-    assert.match((await proposed(files, STACK)).service.path ?? '', /a\.js$/, prod);
+    const { service, stores } = await proposed(files, STACK);
+    assert.deepEqual([service.path, ...stores.map(({ mount }) => mount)], ['src/a.js', 'var', 'src/up'], prod);
   }
 });
 

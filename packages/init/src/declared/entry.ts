@@ -126,7 +126,7 @@ export function entryOf(
         (beside.includes(one) && one.words[0] !== '<') ||
         (one.firstRun && one.words[0] !== 'mkdir') ||
         RUNS_A_PROGRAM.test(textOfCall(one)) ||
-        ['litestream', posix.basename(server?.words[0] ?? '')].includes(posix.basename(one.words[0] ?? '')),
+        ['litestream', server?.words[0], posix.basename(server?.words[0] ?? '')].includes(one.words[0]),
     );
   return {
     command: isClear ? placed([...inLine, server]) : line,

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { type Facts, textOf } from '../facts.ts';
+import { delegated } from '../guess/unwrap.ts';
 import { isWithin } from '../paths.ts';
 import type { FoundDockerfile } from './dockerfile.ts';
 import { lineOf, variable } from './documents.ts';
@@ -53,9 +54,16 @@ export function onHost(
     image?.workingDirectory ?? '',
   );
   const top = isData ? null : image?.workingDirectory;
+  // A start that hands over to a package leaves the working directory for that package's folder.
+  const { outer } = facts;
+  const back = outer && delegated(outer.facts, image?.command?.value ?? '') ? outer.folder : null;
   const within = (text: string): string =>
     text.replaceAll(/(?<=^|[\s='"]|:(?:\/{2,3})?)\/(?!\/)[\w./-]*/g, (path) =>
-      `${path}/`.startsWith(`${top}/`) ? `.${path.slice(top?.length)}` : path,
+      !`${path}/`.startsWith(`${top}/`)
+        ? path
+        : back
+          ? `./${posix.relative(`${top}/${back}`, path)}`
+          : `.${path.slice(top?.length)}`,
     );
   const here = (line: string): string => within(line).replaceAll(/(?<=^|&& )\/\S*\//g, '');
   const known = [

@@ -1,5 +1,6 @@
 import { expandWords } from '@idunn/kernel/dockerfile';
 import { type CommandLine, withoutVariables } from '../guess/split-command.ts';
+import { holds } from './shell-words.ts';
 
 /** One command of a shell line, with its variables replaced. */
 export interface RunCommand extends CommandLine {
@@ -25,7 +26,8 @@ export function* commandsOf(line: string, variables: ReadonlyMap<string, string>
     const text = rest.replace(IGNORES_FAILURE, '').trim();
     const words = expandWords(text, variables);
     const last = branches.at(-1) ?? null;
-    if (/^(?:if|for|while|case)$/.test(keyword ?? '')) branches.push(holds(words));
+    if (/^(?:if|for|while|case)$/.test(keyword ?? ''))
+      branches.push(/^\[+$/.test(words[0] ?? '') ? holds(words.slice(1, -1)) : null);
     else if (/^(?:fi|done|esac)$/.test(keyword ?? '')) branches.pop();
     else if (keyword === 'elif') branches.splice(-1, 1, null);
     else {
@@ -40,11 +42,4 @@ export function* commandsOf(line: string, variables: ReadonlyMap<string, string>
       if (closes) yield { ...whole, argv: [')'] };
     }
   }
-}
-
-/** Decides `[ A = B ]`, `[ A != B ]`, `[ -n A ]` and `[ -z A ]`. */
-function holds([bracket, left, sign, right, ...rest]: readonly string[]): boolean | null {
-  if (!bracket?.startsWith('[') || rest.length > 1) return null;
-  if (left === '-n' || left === '-z') return (sign === '') === (left === '-z');
-  return /^[!=]?=$/.test(sign ?? '') ? (left === right) === (sign !== '!=') : null;
 }
