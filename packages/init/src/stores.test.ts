@@ -54,3 +54,8 @@ test('a health path is found among Fly’s checks, and after a header', async ()
   for (const files of [{ Dockerfile }, { 'fly.toml': '[checks.web]\npath = "/up"' }])
     assert.equal((await declared({ ...NODE, ...files })).health, '/up');
 });
+
+test('a call that saves an upload is named', async () => {
+  const files = { 'app.py': 'app = Flask(__name__)\nsave(secure_filename(name))', 'requirements.txt': 'flask' };
+  assert.match(doubtsOf(await proposed(files)), /it accepts uploads \(app\.py:2\)/);
+});

@@ -155,22 +155,22 @@ export function unkept(
     );
   const open = declaredOf(facts).volumes.filter(({ value }) => !isAdopted && !isKept(value));
   const state = { stores: [...stores], guesses: [] as Guess[] };
-  const unplaced = open.map(({ value, where }) => {
+  const slots = open.map(({ value, where }) => {
     // Outside its container, a program usually takes the directory of the same name in its own.
     const [path, guess] = [posix.basename(value).replace(/^\.*/, '') || 'data', `${where} keeps ${value}`];
     const mount = inTree(value) ?? inTree(posix.basename(value)) ?? '.';
     const isFree = !holdsFiles(facts, mount) && !stores.some((one) => isWithin(one.mount ?? '', mount));
-    const { id } = withStore(state, { kind: 'files', path, guess, ...(isFree && { mount }) }, guess);
-    return {
-      what: `${guess}, but ${NO_PLACE}${isFree ? `, unless it takes ./${mount} by itself` : ''}`,
-      remedy: `idunn try shows what it writes. Give it {state-path:${id}} in a variable or argument of the binding.`,
-    };
+    return `{state-path:${withStore(state, { kind: 'files', path, guess, ...(isFree && { mount }) }, guess).id}}`;
   });
+  const unplaced = {
+    what: `${open.map(({ value, where }) => `${where} keeps ${value}`).join(', ')}, but ${NO_PLACE}`,
+    remedy: `idunn try shows what it writes. If that is elsewhere, give it ${slots.join(' and ')} in the binding.`,
+  };
   const isEmpty = state.stores.length === 0 && postgres === null && !knowsState;
   const sign = isEmpty ? sqliteSign(facts) : null;
   const remedy = `idunn try shows what it writes. ${DECLARE}`;
   const doubts = [
-    ...unplaced,
+    ...(open.length === 0 ? [] : [unplaced]),
     ...(sign === null ? [] : [{ what: `${sign}, but ${NO_PLACE}`, remedy }]),
     ...(knowsState || stores.some(({ kind }) => kind === 'files') ? [] : uploadDoubts(facts)),
     ...(postgres === null ? existingData(facts, stores) : []),

@@ -29,6 +29,8 @@ const SERVERS: readonly (readonly [name: string, drivers: RegExp, declaredAs: Re
 
 const UPLOADS = packages('multer formidable express-fileupload @fastify/multipart carrierwave shrine flask-uploads');
 const FIXED_UPLOADS = /^[^#/*\n]*["'](\/(?:opt|var|srv|home|data|usr|mnt)\/[\w./-]*(?:upload|attachment)[\w/-]*)["']/im;
+/** The calls by which Spring, Gin and Flask save an upload. */
+const SAVES_UPLOAD = /[fF]ile\w*\.transferTo\(|\.SaveUploadedFile\(|\bsecure_filename\(/;
 const code = (facts: Facts): readonly SourceText[] => [
   ...sources(facts),
   ...facts.texts.filter(({ path }) => /(?:\.prisma|^alembic\.ini|^config\/database\.yml)$/.test(path)),
@@ -103,7 +105,9 @@ export const DECLARE = 'Declare it with --state files:DIRECTORY or --state sqlit
 
 export function uploadDoubts(facts: Facts): readonly Doubt[] {
   const fixed = evidence(sources(facts), FIXED_UPLOADS);
-  const where = fixed ? `${fixed.where} names ${fixed.match[1]}` : findDependency(facts, UPLOADS)?.where;
+  const where = fixed
+    ? `${fixed.where} names ${fixed.match[1]}`
+    : (findDependency(facts, UPLOADS) ?? evidence(sources(facts), SAVES_UPLOAD))?.where;
   if (where === undefined) return [];
   const remedy = 'If it saves them, let it take the directory from UPLOADS_DIR, and run idunn init again.';
   return [{ what: `it accepts uploads (${where}), and no store for them was found`, remedy }];

@@ -161,3 +161,8 @@ test('a declared PostgreSQL comes before a branch for SQLite, if the settings ta
   const proposal = proposedFor(project(settings, { 'app.json': '{"addons":["heroku-postgresql:mini"]}' }));
   assert.deepEqual([storesOf(proposal), loginsOf(proposal)], [[], 'DATABASE_URL=url']);
 });
+
+test('the login of a MySQL server is asked for', () => {
+  const settings = SETTINGS.replace("sqlite3',", "mysql', 'HOST': os.environ.get('MY_HOST') or '127.0.0.1',");
+  assert.equal(proposedFor(project(settings)).asked?.[0]?.name, 'MY_HOST');
+});

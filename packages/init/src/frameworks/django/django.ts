@@ -134,6 +134,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
     ...(health === null ? {} : { health }),
     ...(migrates ? { releaseCommand: MIGRATE } : {}),
     stores: state.stores,
+    asked: state.asked,
     postgres,
     knowsState: migrates || state.stores.length + state.doubts.length > 0,
     guesses: [

@@ -3,6 +3,7 @@ import type { Facts } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import { inTree } from '../../guess/state.ts';
 import { serverDoubt, serverSigns } from '../../guess/state-signs.ts';
+import type { AskedVariable } from '../../model.ts';
 import { noUploads } from '../../postgres/database.ts';
 import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
 import { BY_URL, ENGINE } from './postgres.ts';
@@ -10,6 +11,7 @@ import { type DjangoSetting, type DjangoSettings, pathOf, settingOf, valuesAfter
 
 /** Password validators have a NAME too. */
 const NAME = /["']NAME["']\s*:\s*(?!\s|["'][\w.]*Validator["'])/g;
+const LOGIN = /["'](?:HOST|USER|PASSWORD)["']\s*:\s*/g;
 /** The database of a library, such as a task queue. */
 const FURTHER_FILE = /["'](?:filename|path|database|db)["']\s*:\s*(?=[^\s].*\w\.(?:db|sqlite3?)["'])/gi;
 const UPLOADS = /(?:File|Image)Field\(|\bdefault_storage\b|\bFileSystemStorage\(|\brequest\.FILES\b/;
@@ -21,7 +23,7 @@ export function djangoState(
   facts: Facts,
   settings: DjangoSettings,
   hasPostgres: boolean,
-): SettingsState & { readonly migrates: boolean } {
+): SettingsState & { readonly migrates: boolean; readonly asked: readonly AskedVariable[] } {
   const state = emptyState();
   const servers = new Map<string, string>();
   const [byUrl] = valuesAfter(settings.files, BY_URL);
@@ -53,7 +55,13 @@ export function djangoState(
   }
   // Beside a database that Idunn keeps, other engines are options.
   if (!migrates) state.doubts.push(...[...servers].map(([name, because]) => serverDoubt({ name, because })));
-  return { ...state, migrates };
+  const login = !migrates && [...servers.keys()].join() === 'MySQL' ? valuesAfter(settings.files, LOGIN) : [];
+  const asked = [...new Set(login.flatMap((one) => variableOf(one) ?? []))].map((name) => ({
+    name,
+    why: 'for its MySQL server, which Idunn does not run',
+    isSecret: /PASS/.test(name),
+  }));
+  return { ...state, migrates, asked };
 }
 
 const hasUploads = (facts: Facts): boolean =>
