@@ -66,7 +66,7 @@ test('commands of the web line that build run in the build, once', () => {
   const Procfile = 'web: python manage.py migrate && python manage.py collectstatic --no-input && gunicorn site.wsgi';
   const known = proposedFor({ ...django(''), Procfile });
   assert.equal(JSON.stringify([known.steps, known.service]).match(/collectstatic/g)?.length, 1);
-  assert.match(stepsOf(known), /packages\/bin\/python/);
+  assert.match(stepsOf(known), /packages\/bin .* > python/);
   for (const line of ['cd a && make build && ./a', 'node build', 'a "b build; c" && d'])
     assert.deepEqual(withoutBuilds(line), { line, builds: [] });
 });

@@ -25,6 +25,7 @@ export function asTolerant(
 export function argvOf(
   { argv: [first = '', ...words], variables, mayFail }: ImageCommand,
   programs: readonly string[],
+  tools: readonly string[] = [],
 ): BuildStep['argv'] {
   const name = posix.basename(first);
   // The first line of a Python script may name an interpreter that is not there.
@@ -35,10 +36,10 @@ export function argvOf(
     ([one, value]) => holdsInBuild(one) && !/^(?:file:|\w+:\/\/)?\/|\$/.test(value),
   );
   const isAllowed = /^(?:npm|pnpm|yarn|bun|node|go|python3|mvn|gradle|make|sh|bash)$/.test(argv[0]);
-  if (set.length === 0 && isAllowed && !mayFail) return argv;
-  const path = /^(?:tsc|vite|webpack|ng|gulp|tailwindcss)$|\//.test(argv[0])
-    ? [`PATH="${[...new Set(['node_modules/.bin', ...programs])].map((one) => `$PWD/${one}:`).join('')}$PATH"`]
-    : [];
+  if (set.length === 0 && isAllowed && !mayFail && tools.length === 0) return argv;
+  const own = /^(?:tsc|vite|webpack|ng|gulp|tailwindcss)$|\//.test(argv[0]) ? ['node_modules/.bin', ...programs] : [];
+  const folders = [...new Set([...own, ...tools])].map((one) => `$PWD/${one}:`).join('');
+  const path = folders === '' ? [] : [`PATH="${folders}$PATH"`];
   const exported = [...set.map(([one, value]) => `${one}=${quotedWord(value)}`), ...path].join(' ');
   const line = argv.map((word) => (/^[\w./*-]+$/.test(word) ? word : quotedWord(word))).join(' ');
   return ['sh', '-c', `${exported && `export ${exported}; `}${line}${mayFail ? ' || true' : ''}`];

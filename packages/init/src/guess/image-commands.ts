@@ -7,15 +7,16 @@ export type ImageCommand = Extract<ImageAction, { readonly argv: unknown }>;
 
 /** What a command is for. The first match counts. */
 const PURPOSES = {
+  tools: /^(?:npm (?=(?:.* )?(?:i|install) )(?:.* )?(?:-g|--global)(?: |$)|yarn global add |pnpm (?:add|i\w*) -g )/,
   system: /^(?:apt(?:-get)?|apk|(?:micro)?dnf|yum) (?:.* )?(?:install|add) /,
   // These prepare an image, check the code, or do what the stack does in its own way.
   none: anyOf(
     /^(?:apt\S*|apk|dpkg\S*|(?:user|group)(?:add|mod|del)|add(?:user|group)|ch(?:own|mod|grp)|setcap|corepack)\b/,
-    /^(?:set|rm|ls|true|echo|printf|source|\.|strip|upx|update-ca-\S+|locale-gen|ln|jlink|pipx|virtualenv)(?: |$)/,
+    /^(?:set|rm|ls|true|echo|printf|source|\.|strip|upx|update-ca-\S+|locale-gen|jlink|pipx|virtualenv)(?: |$)/,
     /^(?:python\S* -m )?(?:pip3?|uv|poetry|pipenv|pdm|venv|compileall)\b|^go (?:mod|test|vet|version|env)\b/,
     /^(?:gem|bundle (?:install|config|clean|lock))\b|^bundle$|\bbootsnap precompile|\bassets:(?:precompile|clean)/,
     /^(?:npm|pnpm|yarn|bun) (?:run )?(?:cache|config|set|store|fetch|prune|test|lint|-v|--version)\b/,
-    /^npm (?=.* (?:-g|--global)\b).*\b(?:npm|pnpm|yarn|corepack)\b|^(?:mvnw?|gradlew?) .*\bdependenc(?:y:|ies)/,
+    /^(?:mvnw?|gradlew?) .*\bdependenc(?:y:|ies)/,
   ),
   unknown:
     / (?:-g|--global|global|migrate)(?: |$)|^(?:npm|pnpm|yarn|bun) (?:\S+ )?(?:add|deploy) |^npm i(?:nstall)? \w/,
@@ -38,6 +39,10 @@ export const classified = (facts: Facts, actions: readonly ImageAction[]): reado
       : action,
   );
 
+/** The packages of a global install. Idunn installs the package tools themselves. */
+export const toolsIn = (argv: readonly string[]): readonly string[] =>
+  argv.filter((word) => /^(?!(?:npm|pnpm|yarn|bun|corepack|i|install|global|add)(?:@|$))[@a-z][^:]*$/.test(word));
+
 /** How deeply the targets of a Makefile may need each other. */
 const MAKE_DEPTH = 4;
 
@@ -50,6 +55,8 @@ function purposeOfCommand(facts: Facts, { argv, cwd, isPlain, text }: ImageComma
     Object.entries(PURPOSES).find(([, pattern]) => pattern.test(line)) ?? [];
   const isOutside = cwd === null || argv.some((word) => /^(?:[\w-]+=)?\/[\w.]/.test(word));
   if (purpose === 'none') return /^(?:echo|printf).*> *[\w.]/.test(text) ? 'unknown' : purpose;
+  if (program === 'ln') return isOutside ? 'none' : 'unknown';
+  if (purpose === 'tools') return toolsIn(argv).length === 0 ? 'none' : isPlain ? purpose : 'unknown';
   if (purpose === 'system' || purpose === 'compile') return purpose;
   if (purpose === 'arrange' && isOutside) return 'none';
   // The stack compiles the program itself, and needs no static libraries for it.

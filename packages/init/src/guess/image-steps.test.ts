@@ -144,3 +144,27 @@ test('a script beside a project in another language is not the server', () => {
   const files = { 'Cargo.toml': '[workspace]', 'assets/shot.py': 'if __name__ == "__main__": a()' };
   assert.throws(() => proposedFor(files), /nothing in the repository shows/);
 });
+
+test('a program that make has built is taken, and global tools are on the PATH of the build', () => {
+  const files = { ...GO, Makefile: 'build:\n\t$(GOBUILD) -tags=sqlite\n' };
+  const first = 'FROM golang AS b\nRUN npm i -g pnpm less\nWORKDIR /a\nCOPY . .\nRUN make build\n';
+  assert.deepEqual(stepsOf(files, `${first}FROM alpine\nCOPY --from=b /a/a /usr/bin/`), [
+    '.: npm install -g --prefix .tools less',
+    '.: export PATH="$PWD/.tools/bin:$PATH"; make build',
+    '.: install -D a out/program || go build -trimpath -tags sqlite -o out/program .',
+  ]);
+});
+
+test('servers and extras that pip installs by name are added, and the rest is named', () => {
+  const run = 'RUN pip install -U pip -r requirements.txt && pip install "gunicorn[gevent]==1" && pip install yt-dlp';
+  const Dockerfile = `FROM python\nWORKDIR /a\nCOPY . .\n${run} && ln -s a b && npm i -g pm2`;
+  assert.match(stepsOf(FLASK, Dockerfile)[0] ?? '', /-r requirements.txt gunicorn\[gevent\]$/);
+  assert.match(doubtsOf(of(FLASK, Dockerfile)), /carried over: pip install yt-dlp; ln -s a b; npm i -g pm2$/m);
+});
+
+test('Ruby gets the packages of its assets, and what it leaves out is named', () => {
+  const files = { Gemfile: 'gem "puma"', 'config.ru': '', 'package.json': TOOLING };
+  const Dockerfile = 'FROM ruby\nWORKDIR /a\nCOPY . .\nRUN yarn install && touch a';
+  assert.equal(stepsOf(files, Dockerfile)[0], '.: yarn install');
+  assert.match(doubtsOf(of(files, Dockerfile)), /carried over: touch a$/m);
+});

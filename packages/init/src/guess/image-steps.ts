@@ -6,9 +6,11 @@ import { deploymentOf, TOOL_CACHE } from '../declared/index.ts';
 import { type Facts, isTracked } from '../facts.ts';
 import { type BuildStep, type Doubt, type Language, suspicion } from '../model.ts';
 import { isWithin } from '../paths.ts';
+import { orMade } from '../stacks/go.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
+import { installed } from '../stacks/python/added.ts';
 import { FRONT_END, pruneStep } from './assets.ts';
-import { classified, type ImageCommand } from './image-commands.ts';
+import { type ClassifiedCommand, classified, type ImageCommand } from './image-commands.ts';
 import { commandsFor, isProgram, translated } from './image-translation.ts';
 import { factsIn, stepIn } from './subfolder.ts';
 
@@ -39,10 +41,13 @@ export function imageSteps(
   }
   const here = (path: string): string => posix.relative(`/${app}`, `/${path}`) || '.';
   const actions = classified(top, image.actions);
-  const build = { top, here, language, actions, usual, programs };
-  // Rails builds its own assets, so it only needs the files that are renamed.
+  const copied = [...(image.layout?.placed.values() ?? []), ...actions.flatMap((one) => ('to' in one ? one.from : []))];
+  const isScripted = commandsFor(actions, 'build').length > 0 && commandsFor(actions, 'compile').length === 0;
+  const made = copied.filter((path) => isScripted && !top.tracked.some((one) => isWithin(one, path))).map(here);
+  const build = { top, app, here, language, actions, usual: usual.map((step) => orMade(facts, step, made)), programs };
+  // Rails builds its own assets, so it only needs their packages, and the files that are renamed.
   const isForRuby = (one: (typeof actions)[number]): boolean =>
-    'argv' in one ? one.purpose === 'unknown' || one.argv[0] === 'cp' : isTracked(top, one.from);
+    'argv' in one ? /^(?:unknown|install)$/.test(one.purpose) || one.argv[0] === 'cp' : isTracked(top, one.from);
   const carried = language === 'rust' ? [] : actions.filter((one) => language !== 'ruby' || isForRuby(one));
   const { steps, fronts } = translated({ ...build, actions: carried });
   const added = steps.filter(({ id }) => !usual.some((one) => one.id === id)).length;
@@ -54,8 +59,10 @@ export function imageSteps(
     pruneStep(facts, language, factsOf(cwd)).map((step) => stepIn(cwd, { ...step, id: `prune-${at + 1}` })),
   );
   const { variables, lost } = outputsOutside(top, image.layout, app, (path) => (facts.workspace ? path : here(path)));
+  const has = language === 'python' ? installed(facts) : [];
+  const skipped = actions.filter((one) => 'argv' in one).filter((one) => isLeft(one, carried, has));
   const left = [
-    ...commandsFor(carried, 'unknown').map(({ text }) => text.replaceAll(/\s+/g, ' ').slice(0, 80)),
+    ...skipped.map(({ text }) => text.replaceAll(/\s+/g, ' ').slice(0, 80)),
     ...lost.filter(([, from]) => !isProgram(build, from)).map(([to, from]) => `COPY ${from} ${to}`),
   ];
   const packages = commandsFor(actions, 'system').filter(({ stage }) => image.lastStages.includes(stage));
@@ -81,6 +88,15 @@ export function imageSteps(
   };
 }
 
+/** Whether no step does what the command does. `has` are the Python packages that the build installs. */
+function isLeft(one: ClassifiedCommand, carried: ReturnType<typeof classified>, has: readonly string[]): boolean {
+  const named = /\bpip3? install( .*)/.exec(one.argv.join(' ').toLowerCase())?.[1]?.match(PIP_PACKAGE) ?? [];
+  if (one.purpose === 'none') return named.some((name) => !has.includes(name));
+  if (!carried.includes(one)) return one.purpose !== 'system' && !/^(?:mkdir|cargo|rustup)$/.test(one.argv[0] ?? '');
+  return one.purpose === 'tools' ? commandsFor(carried, 'build').length === 0 : one.purpose === 'unknown';
+}
+
+const PIP_PACKAGE = /(?<=(?<! -[rce]) )(?!(?:pip|pipenv|setuptools|wheel|uv|poetry)\b)[a-z][\w-]*(?=[ [<>=~]|$)/g;
 const ADD_STEP = 'If the app needs one, add it to the recipe as a [[step]].';
 const INSTALL = 'Install those that the app needs on the server.';
 
@@ -95,6 +111,7 @@ function packagesOf({ argv }: ImageCommand): readonly string[] {
   if (argv.some((word) => word.startsWith('--virtual'))) return [];
   return argv
     .slice(argv.findIndex((word) => /^(?:install|add)$/.test(word)) + 1)
+    .filter((_, at, words) => !words.slice(0, at).includes('||'))
     .flatMap((word) => word.split(/\s+/))
     .filter((word) => /^(?!ca-cert|tzdata|curl$|wget$|bash$|tini|dumb-init|gosu|su-exec|shadow)\w/.test(word));
 }

@@ -3,14 +3,17 @@ import { posix } from 'node:path';
 import type { Facts } from '../facts.ts';
 import type { BuildStep, Language } from '../model.ts';
 import { argvOf, asTolerant, FOR_SERVING, isSameBuild, withFlags } from './image-argv.ts';
-import type { ClassifiedCommand, ImageCopy } from './image-commands.ts';
+import { type ClassifiedCommand, type ImageCopy, toolsIn } from './image-commands.ts';
 import { quotedWord } from './shell-line.ts';
 
 const BUILD_MS = 1_800_000;
+/** Takes what the image installs globally with npm. */
+const TOOLS = '.tools';
 
 interface ImageBuild {
   /** The facts of the repository's top, where the paths of the actions begin. */
   readonly top: Facts;
+  readonly app: string;
   /** Makes such a path relative to the app's directory. */
   readonly here: (path: string) => string;
   readonly language: Language;
@@ -42,6 +45,8 @@ export function translated(build: ImageBuild): { readonly steps: BuildStep[]; re
   const state: Translation = { ...build, steps: [], pending: [...build.usual], fronts: new Set() };
   for (const [at, one] of build.actions.entries()) {
     if (!('argv' in one)) copy(state, one, at);
+    else if (one.purpose === 'tools' && commandsFor(build.actions, 'build').length > 0)
+      add(state, 'tools', ['npm', 'install', '-g', '--prefix', TOOLS, ...toolsIn(one.argv)]);
     else if (one.purpose === 'install') install(state, one);
     else if (one.purpose === 'compile' || (one.purpose === 'python' && one.argv.includes('collectstatic')))
       replaceBuild(state, one);
@@ -114,7 +119,9 @@ function run(state: Translation, one: ClassifiedCommand): void {
   if (one.purpose === 'python' || isOfServer) placeUpTo(state, ({ id }) => /^(?:build|assets|test|prune)$/.test(id));
   if (covers(own, cwd) && pending[0]?.id === 'build' && /\b(?:build|compile|tsc)/.test(one.argv.join(' ')))
     pending.shift();
-  add(state, 'run', argvOf(one, cwd === '.' ? programs : []), cwd);
+  const hasTools = state.steps.some(({ id }) => id.startsWith('tools-'));
+  const tools = hasTools ? [posix.relative(`/${one.cwd}`, `/${state.app}/${TOOLS}/bin`)] : [];
+  add(state, 'run', argvOf(one, cwd === '.' ? programs : [], tools), cwd);
 }
 
 function arrange(state: Translation, one: ClassifiedCommand, at: number): void {

@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { declaredOf, usedDockerfile } from '../declared/index.ts';
 import { CHORES, evidence, type Facts, isTracked, type SourceText, sources, textOf } from '../facts.ts';
+import { quotedWord } from '../guess/shell-line.ts';
 import { ALONE, type Started } from '../guess/started.ts';
 import { type BuildStep, declaredFact, suspicion } from '../model.ts';
 import type { BuildNeeds, Stack, StackBuild } from './stack.ts';
@@ -131,6 +132,13 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
   };
 }
 
+/** Takes the program if `make` or a script has left it at one of these paths. A second build would lack its flags. */
+export function orMade(facts: Facts, step: BuildStep, paths: readonly string[]): BuildStep {
+  const [output, line] = [step.argv.at(-2), step.argv.map(quotedWord).join(' ')];
+  const made = paths.find((path) => step.argv[0] === 'go' && resolve(facts, [path])?.service.path === output);
+  return made ? { ...step, argv: ['sh', '-c', `install -D ${quotedWord(made)} ${output} || ${line}`] } : step;
+}
+
 /** The tags and linker settings of the project's own build. Those that need a variable are left out. */
 function flagsOf(facts: Facts): readonly string[] {
   const lines = buildLines(facts);
@@ -147,7 +155,12 @@ const tagsOf = (facts: Facts): string | undefined =>
 const buildLines = ({ texts }: Facts): readonly string[] =>
   [/dockerfile(?!.*dev)/i, /^Makefile$/]
     .flatMap((name) => texts.filter(({ path }) => name.test(path)))
-    .flatMap(({ text }) => text.replaceAll('\\\n', ' ').match(/^(?!\s*#).*\bgo build .*/gm) ?? []);
+    .flatMap(
+      ({ text }) =>
+        text
+          .replaceAll('\\\n', ' ')
+          .match(/^(?!\s*#).*(?:\bgo build|\$[({]GO\w*[)}] build|\$[({]GO_?BUILD[)}]) .*/gm) ?? [],
+    );
 
 /** The command of a program with several: from its deployment files, or else one that its sources define. */
 function subcommand(facts: Facts): { readonly words: readonly string[]; readonly where: string | null } {

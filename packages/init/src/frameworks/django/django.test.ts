@@ -44,7 +44,7 @@ const project = (settings = SETTINGS, more: Files = {}): Files => ({
 test('a new Django project gets a server, settings for production, its database and its migrations', () => {
   const proposal = proposedFor(project());
   assert.match(startOf(proposal), /^packages\/bin\/gunicorn .* mysite\.wsgi:application$/);
-  assert.match(stepsOf(proposal), /django==5\.2\.7 gunicorn==\S+ whitenoise==.*\n.*DEBUG = False.*\n.*collectstatic/);
+  assert.match(stepsOf(proposal), /django==5\.2\.7 gunicorn==\S+ whitenoise==[^]*DEBUG = False.*\n.*collectstatic/);
   assert.deepEqual(storesOf(proposal), ['sqlite db.sqlite3 at db.sqlite3']);
   assert.equal(releaseOf(proposal), 'manage.py migrate --noinput');
   assert.equal(variableOf(proposal, 'SECRET_KEY'), 'generated');
@@ -80,7 +80,7 @@ test('the module for production counts, with what it imports and the variables t
     'mysite/settings/production.py':
       'from .base import *\nSECRET_KEY = env("DJANGO_KEY")\nALLOWED_HOSTS = ["a.example"]\nMAIL = env("MAIL_KEY")\n',
   });
-  assert.match(stepsOf(proposal), /-r requirements\.txt\n.*from mysite\.settings\.production import/);
+  assert.match(stepsOf(proposal), /-r requirements\.txt\n[^]*from mysite\.settings\.production import/);
   assert.deepEqual(storesOf(proposal), ['sqlite db.sqlite3 at db.sqlite3']);
   assert.deepEqual(
     [variableOf(proposal, 'DJANGO_KEY'), variableOf(proposal, 'ALLOWED_HOSTS')],

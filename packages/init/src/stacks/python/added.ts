@@ -1,11 +1,14 @@
 import { evidence, type Facts, isTracked, sources } from '../../facts.ts';
-import { needed } from './requirements.ts';
+import { imageInstalls, needed } from './requirements.ts';
 
 const SERVERS = ['gunicorn', 'uvicorn', 'waitress', 'daphne', 'hypercorn'];
 /** `init` knows no command for these, so they count only if a Procfile starts the program. */
 const OTHER_SERVERS = ['granian'];
+/** What images often install beside the project's packages. Any other word may be the value of an option. */
+const OF_IMAGES =
+  /(?<=\s["']?)(gunicorn|uvicorn|gevent|eventlet|psycopg2-binary|pymysql|redis)(\[[\w,]+\])?(==[\d.]+)?(?![\w./-])/g;
 
-/** A package that a new project needs for production but does not list, pinned to an exact version. */
+/** A package that a new project needs for production but does not list. */
 export interface Added {
   readonly name: string;
   readonly requirement: string;
@@ -16,6 +19,14 @@ const added = (name: string, version: string): Added => ({ name, requirement: `$
 /** The packages that the build installs in addition to the project's own. */
 export function addedPackages(facts: Facts): readonly Added[] {
   const own = needed(facts);
+  // Of a package that the project lists, only the extras count.
+  const declared = [...imageInstalls(facts).toLowerCase().matchAll(OF_IMAGES)]
+    .filter(([, name = '', extras]) => extras !== undefined || !own.includes(name))
+    .map(([whole, name = '', extras]) => ({ name, requirement: own.includes(name) ? `${name}${extras}` : whole }));
+  return [...declared, ...usualFor(facts, [...own, ...declared.map(({ name }) => name)])];
+}
+
+function usualFor(facts: Facts, own: readonly string[]): readonly Added[] {
   const hasServer = [...SERVERS, ...(isTracked(facts, 'Procfile') ? OTHER_SERVERS : [])].some((name) =>
     own.includes(name),
   );

@@ -96,16 +96,28 @@ const RELOCATE = installStep('relocate', [
 
 /** Adds a `python` command, which Debian lacks. A virtual environment already has one. */
 const PYTHON = installStep('python', [
-  'python3',
+  'sh',
   '-c',
-  [
-    'import pathlib',
-    "file = pathlib.Path('packages/bin/python')",
-    'file.parent.mkdir(parents=True, exist_ok=True)',
-    String.raw`file.write_text('#!/bin/sh\nexec python3 "$@"\n')`,
-    'file.chmod(0o755)',
-  ].join('\n'),
+  `mkdir -p packages/bin && cd packages/bin && printf '#!/bin/sh\\nexec python3 "$@"\\n' > python && chmod 755 python`,
 ]);
+
+/**
+ * Hides the machine's packages from the app, in every Python that has its variables. As in an official image, the
+ * installers stay. Python reads the `.pth` files of a user base by itself, but not those on `PYTHONPATH`.
+ */
+const isolation = (isVenv: boolean): string => `import glob, os
+file = ${isVenv ? "glob.glob('.venv/lib/*/site-packages')[0] + '/usercustomize.py'" : "'packages/sitecustomize.py'"}
+os.makedirs(os.path.dirname(file), exist_ok=True)
+open(file, 'w').write('''import os, site, sys
+from importlib.machinery import PathFinder
+machine = site.getsitepackages()
+class Installers:
+  def find_spec(name, path=None, target=None):
+    return PathFinder.find_spec(name, machine) if name in ('pip', 'setuptools', 'pkg_resources') else None
+if not sys.argv[0].startswith('/usr/bin/'):
+  sys.path[:] = [one for one in sys.path if one not in machine]
+  sys.meta_path.append(Installers)${isVenv ? '' : '\n  site.addsitedir(os.path.dirname(__file__))'}
+''')`;
 
 const callsPython = (facts: Facts): boolean =>
   facts.texts.some((one) => (one.path === 'Procfile' || isShell(one)) && /(?<![\w/.-])python\s/.test(one.text));
@@ -129,11 +141,12 @@ function build(facts: Facts, kind: Place, own: StackBuild, { commands }: BuildNe
     variables.push({ name: 'PYTHONUSERBASE', value: `{artifact:app}/${place}`, why: 'the virtual environment' });
   const hasShell = commands.some(({ service, builds = [] }) => isShellName(service.interpreter) || builds.length > 0);
   const forShell = isVenv ? [RELOCATE] : callsPython(facts) ? [PYTHON] : [];
-  const added = saidOfAdded(facts);
+  const isolate = installs ? [installStep('isolate', ['python3', '-c', isolation(isVenv)])] : [];
+  const steps = [...own.steps, ...isolate, ...(hasShell ? forShell : [])];
   return {
-    steps: [...own.steps, ...(hasShell ? forShell : [])].map((step) => (cwd === '.' ? step : stepIn(cwd, step))),
+    steps: steps.map((step) => (cwd === '.' ? step : stepIn(cwd, step))),
     guesses: own.guesses,
-    doubts: [...own.doubts, ...added],
+    doubts: [...own.doubts, ...saidOfAdded(facts)],
     variables,
     buildVariables: {
       // Makes Python validate compiled files by hash. It would otherwise use modification times, which sealing changes.

@@ -1,4 +1,5 @@
 import type { Facts } from '../../facts.ts';
+import { quotedWord } from '../../guess/shell-line.ts';
 import type { BuildStep } from '../../model.ts';
 import { pythonStack } from './common.ts';
 import { isManagedBy, venvSteps } from './lockfile.ts';
@@ -8,7 +9,9 @@ import { productionSets } from './requirements.ts';
 function installOf(facts: Facts): BuildStep['argv'] {
   const named = (kind: string): string[] => productionSets(facts).flatMap((one) => (one.kind === kind ? one.name : []));
   const sets = ['--only', ['main', ...named('group')].join(), ...named('extra').flatMap((name) => ['--extras', name])];
-  return ['poetry', 'install', ...sets, '--no-root', '--compile', '--no-interaction'];
+  const install = `poetry install ${sets.map(quotedWord).join(' ')} --no-root --compile --no-interaction`;
+  // Poetry looks for `python`, which Debian lacks, and would then build for the Python that runs Poetry.
+  return ['sh', '-c', `poetry env use python3 && ${install}`];
 }
 
 export const poetry = pythonStack('.venv', {
@@ -16,7 +19,6 @@ export const poetry = pythonStack('.venv', {
   isUsed: (facts) => isManagedBy(facts, 'poetry'),
   install: (facts) => ({
     ...venvSteps(facts, 'poetry', installOf(facts), ['poetry', 'run', 'python', '-m', 'pip', 'install']),
-    // Without the second variable, Poetry 1 builds for the Python that runs Poetry.
-    buildVariables: { POETRY_VIRTUALENVS_IN_PROJECT: 'true', POETRY_VIRTUALENVS_PREFER_ACTIVE_PYTHON: 'true' },
+    buildVariables: { POETRY_VIRTUALENVS_IN_PROJECT: 'true' },
   }),
 });

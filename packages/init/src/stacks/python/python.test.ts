@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { doubtsOf, proposedFor, releaseOf, startOf, stepsOf, variableOf } from '../../testing/proposed.ts';
 
@@ -8,7 +9,7 @@ const UV = { 'pyproject.toml': pyproject('fastapi[standard]>=0.115'), 'uv.lock':
 
 test('uv fills a cached virtual environment, which the admitted interpreter uses', () => {
   const proposal = proposedFor(UV);
-  assert.match(stepsOf(proposal), /^uv sync --frozen --no-dev[^\n]*$/);
+  assert.match(stepsOf(proposal), /^uv sync --frozen --no-dev.*\npython3 -c .*\n.*usercustomize/);
   assert.deepEqual(proposal.steps[0]?.cache?.outputs, ['.venv']);
   assert.match(startOf(proposal), /^\.venv\/bin\/uvicorn .* app\.main:app$/);
   assert.equal(variableOf(proposal, 'PYTHONUSERBASE'), '{artifact:app}/.venv');
@@ -31,7 +32,7 @@ test('Poetry is read in its own table, with packages under src/, and a missing s
     'poetry.lock': '',
     'src/shop/main.py': MAIN,
   });
-  assert.match(stepsOf(proposal), /^poetry install .*\npoetry run .* uvicorn==/);
+  assert.match(stepsOf(proposal), /^sh -c poetry env use python3 && poetry install .*\npoetry run .* uvicorn==/);
   assert.match(startOf(proposal), / shop\.main:app$/);
   assert.equal(variableOf(proposal, 'PYTHONPATH'), '{artifact:app}/src');
 });
@@ -56,4 +57,13 @@ test('Alembic and Flask-Migrate are release commands on SQLite, but not on a ser
     'shop/__init__.py': 'def create_app():\n    app = Flask(__name__)\n    URL = "sqlite:///a.db"\n',
   });
   assert.equal(releaseOf(flask), 'packages/bin/flask --app shop:create_app() db upgrade');
+});
+
+test('the app sees its own .pth files, and none of the machine’s packages', () => {
+  const { steps } = proposedFor({ 'requirements.txt': 'fastapi', 'main.py': MAIN });
+  const check = 'import site, sys; print(sys.path[-1][-6:], set(sys.path) & set(site.getsitepackages()))';
+  const script = `d=$(mktemp -d); trap 'rm -r "$d"' EXIT; cd "$d"; python3 -c "$1"; mkdir packages/extra
+    echo extra > packages/a.pth; PYTHONPATH=packages python3 -c "$2"`;
+  const isolate = steps.find(({ id }) => id === 'isolate')?.argv[2] ?? '';
+  assert.equal(String(execFileSync('sh', ['-ec', script, 'sh', isolate, check])), '/extra set()\n');
 });

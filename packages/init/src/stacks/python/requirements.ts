@@ -89,13 +89,16 @@ function pipenvRequirements(facts: Facts): readonly string[] {
   return locked.map(([name, { version = '', markers }]) => `${name}${version}${markers ? `; ${markers}` : ''}`);
 }
 
+export const imageInstalls = (facts: Facts): string =>
+  usedDockerfile(facts)?.text.replaceAll('\\\n', ' ').match(INSTALLS)?.join(' ') ?? '';
+
 /** The extras and groups that the Dockerfile installs, or whose names say that a server needs them. */
 export function productionSets(facts: Facts) {
   const { project, tool, 'dependency-groups': groups } = pyprojectOf(facts);
   const ofPoetry = Object.entries(tool?.poetry?.group ?? {}).map(
     ([name, { dependencies = {} }]) => [name, Object.keys(dependencies)] as const,
   );
-  const installs = usedDockerfile(facts)?.text.replaceAll('\\\n', ' ').match(INSTALLS)?.join(' ') ?? '';
+  const installs = imageInstalls(facts);
   const named = [...installs.matchAll(NAMES_SETS)].flatMap(([, list = '']) => list.split(/\s*,\s*/));
   const isNeeded = (kind: string, name: string, list: readonly unknown[]): boolean =>
     /^(?:prod|production|deploy|deployment|server)$/.test(name) ||

@@ -23,8 +23,8 @@ export const uv = pythonStack('.venv', {
     return {
       ...own,
       steps: [...own.steps, ...(isPackage ? [installStep('install-project', [...sync, '--inexact'])] : [])],
-      // The packages must fit the interpreter that runs them, so uv may not fetch another.
-      buildVariables: { UV_PYTHON: 'python3', UV_PYTHON_DOWNLOADS: 'never', UV_COMPILE_BYTECODE: '1' },
+      // The packages must fit the interpreter that runs them, so uv may not take one of its own.
+      buildVariables: { UV_PYTHON: 'python3', UV_PYTHON_PREFERENCE: 'only-system', UV_COMPILE_BYTECODE: '1' },
     };
   },
 });
