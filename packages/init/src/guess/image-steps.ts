@@ -61,9 +61,10 @@ export function imageSteps(
   const { variables, lost } = outputsOutside(top, image.layout, app, (path) => (facts.workspace ? path : here(path)));
   const has = language === 'python' ? installed(facts) : [];
   const skipped = actions.filter((one) => 'argv' in one).filter((one) => isLeft(one, carried, has));
+  const isTaken = (path: string) => steps.some(({ argv }) => argv[2]?.startsWith(`install -D ${here(path)} `));
   const left = [
     ...skipped.map(({ text }) => text.replaceAll(/\s+/g, ' ').slice(0, 80)),
-    ...lost.filter(([, from]) => !isProgram(build, from)).map(([to, from]) => `COPY ${from} ${to}`),
+    ...lost.filter(([, from]) => !isProgram(build, from) && !isTaken(from)).map(([to, from]) => `COPY ${from} ${to}`),
   ];
   const packages = commandsFor(actions, 'system').filter(({ stage }) => image.lastStages.includes(stage));
   return {
@@ -96,7 +97,8 @@ function isLeft(one: ClassifiedCommand, carried: ReturnType<typeof classified>, 
   return one.purpose === 'tools' ? commandsFor(carried, 'build').length === 0 : one.purpose === 'unknown';
 }
 
-const PIP_PACKAGE = /(?<=(?<! -[rce]) )(?!(?:pip|pipenv|setuptools|wheel|uv|poetry)\b)[a-z][\w-]*(?=[ [<>=~]|$)/g;
+const PIP_PACKAGE =
+  /(?<=(?<! -[rce]) )(?!(?:pip|pipenv|setuptools|wheel|uv|poetry(?!==1))\b)[a-z][\w-]*(?=[ [<>=~]|$)/g;
 const ADD_STEP = 'If the app needs one, add it to the recipe as a [[step]].';
 const INSTALL = 'Install those that the app needs on the server.';
 
