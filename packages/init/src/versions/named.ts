@@ -26,7 +26,8 @@ const inManifest = (field: string, name: string): Place => [
   new RegExp(String.raw`"${field}"\s*:\s*\{[^}]*"${name}"\s*:\s*"([^"]+)"`),
 ];
 const ofManager = (name: string): readonly Place[] => [
-  ['package.json', new RegExp(String.raw`"packageManager"\s*:\s*"${name}@(\d+(?:\.\d+)*)`)],
+  // Corepack takes only a whole version, so `yarn@1.0` pins no more than the release line.
+  ['package.json', new RegExp(String.raw`"packageManager"\s*:\s*"${name}@(\d+(?:\.\d+\.\d+)?)`)],
   inManifest('volta', name),
 ];
 const JAVA_IN_GRADLE =
