@@ -63,5 +63,6 @@ export function javaBuild(
   if (paths.every((path) => path.endsWith('.jar') && isTracked(facts, path))) return NO_STEPS;
   if (product === null || paths[0] !== product.service.path) return own;
   const artifacts = [{ id: 'app', path: product.directory, kind: 'directory' }] as const;
-  return { ...own, steps: [...own.steps, ...product.steps], artifacts };
+  const variables = [{ name: 'LANG', value: 'C.UTF-8', why: 'Java would write names and logs as ASCII' }];
+  return { ...own, steps: [...own.steps, ...product.steps], artifacts, variables };
 }

@@ -12,6 +12,7 @@ const WEB = 'spring-boot-starter-web';
 test('Maven and Gradle seal one jar whose name holds no version, and use no wrapper', () => {
   const maven = proposedFor({ 'pom.xml': pom(WEB), mvnw: '', '.mvn/wrapper/maven-wrapper.properties': '' });
   assert.match(stepsOf(maven), /^mvn .* package\nfind target /);
+  assert.equal(variableOf(maven, 'LANG'), 'C.UTF-8');
   assert.deepEqual([startOf(maven), maven.artifacts[0]?.path], ['app.jar', 'target/sealed']);
   const gradle = proposedFor({
     'build.gradle.kts': `plugins { id("org.springframework.boot") version "3.5.0" }
