@@ -99,6 +99,9 @@ export const serverDoubt = ({ name, because }: { readonly name: string; readonly
 });
 const MANAGE = '\nOr let Idunn manage the database: read its URL from DATABASE_URL, and run idunn init --postgres.';
 
+/** A release command would migrate that server, of which a rehearsal has no copy. */
+export const isDatabaseDoubt = ({ what }: Doubt): boolean => /^it uses a (?!Redis)\w+ server/.test(what);
+
 export const isPostgresDoubt = ({ remedy }: Doubt): boolean => remedy.endsWith(MANAGE);
 
 export const DECLARE = 'Declare it with --state files:DIRECTORY or --state sqlite:FILE; otherwise nothing is kept.';

@@ -62,6 +62,18 @@ test('a database that the user names, or that Idunn could give no login for, sta
   }
 });
 
+test('an app with files gets no release command for a database of which a rehearsal has no copy', () => {
+  const files = {
+    Procfile: 'web: node server.js\nrelease: node migrate.js',
+    'migrate.js': '',
+    'compose.yml': 'services:\n  web:\n    build: .\n    depends_on: [db]\n  db:\n    image: mysql:8',
+    Dockerfile: 'FROM node\nWORKDIR /app\nCOPY . .\nVOLUME /app/uploads\nCMD ["node", "server.js"]',
+  };
+  const proposal = proposedFor(node('mysql2', URL, files));
+  assert.deepEqual([proposal.stores.length, releaseOf(proposal)], [1, undefined]);
+  assert.match(doubtsOf(proposal), /migrate\.js.*only on state that it keeps/);
+});
+
 test('drivers for several servers choose none, and are left to the trial', () => {
   const proposal = proposedFor(node('pg mysql2 mongodb', URL));
   assert.deepEqual([proposal.postgres, doubtsOf(proposal)], [undefined, '']);
