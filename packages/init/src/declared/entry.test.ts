@@ -114,8 +114,11 @@ test('a built program keeps its arguments, and the volume that they name is a st
   const Dockerfile = 'FROM golang\nCMD ["/bin/shop", "serve", "-db", "/data/store.db"]';
   const { args, stores } = await proposed({ Dockerfile, 'go.mod': 'module shop', 'main.go': 'package main' }, STACK);
   assert.deepEqual(
-    [args.join(' '), stores.map(({ path }) => path)],
-    ['serve -db ./data/store.db', ['data', 'data/store.db']],
+    [args, stores.map(({ path }) => path)],
+    [
+      ['serve', '-db', './data/store.db'],
+      ['data', 'data/store.db'],
+    ],
   );
 });
 

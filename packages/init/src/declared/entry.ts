@@ -59,7 +59,7 @@ export function entryOf(
   const supervised = programs.flatMap((calls) => calls.slice(-1));
   const works = (text: string): boolean => /celery|worker(?![-\w])/.test(text) || !SERVES.test(text);
   const last = own.findLast(({ how }) => how !== 'background');
-  const isSupervisor = /supervisord$/.test(last?.words[0] ?? '');
+  const isSupervisor = last?.words[0]?.endsWith('supervisord') === true;
   const server =
     (isSupervisor ? supervised.find((one) => !works(textOfCall(one))) : undefined) ??
     (last?.how === 'exec' ? last : undefined) ??

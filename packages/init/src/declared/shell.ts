@@ -54,7 +54,8 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
   const values = new Map([...declared, ['PORT', '$PORT'], ['HOST', '$HOST']]);
   const [calls, scripts] = [[] as ShellCall[], new Set<SourceText>()];
   const [exported, functions] = [new Map<string, string>(), new Map<string, readonly string[]>()];
-  let [directory, depth, commands, isOver] = [start, 0, 0, false];
+  let [directory, depth, commands] = [start, 0, 0];
+  const limits = { arePassed: false };
   /** The block that is being followed, and that which the last command opens if its status is `missing`. */
   let firstRun: FirstRun | undefined;
   let tested: { missing: boolean; block: FirstRun } | undefined;
@@ -77,7 +78,7 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
     };
     const list = (when: Truth): Truth => {
       let status: Truth = true;
-      for (; at < tokens.length && !CLOSES.test(tokens[at] ?? '') && !isOver; ) {
+      for (; at < tokens.length && !CLOSES.test(tokens[at] ?? '') && !limits.arePassed; ) {
         if (take('\n') || take(';') || take('&')) continue;
         status = command(when);
         const first = tested;
@@ -92,8 +93,8 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       return status;
     };
     const command = (when: Truth): Truth => {
-      isOver ||= ++depth > MAX_DEPTH || ++commands > MAX_COMMANDS;
-      const status = isOver ? null : compound(when);
+      limits.arePassed ||= ++depth > MAX_DEPTH || ++commands > MAX_COMMANDS;
+      const status = limits.arePassed ? null : compound(when);
       depth--;
       return status;
     };
@@ -123,7 +124,7 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
         take('fi');
       } else if (take('case')) {
         const [word = ''] = wordsIn(until(/^in$/)[0] ?? '', scope, '');
-        for (let open = when; at < tokens.length && !isOver && !take('esac'); ) {
+        for (let open = when; at < tokens.length && !limits.arePassed && !take('esac'); ) {
           if (take('\n') || take(';;')) continue;
           const patterns = until(/^\)$/).flatMap((one) => wordsIn(one, scope, ''));
           const fits = (one: string): boolean => one === '*' || one === word || posix.matchesGlob(word, one);
@@ -228,12 +229,12 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       hasLeft ||= hasExecuted;
       return conditions > 0 || how === 'piped' || /^(?:grep|command|which|id|type)$/.test(name) ? null : true;
     };
-    for (; at < tokens.length && !isOver; at++) list(outer);
+    for (; at < tokens.length && !limits.arePassed; at++) list(outer);
     return hasExecuted;
   }
 
   run(tokensOf(line), { values, args: [] }, true);
-  return { calls: isOver ? [] : calls, scripts: [...scripts], exported };
+  return { calls: limits.arePassed ? [] : calls, scripts: [...scripts], exported };
 }
 
 /** The words after the leading options. */
