@@ -37,9 +37,14 @@ const OFF: Readonly<Record<string, string>> = {
   on: 'off',
   yes: 'no',
   development: 'production',
+  Development: 'Production',
+  DEVELOPMENT: 'PRODUCTION',
   dev: 'prod',
+  DEV: 'PROD',
 };
-const MODE = /^(?:DEBUG|(?:NODE_|RAILS_|RACK_)?ENV|ENVIRONMENT)$/;
+const SWITCH = /^(?:DEBUG|DEV|DEVELOPMENT)(?:_MODE)?$/;
+/** Not so `PAYPAL_MODE`, which chooses an account. */
+const MODE = /^(?:(?:NODE|RAILS|RACK|GO|RUN|SERVER|DEPLOY|ASPNETCORE)_)?(?:ENV|ENVIRONMENT|MODE|STAGE|CONFIG)$/;
 const FOR_DEVELOPMENT =
   /\b(?:runserver|nodemon|ts-node-dev|(?:next|nuxt|fastapi|astro) dev|flask(?: \S+)* run)\b|--(?:reload|debug|watch)\b/;
 const DEBUGGER = /^[^#\n]*\.run\(.*\bdebug\s*=\s*True/m;
@@ -52,7 +57,8 @@ const LISTED = 12;
 
 /** A server's URL usually has a password in it. */
 export const holdsSecret = (name: string): boolean =>
-  purposeOf(name) === 'secret' || /(?:DATABASE|DB|REDIS|MONGO\w*)_UR[LI]$/.test(name);
+  purposeOf(name) === 'secret' ||
+  /(?:DATABASE|DB|REDIS|MONGO\w*)_UR[LI]$|(?:STORAGE|ENCRYPTION|MASTER|APP)_KEY$/.test(name);
 
 export const generatedSecret = (name: string, why: string): Variable => ({
   name,
@@ -128,7 +134,7 @@ export function withAskedVariables(
       (SIGNING_KEY.test(bare) && !(bare.endsWith('SALT') && isSetting(name, value)))
     ) {
       set(generatedSecret(name, `${where} names it as a key`), `${name} gets a random value once, as a secret`);
-    } else if (MODE.test(bare) && Object.hasOwn(OFF, value)) {
+    } else if ((/^dev/i.test(value) ? MODE : SWITCH).test(bare) && Object.hasOwn(OFF, value)) {
       set({ name, value: OFF[value] ?? '', why: `${where} would make it ${value}` }, `${name} is set to ${OFF[value]}`);
     } else if (local !== null && domain !== undefined) {
       const address = `${local[1] === undefined ? '' : 'https://'}${domain}${local[2]}`;
@@ -170,7 +176,7 @@ const keysBesideCode = (facts: Facts): readonly ReadVariable[] =>
 
 /** What the operator may want to give: the first account, and the example of a file of variables. */
 function optional(facts: Facts, isSettled: (variable: { readonly name: string }) => boolean): readonly Doubt[] {
-  const { files } = deploymentOf(facts);
+  const { files, platform } = deploymentOf(facts);
   const open = (names: readonly string[]): string =>
     [...new Set(names)]
       .filter((name) => !isSettled({ name }))
@@ -180,7 +186,9 @@ function optional(facts: Facts, isSettled: (variable: { readonly name: string })
   const reader = files.find(({ hasEnvFile }) => hasEnvFile === true);
   const example = files.find(({ file }) => ENV_EXAMPLES.test(file));
   const listed = open(example?.variables?.map(({ name }) => name) ?? []);
+  const empty = open(platform?.variables?.flatMap(({ name, written }) => (written === null ? name : [])) ?? []);
   return [
+    empty && platform?.laptop === undefined && `${platform?.file} names ${empty} without a value`,
     admin && `its first account may need ${admin}`,
     reader &&
       `the env_file of ${reader.file} is not read${listed && `; ${example?.file} lists, for example, ${listed}`}`,

@@ -5,6 +5,12 @@ import { type Style, signsOf } from '../render/style.ts';
 export const faultsOf = ({ findings }: TrialResult): readonly TrialFinding[] =>
   findings.filter(({ kind }) => kind === 'fault');
 
+/** The last word on a trial without a fault. */
+export const verdictOf = (target: string, { untried }: Pick<TrialResult, 'untried'>, style: Style): string =>
+  untried.length === 0
+    ? `${style.good(signsOf(style).yes)} ${target} works as far as one start shows`
+    : `${style.note(signsOf(style).doubt)} ${target} starts. Not tried: all that needs ${untried.join(', ')}`;
+
 /** What a trial has seen, corrected and left open. */
 export function renderTrial(result: TrialResult, style: Style): string[] {
   const { findings, corrections, starts, commit } = result;

@@ -26,9 +26,8 @@ import { openWorkTree, type WorkTree } from '../init/work-tree.ts';
 import { someFiles } from '../render/format.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderFault } from '../render/refusal.ts';
-import { signsOf } from '../render/style.ts';
 import { observe } from './observe.ts';
-import { faultsOf, renderTrial } from './render.ts';
+import { faultsOf, renderTrial, verdictOf } from './render.ts';
 
 export interface TryOptions extends CommonOptions {
   readonly repository?: string;
@@ -97,7 +96,7 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
   if (json)
     printJson(environment, { schema: 'idunn.try/v1', target, works, applied, patch, faults, next, ...shownOf(result) });
   else {
-    const verdict = works ? `${style.good(signsOf(style).yes)} ${target} works as far as one start shows` : null;
+    const verdict = works ? verdictOf(target, result, style) : null;
     const lines = [...(applied ? ['The patch is applied.'] : []), ...(verdict === null ? [] : [verdict])];
     const commands = next.length === 0 ? [] : [style.bold('Next'), ...next.map((words) => `  ${words}`)];
     printLines(environment.out, [...lines, ...commands]);

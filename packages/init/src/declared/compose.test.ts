@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { composed, declared, IMAGE, NODE, namesOf, proposed, STACK } from '../testing/declared.ts';
-import { doubtsOf } from '../testing/proposed.ts';
+import { doubtsOf, loginsOf, variableOf } from '../testing/proposed.ts';
 
 test("a laptop's compose file gives no variables, and a server's file beats it", async () => {
   const compose = (sign: string) => `services: { web: { build: ., environment: [MODE=play, ${sign} } }`;
@@ -85,4 +85,54 @@ test('among variants, one with a database that Idunn provides is taken', async (
   const variant = (image: string): string => `services: { web: { image: shop }, db: { image: ${image} } }`;
   const all = await declared({ 'compose.mysql.yml': variant('mysql'), 'examples/postgres.yml': variant('postgres') });
   assert.deepEqual(all.servers, ['postgres']);
+});
+
+const ready = (lines: string, more = {}) => ({
+  ...NODE,
+  Dockerfile: IMAGE,
+  'compose.yml': `services:\n  app:\n    image: acme/store\n    ${lines}\n`,
+  ...more,
+});
+
+test("the only service is the app, and a laptop's file gives its volumes and is named", async () => {
+  const files = ready('volumes: [a:/srv/data]\n    environment: [DEBUG=1]', {
+    'compose.dev.yml': 'services: { app: { image: shop } }',
+  });
+  for (const proposal of [await proposed(files), await proposed(files, STACK)]) {
+    assert.partialDeepStrictEqual(proposal.stores, [{ id: 'data' }]);
+    assert.match(doubtsOf(proposal), /compose.dev.yml.*compose.yml is for development/s);
+  }
+  const tool = await declared({ 'compose.yml': 'services: { mail: { image: acme/mail, volumes: [a:/data] } }' });
+  assert.deepEqual(tool.volumes, []);
+});
+
+test('a published image keeps its variables, but not its mode', async () => {
+  const files = ready('restart: always\n    environment: [ENVIRONMENT=DEVELOPMENT, PREFIX=a]', {
+    'server.js': 'os.getenv("ENVIRONMENT", "CI" if testing() else "DEVELOPMENT")\nos.getenv("PAYPAL_MODE", "dev")',
+  });
+  const proposal = await proposed(files);
+  const values = ['ENVIRONMENT', 'PREFIX', 'PAYPAL_MODE'].map((name) => variableOf(proposal, name));
+  assert.deepEqual(values, ['PRODUCTION', 'a', undefined]);
+});
+
+test('a variable without a value is asked for or named, and the sources complete a login', async () => {
+  const lines = ['environment:', 'SITE: # required', 'THEME:', 'DB_HOST: db', 'DB_PASSWORD:'].join('\n      ');
+  const files = ready(`${lines}\n  db: { image: postgres }`, { 'server.js': 'read({ DB_USER, DB_NAME, DB_PORT })' });
+  const proposal = await proposed(files);
+  assert.equal(namesOf(proposal.asked), 'SITE');
+  assert.match(doubtsOf(proposal), /names THEME without a value/);
+  assert.match(loginsOf(proposal), /DB_USER=user DB_NAME=database/);
+});
+
+test('a declared URL keeps its form, whichever drivers there are', async () => {
+  const files = ready('environment: ["PG_DSN=postgresql://a:b@db/c"]\n  db: { image: postgres }', {
+    'db.py': 'other = "postgresql+asyncpg"',
+  });
+  assert.equal(loginsOf(await proposed(files)), 'PG_DSN=url');
+});
+
+test('of postdeploy only a migration is repeated', async () => {
+  const all = await declared({ 'app.json': '{"scripts":{"postdeploy":"rake db:migrate && rake db:seed"}}' });
+  assert.equal(all.release, 'rake db:migrate');
+  assert.match(all.doubts, /runs rake db:seed as postdeploy/);
 });

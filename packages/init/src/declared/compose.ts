@@ -4,11 +4,13 @@ import { CODE, type Facts, textOf } from '../facts.ts';
 import { isWithin } from '../paths.ts';
 import { type ComposeService, composeServices, settled } from './compose-file.ts';
 import { lineOf, notFollowed, variable } from './documents.ts';
+import { saysRequired } from './env-example.ts';
 import { FOR_DEVELOPMENT, migrates, selectsDevelopment, watches } from './files.ts';
 import type { DeploymentFile } from './model.ts';
 
 /** Services that stand beside an app, even where the repository builds them. */
 const BESIDE = /^(?:db|database|postgres|mysql|maria|mongo|redis|nginx|caddy|traefik|proxy)/;
+const USUAL_NAME = /^(?:web|app|api|server|backend)$/;
 /** Directories whose scripts are served, not run. */
 const ASSETS = /(?:^|\/)(?:public|static|assets|media|uploads)\/|\.sh$/;
 const isCode = (path: string): boolean => CODE.test(path) && !ASSETS.test(path);
@@ -32,10 +34,11 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
   const rank = ({ name, ports, build }: ComposeService): number =>
     Number(!BESIDE.test(name)) * 8 +
     Number(ports.length > 0) * 4 +
-    Number(/^(?:web|app|api|server|backend)$/.test(name)) +
+    Number(USUAL_NAME.test(name)) +
     Number(build !== undefined && at(build.context) === '.') * 2;
   const ranked = services.toSorted((one, other) => rank(other) - rank(one));
-  const app = ranked.find((one) => isOurs(facts, one));
+  const [ready, second] = ranked.filter(({ name, image = '' }) => !BESIDE.test(name) && !BESIDE.test(image));
+  const app = ranked.find((one) => isOurs(facts, one, one === ready && second === undefined));
   const sourceOf = ({ build, image }: ComposeService): string =>
     build === undefined ? (image ?? '') : [build.context, build.dockerfile, build.target].join(' ');
   const tasks = services.filter(
@@ -55,7 +58,6 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
     .filter((one) => one !== app && !tasks.includes(one) && !isOfVariant(one))
     .map(({ name, image, build }) => ({ name, image: image ?? `built from ${at(build?.context ?? '.')}` }));
   if (app === undefined) {
-    const ready = ranked.find(({ name, image = '' }) => !BESIDE.test(name) && !BESIDE.test(image));
     return file.includes('/') ? null : { file, others, laptop: 'it does not run the app', image: ready?.image };
   }
   const { build, healthcheck } = app;
@@ -76,7 +78,12 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
       held(one).some((path) => (DATA.test(one.target) ? isCode(path) : !/\.(?:git)?(?:keep|ignore)$/.test(path))),
   );
   const link = /^include(?=:)|(?<=^ +)extends(?=:)/m.exec(text)?.[0];
-  const setting = [...app.environment].find(([name, value]) => selectsDevelopment(name, settled(value)));
+  const modes = [...app.environment].filter(([name, value]) => selectsDevelopment(name, settled(value)));
+  const setting = modes.map((one) => one.join('=')).join(', ');
+  const isRequired = (name: string, value: string | null): boolean =>
+    /\$\{\w+:?\?/.test(value ?? '') ||
+    (!settled(value) &&
+      saysRequired(text.match(new RegExp(`^[ -]*${name.replaceAll(/\W/g, '.')}\\b.*(#.*)`, 'm'))?.[1]));
   // Compose fills in variables from the .env beside it.
   const dotEnv = parseEnv(textOf(facts, at('.env')) ?? '');
   const fromDotEnv = (value: string | null) => dotEnv[/^\$\{?(\w+)\}?$/.exec(value ?? '')?.[1] ?? ''] ?? null;
@@ -87,7 +94,8 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
     watches(commandOf(app) ?? '') && 'it runs a development server',
     FOR_DEVELOPMENT.test(`${build?.dockerfile}/${build?.target}`) && 'it builds for development',
     /:(?:dev|develop|development|local)$/.test(app.image ?? '') && build !== undefined && `it builds ${app.image}`,
-    setting !== undefined && `it sets ${setting.join('=')}`,
+    // Nobody develops in a published image that restarts by itself.
+    setting !== '' && (build !== undefined || !app.restart) && `it sets ${setting}`,
   ];
   return {
     file,
@@ -106,13 +114,14 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
     ports: app.ports,
     healthcheck: healthcheck?.disable === true ? null : healthcheck?.test,
     volumes: mounts.filter((one) => !lost.includes(one)).map(({ target }) => target),
-    variables: [...app.environment].map(([name, value]) =>
-      variable(name, settled(value) ?? fromDotEnv(value), /\$\{\w+:?\?/.test(value ?? '')),
-    ),
+    variables: [...app.environment]
+      .filter(([name]) => modes.every(([mode]) => mode !== name))
+      .map(([name, value]) => variable(name, settled(value) ?? fromDotEnv(value), isRequired(name, value))),
     hasEnvFile: app.env_file !== undefined,
     others,
     doubts: [
       ...(link === undefined ? [] : [notFollowed(`the ${link} of ${file}`)]),
+      ...(setting === '' ? [] : [notFollowed(`${setting} of ${file}`)]),
       ...further
         .filter(([name]) => endsSoon(name))
         .map(([name, command]) => ({
@@ -133,14 +142,20 @@ function commandOf({ entrypoint, command }: Pick<ComposeService, 'entrypoint' | 
   return line.trim().replace(WAITS, '') || undefined;
 }
 
-/** True for a service that is built here, or whose ready image is named after this repository or its package. */
-function isOurs(facts: Facts, { build, image = '' }: ComposeService): boolean {
+/**
+ * True for a service that is built here, or whose ready image is named after this repository or its package. For the
+ * only one that is no database or proxy, a likeness or a usual name will do.
+ */
+function isOurs(facts: Facts, { name: service, build, image = '' }: ComposeService, isOnly: boolean): boolean {
   const manifests = ['package.json', 'pyproject.toml', 'go.mod', 'Cargo.toml'].map((path) => textOf(facts, path) ?? '');
   const names = [
     posix.basename(facts.repository),
     facts.remote,
     ...manifests.map((text) => /\b(?:name|module)\b.*/.exec(text)?.[0]),
   ];
+  const bare = (text = ''): string => text.toLowerCase().replaceAll(/[-_.]/g, '');
+  const isAlike = USUAL_NAME.test(service) || bare(`${service} ${image}`).includes(bare(names[0]));
+  if (isOnly && isAlike && image.includes('/')) return true;
   const name = /([\w-]+)(?:[:@][^/]*)?$/.exec(image)?.[1] ?? '';
   return (
     build !== undefined || (name !== '' && !BESIDE.test(name) && new RegExp(`\\b${name}\\b`, 'i').test(names.join(' ')))

@@ -3,7 +3,7 @@ import { COMMAND_CHARACTERS, procfileCommand, procfileOf } from '../guess/procfi
 import type { Doubt } from '../model.ts';
 import { readAppJson } from './app-json.ts';
 import { baseOf, readCompose } from './compose.ts';
-import { faultOf, yamlOf } from './documents.ts';
+import { faultOf, notFollowed, yamlOf } from './documents.ts';
 import { readEnvExample } from './env-example.ts';
 import { COMPOSE_FILES, ENV_EXAMPLES, FOR_OTHERS, FOR_PRODUCTION } from './files.ts';
 import { readFly } from './fly.ts';
@@ -67,6 +67,8 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
       remedy: 'If another one holds, compare it with the recipe and the binding before the first deployment.',
     });
   }
+  const unused = platforms.filter((one) => one !== platform && one.laptop !== undefined).map(({ file }) => file);
+  if (unused.length > 0) doubts.push(notFollowed(`what is for development (${unused.join(', ')})`));
   // Spring's settings are read with the framework. Here only a malformed file is named.
   read(/\/resources\/application[\w-]*\.ya?ml$/, (_, text) => yamlOf(text) && null);
   // An example in another folder is that of another program.
@@ -80,6 +82,13 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
     ...examples,
   ];
   return { platform, files, doubts: [...doubts, ...files.flatMap((one) => one.doubts ?? [])] };
+}
+
+/** The same image listens and writes in the same places on a laptop. */
+export function placesOf(platform: DeploymentFile | null, dockerfile: string): readonly DeploymentFile[] {
+  const { file = '', laptop, build, image = '', ports = [], volumes } = platform ?? {};
+  const isSame = build === undefined ? image.includes('/') : build.dockerfile === dockerfile;
+  return laptop !== undefined && volumes !== undefined && isSame ? [{ file, ports, volumes }] : [];
 }
 
 /** That a key may be random holds for the app in any deployment. */

@@ -4,15 +4,14 @@ import type { DeploymentFile } from './model.ts';
 /** A variable with the comment lines directly above it. */
 const ENTRY = /^((?:#.*\r?\n){0,8})(?:export )?([A-Za-z_]\w*) ?=(.*?)([ \t]#.*)?$/gm;
 
+export const saysRequired = (comment = ''): boolean =>
+  /\brequired\b/i.test(comment) && !/\b(?:optional|not|if|when|only|for|unless)\b/i.test(comment);
+
 /** The values of an example are for a laptop, or placeholders. A web address at least shows what is meant. */
 export const readEnvExample = (file: string, text: string): DeploymentFile => ({
   file,
   variables: [...text.matchAll(ENTRY)].map(([, above = '', name = '', value = '', beside = '']) => ({
-    ...variable(
-      name,
-      null,
-      /\brequired\b/i.test(above + beside) && !/\b(?:optional|not|if|when|only|for|unless)\b/i.test(above + beside),
-    ),
+    ...variable(name, null, saysRequired(above + beside)),
     written: /^["' ]*(https?:\/\/[^"'\s]*|localhost[:\d]*)/.exec(value)?.[1] ?? null,
   })),
 });

@@ -1,5 +1,5 @@
 import type { Facts } from '../facts.ts';
-import { type DeploymentFiles, deploymentFiles } from './deployments.ts';
+import { type DeploymentFiles, deploymentFiles, placesOf } from './deployments.ts';
 import { dockerfilesOf, type FoundDockerfile } from './dockerfile.ts';
 import type { DeclaredDeployment, DeclaredVariable, DeploymentFile, Stated } from './model.ts';
 import { asDeploymentFile, onHost } from './on-host.ts';
@@ -34,7 +34,7 @@ export function deploymentOf(facts: Facts): ExistingDeployment {
   // A service that is built from another folder is another program.
   const all = [
     ...files.filter(({ build }) => (build?.context ?? '.') === '.'),
-    ...(own ? [asDeploymentFile(own)] : []),
+    ...(own ? [asDeploymentFile(own), ...placesOf(platform, own.path)] : []),
   ];
   const written = merged(all);
   const moved = all.map((file) => onHost(facts, file, own?.image ?? null, written));

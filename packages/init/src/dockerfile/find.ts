@@ -1,3 +1,4 @@
+import { placesOf } from '../declared/deployments.ts';
 import type { Described } from '../declared/described.ts';
 import type { FoundDockerfile } from '../declared/dockerfile.ts';
 import { type ExistingDeployment, merged, serverOf } from '../declared/index.ts';
@@ -22,10 +23,8 @@ export function findingsOf(
   // Beside a file that says how the image is run, a Procfile belongs to another deployment.
   const own = files.filter(({ file }) => platform === null || file !== 'Procfile');
   if (platform?.laptop === undefined) return { dockerfile, image, service: platform, declared: merged(own) };
-  // The same image listens and writes in the same places on a laptop.
-  const { file, build, ports = [], volumes = [] } = platform;
-  const service = build?.dockerfile === dockerfile.path ? { file, ports, volumes } : null;
-  return { dockerfile, image, service, declared: merged(service === null ? files : [...files, service]) };
+  const places = placesOf(platform, dockerfile.path);
+  return { dockerfile, image, service: places[0] ?? null, declared: merged([...files, ...places]) };
 }
 
 /** A declared command that does more than serve, and that a build by the stack could not take over. */
@@ -47,7 +46,7 @@ export function leftOut({ platform, files }: ExistingDeployment, hasPostgres: bo
     const remedy = 'Run those that the app needs yourself, and give it their addresses with idunn env set.';
     return left.length === 0 ? [] : { what, remedy };
   });
-  if (!isLaptop || (platform.build ?? platform.start) === undefined) return services;
+  if (!isLaptop || platform.volumes === undefined) return services;
   const what = `${platform.file} is for development (${platform.laptop}), so its commands and variables are not used`;
   return [{ what, remedy: 'Give the variables that production needs with idunn env set.' }, ...services];
 }

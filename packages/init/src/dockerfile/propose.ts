@@ -1,5 +1,6 @@
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { withAskedVariables } from '../asked.ts';
+import { notFollowed } from '../declared/documents.ts';
 import { deploymentOf } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { frameworksOf, settingsOf } from '../frameworks/index.ts';
@@ -97,6 +98,10 @@ export function chooseBuilder(
   const doubts = [
     !answers && { what: `no container engine answers at ${socket}${why}`, remedy: START_ENGINE },
     obstacle !== null && { what: obstacle, remedy: `Correct it before the first deployment.${ready}` },
+    platform !== null &&
+      platform.laptop === undefined &&
+      deployment.files.some(({ file }) => file === 'Procfile') &&
+      notFollowed(`beside ${platform.file}, Procfile`),
     rivals.length > 0 &&
       path !== (platform?.build?.dockerfile ?? 'Dockerfile') && {
         what: `is ${path} the Dockerfile of the app? It was taken, and not ${rivals.join(', ')}`,

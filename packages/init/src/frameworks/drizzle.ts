@@ -33,7 +33,10 @@ export const drizzle: Framework = {
 };
 
 const elsewhere = (file: string, dialect = 'unknown'): Doubt => ({
-  what: `Idunn neither keeps nor migrates the database of ${file} (its dialect is ${dialect})`,
+  what:
+    dialect === 'sqlite'
+      ? `${file} does not show where its SQLite file is`
+      : `Idunn neither keeps nor migrates the database of ${file} (its dialect is ${dialect})`,
   remedy: 'Run drizzle-kit migrate yourself, or before the server in scripts.start.',
 });
 

@@ -14,7 +14,7 @@ export interface ReadVariable {
 
 const NAME = '([A-Za-z_][A-Za-z0-9_]*)';
 const FALLBACK = `(?:\\s*(?:\\?\\?|\\|\\|)\\s*["'\`]([^"'\`\\n]*)["'\`])?`;
-const DEFAULT = `(?:\\s*,\\s*(?:default\\s*=\\s*)?["']([^"'\\n]*)["'])?`;
+const DEFAULT = `(?:\\s*,\\s*(?:default\\s*=\\s*)?(?:["']\\w*["'] if .{1,80} else )?["']([^"'\\n]*)["'])?`;
 const READS: readonly RegExp[] = [
   new RegExp(`\\b(?:process|Bun)\\.env\\.${NAME}\\b(?!\\()${FALLBACK}`, 'g'),
   new RegExp(`\\benv\\.([A-Z][A-Z0-9_]+)\\b${FALLBACK}`, 'g'),
@@ -40,7 +40,8 @@ const SQLITE_DEFAULT =
 
 /** A class of pydantic-settings, and one of its fields. */
 const SETTINGS_CLASS = /^class \w+\(.*BaseSettings.*\):\r?\n((?:[ \t].*\n|\r?\n)*)/gm;
-const FIELD = /^ {4}(\w+): ([^=\n#]+)(=\s*(?:f?["']([^"'\n]*))?)?/gm;
+const FIELD =
+  /^ {4}(\w+): ([^=\n#]+)(=\s*(?:(?:(?:Field|SecretStr|\w+(?:Dsn|Url))\((?:default=)?)?f?["']([^"'\n]*))?)?/gm;
 
 /** The tag of a field in Go that must have a value. A struct may get a prefix, and then the name is not whole. */
 const REQUIRED_TAG = /\benv:"([A-Z]\w+),(?:required|notEmpty)"(?!.*[dD]efault)/g;

@@ -49,7 +49,9 @@ export function urlLogin(facts: Facts, name: string, why: string, fallback: stri
   const has = (names: RegExp): boolean => findDependency(facts, names) !== null;
   const named = evidence(sources(facts), /\bpostgresql\+(psycopg|asyncpg)\b/)?.match[1];
   const installed = has(/^psycopg2/) ? undefined : ['asyncpg', 'psycopg'].find((one) => has(new RegExp(`^${one}`)));
-  const dbapi = named ?? (has(/sqlalchemy|^sqlmodel$/) ? installed : undefined);
+  // The app's own URL shows the form that it takes.
+  const own = /^postgres(?:ql)?(?:\+(psycopg|asyncpg))?:/.exec(fallback ?? '');
+  const dbapi = own ? own[1] : (named ?? (has(/sqlalchemy|^sqlmodel$/) ? installed : undefined));
   const [user, password] = [loginSlot('user'), loginSlot('password')];
   const tls = `${dbapi === 'asyncpg' ? 'ssl' : 'sslmode'}=${loginSlot('sslmode')}`;
   if (dbapi !== undefined) return { name, value: `postgresql+${dbapi}://${LOGIN_AND_PLACE}?${tls}`, why };
@@ -63,6 +65,13 @@ export function loginsOf(facts: Facts): readonly Variable[] {
   const declared = declaredOf(facts).variables.map(({ name, written, where }) => ({ name, where, fallback: written }));
   const valued = declared.filter(({ fallback }) => fallback !== null);
   const all = new Map([...declared, ...readVariables(facts), ...valued].map((one) => [one.name, one]));
+  // A file leaves out the parts whose defaults suit its own server.
+  const prefix = valued.find(({ name }) => loginPartOf(name.replace(own, '')) === 'host')?.name.replace(/[A-Z]+$/, '');
+  for (const ending of prefix ? ['PORT', 'USER', 'USERNAME', 'PASSWORD', 'NAME', 'DATABASE'] : []) {
+    const name = `${prefix}${ending}`;
+    const where = all.has(name) ? undefined : evidence(sources(facts), new RegExp(`\\b${name}\\b`))?.where;
+    if (where !== undefined) all.set(name, { name, where, fallback: null });
+  }
   const parts = new Set<LoginPart>();
   const read = [...all.values()].flatMap(({ name, where, fallback }) => {
     const isUrl = /^(?:jdbc:)?postgres(?:ql)?[+:]/.test(fallback ?? '') && !name.includes('TEST');

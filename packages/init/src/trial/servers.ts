@@ -15,6 +15,9 @@ const SERVERS: Readonly<Record<number, string>> = {
   11211: 'Memcached',
   27017: 'MongoDB',
 };
+/** Not Redis, since a trial may bring one. */
+const SERVER_ADDRESS =
+  /(?:DATA(?:BASE|SOURCE)|DB|SQL|PG|POSTGRES|MONGO|AMQP|RABBIT|ELASTIC|S3)\w*(?:UR[LI]|DSN|HOST|SERVER|ENDPOINT)/i;
 const NAMES_SHOWN = 5;
 
 /** The servers that the app tried to reach. A trial has no network, so none of them answered. */
@@ -51,6 +54,15 @@ export function serverFindings(start: TrialStart): readonly TrialFinding[] {
   const what = `it looks up ${names.slice(0, NAMES_SHOWN).join(', ')}`;
   return [...dialled, { id: 'looks up', kind: 'question', what, remedy }];
 }
+
+/** The servers that the trial lacked. An app may answer 200 with a page that reports their absence. */
+export const untriedServers = ({ dialled, lookedUp, placeholders }: TrialStart['seen']): readonly string[] => [
+  ...new Set([
+    ...dialled.flatMap(({ port }) => SERVERS[port] ?? []),
+    ...lookedUp.flatMap(({ name }) => (name.includes('.') ? [] : `the host ${name}`)),
+    ...placeholders.flatMap((name) => (SERVER_ADDRESS.test(name) ? `the server of ${name}` : [])),
+  ]),
+];
 
 const partOf = (name: string): LoginPart | null => partNamed(/CONNECTION_STRING$|[A-Z]*$/.exec(name)?.[0] ?? '');
 

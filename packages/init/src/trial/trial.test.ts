@@ -33,6 +33,7 @@ interface Behaviour {
   pages?: Record<string, number>;
   otherPages?: number;
   dials?: number[];
+  standIns?: string[];
 }
 type App = (variables: Record<string, unknown>, recipe: ReturnType<typeof plain>) => Behaviour | 'refused';
 
@@ -57,7 +58,7 @@ async function tried(app: App, files: Record<string, string> = {}, recipe = RECI
         crash === undefined ? run : { ...run, end: 'exited', exitCode: 1, output: crash },
         ...(request.commands ?? []).map(({ name }) => ({ ...run, kind: 'command' as const, name, output })),
       ],
-      placeholders: [],
+      placeholders: does.standIns ?? [],
       givenPort: 4000,
       askedPort: crash === undefined ? port : null,
       listening: crash === undefined ? [{ address: '127.0.0.1', port }] : [],
@@ -217,6 +218,11 @@ test('an app that dials its own PostgreSQL gets the store’s login, and Redis i
   const app: App = (given) => ('SHOP_DB_URL' in given ? { dials: [6379] } : { dials: [5432], crash: 'refused' });
   const { binding, open } = await tried(app, { 'a.js': 'process.env.SHOP_DB_URL' }, recipe);
   assert.deepEqual([binding.environment.SHOP_DB_URL, open], ['{state-url:db}', ['dials 6379']]);
+});
+
+test('a server that was dialled, or whose address was made up, was not tried', async () => {
+  const { untried } = await tried(() => ({ dials: [6379], standIns: ['SPRING_DATASOURCE_URL', 'BASE_URL'] }));
+  assert.deepEqual(untried, ['Redis', 'the server of SPRING_DATASOURCE_URL']);
 });
 
 test('a constant in an error is no variable, though it goes away with the variable beside it', async () => {

@@ -10,7 +10,7 @@ import { pageFindings, USUAL_HEALTH_PATHS } from './pages.ts';
 import { patchedRecipe, type TrialCorrection, trialVariables } from './patch.ts';
 import { portFindings } from './port.ts';
 import { runFindings } from './runs.ts';
-import { serverFindings } from './servers.ts';
+import { serverFindings, untriedServers } from './servers.ts';
 import { settingsCommands, settingsFindings } from './settings.ts';
 import { writeFindings } from './writes.ts';
 
@@ -32,6 +32,8 @@ export interface TrialResult {
   readonly findings: readonly TrialFinding[];
   /** The variables that the operator must give. */
   readonly asked: readonly Pick<AskedVariable, 'name' | 'isSecret'>[];
+  /** The servers that it ran without. */
+  readonly untried: readonly string[];
 }
 
 type Tried = TrialResult['corrections'][number] & { readonly id: string };
@@ -116,6 +118,7 @@ export async function runTrial(
       .filter(({ kind }) => kind !== 'hint')
       .map((one) => (one.lastResort ? { id: one.id, kind: 'question', ...one.lastResort.cost } : one)),
     asked: [...new Set([...required, ...seen.placeholders])].map((name) => ({ name, isSecret: holdsSecret(name) })),
+    untried: untriedServers(seen),
   });
 }
 
