@@ -28,6 +28,9 @@ const KEY_NAME = String.raw`\b(?:secret_key|(?:jwt|session)_?secret|secret(?=:))
 const FIXED_KEY = new RegExp(String.raw`^(?!.*\benv)[^#/\n]*${KEY_NAME} *:?[=:] *b?["'][^"'\s]{3,}["'][,;)\s]*$`, 'im');
 const OWN_ADDRESS =
   /^(?:(?:(?:SITE|BASE|PUBLIC|EXTERNAL|ROOT|NEXTAUTH|AUTH|BETTER_AUTH)_)?URL|SITE_ROOT|ORIGIN|(?:DEFAULT_)?DOMAIN)$/;
+/** Such a path is part of a URL, and not of a disk. */
+const OF_A_URL =
+  /(?:(?:API|URL|PATH|ROUTE)_?PREFIX|(?:BASE|STATIC|MEDIA|API)_?URL|(?:CONTEXT|SUB|URL)_?PATH|URL_ROOT)$/;
 const LOCAL = /^(https?:\/\/)?(?:localhost|127\.0\.0\.1|(?:\w+\.)?example\.\w+)(?::\d+)?(\/?)$/;
 /** For each way to turn development on, the opposite in the same spelling. */
 const OFF: Readonly<Record<string, string>> = {
@@ -75,7 +78,9 @@ export const carriedVariables = (facts: Facts, stores: readonly Store[]): readon
     // A path or a local server of the earlier machine does not hold here.
     const isPath = /^(?:file:|sqlite\w*:\/*)?(?:\/\w|\.(?:\/|$))|\.(?:db|sqlite3?)$/.test(value);
     const isThere =
-      isTracked(facts, posix.normalize(value)) || stores.some(({ mount }) => mount && value.includes(mount));
+      (OF_A_URL.test(name) && value.startsWith('/')) ||
+      isTracked(facts, posix.normalize(value)) ||
+      stores.some(({ mount }) => mount && value.includes(mount));
     const isLocal = /\$|:\/\/[^.]*(?:\/|$)/.test(value) && !LOCAL.test(value);
     return (isPath ? !isThere : isLocal) ? [] : { name, value, why: `as in ${where}` };
   });

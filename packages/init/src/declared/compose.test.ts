@@ -107,12 +107,16 @@ test("the only service is the app, and a laptop's file gives its volumes and is 
 });
 
 test('a published image keeps its variables, but not its mode', async () => {
-  const files = ready('restart: always\n    environment: [ENVIRONMENT=DEVELOPMENT, PREFIX=a]', {
-    'server.js': 'os.getenv("ENVIRONMENT", "CI" if testing() else "DEVELOPMENT")\nos.getenv("PAYPAL_MODE", "dev")',
-  });
-  const proposal = await proposed(files);
-  const values = ['ENVIRONMENT', 'PREFIX', 'PAYPAL_MODE'].map((name) => variableOf(proposal, name));
-  assert.deepEqual(values, ['PRODUCTION', 'a', undefined]);
+  const files = ready(
+    'restart: always\n    environment: [ENVIRONMENT=DEVELOPMENT, API_PREFIX=/a]\n    volumes: [a:/srv/static]',
+    {
+      'server.js': 'os.getenv("ENVIRONMENT", "CI" if testing() else "DEVELOPMENT")\nos.getenv("PAYPAL_MODE", "dev")',
+    },
+  );
+  const proposal = await proposed(files, STACK);
+  assert.partialDeepStrictEqual(proposal.stores, [{ mount: 'static' }]);
+  const values = ['ENVIRONMENT', 'API_PREFIX', 'PAYPAL_MODE'].map((name) => variableOf(proposal, name));
+  assert.deepEqual(values, ['PRODUCTION', '/a', undefined]);
 });
 
 test('a variable without a value is asked for or named, and the sources complete a login', async () => {

@@ -70,11 +70,16 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
   const mounts = (app.volumes ?? []).filter(({ source }) => source !== '');
   const held = ({ source }: { source: string }): readonly string[] =>
     source.startsWith('.') ? facts.tracked.filter((path) => at(source) === '.' || isWithin(path, at(source))) : [];
+  // A volume for static/ that neither a web server nor Django's collectstatic explains holds what the app writes.
+  const isUploads = ({ source, target }: (typeof mounts)[number]): boolean =>
+    target.endsWith('/static') &&
+    !facts.tracked.some((path) => path.endsWith('manage.py') || /(?:^|\/)static\/.*\.(?:css|js)$/.test(path)) &&
+    services.every((one) => one === app || !one.volumes?.some((mount) => mount.source === source));
   const lost = mounts.filter(
     (one) =>
       one.isReadOnly ||
       OF_THE_SYSTEM.test(one.source) ||
-      NO_DATA.test(one.target) ||
+      (NO_DATA.test(one.target) && !isUploads(one)) ||
       held(one).some((path) => (DATA.test(one.target) ? isCode(path) : !/\.(?:git)?(?:keep|ignore)$/.test(path))),
   );
   const link = /^include(?=:)|(?<=^ +)extends(?=:)/m.exec(text)?.[0];
