@@ -140,3 +140,8 @@ test('of postdeploy only a migration is repeated', async () => {
   assert.equal(all.release, 'rake db:migrate');
   assert.match(all.doubts, /runs rake db:seed as postdeploy/);
 });
+
+test('an image gets no release command for a server that Idunn does not keep', async () => {
+  const files = ready('volumes: [a:/srv/data]\n  db: { image: mysql }\n  migrate: { image: acme/store, command: up }');
+  assert.equal((await proposed(files)).releaseCommand, undefined);
+});

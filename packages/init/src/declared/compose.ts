@@ -158,8 +158,8 @@ function isOurs(facts: Facts, { name: service, build, image = '' }: ComposeServi
     facts.remote,
     ...manifests.map((text) => /\b(?:name|module)\b.*/.exec(text)?.[0]),
   ];
-  const bare = (text = ''): string => text.toLowerCase().replaceAll(/[-_.]/g, '');
-  const isAlike = USUAL_NAME.test(service) || bare(`${service} ${image}`).includes(bare(names[0]));
+  const bare = (text: string): string => text.toLowerCase().replaceAll(/[-_.]/g, '');
+  const isAlike = USUAL_NAME.test(service) || bare(`${service} ${image}`).includes(bare(names[0] ?? ''));
   if (isOnly && isAlike && image.includes('/')) return true;
   const name = /([\w-]+)(?:[:@][^/]*)?$/.exec(image)?.[1] ?? '';
   return (

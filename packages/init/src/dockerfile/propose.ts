@@ -6,7 +6,7 @@ import type { Facts } from '../facts.ts';
 import { frameworksOf, settingsOf } from '../frameworks/index.ts';
 import { readVariables } from '../guess/environment.ts';
 import { reachedBy } from '../guess/reach.ts';
-import { serverDoubts } from '../guess/state-signs.ts';
+import { isDatabaseDoubt, serverDoubts } from '../guess/state-signs.ts';
 import { withUploads } from '../guess/uploads.ts';
 import { type AnyProposal, type Doubt, declaredFact, type Guess, type Proposal, type Wishes } from '../model.ts';
 import { decidePostgres, withDatabase } from '../postgres/database.ts';
@@ -145,7 +145,9 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
     declaredFact(`it is started by ${start.value}`, start.where ?? ''),
   ];
   const hasState = stores.length > 0 || postgres !== null;
-  const tasks = tasksOf(facts, known, start.value, hasState);
+  const servers = serverDoubts(facts, stores, postgres !== null, settings.doubts);
+  const isElsewhere = postgres === null && [...servers, ...settings.doubts].some(isDatabaseDoubt);
+  const tasks = tasksOf(facts, known, start.value, hasState && !isElsewhere);
   const parts = [port, health, databases, volumes, variables];
   const proposal: Proposal = {
     kind: 'dockerfile',
@@ -176,7 +178,7 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
     guesses: [...guesses, ...parts.flatMap((part) => part.guesses), ...tasks.guesses],
     doubts: [
       ...parts.flatMap((part) => part.doubts),
-      ...serverDoubts(facts, stores, postgres !== null, settings.doubts),
+      ...servers,
       ...stateDoubts(hasState, wishes),
       ...settings.doubts,
       ...tasks.doubts,

@@ -33,10 +33,7 @@ export const drizzle: Framework = {
 };
 
 const elsewhere = (file: string, dialect = 'unknown'): Doubt => ({
-  what:
-    dialect === 'sqlite'
-      ? `${file} does not show where its SQLite file is`
-      : `Idunn neither keeps nor migrates the database of ${file} (its dialect is ${dialect})`,
+  what: `${file} shows no database that Idunn can keep and migrate (its dialect is ${dialect})`,
   remedy: 'Run drizzle-kit migrate yourself, or before the server in scripts.start.',
 });
 

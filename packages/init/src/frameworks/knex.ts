@@ -1,4 +1,4 @@
-import { firstTracked } from '../facts.ts';
+import { firstTracked, textOf } from '../facts.ts';
 import { dependsOn } from '../guess/manifest.ts';
 import { findDatabase } from '../postgres/database.ts';
 import type { Framework } from './framework.ts';
@@ -13,6 +13,8 @@ export const knex: Framework = {
     const migration = facts.tracked.find((path) => /(?:^|\/)migrations\/[^/]+\.[cm]?[jt]s$/.test(path));
     if (migration === undefined || findDatabase(facts, wishes) === null) return {};
     const file = firstTracked(facts, CONFIGS) ?? '';
+    // A file without a connection only serves to write migrations.
+    if (!/\b(?:client|connection|production|require|from)\b/.test(textOf(facts, file) ?? 'client')) return {};
     const argv = ['node', 'node_modules/knex/bin/cli.js', 'migrate:latest', '--knexfile', file, '--env', 'production'];
     return {
       releaseCommand: { argv, because: `${migration} is committed` },

@@ -58,7 +58,7 @@ test('a database that the user names, or that Idunn could give no login for, sta
     proposedFor(node('drizzle-kit @neondatabase/serverless', URL, DRIZZLE)),
   ]) {
     assert.deepEqual([proposal.postgres, loginsOf(proposal), releaseOf(proposal)], [undefined, '', undefined]);
-    assert.match(doubtsOf(proposal), /PostgreSQL server.*does not fence|neither keeps/);
+    assert.match(doubtsOf(proposal), /PostgreSQL server.*does not fence|neither keeps|shows no database/);
   }
 });
 
@@ -105,4 +105,10 @@ test('without control groups, init says that nothing creates the tables', () => 
   const doubts = (controlGroups: boolean) => doubtsOf(proposedFor(node('knex pg', '', KNEX), {}, { controlGroups }));
   assert.match(doubts(false), /nothing creates the tables/);
   assert.doesNotMatch(doubts(true), /tables/);
+});
+
+test('a knexfile without a connection gives no release command', () => {
+  const files = node('knex pg', URL, { ...KNEX, 'knexfile.js': 'export default { migrations: {} }' });
+  const { postgres, releaseCommand } = proposedFor(files);
+  assert.deepEqual([postgres?.id, releaseCommand], ['db', undefined]);
 });
