@@ -14,7 +14,7 @@ import { launched } from './guess/launched.ts';
 import { manifestFault, nameOf } from './guess/manifest.ts';
 import { guessMigrations } from './guess/migrations.ts';
 import { findReleaseCommand, guessProcesses, guessReleaseCommand } from './guess/processes.ts';
-import { procfileCommand } from './guess/procfile.ts';
+import { webEntry } from './guess/procfile.ts';
 import { reachedBy } from './guess/reach.ts';
 import { withoutCommand } from './guess/shell-line.ts';
 import { CORRECT, findStart } from './guess/start.ts';
@@ -132,7 +132,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   doubts.push(...serverDoubts(running, used, postgres !== null, doubts), ...rest.doubts);
   const port = isAsItIs || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
   // A Procfile or a framework implies that the program reads PORT.
-  const readsPort = settings.serves || procfileCommand(facts, 'web') !== undefined;
+  const readsPort = settings.serves || webEntry(facts) !== undefined;
   const reached = [...all, ...(readsPort ? port : [])];
   if (!usesSdk) doubts.push(...unreached(launch, reached, used));
   guesses.push(...health.guesses);
@@ -251,4 +251,4 @@ function healthOf(facts: Facts, { health: known }: MergedSettings, wishes: Wishe
 }
 
 type HealthGuess = { readonly value: ProposedHealth; readonly guesses: readonly Guess[] };
-const NO_PATH = 'no health path is declared; --health names one';
+const NO_PATH = 'no health path was found; --health names one';

@@ -1,5 +1,5 @@
 import type { Facts } from '../facts.ts';
-import { COMMAND_CHARACTERS, procfileCommand, procfileOf } from '../guess/procfile.ts';
+import { COMMAND_CHARACTERS, procfileOf, webEntry } from '../guess/procfile.ts';
 import type { Doubt } from '../model.ts';
 import { readAppJson } from './app-json.ts';
 import { baseOf, readCompose } from './compose.ts';
@@ -118,9 +118,13 @@ const unusable = (file: string, why: string): Doubt => ({
 
 const readProcfile: Reader = (file, text, facts) => {
   if (text.split('\n').some((line) => line.length > COMMAND_CHARACTERS)) throw new Error(TOO_LONG);
-  const start = procfileCommand(facts, 'web');
-  // Without `web`, one of the entries is the service itself.
-  const others = procfileOf(facts).filter(({ name }) => start !== undefined && name !== 'web' && name !== 'release');
-  const releaseCommand = procfileCommand(facts, 'release');
-  return { file, isNative: true, start, releaseCommand, processes: others.map(({ name, command }) => [name, command]) };
+  const [web, all] = [webEntry(facts), procfileOf(facts)];
+  const others = all.filter(({ name }) => name !== web?.name && name !== 'release');
+  const releaseCommand = all.find(({ name }) => name === 'release')?.command;
+  const processes = others.map(({ name, command }) => [name, command] as const);
+  if (web !== undefined) return { file, isNative: true, start: web.command, releaseCommand, processes };
+  // One of the entries may be the service itself.
+  const what = `${file} has no web entry, so these get no process: ${others.map(({ name }) => name).join(', ')}`;
+  const remedy = 'Add each that is not the service itself to the recipe as a [[process]].';
+  return { file, isNative: true, releaseCommand, doubts: others.length > 0 ? [{ what, remedy }] : [] };
 };

@@ -45,6 +45,9 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
   const layouts = new Map<BuildStage, StageLayout>();
   const folders = new Set(facts.tracked.filter((one) => MANIFEST.test(posix.basename(one))).map(posix.dirname));
   const isFolder = (path: string): boolean => facts.tracked.some((one) => one.startsWith(`${path}/`));
+  // `turbo prune` only copies a part of the repository to out/, so that an image can reuse its layers.
+  const unpruned = (path: string | null): string | null =>
+    path !== null && /\bturbo\S* prune\b/.test(text) ? path.replace(/^out(?:\/json|\/full)?(?:\/|$)/, '') || '.' : path;
   const walk = (at: BuildStage, known: StageLayout['roots']) => {
     const base = at.base.kind === 'stage' ? layouts.get(at.base.stage) : undefined;
     const [variables, placed] = [new Map(base?.variables), new Map(base?.placed)];
@@ -72,7 +75,7 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
       const target = posix.resolve(cwd, words.at(-1) ?? '');
       const pathOf = (word: string): string => posix.resolve(source === layout ? cwd : '/', word);
       const originOf = (path: string): string | null =>
-        source === null ? posix.join(context, path, '.').replace(/\/$/, '') : locate(source, path);
+        source === null ? posix.join(context, path, '.').replace(/\/$/, '') : unpruned(locate(source, path));
       for (const word of words.slice(0, -1).map((one) => one.replace(/\/\*$/, ''))) {
         const pattern = originOf(pathOf(word)) ?? '';
         if (namesFiles(facts, pattern)) {

@@ -111,9 +111,17 @@ const isNeedless = ({ name, value }: Pick<DeclaredVariable, 'name' | 'value'>, a
 export const serverOf = (image: string): string =>
   Object.entries(SERVERS).find(([, pattern]) => pattern.test(image))?.[0] ?? image.replace(/^.*\/|[:@].*$/g, '');
 
-/** The path that a health check asks for, if it speaks HTTP. */
-export function pathOf(check: string): string | undefined {
+/** A port that a script puts into a URL, as in `':' + port + '/up'` or `:{port}/up`. */
+const COMPUTED_PORT = /(?<=:)(?:["'\\]+ *\+[^+]*\+ *["'\\]+|\{[^}]*\})(?=\/)/g;
+/** What follows a URL to which nothing is appended. */
+const URL_END = /^(?:$|[\s;|&)]|["'`\\]+(?!["'`\\$]| *[+%]))/;
+
+/** The path that a health check asks for, if it speaks HTTP and its URL can be read whole. */
+export function pathOf(written: string): string | undefined {
+  const check = written.replaceAll(COMPUTED_PORT, '0');
   const urls = /\b(?:curl|wget|https?)\b/.test(check) ? [...check.matchAll(new RegExp(LOCAL_URL, 'g'))] : [];
-  // A header may name the host before the URL does.
-  return urls.length === 0 ? undefined : (urls.find((url) => url[2])?.[2] ?? '/');
+  // A header or an option may name only the host.
+  const url = urls.find((one) => one[2]) ?? urls.find((one) => one[1] || /(?:\/\/| )$/.test(check.slice(0, one.index)));
+  const isWhole = url !== undefined && URL_END.test(check.slice(url.index + url[0].length));
+  return isWhole && !/\bpath["']?:/.test(check) ? (url[2] ?? '/') : undefined;
 }

@@ -167,3 +167,20 @@ test('another language is named, though it has assets to build', () => {
   const php = { 'composer.json': '{}', 'index.html': '', 'package.json': json({ devDependencies: { vite: '7' } }) };
   assert.match(refusal(php), /written in PHP.*Dockerfile/);
 });
+
+test('a folder is ticked only if a deployment names it, and a sidecar or a hidden folder is no app', () => {
+  const said = (files: Files) => proposed(files).guesses.find(({ what }) => what.startsWith('the app is in'));
+  assert.equal(said(FASTAPI)?.because, 'no server was found in another folder');
+  const sidecar = { ...FASTAPI, 'backend/Dockerfile': 'FROM python:3.13' };
+  assert.match(refusal({ ...sidecar, Dockerfile: 'FROM nginx' }), /^nothing in the repository shows/);
+  assert.match(refusal({ ...FASTAPI, Dockerfile: 'FROM php:8.4-fpm' }), /written in PHP/);
+  const hidden = { 'a/.pre-view/requirements.txt': 'fastapi', 'a/.pre-view/main.py': 'app = FastAPI()' };
+  assert.equal(said({ ...FASTAPI, ...hidden })?.what, 'the app is in backend/');
+});
+
+test('the server of a Procfile need not be named web', () => {
+  const files = { 'a.js': '', 'b.js': '' };
+  const { processes } = proposed({ ...files, Procfile: 'site: node a.js $PORT\njobs: node b.js' });
+  assert.equal(processes.map(({ id }) => id).join(), 'jobs');
+  assert.match(doubtsOf(proposed({ ...files, 'server.js': '', Procfile: 'jobs: node b.js' })), /no process: jobs/);
+});

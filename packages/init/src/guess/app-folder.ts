@@ -1,7 +1,9 @@
 import { basename, posix } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
+import { declaredOf, deploymentOf, usedDockerfile } from '../declared/index.ts';
 import { CHORES, type Facts, isTracked, textOf } from '../facts.ts';
-import { type AnyProposal, declaredFact, type Proposal } from '../model.ts';
+import { type AnyProposal, declaredFact, type Proposal, suspicion } from '../model.ts';
+import { isWithin } from '../paths.ts';
 import { STACKS } from '../stacks/index.ts';
 import { delegationOf } from './declared-start.ts';
 import { scriptOf } from './manifest.ts';
@@ -11,9 +13,9 @@ import { factsIn, stepIn } from './subfolder.ts';
 const MAX_FOLDERS = 60;
 const BACK_END = /(?:^|\/)(?:back-?end|server|api)$/;
 const OTHER_LANGUAGES = [
-  ['PHP', /^(?:composer\.json|(?:public\/)?index\.php)$/],
+  ['PHP', /^(?:composer\.json|(?:public\/)?index\.php)$|^FROM .*\b(?:franken)?php\b/],
   ['Elixir', /^mix\.exs$/],
-  ['.NET', /^[^/]+\.(?:[cf]sproj|slnx?)$/],
+  ['.NET', /^[^/]+\.(?:[cf]sproj|slnx?)$|^FROM .*\/dotnet\//],
   ['Scala', /^build\.sbt$/],
   ['Clojure', /^(?:deps\.edn|project\.clj)$/],
 ] as const;
@@ -26,7 +28,9 @@ export function inAppFolder(
 ): Answer<AnyProposal> {
   const top = findStart(facts, []);
   const started = top.ok && top.value.isSuspected !== true ? top.value.started : null;
-  const other = OTHER_LANGUAGES.find(([, file]) => facts.tracked.some((path) => file.test(path)))?.[0];
+  const image = usedDockerfile(facts);
+  const signs = [...facts.tracked, ...(image?.text.match(/^FROM .*/gm) ?? [])];
+  const other = OTHER_LANGUAGES.find(([, sign]) => signs.some((one) => sign.test(one)))?.[0];
   if (other !== undefined && (started?.language ?? null) === null) {
     const reason = `it is written in ${other}, which Idunn builds only from a Dockerfile`;
     return declined('init-unrecognised', reason, 'Commit one, and run idunn init again: docs/guides/containers.md.');
@@ -35,16 +39,24 @@ export function inAppFolder(
   const command = textOf(facts, 'Procfile') ?? scriptOf(facts, 'start') ?? '';
   const isNamed = (folder: string): boolean =>
     sent ? folder === sent : command.split(/[\s=]/).some((word) => basename(word) === basename(folder));
+  const { platform } = deploymentOf(facts);
+  const isBuilt = (folder: string): boolean =>
+    platform?.build !== undefined && image?.context === '.' && isWithin(image.path, folder);
+  // It has an image of its own, and that of the app does not name it.
+  const isSidecar = (folder: string): boolean =>
+    image?.path === 'Dockerfile' && isTracked(facts, `${folder}/Dockerfile`) && !image.text.includes(basename(folder));
   const isDjango = (folder: string): boolean =>
     isTracked(facts, `${folder}/manage.py`) && !isTracked(facts, 'manage.py');
   const isBetter = (folder: string): boolean => {
     if (folder === sent) return true;
+    if (isSidecar(folder) && !isNamed(folder)) return false;
     if (started === null) return !here.ok || BACK_END.test(folder) || isDjango(folder) || isNamed(folder);
     const isFollowed = started.service.interpreterArgs?.[1]?.endsWith('\nexit') !== true;
     return (started.language === 'python' && isDjango(folder)) || (!isFollowed && isNamed(folder));
   };
   const servers = foldersOf(facts).filter((folder) => isBetter(folder) && isServer(factsIn(facts, folder), folder));
-  const [folder, ...others] = servers.some(isNamed) ? servers.filter(isNamed) : servers;
+  const named = [isNamed, isBuilt].map((is) => servers.filter(is)).find((some) => some.length > 0);
+  const [folder, ...others] = named ?? servers;
   if (folder === undefined) return here;
   if (others.length > 0) {
     const reason = `there are several programs in ${servers.slice(0, 10).join(', ')}`;
@@ -53,11 +65,13 @@ export function inAppFolder(
   const proposed = propose(factsIn(facts, folder, true));
   if (!proposed.ok) return proposed;
   const { steps, artifacts, guesses } = proposed.value;
+  const what = `the app is in ${folder}/`;
+  const where = isNamed(folder) ? 'the start at the top names it' : `${platform?.file} builds ${image?.path}`;
   return answered({
     ...proposed.value,
     steps: steps.map((step) => stepIn(folder, step)),
     artifacts: artifacts.map((one) => ({ ...one, path: posix.join(folder, one.path).replace(/\/$/, '') })),
-    guesses: [declaredFact(`the app is in ${folder}/`, 'no other folder has a server to start'), ...guesses],
+    guesses: [named ? declaredFact(what, where) : suspicion(what, 'no server was found in another folder'), ...guesses],
   });
 }
 
@@ -78,6 +92,7 @@ function foldersOf(facts: Facts): readonly string[] {
 function isServer(app: Facts, folder: string): boolean {
   const found = findStart(app, []);
   if (!found.ok) return false;
-  const isWeak = found.value.isSuspected === true || found.value.because.startsWith('package.json names');
+  const { isSuspected, because } = found.value;
+  const isWeak = (isSuspected === true && declaredOf(app).start === null) || because.startsWith('package.json names');
   return !isWeak || (BACK_END.test(folder) && !folder.startsWith('packages/'));
 }

@@ -5,6 +5,7 @@ import type { Facts } from '../facts.ts';
 import type { StartCandidate } from '../stacks/stack.ts';
 import { withoutBuilds } from './build-commands.ts';
 import { startedByLine } from './follow.ts';
+import { webEntry } from './procfile.ts';
 import { onOwnPort } from './production-start.ts';
 import { wholeShellLine } from './shell-line.ts';
 import type { Started } from './started.ts';
@@ -21,7 +22,8 @@ export function declaredStarts(facts: Facts): readonly StartCandidate[] {
   if (start === null) return [];
   const { value: line, where } = start;
   const started = startedByLine(facts, where === 'Procfile' ? unwrapped(facts, line) : line, where);
-  if (where === 'Procfile') return [{ started: started ?? unfollowed(line), because: `Procfile says "web: ${line}"` }];
+  const because = `Procfile says "${webEntry(facts)?.name}: ${line}"`;
+  if (where === 'Procfile') return [{ started: started ?? unfollowed(line), because }];
   // A script that was not followed to its end prepares a container.
   if (isUnknown(line) || entryOf(facts, line).scripts.length > 0) return [];
   // The stack and the framework know more about the start script. A jar is renamed on its way into an image.

@@ -16,7 +16,7 @@ const PURPOSES = {
     /^(?:python\S* -m )?(?:pip3?|uv|poetry|pipenv|pdm|venv|compileall)\b|^go (?:mod|test|vet|version|env)\b/,
     /^(?:gem|bundle (?:install|config|clean|lock))\b|^bundle$|\bbootsnap precompile|\bassets:(?:precompile|clean)/,
     /^(?:npm|pnpm|yarn|bun) (?:run )?(?:cache|config|set|store|fetch|prune|test|lint|-v|--version)\b/,
-    /^(?:mvnw?|gradlew?) .*\bdependenc(?:y:|ies)/,
+    /^(?:mvnw?|gradlew?) .*\bdependenc(?:y:|ies)|\bturbo\S* prune\b/,
   ),
   unknown:
     / (?:-g|--global|global|migrate)(?: |$)|^(?:npm|pnpm|yarn|bun) (?:\S+ )?(?:add|deploy) |^npm i(?:nstall)? \w/,

@@ -1,3 +1,4 @@
+import { watches } from '../declared/files.ts';
 import { type Facts, textOf } from '../facts.ts';
 
 const ENTRY = /^[ \t]*([\w-]+):[ \t]*(\S.*)/gm;
@@ -9,5 +10,12 @@ export const procfileOf = (facts: Facts): readonly { readonly name: string; read
     .filter(([line]) => line.length <= COMMAND_CHARACTERS)
     .map(([, name = '', rest = '']) => ({ name, command: rest.trim() }));
 
-export const procfileCommand = (facts: Facts, name: string): string | undefined =>
-  procfileOf(facts).find((one) => one.name === name)?.command;
+/** The entry of the server. Only a platform insists on the name `web`. */
+export function webEntry(facts: Facts): ReturnType<typeof procfileOf>[number] | undefined {
+  const all = procfileOf(facts);
+  const others = all.some(({ command }) => watches(command)) ? [] : all;
+  return (
+    all.find(({ name }) => name === 'web') ??
+    others.find(({ name, command }) => /\$\{?PORT\b/.test(command) || /^(?:server|app|api|rails|puma)$/.test(name))
+  );
+}

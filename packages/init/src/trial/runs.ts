@@ -1,3 +1,4 @@
+import { compareToolVersions } from '@idunn/kernel';
 import type { ObservedRun } from '@idunn/schemas';
 import { hasAnswered, hasFailed, type TrialFinding, type TrialStart } from './model.ts';
 
@@ -29,6 +30,29 @@ function endOf({ end, exitCode, signal }: ObservedRun): string {
   return end === 'not-started' ? 'did not start' : 'did not end in time';
 }
 
+/** How installers and compilers name the oldest version of a language that they accept. */
+const NEEDS_VERSION = {
+  python: /(?:Requires-Python |requires a different Python: \S+ not in '|[rR]equires Python )>= ?(3\.\d+)/g,
+  node: /(?:(?:error|ERR!) notsup Required: \{.*"node":"|engine "node" .* Expected version ")\D*(\d+)/g,
+  go: /requires go >= (1\.\d+)/g,
+  java: /(?:release version|invalid (?:target|source) release:) (\d+)/g,
+  ruby: /(?:requires ruby version >=|Gemfile specified) (\d\.\d)/gi,
+};
+
+function versionRemedy(output: string): string | undefined {
+  // pip also lists the releases that it passed over when it fails for another reason.
+  const pinned = /No matching distribution found for \S+?==(\S+)/.exec(output)?.[1];
+  const own = output.split(/[;:] /).find((part) => part.startsWith(`${pinned} Requires-Python`));
+  return Object.entries(NEEDS_VERSION).flatMap(([tool, pattern]) => {
+    const versions = [...(own ?? (pinned ? '' : output)).matchAll(pattern)].map(([, version = '']) => version);
+    const line = `${tool} = "${versions.toSorted(compareToolVersions).at(-1)}"`;
+    const grant = `add "${tool}" to tools = […] below target in the binding, and run idunn try again`;
+    return versions.length === 0
+      ? []
+      : `It needs another ${tool}. Write ${line} under [tools] of the recipe, ${grant}.`;
+  })[0];
+}
+
 /** How the build, the migrations and the processes ended. */
 export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
   return seen.runs.flatMap((run): readonly TrialFinding[] => {
@@ -37,7 +61,7 @@ export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
     const remedy =
       run.kind === 'service' && run.exitCode === 0
         ? 'This may not be its server. Name the command that starts that: idunn init --overwrite -- COMMAND'
-        : `Correct the recipe or commit a fix, and run idunn try again.${whole}`;
+        : `${versionRemedy(run.output) ?? 'Correct the recipe or commit a fix, and run idunn try again.'}${whole}`;
     if (run.kind === 'command') return [];
     if (hasFailed(run)) return [{ id, kind: 'fault', what: `${subject} ${endOf(run)}`, output, remedy }];
     if (run.kind === 'build') return [];

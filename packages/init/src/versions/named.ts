@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import type { ToolName } from '@idunn/kernel';
+import { compareToolVersions, type ToolName } from '@idunn/kernel';
 import { deploymentOf } from '../declared/index.ts';
 import { anyOf, type Facts, textOf } from '../facts.ts';
 import { satisfies, singleVersion } from './range.ts';
@@ -7,7 +7,7 @@ import { satisfies, singleVersion } from './range.ts';
 export const TOP_VERSION_FILES = /^(?:\.[a-z]+-versions?|\.nvmrc|\.?mise\.toml)$/;
 export const VERSION_FILES = anyOf(
   /(?:^|\/)(?:\.[a-z]+-versions?|\.nvmrc|\.?mise\.toml)$/,
-  /(?:^|\/)(?:\.yarnrc\.yml|runtime\.txt|Pipfile|system\.properties|pnpm-lock\.yaml)$/,
+  /(?:^|\/)(?:\.yarnrc\.yml|runtime\.txt|Pipfile|setup\.cfg|system\.properties|pnpm-lock\.yaml)$/,
 );
 
 /** A version or a range, and the file that names it. */
@@ -61,12 +61,38 @@ const PINS: Partial<Record<ToolName, readonly Place[]>> = {
 };
 
 const RANGES: Partial<Record<ToolName, readonly Place[]>> = {
-  python: [['pyproject.toml', /^\s*(?:requires-)?python\s*=\s*["']([^"']+)/m]],
+  python: [
+    ['pyproject.toml', /^\s*(?:requires-)?python\s*=\s*["']([^"']+)/m],
+    ['setup.cfg', /^python_requires *= *(.+)/m],
+  ],
   ruby: [['Gemfile', /^ruby[ (]+((?:["'][^"']+["'],? *)+)/m]],
   go: [['go.mod', /^(?:toolchain go|go (?![^]*^toolchain go))(\d+(?:\.\d+)*)/m]],
   uv: [['pyproject.toml', /^required-version\s*=\s*["']([^"']+)/m]],
   ...Object.fromEntries(['node', 'pnpm', 'yarn', 'bun'].map((name) => [name, [inManifest('engines', name)]])),
 };
+
+/** The oldest version that the current release of a framework runs on. */
+const FLOORS: readonly (readonly [ToolName, string, string, RegExp])[] = [
+  ['python', '3.12', 'Django 6', /(?:^|["'])django *(?:[=~>]=|= *"[~^]?) *6\b/im],
+  ['python', '3.10', 'Django 5', /(?:^|["'])django *(?:[=~>]=|= *"[~^]?) *5\b/im],
+  ['node', '22.12', 'Astro 6', /"astro": *"\D?6\./],
+  ['node', '20.19', 'its framework', /"(?:vite": *"\D?[78]|next": *"\D?16|nuxt": *"\D?4|@angular\/core": *"\D?2\d)\./],
+  ['ruby', '3.2', 'Rails 8', /^ {4}rails \(8\./m],
+];
+const PACKAGE_LISTS = /^(?:requirements[\w/-]*\.txt|pyproject\.toml|setup\.(?:cfg|py)|package\.json|Gemfile\.lock)$/;
+
+/** The lower bounds that frameworks and Python's classifiers imply. */
+const floorsOf = ({ texts }: Facts, tool: ToolName): readonly NamedVersion[] =>
+  texts
+    .filter(({ path }) => PACKAGE_LISTS.test(path))
+    .flatMap(({ path, text }) => {
+      const listed = tool === 'python' ? text.match(/(?<=Language :: Python :: )3\.\d+/g) : null;
+      const floors = FLOORS.filter(([name, , , pattern]) => name === tool && pattern.test(text));
+      return [
+        ...floors.map(([, floor, name]) => ({ range: `>=${floor}`, file: `${name} in ${path}` })),
+        ...(listed ? [{ range: `>=${listed.toSorted(compareToolVersions)[0]}`, file: `a classifier of ${path}` }] : []),
+      ];
+    });
 
 const PNPM_LOCK: Place = ['pnpm-lock.yaml', /^lockfileVersion: '?(\d+)/];
 /** Each of these formats is refused by later versions. */
@@ -128,7 +154,12 @@ export function namedVersions(facts: Facts, tool: ToolName, directories: readonl
     ranges.every((one) => !singleVersion(one.range)?.includes('.') && satisfies(`${range}.9999`, one.range));
   const managers = ['.tool-versions', 'mise.toml', '.mise.toml'].map((file): Place => [file, managed]);
   const narrowed = used.filter(narrows).map((one) => ({ ...one, within: ranges[0]?.range }));
-  return [...find([...(PINS[tool] ?? []), ...managers]), ...narrowed, ...ranges, ...used];
+  // Of ranges that are open above, the highest holds.
+  const lowest = ({ range }: NamedVersion): string => /^>= ?([\d.]+)$/.exec(range)?.[1] ?? '';
+  const floors = ranges.every(lowest) ? floorsOf(facts, tool) : [];
+  const bounds = [...ranges, ...floors];
+  if (floors.length > 0) bounds.sort((one, other) => compareToolVersions(lowest(other), lowest(one)));
+  return [...find([...(PINS[tool] ?? []), ...managers]), ...narrowed, ...bounds, ...used];
 }
 
 /** A Dockerfile whose `FROM` lines have the defaults of its arguments filled in. */

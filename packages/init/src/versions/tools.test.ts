@@ -35,6 +35,13 @@ const GRADLE = { 'gradle/wrapper/gradle-wrapper.properties': 'distributionUrl=gr
 
 const CASES: readonly (readonly [Files, Record<string, string> | undefined])[] = [
   [FLASK, undefined],
+  [
+    { ...FLASK, 'requirements.txt': 'flask\nDjango==6.0.7', 'setup.cfg': 'python_requires = >=3.10' },
+    { python: '3.13' },
+  ],
+  [{ ...FLASK, 'setup.cfg': 'Language :: Python :: 3.13\nLanguage :: Python :: 3.12' }, { python: '3.13' }],
+  [{ ...FLASK, 'setup.cfg': 'Language :: Python :: 3.12\nLanguage :: Python :: 3.9' }, undefined],
+  [{ ...FLASK, 'pyproject.toml': '[project]\ndependencies = ["flask"]', 'uv.lock': '' }, { uv: '0' }],
   [{ ...FLASK, '.python-version': '3.11\n' }, undefined],
   [{ ...FLASK, '.python-version': '# ours\n3.12.4\n', Dockerfile: 'FROM python:3.10' }, { python: '3.12.4' }],
   [{ ...FLASK, 'runtime.txt': 'python-3.10.2' }, { python: '3.10.2' }],

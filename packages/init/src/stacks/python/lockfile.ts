@@ -12,12 +12,9 @@ type Tool = 'uv' | 'poetry';
 /** The project belongs to the uv workspace at the top. */
 export const isUvMember = (facts: Facts): boolean => liesAtTop(facts, 'uv.lock') && !liesAtTop(facts, 'pyproject.toml');
 
-/** If a project also exports a requirements.txt and the machine lacks the project's tool, pip builds it. */
-export function isManagedBy(facts: Facts, tool: Tool): boolean {
-  const isLocked = isTracked(facts, `${tool}.lock`);
-  if (requirementFiles(facts).length > 0) return isLocked && typeof facts.programs[tool] === 'string';
-  return isLocked || pyprojectOf(facts).tool?.[tool] !== undefined;
-}
+export const isManagedBy = (facts: Facts, tool: Tool): boolean =>
+  requirementFiles(facts).length === 0 &&
+  (isTracked(facts, `${tool}.lock`) || pyprojectOf(facts).tool?.[tool] !== undefined);
 
 /**
  * The steps that fill .venv. `sync` installs the project's packages, and `add` installs those that the project does not

@@ -61,13 +61,19 @@ export function pyprojectOf(facts: Facts): z.infer<typeof Pyproject> {
 /** The requirements file for production, then the files that it includes. */
 export function requirementFiles(facts: Facts): readonly SourceText[] {
   const first = firstTracked(facts, FILES);
-  const paths = new Set(first === null ? [] : [first]);
+  const paths = new Set(first === null || (first === 'requirements.txt' && prefersLockfile(facts)) ? [] : [first]);
   for (const path of paths) {
     for (const [, included = ''] of (textOf(facts, path) ?? '').matchAll(INCLUDE))
       paths.add(posix.join(posix.dirname(path), included));
   }
   return [...paths].map((path) => ({ path, text: textOf(facts, path) ?? '' }));
 }
+
+/** Beside a lockfile, requirements.txt is an export or a leftover, unless the image is built from it. */
+const prefersLockfile = (facts: Facts): boolean =>
+  firstTracked(facts, ['uv.lock', 'poetry.lock']) !== null &&
+  !/^(?![^]* export )[^]* (?:-r|--requirement)\b/.test(imageInstalls(facts)) &&
+  projectRequirements(facts).length > 0;
 
 /** The requirements that pyproject.toml names, in the standard table or in Poetry's. */
 export function projectRequirements(facts: Facts): readonly string[] {
