@@ -37,10 +37,11 @@ test('Poetry is read in its own table, with packages under src/, and a missing s
   assert.equal(variableOf(proposal, 'PYTHONPATH'), '{artifact:app}/src');
 });
 
-test('pip builds where the tool is missing and requirements are exported, and where nothing is locked', () => {
+test('a lockfile beats requirements.txt, but pip builds where the image does, and where nothing is locked', () => {
   const both = { ...UV, 'requirements.txt': 'fastapi==1 --hash=sha256:0\nuvicorn==1 --hash=sha256:0\n' };
-  assert.match(stepsOf(proposedFor(both)), /^python3 -m pip/);
-  assert.match(stepsOf(proposedFor(both, {}, { programs: { uv: '/usr/bin/uv' } })), /^uv sync/);
+  const Dockerfile = 'FROM python:3\nRUN pip install -r requirements.txt';
+  assert.match(stepsOf(proposedFor({ ...both, Dockerfile })), /^python3 -m pip/);
+  assert.match(stepsOf(proposedFor(both)), /^uv sync/);
   const loose = proposedFor({ 'pyproject.toml': pyproject('fastapi'), 'main.py': MAIN });
   assert.match(stepsOf(loose), /--target packages fastapi uvicorn==/);
   assert.match(doubtsOf(loose), /no lockfile/);
