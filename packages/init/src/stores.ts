@@ -164,7 +164,9 @@ export function unkept(
   });
   const unplaced = {
     what: `${open.map(({ value, where }) => `${where} keeps ${value}`).join(', ')}, but ${NO_PLACE}`,
-    remedy: `idunn try shows what it writes. If that is elsewhere, give it ${slots.join(' and ')} in the binding.`,
+    remedy:
+      `idunn try shows what it writes. If that is elsewhere, set its variable to ${slots.join(' and ')} ` +
+      'in the binding, and add the name to required_environment in the recipe.',
   };
   const isEmpty = state.stores.length === 0 && postgres === null && !knowsState;
   const sign = isEmpty ? sqliteSign(facts) : null;

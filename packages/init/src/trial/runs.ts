@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from 'node:util';
 import { compareToolVersions } from '@idunn/kernel';
 import type { ObservedRun } from '@idunn/schemas';
 import { hasAnswered, hasFailed, type TrialFinding, type TrialStart } from './model.ts';
@@ -9,7 +10,7 @@ const DEVELOPMENT_SERVER =
 
 /** The end of a program's output. Stack frames would push its message out of sight. */
 export const lastLines = (output: string): string =>
-  output
+  stripVTControlCharacters(output)
     .split('\n')
     .filter((line) => line.trim() !== '' && !STACK_FRAME.test(line))
     .slice(-SHOWN.lines)
@@ -68,7 +69,8 @@ export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
     if (run.kind === 'migration') return [{ id: 'migrates', kind: 'seen', what: 'the migration runs on empty data' }];
     if (run.kind === 'process') return [{ id: `${id} runs`, kind: 'seen', what: `${subject} keeps running` }];
     if (!hasAnswered(seen)) {
-      const slow = 'If it was still starting, raise warming_ms and ready_ms under [deadlines] of the binding.';
+      const slow =
+        'Its output may say why. If it was still starting, raise warming_ms and ready_ms in the binding’s [deadlines].';
       return [{ id, kind: 'fault', what: 'the app runs, but answers on no port', output, remedy: slow }];
     }
     const said = DEVELOPMENT_SERVER.exec(run.output)?.[0];

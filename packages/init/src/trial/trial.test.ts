@@ -178,6 +178,13 @@ test('a refused write outside the release moves to a store by the variable besid
   assert.equal(binding.environment.SHOP_DIR, '{state-path:data}');
 });
 
+test('a volume of the image that the app misses moves to a store', async () => {
+  const crash = 'panic: stat /var/opt/shop: no such file or directory';
+  const Dockerfile = 'FROM alpine\nVOLUME /var/opt/shop';
+  const { binding, open } = await tried((given) => ('SHOP_DATA' in given ? {} : { crash }), { Dockerfile });
+  assert.deepEqual([binding.environment.SHOP_DATA, open], ['{state-path:data}', []]);
+});
+
 test('an image’s setting that leads into a volume becomes a flag and a store, if the app takes it', async () => {
   const files = {
     Dockerfile: 'VOLUME /srv /db',

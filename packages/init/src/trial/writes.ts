@@ -26,6 +26,7 @@ const DATA = /^[._]*(?:data|db|databases?|storage|uploads?|media|attachments|ins
 const BUILT = /^(?:dist|build|out|target|node_modules|packages|\.venv|\.next|\.output|collected-static)(?:\/|$)/;
 const NAMES_PLACE = /(?:DIR|DIRECTORY|PATH|FOLDER|FILE|ROOT|HOME|DATA|DB|STORAGE)$/;
 const PATHS = /\/[\w./-]*\w/g;
+const ABSOLUTE_PATHS = /(?<![\w./-])\/[\w./-]*\w/g;
 const KEYED = /^\s*"?([\w-]+)"? *[:=] *"?(\/[\w./-]+)/gm;
 const FLAG_OF = /(?:\.String\w*|[Oo]ption|add_argument)\((?:&[\w.]+, *)?["'](?:--)?([\w-]+)/;
 const ADD_STORE = 'Add a [[state.store]] for it, and point the app there: docs/reference/recipe.md#writable-paths.';
@@ -54,11 +55,14 @@ export function writeFindings(start: TrialStart): readonly TrialFinding[] {
   ];
 }
 
+const volumesOf = (start: TrialStart): readonly string[] =>
+  linesWith(start, 'VOLUME').flatMap((line) => (/^VOLUME\b/.test(line) && line.match(PATHS)) || []);
+
 /** The image's settings lead into a volume by a key that is also a flag. A start may not write there at all. */
 function volumeFindings(start: TrialStart): readonly TrialFinding[] {
   const { service = {} } = start.recipe;
   if (service.image !== undefined || !hasAnswered(start.seen)) return [];
-  const volumes = linesWith(start, 'VOLUME').flatMap((line) => (/^VOLUME\b/.test(line) && line.match(PATHS)) || []);
+  const volumes = volumesOf(start);
   const settings = start.facts.texts.filter(({ path }) => IMAGE_SETTINGS.test(path));
   const keys = new Map(settings.flatMap(({ text }) => [...text.matchAll(KEYED)].map(([, key, path]) => [key, path])));
   return [...keys].flatMap(([key = '', path = '']): readonly TrialFinding[] => {
@@ -77,9 +81,14 @@ function volumeFindings(start: TrialStart): readonly TrialFinding[] {
   });
 }
 
-/** Outside the release a write fails, and only the app's error shows it. */
+/** Outside the release a write fails, and only the app's error shows it. An image's volume is missing there. */
 function failedWrites(start: TrialStart): readonly ObservedWrite[] {
-  const paths = refusedWrites(errorsOf(start)).flatMap(({ path }) => (path.startsWith('/') ? path : []));
+  const errors = errorsOf(start);
+  const named = start.recipe.service?.image === undefined ? (errors.match(ABSOLUTE_PATHS) ?? []) : [];
+  const paths = [
+    ...refusedWrites(errors).flatMap(({ path }) => (path.startsWith('/') ? path : [])),
+    ...volumesOf(start).flatMap((volume) => named.filter((path) => isWithin(path, volume))),
+  ];
   return [...new Set(paths)].map((path) => {
     const kind = /\.(?:db|sqlite3?)$/.test(path) ? 'sqlite' : posix.extname(path) === '' ? 'directory' : 'file';
     return { place: 'elsewhere', store: null, path, kind, bytes: 0, existed: false };
@@ -174,7 +183,9 @@ function inStore(start: TrialStart, id: string, name: string, databases: readonl
   const paths = databases.map((one) => posix.join(path, one)).filter((one) => stores.every((it) => it.path !== one));
   const kept: TrialFinding = { id: `${id} kept`, kind: 'seen', what: `it writes ${mount}, which is kept` };
   if (paths.length === 0) return [kept];
-  const attempts = [{ change: 'it is backed up as one', edits: paths.map((one) => store(start, 'sqlite', one)) }];
+  const attempts = [
+    { change: 'it is backed up as a database', edits: paths.map((one) => store(start, 'sqlite', one)) },
+  ];
   return [kept, { id, kind: 'hint', what: `${paths.join(', ')} is a SQLite database`, attempts }];
 }
 
@@ -187,7 +198,9 @@ function byVariable(start: TrialStart, path: string, place: string | null): read
   const file = posix.basename(path);
   if (place === null) return beside(file).map((name) => setting(name, `${slot}/${file}`, ...edits));
   const names = [...beside(place), ...namesIn(linesWith(start, 'DATA'), /DATA(?:_DIR|_PATH|_FOLDER)$/).slice(0, 1)];
-  return [...new Set([...names, `${prefixOf(start)}_DATA`])].map((name) => setting(name, slot, ...edits));
+  return [...new Set([...names, `${prefixOf(start)}_DATA`, `${prefixOf(start)}_DATA_DIR`])].map((name) =>
+    setting(name, slot, ...edits),
+  );
 }
 
 /** `databases` are paths in the state's directory. */

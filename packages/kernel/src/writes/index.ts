@@ -14,7 +14,7 @@ const REFUSED = new RegExp(
     `${WHY}(?:: '|, \\w+ '| @ \\w+ - )${PATH}`,
     `(?:open|mkdir|create|directory|touch|Exception:) ['‘]?${PATH}['’]?: ${WHY}`,
     `${PATH} \\(${WHY}\\)`,
-    `AccessDeniedException: ${PATH}`,
+    `(?:AccessDeniedException: |Failed to create parent directories for \\[)${PATH}`,
   ].join('|'),
   'gi',
 );
