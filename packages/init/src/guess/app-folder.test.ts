@@ -184,3 +184,17 @@ test('the server of a Procfile need not be named web', () => {
   assert.equal(processes.map(({ id }) => id).join(), 'jobs');
   assert.match(doubtsOf(proposed({ ...files, 'server.js': '', Procfile: 'jobs: node b.js' })), /no process: jobs/);
 });
+
+test('what turbo prune would copy is the repository itself', () => {
+  const app = proposed({
+    'package.json': json({ workspaces: ['apps/*'], scripts: { build: 'turbo run build' } }),
+    'package-lock.json': '{}',
+    'apps/web/package.json': json({ scripts: { start: 'node a.js' } }),
+    'apps/web/a.js': '',
+    Dockerfile:
+      'FROM node:22 AS a\nWORKDIR /a\nCOPY . .\nRUN npx turbo prune web --docker\nFROM node:22\nWORKDIR /a\n' +
+      'COPY --from=a /a/out/json/ .\nRUN npm ci\nCOPY --from=a /a/out/full/ .\nRUN npm run build',
+  });
+  assert.match(stepsOf(app), /^\.: npm run build/m);
+  assert.doesNotMatch(stepsOf(app), /out\/|turbo prune/);
+});

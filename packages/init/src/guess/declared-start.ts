@@ -22,6 +22,7 @@ export function declaredStarts(facts: Facts): readonly StartCandidate[] {
   if (start === null) return [];
   const { value: line, where } = start;
   const started = startedByLine(facts, where === 'Procfile' ? unwrapped(facts, line) : line, where);
+  if (started === null && webEntry(facts)?.name !== 'web') return [];
   const because = `Procfile says "${webEntry(facts)?.name}: ${line}"`;
   if (where === 'Procfile') return [{ started: started ?? unfollowed(line), because }];
   // A script that was not followed to its end prepares a container.

@@ -116,6 +116,9 @@ function run(state: Translation, one: ClassifiedCommand): void {
   const { language, pending, fronts, programs } = state;
   const [own, cwd] = [ownInstall(state), state.here(one.cwd ?? '.')];
   const isOfServer = !fronts.has(cwd) && (own !== undefined || (language === 'python' && cwd === '.'));
+  // A build at the top of a workspace sees to its packages itself.
+  if (own?.cwd === cwd && cwd !== '.' && /^\S+ (?:run )?(?:turbo (?:run )?)?build(?: |$)/.test(one.argv.join(' ')))
+    pending.splice(0, Infinity, ...pending.filter(({ id }) => !id.startsWith('build-package-')));
   if (one.purpose === 'python' || isOfServer) placeUpTo(state, ({ id }) => /^(?:build|assets|test|prune)$/.test(id));
   if (covers(own, cwd) && pending[0]?.id === 'build' && /\b(?:build|compile|tsc)/.test(one.argv.join(' ')))
     pending.shift();
