@@ -20,6 +20,9 @@ export interface StageLayout {
   readonly placed: Map<string, string>;
 }
 
+/** Without a WORKDIR, a program finds such a file by a path from its working directory. */
+const SETTINGS = /^\/(?:conf\w*\/)?[\w.-]+\.(?:ya?ml|toml|json|ini|conf)$/;
+
 const isBelow = (path: string, top: string): boolean => top === '/' || `${path}/`.startsWith(`${top}/`);
 
 const movesBelowTop = ({ keyword, text }: BuildStage['instructions'][number]): boolean =>
@@ -60,12 +63,15 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
     const actions: ImageAction[] = [];
     const place = (from: string, target: string, isFile: boolean): void => {
       const [to, isRoot] = [within(layout.roots, target), layout.roots.has(target)];
+      const isAtTop = at === wanted && layout.directory === '/';
       if (from === '.' || folders.has(from)) layout.roots.set(target, from);
       else if (isFile && MANIFEST.test(posix.basename(from))) {
         // `/requirements.txt` does not make all of the image a project.
         const isAside = posix.dirname(target) === '/' && at.instructions.some(movesBelowTop);
         if (!isAside && !layout.roots.has(posix.dirname(target)))
           layout.roots.set(posix.dirname(target), posix.dirname(from));
+      } else if (to === null && isAtTop && isTracked(facts, from) && SETTINGS.test(target)) {
+        if (posix.join(app, target) !== from) actions.push({ stage: at, from, to: posix.join(app, target), isFile });
       } else if (to === null) placed.set(target, from);
       // The release keeps the whole project, so an output that replaces it in the image stays where it was built.
       else if (to !== from && !(isRoot && !isFolder(from)) && !TOOL_CACHE.test(from))

@@ -198,3 +198,9 @@ test('what turbo prune would copy is the repository itself', () => {
   assert.match(stepsOf(app), /^\.: npm run build/m);
   assert.doesNotMatch(stepsOf(app), /out\/|turbo prune/);
 });
+
+test('settings that an image without WORKDIR moves are moved in the release', () => {
+  const Dockerfile = 'FROM golang\nCOPY a.yaml ./config/a.yaml';
+  const app = proposed({ 'go.mod': 'module a', 'main.go': 'package main', 'a.yaml': '', Dockerfile });
+  assert.match(stepsOf(app), /cp -R a\.yaml config\/a\.yaml/);
+});
