@@ -114,7 +114,7 @@ export const isShell = ({ path, text }: SourceText): boolean =>
 
 /** Folders and files for a project's maintainers. What lies there is never the service. */
 export const CHORES =
-  /(?:^|\/)(?:(?:\.\w[^/]*|scripts?|tools?|tooling|hack|extra|contrib|docs?|examples?|e2e|tests?|testdata)\/|setup\.py$)/;
+  /(?:^|\/)(?:(?:\.\w[^/]*|(?:script|tool|doc|example|test)s?|tooling|hack|extra|contrib|e2e|testdata)\/|setup\.py$)/;
 
 export const CODE = /\.(?:[cm]?[jt]sx?|py|go|java|kt|rb|rs|sh)$/;
 const TESTS =
