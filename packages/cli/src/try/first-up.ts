@@ -33,7 +33,8 @@ export async function confirmGuesses(
     environment.err.write('Installing the language, unless this machine has it…\n');
   // A plan names every missing value at once, and needs no build.
   const planned = await client.anyPlan(asked.target, asked.ref);
-  if (!planned.ok) return planned;
+  // A restricted key may deploy, but neither plan nor try.
+  if (!planned.ok) return planned.refusal.code === 'access-denied' ? { ok: false, refusal: why } : planned;
   const tried = await observe(context, subject, { isBrief: true });
   if (!tried.ok) {
     if (!NO_TRIAL_HERE.test(tried.refusal.code)) return tried;

@@ -92,6 +92,10 @@ test('without a Dockerfile, heroku-postbuild is declared, and a usual script onl
   assert.deepEqual([kindOf('heroku-postbuild'), kindOf('build')], ['declared', 'suspected']);
 });
 
+test('a translated app has a home, as in its image', () => {
+  assert.equal(variableOf(of(FLASK, 'FROM python\nCOPY . .'), 'HOME'), '/idunn-home');
+});
+
 test('a pattern copies its files, and a manifest at the top of an image makes no project of the rest', () => {
   const files = { ...FLASK, 'icons/a-16.png': '', 'tasks.conf': '' };
   const Dockerfile = 'FROM python\nCOPY requirements.txt /\nWORKDIR /a\nCOPY . .\nCOPY tasks.conf /etc/\n';

@@ -14,6 +14,9 @@ import { type ClassifiedCommand, classified, type ImageCommand } from './image-c
 import { commandsFor, isProgram, translated } from './image-translation.ts';
 import { factsIn, stepIn } from './subfolder.ts';
 
+/** A trial sees what is written at this path, and then proposes a store. */
+const HOME = { name: 'HOME', value: '/idunn-home', why: 'a container has a home; this one is not writable' };
+
 /** How many commands or packages a doubt names. */
 const NAMED = 12;
 
@@ -72,7 +75,10 @@ export function imageSteps(
     /** Whether it shows the whole build. Otherwise it may expect a front end that was built before. */
     buildsFrontEnd:
       fronts.length > 0 || commandsFor(actions, 'build').some(({ argv }) => !/^(?:go|make)$/.test(argv[0] ?? '')),
-    variables: variables.map((one) => ({ ...one, why: `where the build puts what ${file.path} copies there` })),
+    variables: [
+      ...variables.map((one) => ({ ...one, why: `where the build puts what ${file.path} copies there` })),
+      HOME,
+    ],
     buildVariables: Object.fromEntries(installs.flatMap(({ buildVariables = {} }) => Object.entries(buildVariables))),
     registries: installs.flatMap(({ registries = [] }) => registries),
     guesses:

@@ -10,8 +10,6 @@ import type {
 import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { isDirectory, makeDirectory, readOwnIfThere } from '../../system/files.ts';
-import { ownerOf } from '../../system/user/give.ts';
-import { homeVariable } from '../../system/user/home.ts';
 import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import type { StartRequest, Supervisor } from '../supervisor/port.ts';
 import { activationFiles } from './activation-directory.ts';
@@ -267,8 +265,7 @@ export async function prepareStart(
   if (!isDirectory(dirname(log))) await makeDirectory(dirname(log));
   const { logBytes, logFiles } = request.launch.limits;
   const secrets = await secretVariables(request.launch.secrets, files.keptSecrets);
-  const home = homeVariable(request.launch, (await ownerOf(files.directory)) ?? undefined);
-  const words = { ...command.value, environment: { ...home, ...command.value.environment, ...secrets } };
+  const words = { ...command.value, environment: { ...command.value.environment, ...secrets } };
   const logLimits = { bytes: logBytes, files: logFiles };
   return ok({ ...request, command: words, compiled: Object.values(compiled), log, logLimits });
 }

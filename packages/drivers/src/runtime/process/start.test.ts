@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { digestBytes, digestJson, ok } from '@idunn/kernel';
@@ -202,7 +201,6 @@ test('slots are filled and the environment is the contract’s own and nothing e
     PORT: environment['PORT'],
     ASSETS: `${bench.root}/release/app`,
     MODE: 'test',
-    HOME: userInfo().homedir,
     IDUNN_ACTIVATION: handle.activation,
     IDUNN_ACTIVATION_DIRECTORY: processFiles(bench.options.roots.runtime, handle.activation).directory,
     ...(process.geteuid?.() === 0 && { PYTHONDONTWRITEBYTECODE: '1' }),

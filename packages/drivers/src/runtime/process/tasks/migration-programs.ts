@@ -18,7 +18,6 @@ import { listeningPaths } from '../../../system/listener.ts';
 import { gatherSecrets, variablesOf } from '../../../system/secrets/gather.ts';
 import { chooseUser } from '../../../system/user/choose.ts';
 import { giveTo, letPass } from '../../../system/user/give.ts';
-import { homeVariable } from '../../../system/user/home.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import { openWay } from '../../../system/user/way.ts';
 import { launchWords } from '../../activations/launch-command.ts';
@@ -154,7 +153,7 @@ export class MigrationPrograms implements MigrationTasks {
       const passable = sealed.ok ? await openWay(context, runs) : sealed;
       if (!passable.ok) return passable;
       const environment = { ...filled.value.environment, ...variablesOf(launch.secrets, secrets.value) };
-      const command = { ...filled.value, environment: { ...homeVariable(step.launch, runs?.uid), ...environment } };
+      const command = { ...filled.value, environment };
       const request = withLogin({ ...shared, launch: step.launch, activation: context.activation, command }, login);
       const task = { request, files, runs, copy, ...reach };
       const prepared = await (manager ? this.#underManager(task, manager) : inSandbox(task, confined, this.#deps));

@@ -11,7 +11,6 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
-import { userInfo } from 'node:os';
 import { dirname } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import type { DriverHandle, MintRequest } from '@idunn/authority';
@@ -152,8 +151,7 @@ export function supervisorContract<Handle extends DriverHandle>(
       const { harness, driver, launch, handle } = await started(t, 'plain');
       const { target, activation } = handle;
       const script = harness.bench.file('program.sh');
-      const lines = [`${dirname(script)} hello home=${userInfo().homedir}`, 'up'];
-      assert.deepEqual(await driver.logTail(target, activation, 5), lines);
+      assert.deepEqual(await driver.logTail(target, activation, 5), [`${dirname(script)} hello home=`, 'up']);
       const argv = digestJson([SHELL, script, harness.bench.file(activation), 'plain']);
       assert.equal(mustSee(await driver.observe(handle, launch.release)).argv, argv);
       const events = eventsOf(driver);
