@@ -1,3 +1,10 @@
 /** Whether the path is the directory, or lies below it. */
 export const isWithin = (path: string, directory: string | undefined): boolean =>
   directory !== undefined && `${path}/`.startsWith(directory.endsWith('/') ? directory : `${directory}/`);
+
+/** What a build puts beside the sources, and all below it. */
+export const BUILT =
+  /^(?:dist|build|out|target|node_modules|packages|\.venv|\.tools|\.next|\.output|collected-static)(?:\/|$)/;
+
+/** A store at such a directory would hide the build's output. */
+export const isBuilt = (directory: string): boolean => BUILT.exec(directory)?.[0] === directory;

@@ -59,3 +59,19 @@ test('a call that saves an upload is named', async () => {
   const files = { 'app.py': 'app = Flask(__name__)\nsave(secure_filename(name))', 'requirements.txt': 'flask' };
   assert.match(doubtsOf(await proposed(files)), /it accepts uploads \(app\.py:2\)/);
 });
+
+test('no store is mounted over the output of a build', async () => {
+  const files = { 'requirements.txt': 'flask\ngunicorn', 'app.py': 'app = Flask(__name__)' };
+  for (const name of ['packages', '.venv', '.tools', 'out']) {
+    const Dockerfile = `FROM python\nWORKDIR /app\nCOPY . .\nVOLUME /data/${name}\nCMD ["gunicorn", "app:app"]`;
+    assert.doesNotMatch(storesOf(await proposed({ ...files, Dockerfile }, STACK)).join(), / at /, name);
+  }
+});
+
+test('no store is guessed for a directory that the image fills, or that holds its settings', async () => {
+  const stores = async (lines: string) =>
+    storesOf(await proposed({ ...NODE, 'conf/app.yml': '', Dockerfile: `${IMAGE}${lines}` }));
+  assert.deepEqual(await stores('RUN mkdir /config\nCOPY conf/ /config/'), []);
+  assert.deepEqual(await stores('ENV CFG=/config/app.yml'), []);
+  assert.deepEqual(await stores('RUN mkdir /config'), ['files config at /config']);
+});

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { USUAL_VOLUME } from './declared/files.ts';
+import { SETTINGS_FILE, USUAL_VOLUME } from './declared/files.ts';
 import { declaredOf, LOGS } from './declared/index.ts';
 import { evidence, type Facts, sources } from './facts.ts';
 import type { MergedSettings } from './frameworks/index.ts';
@@ -68,7 +68,7 @@ export function withVolumes(facts: Facts, settings: MergedSettings): MergedSetti
   const implied = declared.flatMap(({ name, value, where }) => {
     const [path] = value?.match(USUAL_VOLUME) ?? [];
     const isNew = path !== undefined && !volumes.some((one) => isWithin(path, one.value) || isWithin(one.value, path));
-    return isNew && !/\.(?:ya?ml|json|toml|ini|conf)$/.test(value ?? '')
+    return isNew && !SETTINGS_FILE.test(value ?? '')
       ? { value: path, where, guess: `${name} of ${where} leads there` }
       : [];
   });

@@ -21,6 +21,8 @@ export interface Described {
   readonly workingDirectory: string;
   /** Where the app was copied to. It is the working directory, unless that was moved elsewhere afterwards. */
   readonly appDirectory: string;
+  /** The targets of `COPY` and `ADD`. */
+  readonly copies: readonly string[];
   readonly ports: readonly Stated<number>[];
   readonly volumes: readonly Stated<string>[];
   readonly entrypoint: string | null;
@@ -40,12 +42,14 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
   const last = new Map<string, Stated<string>>();
   let workingDirectory = '/';
   let copiedTo = '/';
+  const copies: string[] = [];
   const take = (one: Instruction): void => {
     const where = `${file}:${one.line}`;
     if (['CMD', 'ENTRYPOINT'].includes(one.keyword) && one.text.length > COMMAND_CHARACTERS)
       throw new DockerfileFault(one.line, `its command is longer than ${COMMAND_CHARACTERS} characters`);
     const list = jsonWords(one.text);
     const words = expandWords(list?.map(quote).join(' ') ?? one.text, variables, one.line);
+    if (['COPY', 'ADD'].includes(one.keyword)) copies.push(posix.resolve(workingDirectory, words.at(-1) ?? '.'));
     switch (one.keyword) {
       case 'ARG':
         for (const [name, value] of assignments(one, variables)) {
@@ -86,6 +90,7 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
     environment,
     workingDirectory,
     appDirectory: posix.relative(copiedTo, workingDirectory).startsWith('..') ? copiedTo : workingDirectory,
+    copies,
     ports,
     volumes,
     entrypoint: last.get('ENTRYPOINT')?.value ?? null,

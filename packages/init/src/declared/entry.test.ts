@@ -182,3 +182,35 @@ test("Rails migrates in the app's directory, and a database that ERB chooses is 
   const erb = `production:\n<% if ENV['A'] %>\n  adapter: mysql2\n<% else %>\n${sqlite}<% end %>`;
   assert.match(doubtsOf(await proposed({ ...rails, 'config/database.yml': erb }, STACK)), /chooses its database/);
 });
+
+test('set-up that an early exit, a check or a file may skip is only named, and the server is still found', () => {
+  for (const script of [
+    'seed() {\n [ -f /data/.seeded ] && return 0\n node seed.js\n}\nseed',
+    'if [ -f /data/db ]; then exec node a.js; fi; node seed.js',
+    'leave() { [ -f /data/db ] && exit 0; }\nleave\nnode seed.js',
+    'node is-empty.js && node seed.js',
+    'node is-empty.js || exit 0\nnode seed.js',
+    'empty() { [ ! -f /data/db ]; }\nempty && node seed.js',
+    'read -r N < /data/v; if [ -z "$N" ]; then node seed.js; fi',
+    '. /data/state.env; if [ "${DONE:-0}" = 0 ]; then node seed.js; fi',
+    'export $(cat /data/state.env); case "$DONE" in 1) ;; *) node seed.js;; esac',
+  ]) {
+    for (const start of ['exec node a.js', 'node a.js']) {
+      const { command, setup, lost } = followed(`${script}\n${start}`);
+      assert.deepEqual([command, setup, lost.includes('node seed.js')], ['node a.js', [], true], script);
+    }
+  }
+});
+
+test('a return, a failure or a check casts no doubt on what runs in any case', () => {
+  for (const script of [
+    'f() { [ -f x ] && return; }\nf',
+    '[ -f x ] || exit 1',
+    'node check.js && echo fine',
+    'mkdir -p x &&',
+    '. /venv/bin/activate; [ "$MODE" = web ] &&',
+  ]) {
+    assert.deepEqual(followed(`${script}\nnode seed.js\nexec node a.js`).setup, ['node seed.js'], script);
+  }
+  assert.equal(followed('npm run migrate && node seed.js && node a.js').setup.length, 2);
+});

@@ -99,15 +99,15 @@ export function entryOf(
   const before = others.filter(
     ({ how, words, isCertain }) => (how === 'waits' || (how === 'exec' && isCertain)) && !words.some(isUnknown),
   );
-  const isSure = (one: ShellCall): boolean => one.isCertain && migrates(textOfCall(one));
+  const always = (one: ShellCall): boolean => one.isCertain && !one.maySkip;
   const migrations = before.filter((one) => migrates(textOfCall(one)));
-  const migration = before.find(isSure) ?? migrations.find((one) => !one.firstRun) ?? migrations[0];
+  const migration = migrations.find((one) => one.isCertain) ?? migrations.find((one) => !one.firstRun) ?? migrations[0];
   const setsUp = (text: string): boolean => RUNS_A_PROGRAM.test(text) && SETS_UP.test(text);
   const setup = before.filter(
     (one) =>
       one === migration ||
-      isSure(one) ||
-      (one.script && one.isCertain && setsUp(textOfCall(one))) ||
+      (always(one) && migrations.includes(one)) ||
+      (one.script && always(one) && setsUp(textOfCall(one))) ||
       (one.firstRun?.test && own.some(({ firstRun, words }) => firstRun === one.firstRun && words[0] !== 'mkdir')),
   );
   const inLine = before.filter((one) => one.script === undefined && one.isCertain && !setup.includes(one));

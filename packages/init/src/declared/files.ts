@@ -10,6 +10,7 @@ const PLATFORM_FILES = /^(?:app\.json|fly\.toml|render\.ya?ml|config\/deploy\.ym
 export const SUPERVISOR_FILES = /(?:uwsgi|supervisor)[\w./-]*\.(?:ini|conf)$/;
 /** The app's own settings, as its image has them. */
 export const IMAGE_SETTINGS = /^\.?docker\/.*(?:settings|config)[\w.-]*\.(?:json|ya?ml|toml)$/;
+export const SETTINGS_FILE = /\.(?:ya?ml|json|toml|ini|conf)$/;
 /** Where an image usually expects a volume, even if it declares none. */
 export const USUAL_VOLUME = /(?<=^|[\s:]|:\/\/\/?)\/(?:data|config|storage|uploads|downloads|db)(?=$|[\s/])/g;
 

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { type Facts, textOf } from '../facts.ts';
 import { delegated } from '../guess/unwrap.ts';
-import { isWithin } from '../paths.ts';
+import { isBuilt, isWithin } from '../paths.ts';
 import type { FoundDockerfile } from './dockerfile.ts';
 import { lineOf, variable } from './documents.ts';
 import { entryOf, linesOf } from './entry.ts';
@@ -109,7 +109,7 @@ export function onHost(
   for (const path of new Set([...volumes, ...(start?.match(USUAL_VOLUME) ?? [])])) {
     const [name, named] = [posix.basename(path), argumentIn(path)];
     const isTaken = facts.tracked.some((one) => isWithin(one, name)) || known.some(([, one]) => one.includes(path));
-    if (!path.startsWith('/') || isTaken || !start?.match(named)) continue;
+    if (!path.startsWith('/') || isTaken || isBuilt(name) || !start?.match(named)) continue;
     start = start.replaceAll(named, `./${name}`);
     volumes.splice(volumes.includes(path) ? volumes.indexOf(path) : volumes.length, 1, name);
   }

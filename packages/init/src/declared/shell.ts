@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { type Facts, isShell, type SourceText } from '../facts.ts';
-import { DOCKERFILES } from './files.ts';
+import { DOCKERFILES, migrates } from './files.ts';
 import { both, holds, isUnknown, not, type ShellScope, tokensOf, UNKNOWN, wordsIn } from './shell-words.ts';
 
 /** A program that a shell line runs, itself or through scripts. */
@@ -12,6 +12,8 @@ export interface ShellCall {
   readonly script: SourceText | undefined;
   /** No condition that only a run can decide guards it. */
   readonly isCertain: boolean;
+  /** A program's answer or an early exit may skip it. That still leads to a server, but sets up no data. */
+  readonly maySkip?: boolean;
   readonly how: 'waits' | 'exec' | 'background' | 'piped';
   readonly firstRun?: FirstRun | undefined;
 }
@@ -31,6 +33,10 @@ const HOUSEKEEPING = /^(?:(?:find .* )?ch(?:own|mod|grp)|(?:user|group)(?:add|mo
 const AS_USER = /(?<=\b(?:gunicorn|uwsgi|celery|sudo|chpst)(?:\0.*)?)\0(?:--(?:user|group|[ug]id)|-[ug])[=\0][^\0]*/g;
 const FILE_TEST = /^(?:test|\[) (! )?(-[defs]) "?(?:\$\{?(\w+)\}?"?([\w./-]*)|\S+?)"?(?: \])?$/;
 const SILENT = /^(?::|echo|printf|trap|wait|sleep|umask|ulimit|unset|read|break|continue)$/;
+/** Such a command is meant to succeed. Before `&&` or `||`, any other may be asking a question. */
+const PREPARES = /^(?:mkdir|touch|cp|ln|rm)$/;
+const LEAVES = /^(?:&& (?:exit|return)|\|\| (?:exit|return|exec|\{))$/;
+const SETS_PATHS = /(?:activate|profile|nvm\.sh)$/;
 const CLOSES = /^(?:then|elif|else|fi|do|done|esac|;;|[)}])$/;
 
 /** The committed script behind a path in an image, by its name or by a COPY that renames it. */
@@ -56,6 +62,10 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
   const [exported, functions] = [new Map<string, string>(), new Map<string, readonly string[]>()];
   let [directory, depth, commands] = [start, 0, 0];
   const limits = { arePassed: false };
+  const may = { beChecked: false, haveReturned: false, haveExited: false, haveAnyValue: false };
+  const maySkip = (): boolean => may.beChecked || may.haveReturned || may.haveExited;
+  const isOpen = (text: string): boolean => may.haveAnyValue && /\$\{?[a-z_]/i.test(text);
+  let checks = 0;
   /** The block that is being followed, and that which the last command opens if its status is `missing`. */
   let firstRun: FirstRun | undefined;
   let tested: { missing: boolean; block: FirstRun } | undefined;
@@ -80,15 +90,19 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       let status: Truth = true;
       for (; at < tokens.length && !CLOSES.test(tokens[at] ?? '') && !limits.arePassed; ) {
         if (take('\n') || take(';') || take('&')) continue;
+        const [checksBefore, wasChecked] = [checks, may.beChecked];
         status = command(when);
         const first = tested;
         for (let sign = tokens[at]; sign === '&&' || sign === '||'; sign = tokens[at]) {
           for (at++; take('\n'); );
           const flip = (one: Truth): Truth => (sign === '||' ? not(one) : one);
           if (first && first !== tested) first.block.test = null;
+          may.beChecked ||= checks > checksBefore;
+          if (checks > checksBefore && LEAVES.test(`${sign} ${tokens[at]}`)) status = null;
           const runs: Truth = both(when, flip(status));
           status = flip(both(flip(status), flip(after(sign === '&&', () => command(runs)))));
         }
+        may.beChecked = wasChecked;
       }
       return status;
     };
@@ -123,7 +137,8 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
         if (take('else')) list(open);
         take('fi');
       } else if (take('case')) {
-        const [word = ''] = wordsIn(until(/^in$/)[0] ?? '', scope, '');
+        const [subject = ''] = until(/^in$/);
+        const [word = ''] = isOpen(subject) ? [UNKNOWN] : wordsIn(subject, scope, '');
         for (let open = when; at < tokens.length && !limits.arePassed && !take('esac'); ) {
           if (take('\n') || take(';;')) continue;
           const patterns = until(/^\)$/).flatMap((one) => wordsIn(one, scope, ''));
@@ -153,7 +168,8 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
         .replaceAll(/\0[\d&]?>+&?\0(?:\d|\/dev\/\w+)(?=\0|$)/g, '')
         .replaceAll(AS_USER, '')
         .split('\0');
-      const [isFileTest, negated, flag, name = '', below] = (when && FILE_TEST.exec(plain.join(' '))) || [];
+      const [isFileTest, negated, flag, name = '', below] =
+        (when && !maySkip() && FILE_TEST.exec(plain.join(' '))) || [];
       // A test that looked in the wrong place would set the data up again, so only the app's own variable will do.
       const value = directory === start ? (declared.get(name) ?? '') : '';
       const test = value.startsWith('/') ? `test ${flag} "\${${name}:?}${below}"` : null;
@@ -161,7 +177,7 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       const isTest = /^(?:test|\[)$/.test(plain[0] ?? '');
       const words = plain.flatMap((one) => wordsIn(one, scope, isTest ? '' : UNKNOWN));
       if (words.length > MAX_WORDS) return call([UNKNOWN], when, 'piped');
-      if (isTest) return holds(words.slice(1, plain[0] === '[' ? -1 : undefined));
+      if (isTest) return isOpen(plain.join(' ')) ? null : holds(words.slice(1, plain[0] === '[' ? -1 : undefined));
       const isPiped = plain.some((one) => /^(?:\||[\d&]?[<>]+&?)$/.test(one));
       return call(words, when, isPiped ? 'piped' : tokens[at] === '&' ? 'background' : 'waits');
     };
@@ -189,6 +205,11 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       const body = functions.get(program);
       // What a script runs as its arguments is the line's own.
       const script = scope.args.join() === [program, ...rest].join() ? undefined : current;
+      // What a file holds when the app runs can replace any variable.
+      may.haveAnyValue ||= isSourced
+        ? file === undefined && !SETS_PATHS.test(path)
+        : /^(?:eval|export)$/.test(name) && rest.includes(UNKNOWN);
+      if (name === 'read') for (const one of rest) if (/^[a-z_]\w*$/i.test(one)) scope.values.set(one, UNKNOWN);
       if (first === -1 || /^(?:export|local|readonly|declare)$/.test(name))
         assign([...set, ...rest], when, name === 'export');
       else if (wrapper !== undefined) {
@@ -197,10 +218,13 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       } else if (name === 'cd') directory = when ? posix.resolve(directory, rest[0] ?? '.') : directory;
       else if (name === 'shift') scope.args = when ? scope.args.slice(Number(rest[0] ?? 1)) : [UNKNOWN];
       else if (name === 'set') scope.args = rest[0] !== '--' ? scope.args : when ? rest.slice(1) : [UNKNOWN];
-      // A script that fails lacks a variable, which the operator will give.
-      else if (name === 'exit' || name === 'return')
-        hasLeft ||= when === true && (name === 'return' || (rest[0] ?? '0') === '0');
-      else if (name === 'true' || name === 'false') return name === 'true';
+      else if (name === 'exit' || name === 'return') {
+        // A script that fails lacks a variable, which the operator will give.
+        if (name === 'exit' && (rest[0] ?? '0') !== '0') return true;
+        may[name === 'exit' ? 'haveExited' : 'haveReturned'] = true;
+        hasLeft ||= when === true;
+        if (firstRun) firstRun.test = null;
+      } else if (name === 'true' || name === 'false') return name === 'true';
       else if (how === 'waits' || how === 'exec' ? (body ?? text ?? (file && isShell(file))) : false) {
         const [before, isInline] = [directory, body !== undefined || isSourced || name === 'eval'];
         const inner = { values: isInline ? scope.values : new Map(scope.values), args: body ? rest : args };
@@ -212,6 +236,7 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
         const given = tokensOf(
           set.length === 0 ? '' : `export ${set.map((one) => one.replace(/=(.*)/, "='$1'")).join(' ')}\n`,
         );
+        const { haveReturned, haveExited } = may;
         const replaces = run(
           [...given, ...(body ?? tokensOf(text ?? source?.text ?? ''))],
           inner,
@@ -219,13 +244,17 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
           source ?? script,
         );
         hasExecuted ||= when === true && (how === 'exec' || (isInline && replaces));
-        if (!isInline) directory = before;
+        may.haveReturned = haveReturned;
+        if (!isInline) [directory, may.haveExited] = [before, haveExited];
+        if (!migrates(words.join(' '))) checks++;
       } else if (SILENT.test(name) || isSourced) {
         if (firstRun && how === 'piped') calls.push({ words, directory, script, isCertain: false, how, firstRun });
       } else if (!HOUSEKEEPING.test([name, ...rest].join(' '))) {
-        calls.push({ words, directory, script, isCertain: when === true, how, firstRun });
+        calls.push({ words, directory, script, isCertain: when === true, maySkip: maySkip(), how, firstRun });
+        if (!PREPARES.test(name) && !migrates(words.join(' '))) checks++;
         hasExecuted ||= how === 'exec' && when === true;
       }
+      may.haveExited ||= how === 'exec';
       hasLeft ||= hasExecuted;
       return conditions > 0 || how === 'piped' || /^(?:grep|command|which|id|type)$/.test(name) ? null : true;
     };

@@ -109,5 +109,6 @@ function releaseCommandOf(
   const argv = [...runner, program === 'rails' ? 'bin/rails' : program, ...rest];
   const isAway = image.appDirectory !== image.workingDirectory;
   const words = isAway ? ['sh', '-c', `cd ${image.appDirectory} && exec ${lineOf(argv)}`] : argv;
-  return { found: { started: inImage(words), because: usual.because }, doubts: [] };
+  const isSuspected = known.settings.releaseCommand?.isSuspected === true;
+  return { found: { started: inImage(words), because: usual.because, isSuspected }, doubts: [] };
 }

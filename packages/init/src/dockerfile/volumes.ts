@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { USUAL_VOLUME } from '../declared/files.ts';
+import { SETTINGS_FILE, USUAL_VOLUME } from '../declared/files.ts';
 import { LOGS, TEMPORARY, TOOL_CACHE } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { purposeOf } from '../guess/environment.ts';
@@ -49,9 +49,11 @@ export function volumesOf(
     }),
     ...[
       ...(found.dockerfile.text.match(/\bmkdir [^&;\n]*/g) ?? []),
-      ...[...image.environment.values()].map(({ value }) => value),
+      ...[...image.environment.values()].map(({ value }) => value).filter((value) => !SETTINGS_FILE.test(value)),
     ]
       .flatMap((words) => words.match(USUAL_VOLUME) ?? [])
+      // A store would hide what later commits copy there.
+      .filter((value) => !image.copies.some((target) => isWithin(target, value)))
       .map((value) => ({ value, where: BY_CODE })),
     // A store would hide the program's own files.
   ].filter(

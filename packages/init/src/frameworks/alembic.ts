@@ -18,8 +18,15 @@ export const alembic: Framework = {
   name: 'Alembic',
   language: 'python',
   detect: (facts) => (isTracked(facts, 'alembic.ini') ? 'alembic.ini is there' : null),
+  // An app may run its migrations itself, with settings that alembic.ini lacks.
   settings: (facts, wishes) =>
     keepsDatabase(facts, wishes)
-      ? { releaseCommand: { argv: ['alembic', 'upgrade', 'head'], because: 'Alembic has its migrations' } }
+      ? {
+          releaseCommand: {
+            argv: ['alembic', 'upgrade', 'head'],
+            because: 'Alembic has its migrations',
+            isSuspected: true,
+          },
+        }
       : {},
 };

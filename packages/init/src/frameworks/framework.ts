@@ -42,7 +42,11 @@ export interface FrameworkSettings {
   readonly keepsDevelopmentPackages?: boolean;
   readonly health?: { readonly path: string; readonly because: string };
   /** Runs in every deployment, unless the Procfile has a `release:`. */
-  readonly releaseCommand?: { readonly argv: readonly string[]; readonly because: string };
+  readonly releaseCommand?: {
+    readonly argv: readonly string[];
+    readonly because: string;
+    readonly isSuspected?: boolean;
+  };
   /** Directories of the app that it writes and need not keep. */
   readonly scratch?: readonly string[];
   /** These stores replace the guessed database. Each needs a `mount`, or a variable that names it. */

@@ -3,7 +3,7 @@ import { declaredOf } from '../declared/index.ts';
 import type { Stated } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
 import type { FrameworkSettings } from '../frameworks/framework.ts';
-import { type Doubt, declaredFact, type Guess, type Proposal, type ProposedProcess } from '../model.ts';
+import { type Doubt, declaredFact, type Guess, type Proposal, type ProposedProcess, suspicion } from '../model.ts';
 import { startedBy, startedByLine } from './follow.ts';
 import { said } from './launched.ts';
 import { wordFrom } from './placeholders.ts';
@@ -71,7 +71,9 @@ export function findReleaseCommand(facts: Facts, usual: FrameworkSettings['relea
     return { started: { ...started, service }, because: says('release', entry) };
   }
   const started = usual === undefined ? null : startedBy(facts, { argv: usual.argv, variables: [] });
-  return usual === undefined || started === null ? null : { started, because: usual.because };
+  return usual === undefined || started === null
+    ? null
+    : { started, because: usual.because, isSuspected: usual.isSuspected === true };
 }
 
 /** Proposes the release command if it can run here, and otherwise says why not. */
@@ -101,7 +103,12 @@ export function guessReleaseCommand(
       : [program.interpreter === null ? `it runs ${program.path}` : said(program), ...args];
   return {
     releaseCommand: { program, args: args.map(wordFrom) },
-    guesses: [declaredFact(`in every deployment, first on a copy, ${command.join(' ')}`, because)],
+    guesses: [
+      (found.isSuspected ? suspicion : declaredFact)(
+        `in every deployment, first on a copy, ${command.join(' ')}`,
+        because,
+      ),
+    ],
     doubts: [],
   };
 }

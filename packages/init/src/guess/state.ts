@@ -1,6 +1,7 @@
 import { basename, posix } from 'node:path';
 import { evidence, type Facts, sources } from '../facts.ts';
 import { type Doubt, type Guess, type ProposedArgument, type Store, type Variable } from '../model.ts';
+import { isBuilt } from '../paths.ts';
 import { findDependency } from './dependencies.ts';
 import type { ReadVariable } from './environment.ts';
 import { DECLARE, serverSigns, sqliteSign } from './state-signs.ts';
@@ -77,7 +78,8 @@ export function inTree(path: string): string | null {
 
 /** Whether a store at that directory would hide committed or built files. */
 export const holdsFiles = ({ tracked }: Facts, directory: string): boolean =>
-  /^(?:\.|dist|build|out|node_modules)$/.test(directory) ||
+  directory === '.' ||
+  isBuilt(directory) ||
   tracked.some((one) => one.startsWith(`${directory}/`) && !/\/(?:\.\w+|README[.\w]*)$/.test(one));
 
 const lyingIn = ({ untracked }: Facts): string | null =>

@@ -5,7 +5,7 @@ import { PASSING_DIRECTORY, PASSING_FILE, refusedWrites, TEMPORARY_PATH } from '
 import type { ObservedWrite } from '@idunn/schemas';
 import { IMAGE_SETTINGS } from '../declared/files.ts';
 import { CODE } from '../facts.ts';
-import { isWithin } from '../paths.ts';
+import { BUILT, isWithin } from '../paths.ts';
 import { errorsOf } from './messages.ts';
 import {
   hasAnswered,
@@ -23,7 +23,6 @@ import { linesWith, namesIn, prefixOf } from './suspects.ts';
 const NEEDLESS = /__pycache__|-(?:wal|shm|journal)$/;
 const NEEDLESS_AT_HOME = /^\.(?:cache|npm|gunicorn|java|config\/(?:go|matplotlib|configstore|nextjs-nodejs))(?:\/|$)/;
 const DATA = /^[._]*(?:data|db|databases?|storage|uploads?|media|attachments|instance|userdata|pb_data)$/;
-const BUILT = /^(?:dist|build|out|target|node_modules|packages|\.venv|\.next|\.output|collected-static)(?:\/|$)/;
 const NAMES_PLACE = /(?:DIR|DIRECTORY|PATH|FOLDER|FILE|ROOT|HOME|DATA|DB|STORAGE)$/;
 const PATHS = /\/[\w./-]*\w/g;
 const ABSOLUTE_PATHS = /(?<![\w./-])\/[\w./-]*\w/g;

@@ -51,6 +51,7 @@ test('Alembic and Flask-Migrate are release commands on SQLite, but not on a ser
   const alembic = (requirements: string) =>
     proposedFor({ 'requirements.txt': requirements, 'alembic.ini': '', 'main.py': `${MAIN}URL = "sqlite:///a.db"` });
   assert.equal(releaseOf(alembic('fastapi\nalembic')), 'packages/bin/alembic upgrade head');
+  assert.equal(alembic('fastapi\nalembic').guesses.find(({ what }) => what.includes('upgrade'))?.kind, 'suspected');
   assert.equal(releaseOf(alembic('fastapi\nalembic\nasyncpg')), undefined);
   const flask = proposedFor({
     'requirements.txt': 'flask\nflask-migrate',
