@@ -6,10 +6,13 @@ export const faultsOf = ({ findings }: TrialResult): readonly TrialFinding[] =>
   findings.filter(({ kind }) => kind === 'fault');
 
 /** The last word on a trial without a fault. */
-export const verdictOf = (target: string, { untried }: Pick<TrialResult, 'untried'>, style: Style): string =>
-  untried.length === 0
-    ? `${style.good(signsOf(style).yes)} ${target} works as far as one start shows`
-    : `${style.note(signsOf(style).doubt)} ${target} starts. Not tried: all that needs ${untried.join(', ')}`;
+export function verdictOf(target: string, { untried, findings }: TrialResult, style: Style): string {
+  const starts = `${style.note(signsOf(style).doubt)} ${target} starts`;
+  if (findings.some(({ id, kind }) => kind === 'question' && id.startsWith('writes ')))
+    return `${starts}, but with a write that fails when it is live`;
+  if (untried.length > 0) return `${starts}. Not tried: all that needs ${untried.join(', ')}`;
+  return `${style.good(signsOf(style).yes)} ${target} works as far as one start shows`;
+}
 
 /** What a trial has seen, corrected and left open. */
 export function renderTrial(result: TrialResult, style: Style): string[] {

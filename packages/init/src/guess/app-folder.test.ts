@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Proposal } from '../model.ts';
 import { proposeAny } from '../propose.ts';
-import { doubtsOf, type Files, startOf, variableOf } from '../testing/proposed.ts';
+import { doubtsOf, type Files, proposedFor, startOf, stepsOf, variableOf } from '../testing/proposed.ts';
 
 const answerFor = (files: Files, tests = false) =>
   proposeAny(
@@ -203,4 +203,14 @@ test('settings that an image without WORKDIR moves are moved in the release', ()
   const Dockerfile = 'FROM golang\nCOPY a.yaml ./config/a.yaml';
   const app = proposed({ 'go.mod': 'module a', 'main.go': 'package main', 'a.yaml': '', Dockerfile });
   assert.match(stepsOf(app), /cp -R a\.yaml config\/a\.yaml/);
+});
+
+test('a workspace’s top without packages installs those of the member that it starts', () => {
+  const files = {
+    'package.json': json({ workspaces: ['packages/*'], scripts: { start: 'node packages/api/index.js' } }),
+    'package-lock.json': '{}',
+    'packages/api/package.json': json({ name: 'api', dependencies: { express: '5' } }),
+    'packages/api/index.js': 'listen(process.env.PORT)',
+  };
+  assert.match(stepsOf(proposedFor(files)), /^npm ci/);
 });

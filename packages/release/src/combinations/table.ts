@@ -47,9 +47,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     Object.keys(FEATURES).flatMap((feature) => (ON_WINDOWS.includes(feature as Feature) ? [] : [[feature, LINUX]])),
   ),
   cluster: {
-    'no-image':
-      'Commit a Dockerfile. Then run idunn init --overwrite, and commit the new recipe. ' +
-      'That also rewrites the binding, so add your own variables again.',
+    'no-image': 'Commit a Dockerfile. Then run idunn init --overwrite, and commit the new recipe.',
     'file-store': 'Keep the data in PostgreSQL. With SQLite or files, use several servers as a region.',
     'failed-after': 'Take continuity.failed_after_ms out of the binding. A pod that fails its probe gets no requests.',
     backoff: 'Take [continuity] out of the binding. Kubernetes restarts pods with its own backoff.',

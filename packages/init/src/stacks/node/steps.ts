@@ -30,7 +30,9 @@ export function npmSteps(
   const { workspace } = facts;
   const around = workspace === undefined ? [] : [workspace.root, ...workspace.needed];
   const manifests = [manifest, ...around.map((one) => one.manifest)];
-  const needs = manifests.some(({ dependencies }) => Object.keys(dependencies ?? {}).length > 0);
+  // A workspace's top may have no packages of its own, and start one of its members.
+  const hasMembers = manifest.workspaces !== undefined || facts.tracked.includes('pnpm-workspace.yaml');
+  const needs = hasMembers || manifests.some(({ dependencies }) => Object.keys(dependencies ?? {}).length > 0);
   const development = manifests.some(({ devDependencies }) => Object.keys(devDependencies ?? {}).length > 0);
   const siblings = (workspace?.needed ?? []).filter((one) => typeof one.manifest.scripts?.['build'] === 'string');
   const project = /"name":\s*"([\w@/.-]+)"/.exec(nxServer(facts)?.text ?? '')?.[1];
