@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Proposal } from '../model.ts';
 import { proposeAny } from '../propose.ts';
-import { doubtsOf, type Files, proposedFor, startOf, stepsOf, variableOf } from '../testing/proposed.ts';
+import { doubtsOf, type Files, startOf, variableOf } from '../testing/proposed.ts';
 
 const answerFor = (files: Files, tests = false) =>
   proposeAny(
@@ -212,5 +212,5 @@ test('a workspace’s top without packages installs those of the member that it 
     'packages/api/package.json': json({ name: 'api', dependencies: { express: '5' } }),
     'packages/api/index.js': 'listen(process.env.PORT)',
   };
-  assert.match(stepsOf(proposedFor(files)), /^npm ci/);
+  assert.match(stepsOf(proposed(files)), /npm ci/);
 });
