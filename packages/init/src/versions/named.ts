@@ -77,9 +77,11 @@ const FLOORS: readonly (readonly [ToolName, string, string, RegExp])[] = [
   ['python', '3.10', 'Django 5', /(?:^|["'])django *(?:[=~>]=|= *"[~^]?) *5\b/im],
   ['node', '22.12', 'Astro 6', /"astro": *"\D?6\./],
   ['node', '20.19', 'its framework', /"(?:vite": *"\D?[78]|next": *"\D?16|nuxt": *"\D?4|@angular\/core": *"\D?2\d)\./],
+  ['java', '17', 'Spring Boot 3', /spring.boot[\w.-]*(?:<\/artifactId>\s*<version)?>[34]\./],
   ['ruby', '3.2', 'Rails 8', /^ {4}rails \(8\./m],
 ];
-const PACKAGE_LISTS = /^(?:requirements[\w/-]*\.txt|pyproject\.toml|setup\.(?:cfg|py)|package\.json|Gemfile\.lock)$/;
+const PACKAGE_LISTS =
+  /^(?:requirements[\w/-]*\.txt|pyproject\.toml|setup\.(?:cfg|py)|package\.json|Gemfile\.lock|pom\.xml)$/;
 
 /** The lower bounds that frameworks and Python's classifiers imply. */
 const floorsOf = ({ texts }: Facts, tool: ToolName): readonly NamedVersion[] =>
@@ -159,7 +161,11 @@ export function namedVersions(facts: Facts, tool: ToolName, directories: readonl
   const floors = ranges.every(lowest) ? floorsOf(facts, tool) : [];
   const bounds = [...ranges, ...floors];
   if (floors.length > 0) bounds.sort((one, other) => compareToolVersions(lowest(other), lowest(one)));
-  return [...find([...(PINS[tool] ?? []), ...managers]), ...narrowed, ...bounds, ...used];
+  // A pom's level is that of its class files, which a newer JDK also writes.
+  const pins = find([...(PINS[tool] ?? []), ...managers]).filter(
+    ({ file, range }) => !file.endsWith('pom.xml') || floors.every((floor) => satisfies(range, floor.range)),
+  );
+  return [...pins, ...narrowed, ...bounds, ...used];
 }
 
 /** A Dockerfile whose `FROM` lines have the defaults of its arguments filled in. */

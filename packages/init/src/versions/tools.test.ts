@@ -89,6 +89,7 @@ const CASES: readonly (readonly [Files, Record<string, string> | undefined])[] =
   [{ ...RACK, '.ruby-version': 'ruby-3.4.1' }, { ruby: '3.4.1' }],
   [{ ...RACK, Gemfile: 'ruby "~> 3.3.0"\ngem "puma"' }, { ruby: '3.3' }],
   [{ 'pom.xml': pom('<java.version>17</java.version>') }, { maven: '3' }],
+  [{ 'pom.xml': pom('<release>11</release><spring.boot-version>3.5.4</spring.boot-version>') }, { maven: '3' }],
   [
     { 'pom.xml': pom(''), 'system.properties': 'java.runtime.version=1.8' },
     { java: '8', maven: '3' },
