@@ -10,6 +10,7 @@ test('a database that an earlier init kept alone does not move into its director
   assert.ok(proposal.stores.some(({ mount }) => mount === 'data'));
   const old = [{ id: 'data', kind: 'sqlite', path: 'shop.db', mount: 'data/shop.db' }] as const;
   const recipe = recipeText({ ...proposal, stores: old }, '');
-  assert.deepEqual(storesIn(mergedText(recipe, null, recipeText(withKeptStores(proposal, old), '')) ?? ''), old);
+  const merged = mergedText(recipe, null, recipeText(withKeptStores(proposal, old), ''), () => false);
+  assert.deepEqual(storesIn(merged ?? ''), old);
   assert.equal(withKeptStores(proposal, proposal.stores), proposal);
 });
