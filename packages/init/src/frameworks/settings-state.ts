@@ -1,5 +1,6 @@
 import { type Doubt, declaredFact, type Guess, type Store, suspicion, type Variable } from '../model.ts';
 import { isWithin } from '../paths.ts';
+import { POSTGRES_STORE } from '../postgres/logins.ts';
 
 /** The state that a framework's settings name, and the variables that point the framework to it. */
 export interface SettingsState {
@@ -22,7 +23,9 @@ export function withStore(
   if (holder !== undefined) return holder;
   const base =
     store.id || (kind === 'sqlite' ? 'data' : store.path.toLowerCase().replaceAll(/[^a-z0-9]/g, '') || 'files');
-  const id = stores.some((one) => one.id === base) ? `${base}-${stores.length + 1}` : base;
+  // A PostgreSQL store is not in this list, and may be added later.
+  const isTaken = base === POSTGRES_STORE || stores.some((one) => one.id === base);
+  const id = isTaken ? `${base}-${stores.length + 1}` : base;
   const path = stores.some((one) => one.path === store.path) ? `${id}-${store.path}` : store.path;
   const added = { ...store, id, path };
   stores.push(added);

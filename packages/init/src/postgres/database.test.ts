@@ -74,6 +74,12 @@ test('an app with files gets no release command for a database of which a rehear
   assert.match(doubtsOf(proposal), /migrate\.js.*only on state that it keeps/);
 });
 
+test('a volume named db does not take the id of the PostgreSQL store', () => {
+  const Dockerfile = 'FROM node\nWORKDIR /app\nCOPY . .\nVOLUME /app/db\nCMD ["node", "server.js"]';
+  const { postgres, stores } = proposedFor(node('pg', URL, { Dockerfile }), { postgres: true });
+  assert.deepEqual([postgres?.id, stores.map(({ id }) => id)], ['db', ['db-1']]);
+});
+
 test('drivers for several servers choose none, and are left to the trial', () => {
   const proposal = proposedFor(node('pg mysql2 mongodb', URL));
   assert.deepEqual([proposal.postgres, doubtsOf(proposal)], [undefined, '']);
