@@ -79,6 +79,9 @@ export async function deployAndGoBack(page: Page, fleet: Fleet, shop: Shop, look
     await confirm.click();
     await page.waitForURL(({ href, searchParams }) => href !== before && searchParams.has('transaction'));
     const card = page.getByRole('region', { name: 'Transaction' }).filter({ hasText: `${name} from the page` });
+    // A phase has that name too, and a rollback's dialog chooses no release while a deployment runs.
+    await card.getByText('Idunn’s own', { exact: true }).first().waitFor();
+    await page.reload();
     await card.getByRole('status').getByText('admitted').first().waitFor();
     versions.push((await shop.ask('ledger')).version);
   }
