@@ -346,6 +346,8 @@ export const bindingShape = {
   policy: id.optional(),
   /** The tenant whose sockets can reach the target. If omitted, only the operator's can. */
   tenant: tenantName.optional(),
+  /** The app that this server or sibling is deployed, shown, backed up and removed with. */
+  part_of: target.optional(),
   source,
   prebuilt: prebuiltTable.optional(),
   /** What Idunn may install, in the version that the recipe asks for. */
