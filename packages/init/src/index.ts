@@ -26,6 +26,7 @@ export { namesServer } from './postgres/database.ts';
 export { propose, proposeAny } from './propose.ts';
 export { freePort, isFreePort, readMachine, stateRootOf } from './read-machine.ts';
 export { readSources } from './read-sources.ts';
+export { serverBinding, type WantedServer, type WrittenServer, withServer, withServerStore } from './servers/write.ts';
 export type { TrialFinding } from './trial/model.ts';
 export { patchedBinding, patchedRecipe, withoutAsked, withoutGuessMarks } from './trial/patch.ts';
 export { runTrial, type StartOnce, type TrialResult } from './trial/trial.ts';

@@ -3,7 +3,16 @@
 import type { TryRequest } from '@idunn/schemas';
 import { standInFor } from '../stand-ins.ts';
 import { stateText } from '../write/binding.ts';
-import { entryFor, sectionsOf, type TomlSection, textOfSections, withSection } from '../write/sections.ts';
+import {
+  sectionsOf,
+  type TomlSection,
+  textOfSections,
+  valueIn,
+  withItem,
+  withKey,
+  withSection,
+  withTable,
+} from '../write/sections.ts';
 import { comment, GUESS_MARK } from '../write/toml.ts';
 import type { TrialAttempt, TrialEdit } from './model.ts';
 
@@ -17,8 +26,6 @@ type Sections = readonly TomlSection[];
 const reasonFor = ({ what }: TrialCorrection): string => `${comment(`Seen in a trial: ${what}.`)}\n`;
 const editsOf = (corrections: readonly TrialCorrection[]): readonly (readonly [TrialEdit, string])[] =>
   corrections.flatMap((one) => one.edits.map((edit, at) => [edit, at === 0 ? reasonFor(one) : ''] as const));
-const valueIn = (sections: Sections, section: string, key: string): unknown =>
-  sections.find(({ name }) => name === section)?.entries.find((one) => one.key === key)?.value;
 
 export function patchedRecipe(text: string, corrections: readonly TrialCorrection[]): string {
   let sections = sectionsOf(text);
@@ -86,31 +93,6 @@ export function trialVariables(corrections: readonly TrialCorrection[]): NonNull
     variables[edit.name] = parts.length === 1 ? edit.value : parts.filter((part) => part !== '');
   }
   return variables;
-}
-
-function withKey(sections: Sections, name: string, key: string, value: unknown, reason: string): Sections {
-  const section = sections.find((one) => one.name === name);
-  if (section === undefined) return value === null ? sections : withTable(sections, name, { [key]: value }, reason);
-  const at = section.entries.findIndex((one) => one.key === key);
-  const { lead = '' } = section.entries[at] ?? {};
-  // The old reason was for the old value.
-  const entry = value === null ? [] : [entryFor(key, value, reason === '' ? lead : reason)];
-  const entries = at === -1 ? [...section.entries, ...entry] : section.entries.toSpliced(at, 1, ...entry);
-  return sections.with(sections.indexOf(section), { ...section, entries });
-}
-
-function withItem(sections: Sections, name: string, key: string, item: unknown, reason: string): Sections {
-  const items = (valueIn(sections, name, key) ?? []) as readonly unknown[];
-  if (items.includes(item)) return sections;
-  return withKey(sections, name, key, [...items, item], items.length === 0 ? reason : '');
-}
-
-function withTable(sections: Sections, name: string, values: object, reason: string): Sections {
-  if (sections.some((one) => one.name === name)) return sections;
-  const [table = name, id] = name.split('#');
-  const entries = Object.entries(values).map(([key, value]) => entryFor(key, value, ''));
-  const section = { name, lead: `\n${reason}`, header: id === undefined ? `[${table}]\n` : `[[${table}]]\n`, entries };
-  return withSection(sections, section, (one) => one.startsWith(`${table}#`));
 }
 
 const withoutComment = (sections: Sections, pattern: RegExp): Sections =>

@@ -88,3 +88,33 @@ function inline(value: unknown): string {
   const pairs = Object.entries(value).map(([key, one]) => `${keyOf(key)} = ${inline(one)}`);
   return `{ ${pairs.join(', ')} }`;
 }
+
+type Sections = readonly TomlSection[];
+
+export const valueIn = (sections: Sections, section: string, key: string): unknown =>
+  sections.find(({ name }) => name === section)?.entries.find((one) => one.key === key)?.value;
+
+export function withKey(sections: Sections, name: string, key: string, value: unknown, reason: string): Sections {
+  const section = sections.find((one) => one.name === name);
+  if (section === undefined) return value === null ? sections : withTable(sections, name, { [key]: value }, reason);
+  const at = section.entries.findIndex((one) => one.key === key);
+  const { lead = '' } = section.entries[at] ?? {};
+  // The old reason was for the old value.
+  const entry = value === null ? [] : [entryFor(key, value, reason === '' ? lead : reason)];
+  const entries = at === -1 ? [...section.entries, ...entry] : section.entries.toSpliced(at, 1, ...entry);
+  return sections.with(sections.indexOf(section), { ...section, entries });
+}
+
+export function withItem(sections: Sections, name: string, key: string, item: unknown, reason: string): Sections {
+  const items = (valueIn(sections, name, key) ?? []) as readonly unknown[];
+  if (items.includes(item)) return sections;
+  return withKey(sections, name, key, [...items, item], items.length === 0 ? reason : '');
+}
+
+export function withTable(sections: Sections, name: string, values: object, reason: string): Sections {
+  if (sections.some((one) => one.name === name)) return sections;
+  const [table = name, id] = name.split('#');
+  const entries = Object.entries(values).map(([key, value]) => entryFor(key, value, ''));
+  const section = { name, lead: `\n${reason}`, header: id === undefined ? `[${table}]\n` : `[[${table}]]\n`, entries };
+  return withSection(sections, section, (one) => one.startsWith(`${table}#`));
+}

@@ -11,6 +11,7 @@ import { checkFirewall } from './firewall.ts';
 import { checkPackage } from './package.ts';
 import type { BindingShape } from './schema.ts';
 import { checkSecretTables } from './secrets.ts';
+import { checkServer } from './server.ts';
 import { checkStaticBinding, isStaticBinding } from './static.ts';
 import { checkWorkloadGrants } from './workload-grants.ts';
 
@@ -25,6 +26,7 @@ export function checkBinding(document: Document, binding: Sections<BindingShape>
     ...checkWorkloadGrants(document, binding),
     ...checkStaticBinding(document, binding),
     ...checkInterpreters(document, binding),
+    ...checkServer(document, binding),
     ...checkSecretTables(document, binding.secret),
     ...checkGraph(document, binding),
     ...checkEndpoint(document, binding),

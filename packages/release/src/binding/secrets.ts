@@ -1,7 +1,15 @@
 import { z } from 'zod';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
-import { durationMs, environmentName, machinePath, secretName, slotName, word } from '../configuration/fields.ts';
+import {
+  durationMs,
+  environmentName,
+  machinePath,
+  secretName,
+  slotName,
+  target,
+  word,
+} from '../configuration/fields.ts';
 
 const reference = z.strictObject({ secret: secretName });
 
@@ -25,6 +33,8 @@ export const secretTable = z.strictObject({
   stored: z.literal(true).optional(),
   /** With `stored`: the first plan that needs the secret stores a random value, unless one is set. */
   generate: z.literal(true).optional(),
+  /** The URL of Idunn's own login on this server of the fleet. */
+  server: target.optional(),
   command: z.tuple([machinePath], word).optional(),
   environment: z.record(environmentName, wordOrSecret).optional(),
   timeout_ms: durationMs(120_000).optional(),
@@ -37,8 +47,8 @@ export function checkSecretTables(document: Document, tables: Tables = {}): read
       const path = ['secret', name, ...field];
       return faultAt(document, path, 'invalid-value', `${path.join('.')}: ${message}`);
     };
-    if ([table.file, table.stored, table.command].filter((source) => source !== undefined).length !== 1) {
-      return [fault([], 'a secret has exactly one of file, command and stored = true')];
+    if ([table.file, table.stored, table.command, table.server].filter((source) => source !== undefined).length !== 1) {
+      return [fault([], 'a secret has exactly one of file, command, server and stored = true')];
     }
     if (table.generate === true && table.stored === undefined) return [fault(['generate'], 'it needs stored = true')];
     if (table.command === undefined) {

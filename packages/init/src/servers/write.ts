@@ -1,0 +1,102 @@
+// The binding of a server that Idunn runs, and what an app's files need to use it.
+
+import { type NamedServer, SERVER_PASSWORD, SERVERS } from '@idunn/kernel';
+import { stateText } from '../write/binding.ts';
+import { sectionsOf, textOfSections, valueIn, withItem, withKey, withSection, withTable } from '../write/sections.ts';
+import { comment, listOf, paragraphs, quoted } from '../write/toml.ts';
+
+export interface WantedServer extends NamedServer {
+  /** The service that it is part of. */
+  readonly app: string;
+  /** The name by which the app calls it, such as a compose file's `db`. Defaults to the kind. */
+  readonly link?: string;
+  /** Defaults to `APP-KIND`. */
+  readonly target?: string;
+  /** The other services that get its password. */
+  readonly clients?: readonly string[];
+  readonly stateRoot: string;
+  /** A free port of the machine's loopback, for its route. */
+  readonly port: number;
+  /** Under a root daemon: the user that it runs as. */
+  readonly user?: string | undefined;
+}
+
+export interface WrittenServer {
+  readonly target: string;
+  /** The server's binding. */
+  readonly text: string;
+  /** Its URL, in slots, for a variable of the app. */
+  readonly url: string;
+  /** The app's usual variable for that URL. */
+  readonly variable: string;
+  /** The kind of store that the app's recipe needs. */
+  readonly store: string | null;
+  /** The lines for the app's binding, by table, without variables. `withServer` writes them. */
+  readonly tables: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+}
+
+/** The id of a new store in a server. */
+const STORE = 'db';
+
+export function serverBinding(wanted: WantedServer): WrittenServer {
+  const { app, kind, link = kind, target = `${app}-${kind}`, clients = [], user } = wanted;
+  const { title, port, store, version: usual } = SERVERS[kind];
+  const version = wanted.version ?? usual;
+  const text = paragraphs([
+    comment(`The ${title} server of ${app}. Idunn has its recipe: docs/guides/dependencies.md.`),
+    `schema = "idunn.binding/v1"\ntarget = ${quoted(target)}\npart_of = ${quoted(app)}`,
+    `[source]\nserver = ${quoted(version === null ? kind : `${kind}:${version}`)}`,
+    `[state]\nroot = ${quoted(wanted.stateRoot)}`,
+    `[secret.${SERVER_PASSWORD}]\nstored = true\ngenerate = true`,
+    [
+      '# The services that may use the password.',
+      '[[credential]]',
+      `capability = ${quoted(link)}`,
+      `secret = ${quoted(SERVER_PASSWORD)}`,
+      `targets = ${listOf([...new Set([app, ...clients])])}`,
+    ].join('\n'),
+    user === undefined ? null : `[workload]\nuser = ${quoted(user)}`,
+    '[endpoint]',
+    `[route]\nprotocol = "tcp"\nlisten = { host = "127.0.0.1", port = ${wanted.port} }`,
+  ]);
+  const linked = { [`link.${link}`]: { service: target, port } };
+  if (store === null) {
+    const url = `redis://:{dependency-secret:${link}}@{dependency-host:${link}}:{dependency-port:${link}}`;
+    return { target, text, url, variable: 'REDIS_URL', store, tables: linked };
+  }
+  const tables = { ...linked, [`secret.${store}`]: { server: target }, state: { [store]: { secret: store } } };
+  return { target, text, url: `{state-url:${STORE}}`, variable: 'DATABASE_URL', store, tables };
+}
+
+/**
+ * The app's binding with the server's lines and these variables. Other lines and comments stay. `stateRoot` is for a
+ * binding that has no state yet.
+ */
+export function withServer(
+  binding: string,
+  { tables, store }: WrittenServer,
+  variables: Readonly<Record<string, unknown>>,
+  stateRoot: string,
+): string {
+  let sections = sectionsOf(binding);
+  if (store !== null && valueIn(sections, 'state', 'root') === undefined) {
+    const [, state] = sectionsOf(`\n${stateText(stateRoot, '\ntransition = "migrate"\nrequire_undo = true')}`);
+    // Two users would take turns, and only one can own the data.
+    sections = withKey(sections, 'workload', 'alternate_user', null, '');
+    if (state !== undefined) sections = withSection(sections, state, () => false);
+  }
+  for (const [table, values] of Object.entries({ ...tables, environment: variables })) {
+    for (const [key, value] of Object.entries(values)) sections = withKey(sections, table, key, value, '');
+  }
+  return textOfSections(sections);
+}
+
+/** The app's recipe with the server's store, unless it has one of that kind, and asking for these variables. */
+export function withServerStore(recipe: string, { store }: WrittenServer, variables: readonly string[]): string {
+  let sections = sectionsOf(recipe);
+  if (store !== null && !sections.some(({ name }) => valueIn(sections, name, 'kind') === store)) {
+    sections = withTable(sections, `state.store#${STORE}`, { id: STORE, kind: store }, '');
+  }
+  for (const name of variables) sections = withItem(sections, 'service', 'required_environment', name, '');
+  return textOfSections(sections);
+}
