@@ -14,11 +14,19 @@ const probe = z.union([
   z.object({ kind: z.literal('tcp'), ...probed }),
   z.object({ kind: z.literal('http'), path: z.string(), statuses: z.array(z.number()), ...probed }),
 ]);
+const link = z.object({ port: z.number() });
 const names = z.array(z.string());
 
 /** The field `graph` of a plan. */
 export const graphContract = z.object({
-  dependencies: z.array(z.object({ ...need, address: z.exactOptional(address), probe: z.exactOptional(probe) })),
+  dependencies: z.array(
+    z.object({
+      ...need,
+      address: z.exactOptional(address),
+      probe: z.exactOptional(probe),
+      link: z.exactOptional(link),
+    }),
+  ),
   after: names,
   before: names,
   conflicts: names,

@@ -17,8 +17,8 @@ export function declarations(fleet: Fleet, release: ReleasePort, asked: Asked, s
   const refs = new Map(asked.map(({ target, ref }) => [target, ref]));
   const read = new Map<string, ReturnType<Declare>>();
   const declare: Declare = async (target) => {
-    const { uses = [], peers = [], capabilities = [] } = fleet.bindings.get(target)?.binding ?? {};
-    const isTied = uses.length + peers.length > 0 || capabilities.some((name) => used.has(name));
+    const { uses = [], peers = [], capabilities = [], link } = fleet.bindings.get(target)?.binding ?? {};
+    const isTied = link !== undefined || uses.length + peers.length > 0 || capabilities.some((name) => used.has(name));
     if (isTied || !refs.has(target)) {
       const ref = refs.get(target) ?? null;
       const declared = await release.declare?.({ target, ...(ref === null ? {} : { ref }) }, signal);
@@ -56,7 +56,10 @@ export async function resolveWith(
 /** The resolver over the fleet's sources and records. */
 export function createGraph({ fleet, store }: Pick<DaemonContext, 'fleet' | 'store'>, release: ReleasePort): GraphPort {
   return {
-    mayLackProviders: async (target) => (fleet.last.fleet.bindings.get(target)?.binding.uses?.length ?? 0) > 0,
+    async mayLackProviders(target) {
+      const { uses = [], link } = fleet.last.fleet.bindings.get(target)?.binding ?? {};
+      return uses.length > 0 || link !== undefined;
+    },
     async orderUp(asked, signal) {
       const declare = declarations((await fleet.read()).fleet, release, asked, signal);
       const targets = asked.map(({ target }) => target);

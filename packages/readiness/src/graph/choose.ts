@@ -70,7 +70,7 @@ export function bindProvider(
 ): Outcome<string | null> {
   const nodes = need.candidates.flatMap((name) => admitted.get(name) ?? []);
   const [sole] = need.candidates.length === 1 ? need.candidates : [];
-  if (sole !== undefined && (need.kind !== 'optional' || nodes.length === 0)) return ok(sole);
+  if (sole !== undefined && (need.kind !== 'optional' || need.link || nodes.length === 0)) return ok(sole);
   const chooser = new Chooser(admitted);
   const fit = chooser.fitting(target, need, nodes);
   if (fit.length === 0 && need.kind === 'optional') return ok(null);

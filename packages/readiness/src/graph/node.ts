@@ -10,6 +10,8 @@ export interface Need {
   readonly kind: DependencyKind;
   readonly capability: string;
   readonly schema: string;
+  /** Set for a link of the binding, which every release of the provider meets. */
+  readonly link?: object;
 }
 
 /** A need that is bound. Without a provider it is external, or optional and unmet. */
@@ -45,8 +47,8 @@ type Offering = Pick<GraphNode, 'target' | 'capabilities' | 'address'>;
 const schemasOf = ({ capabilities }: Offering, capability: string): readonly string[] =>
   capabilities.filter(({ name }) => name === capability).flatMap(({ schema, compatible }) => [schema, ...compatible]);
 
-export const offers = (node: Offering, { capability, schema }: Need): boolean =>
-  schemasOf(node, capability).includes(schema);
+export const offers = (node: Offering, { capability, schema, link }: Need): boolean =>
+  link !== undefined || schemasOf(node, capability).includes(schema);
 
 /** A schema is usually named after its capability, so the capability is then omitted. */
 export const needText = ({ capability, schema }: Need): string =>
@@ -54,7 +56,7 @@ export const needText = ({ capability, schema }: Need): string =>
 
 /** Why a release cannot serve a need, as the rest of a sentence about it; `null` if it can. */
 export function shortfall(node: Offering, need: Need & Pick<Dependency, 'address'>): string | null {
-  const schemas = schemasOf(node, need.capability);
+  const schemas = need.link ? [need.schema] : schemasOf(node, need.capability);
   if (schemas.length === 0) return `does not provide ${need.capability}`;
   if (!schemas.includes(need.schema)) return `serves only ${schemas.join(', ')}`;
   const { address } = need;

@@ -14,7 +14,8 @@ export function checkGraph(document: Document, binding: Sections<BindingShape>):
       return probe === undefined ? faultAt(document, ['external_capability', index], 'missing-field', message) : [];
     }),
     ...credential.flatMap(({ capability }, index) => {
-      if (capabilities?.includes(capability) !== false) return [];
+      // A service that offers no capability can still be linked to, under any name.
+      if (!capabilities?.length || capabilities.includes(capability)) return [];
       const message = `credential for "${capability}", which is not among capabilities`;
       return faultAt(document, ['credential', index, 'capability'], 'undefined-reference', message);
     }),

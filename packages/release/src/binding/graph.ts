@@ -35,7 +35,22 @@ export const externalCapability = z.strictObject({
   secret: secretName.optional(),
 });
 
+const LINK_LIMIT = 64;
+const linkName = z
+  .string()
+  .regex(/^[A-Za-z0-9][\w.-]{0,62}$/, 'a host name of up to 63 letters, digits, dots, dashes and underscores')
+  .refine((name) => !/^(?:localhost|[\d.]+)$/i.test(name), 'a name, and neither "localhost" nor an address');
+const link = z
+  .record(linkName, z.strictObject({ service: target, port, wait: z.boolean().optional() }))
+  .refine((links) => Object.keys(links).length <= LINK_LIMIT, `at most ${LINK_LIMIT} links`)
+  .refine(
+    (links) => new Set(Object.keys(links).map((name) => name.toLowerCase())).size === Object.keys(links).length,
+    'names that differ in more than their case',
+  );
+
 export const graphShape = {
+  /** The services that this one calls, by the host name that it uses for each. */
+  link: link.optional(),
   /** The capabilities that the service may get from targets of the fleet. */
   uses: z.array(contractName).max(LIST_LIMIT).optional(),
   /** The targets that this target's recipe may name in `[ordering]` and `conflicts`. */

@@ -18,6 +18,7 @@ const OF_PROCESS = [
   'operator_slot',
   'capabilities',
   'external_capability',
+  'link',
   'uses',
   'peers',
   'credential',

@@ -44,6 +44,13 @@ export interface PlannedDependency {
   readonly address?: Address;
   /** Set only for a provider outside the fleet. */
   readonly probe?: ExternalProbe;
+  /** Set for a `[link.NAME]` of the binding. `capability` is then its name. */
+  readonly link?: PlannedLink;
+}
+
+/** In a container, the link's name and this port lead to the provider's address. */
+export interface PlannedLink {
+  readonly port: number;
 }
 
 export type ExternalProbe = { readonly address: Address; readonly timeoutMs: number } & (
@@ -52,7 +59,7 @@ export type ExternalProbe = { readonly address: Address; readonly timeoutMs: num
 );
 
 /** A dependency that a target in the fleet must provide, with the candidate targets that the bindings allow. */
-export interface OpenDependency extends Pick<PlannedDependency, 'kind' | 'capability' | 'schema'> {
+export interface OpenDependency extends Pick<PlannedDependency, 'kind' | 'capability' | 'schema' | 'link'> {
   readonly candidates: readonly string[];
 }
 
@@ -76,6 +83,10 @@ export const reachedAt = (route: Routed | undefined): Address | null =>
 export const OWN_NODE = 'local';
 
 export const isLoopback = (host: string): boolean => /^(?:127\.|::1$|localhost$)/i.test(host);
+
+/** Whether the programs run in containers that do not share the machine's loopback. */
+export const hasOwnNetwork = ({ manager }: { readonly manager?: { driver: string; network?: string } }): boolean =>
+  manager?.driver === 'container' && manager.network !== 'host';
 
 interface PortsAsked {
   readonly host: string;

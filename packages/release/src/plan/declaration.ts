@@ -9,6 +9,7 @@ import type { Fleet } from '../fleet/fleet.ts';
 import { type Declaration, fixedAt, reachedAt } from '../model/graph.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
+import { linksOf } from './links.ts';
 
 export const externalOf = (binding: Binding, capability: string): Binding['external_capability'][number] | undefined =>
   binding.external_capability.find(({ name }) => name === capability);
@@ -91,10 +92,13 @@ export function declarationOf(fleet: Fleet, recipe: Recipe, binding: Binding): D
     target,
     capabilities: recipe.capability,
     address: addressOfBinding(binding),
-    dependencies: open.map(({ kind, capability, schema, provider }) => {
-      const candidates = offering(fleet, capability).filter((one) => one !== target && one === (provider ?? one));
-      return { kind, capability, schema, candidates };
-    }),
+    dependencies: [
+      ...open.map(({ kind, capability, schema, provider }) => {
+        const candidates = offering(fleet, capability).filter((one) => one !== target && one === (provider ?? one));
+        return { kind, capability, schema, candidates };
+      }),
+      ...linksOf(binding),
+    ],
     after: recipe.ordering?.after ?? [],
     before: recipe.ordering?.before ?? [],
     conflicts: recipe.conflicts,

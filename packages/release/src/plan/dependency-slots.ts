@@ -2,7 +2,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
 import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
-import type { PlannedDependency } from '../model/graph.ts';
+import { hasOwnNetwork, type PlannedDependency } from '../model/graph.ts';
 import type { LaunchPart, LaunchValue, Plan, SecretGrant } from '../model/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 
@@ -89,9 +89,10 @@ function fill(plan: Plan, value: LaunchValue, not: Not, outOfReach: OutOfReach):
   const parts: LaunchPart[] = [];
   for (const part of partsOf(value)) {
     const [slot, what, name] = ('slot' in part ? SLOT.exec(part.slot) : null) ?? [];
-    const { address, provider } = (slot === undefined ? null : dependencyOf(plan, slot)) ?? {};
+    const { address: outside, provider, link } = (slot === undefined ? null : dependencyOf(plan, slot)) ?? {};
+    const address = link && hasOwnNetwork(plan.launch) ? { host: name ?? '', port: link.port } : outside;
     if (slot === undefined) parts.push(part);
-    else if (provider === undefined) not(slot, `needs a [[dependency]] on "${name}" in the recipe`);
+    else if (provider === undefined) not(slot, `needs a [[dependency]] on "${name}" in the recipe, or a link`);
     else if (provider === null && address === undefined) return { literal: '' };
     else if (what === 'secret') parts.push(part);
     else if (address === undefined) {

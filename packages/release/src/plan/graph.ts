@@ -3,11 +3,13 @@ import { addressOf } from '../binding/graph.ts';
 import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
+import { refusedFaults } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isLoopback, OWN_NODE, type PlannedDependency } from '../model/graph.ts';
 import type { Plan, SecretGrant } from '../model/plan.ts';
 import { addressOfBinding, declarationOf, externalOf, isRelated } from './declaration.ts';
 import { type Documents, fillDependencies } from './dependency-slots.ts';
+import { checkLinks, linksOf } from './links.ts';
 import { compileSecrets } from './secrets.ts';
 
 export interface GraphInputs extends Documents {
@@ -28,6 +30,8 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
       refusal('not-a-service', `${plan.target} conflicts with ${site}, a static release without a process.`),
     );
   }
+  const faults = checkLinks(fleet, inputs);
+  if (faults.length > 0) return refusedFaults(faults);
   const dependencies: PlannedDependency[] = [];
   for (const { kind, capability, schema, provider: named } of recipe.dependency) {
     const candidates = open.find((one) => one.capability === capability)?.candidates;
@@ -39,7 +43,20 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
     }
     dependencies.push(bindDependency(fleet, binding, { kind, capability, schema, provider: provider ?? null }));
   }
-  const graph = isRelated(recipe) ? { graph: { dependencies, after, before, conflicts } } : {};
+  for (const { candidates, ...need } of linksOf(binding)) {
+    const provider = candidates[0] ?? '';
+    const bound = bindDependency(fleet, binding, { ...need, provider });
+    if (bound.address === undefined) {
+      const needed = whyOutOfReach(binding, fleet.bindings.get(provider)?.binding, 'address');
+      const remedy = `It needs ${needed ?? `a [route] in the binding of ${provider}`}.`;
+      return refused(
+        refusal('provider-missing', `${plan.target} cannot reach ${provider}, to which it links.`, { remedy }),
+      );
+    }
+    dependencies.push(bound);
+  }
+  const graph =
+    isRelated(recipe) || dependencies.length > 0 ? { graph: { dependencies, after, before, conflicts } } : {};
   return fillDependencies(
     { ...plan, ...graph },
     inputs,
@@ -65,9 +82,9 @@ function whyOutOfReach(own: Binding, provider: Binding | undefined, what: 'addre
 
 /** The dependency with its address, and its probe if it is outside the fleet. */
 export function bindDependency(fleet: Fleet, binding: Binding, dependency: PlannedDependency): PlannedDependency {
-  const { kind, capability, schema, provider } = dependency;
-  const need = { kind, capability, schema, provider };
-  const { endpoint, health } = externalOf(binding, capability) ?? {};
+  const { kind, capability, schema, provider, link } = dependency;
+  const need = { kind, capability, schema, provider, ...(link && { link }) };
+  const { endpoint, health } = (link ? undefined : externalOf(binding, capability)) ?? {};
   if (endpoint === undefined || health === undefined) {
     const theirs = provider === null ? undefined : fleet.bindings.get(provider)?.binding;
     const address = theirs === undefined ? null : addressOfBinding(theirs);
@@ -111,5 +128,6 @@ export function stillGrantsDependency(fleet: Fleet, binding: Binding, dependency
   const { capability, provider, address } = dependency;
   const now = bindDependency(fleet, binding, dependency);
   const isSamePlace = now.address?.host === address?.host && now.address?.port === address?.port;
+  if (dependency.link) return isSamePlace && binding.link?.[capability]?.service === provider;
   return isSamePlace && (provider === null || binding.uses?.includes(capability) === true);
 }

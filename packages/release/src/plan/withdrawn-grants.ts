@@ -101,7 +101,11 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
 
 const graphGrants = ({ graph }: Plan, fleet: Fleet, binding: Binding): readonly Grant[] => [
   ...(graph?.dependencies ?? []).map(
-    (one): Grant => [['uses'], stillGrantsDependency(fleet, binding, one), `needs ${one.capability} where it was then`],
+    (one): Grant => [
+      [one.link ? 'link' : 'uses'],
+      stillGrantsDependency(fleet, binding, one),
+      `needs ${one.capability} where it was then`,
+    ],
   ),
   ...(graph?.conflicts ?? []).map(
     (name): Grant => [['peers'], binding.peers?.includes(name) === true, `conflicts with ${name}`],

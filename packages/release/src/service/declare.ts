@@ -11,6 +11,7 @@ import { checkCapacity } from '../plan/check-capacity.ts';
 import { checkRelations, declarationOf, externalOf } from '../plan/declaration.ts';
 import { bindDependency } from '../plan/graph.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
+import { checkLinks } from '../plan/links.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
 import { parseRecipe } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
@@ -46,6 +47,7 @@ export async function declare(
   const isSized = Object.keys(recipe.capacity).length > 0 && binding.node === ports.machine;
   const faults = [
     ...checkRelations(parsed.value, bound),
+    ...checkLinks(fleet, { recipe: parsed.value, binding: bound }),
     // A binding with prebuilt artifacts allows no runner.
     ...checkAdmission({ ...parsed.value, recipe: { ...recipe, runner: {} } }, bound),
     ...(isSized ? checkCapacity(parsed.value, bound, await ports.host.look(hostQuestions(fleet, bound))) : []),
@@ -84,7 +86,7 @@ export async function chooseProviders(
   const providers: Record<string, string | null> = {};
   for (const need of declarationOf(fleet, recipe, binding).dependencies) {
     const isOpen = need.candidates.length > (need.kind === 'optional' ? 0 : 1);
-    if (!isOpen || bindProvider === undefined || !binding.uses?.includes(need.capability)) continue;
+    if (!isOpen || need.link || bindProvider === undefined || !binding.uses?.includes(need.capability)) continue;
     const bound = await bindProvider(binding.target, need);
     if (!bound.ok) return bound;
     providers[need.capability] = bound.value;

@@ -1,12 +1,18 @@
 import { digestJson } from '@idunn/kernel';
+import type { Binding } from '../../binding/schema.ts';
 import { faultAt } from '../../configuration/document.ts';
 import type { ConfigFault } from '../../configuration/fault.ts';
 import type { ContainerContract } from '../../model/plan.ts';
-import { dockerfileOf } from '../../recipe/schema.ts';
+import { dockerfileOf, type Recipe } from '../../recipe/schema.ts';
 import type { ManagerPlanning } from './planning.ts';
 
 /** A fixed port requires the container to have its own network. Both engines call their default one `bridge`. */
 const usualNetwork = (port: number | undefined): string => (port === undefined ? 'host' : 'bridge');
+
+/** So do the names of links, unless the program listens on a port of the machine. */
+const networkOf = ({ service }: Recipe, { workload, link }: Binding): string =>
+  workload.network ??
+  (link && (service?.protocol === undefined || service.socket) ? 'bridge' : usualNetwork(service?.port));
 
 export const containerPlanning: ManagerPlanning<ContainerContract> = {
   check({ asked, bound: { binding, document }, host }): readonly ConfigFault[] {
@@ -33,7 +39,7 @@ export const containerPlanning: ManagerPlanning<ContainerContract> = {
   },
   compile: ({ asked: { recipe }, bound: { binding } }) => ({
     driver: 'container',
-    network: binding.workload.network ?? usualNetwork(recipe.service?.port),
+    network: networkOf(recipe, binding),
     mounts: binding.workload.mount,
     devices: binding.workload.devices,
     scratch: recipe.service?.scratch ?? [],
@@ -41,8 +47,9 @@ export const containerPlanning: ManagerPlanning<ContainerContract> = {
     ...(recipe.service?.port === undefined ? {} : { port: recipe.service.port }),
     ...(dockerfileOf(recipe)?.read_only === false ? { writable: true } : {}),
   }),
-  isGranted: ({ network, mounts, devices, port }, { workload }) =>
-    network === (workload.network ?? usualNetwork(port)) &&
+  isGranted: ({ network, mounts, devices, port }, { workload, link }) =>
+    (network === (workload.network ?? usualNetwork(port)) ||
+      (link !== undefined && workload.network === undefined && network === 'bridge')) &&
     mounts.every((mount) => workload.mount.some((granted) => digestJson(granted) === digestJson(mount))) &&
     devices.every((device) => workload.devices.includes(device)),
 };

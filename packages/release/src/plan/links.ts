@@ -1,0 +1,54 @@
+import type { Binding } from '../binding/schema.ts';
+import { isStaticBinding } from '../binding/static.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
+import { placesOfBinding } from '../combinations/places.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import type { OpenDependency } from '../model/graph.ts';
+import type { Documents } from './dependency-slots.ts';
+
+/** A link asks for no schema, so every release of its service meets it. A service cannot wait for itself. */
+export const linksOf = ({ link = {}, target }: Binding): readonly OpenDependency[] =>
+  Object.entries(link).map(([name, { service, port, wait = true }]) => ({
+    kind: wait && service !== target ? 'bootstrap' : 'optional',
+    capability: name,
+    schema: 'link',
+    candidates: [service],
+    link: { port },
+  }));
+
+/** Checks the links against the other bindings. Whether their services have ever run does not matter. */
+export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Documents): readonly ConfigFault[] {
+  const { binding, document } = bound;
+  return Object.entries(binding.link ?? {}).flatMap(([name, { service, port }]) => {
+    const at = ['link', name];
+    const not = (field: string, code: ConfigFault['code'], why: string, remedy: string): ConfigFault[] => [
+      { ...faultAt(document, [...at, field], code, `link.${name}: ${why}`), remedy },
+    ];
+    const cell = refusedCell('dependencies', placesOfBinding(binding));
+    if (cell !== null) return cellFaults(cell, document, at, 'feature-not-yet-supported', 'links in a region');
+    const theirs = service === binding.target ? binding : fleet.bindings.get(service)?.binding;
+    if (theirs === undefined) {
+      const remedy = `Correct the name, or add the binding of ${service}.`;
+      return not('service', 'provider-missing', `the fleet has no valid binding for ${service}`, remedy);
+    }
+    if (isStaticBinding(theirs) || theirs.region !== undefined) {
+      const why = `${service} is a static site or a service of a region, which cannot be linked to`;
+      return not('service', 'invalid-value', why, 'Take the link out, and call it by its domain.');
+    }
+    const isInvited = theirs.credential?.some((one) => one.capability === name && one.targets.includes(binding.target));
+    if (theirs.tenant !== binding.tenant && !isInvited) {
+      const remedy = `Give both the same tenant, or add a [[credential]] for "${binding.target}" to ${service}.`;
+      return not('service', 'not-admitted', `${service} has another tenant`, remedy);
+    }
+    if (asked.recipe.dependency.some(({ capability }) => capability === name)) {
+      return not('service', 'invalid-value', 'the recipe has a [[dependency]] of that name', 'Keep one of the two.');
+    }
+    // A program that listens on all addresses leaves its port to nobody else in its container.
+    if (binding.workload.driver !== 'container' || port !== asked.recipe.service?.port || theirs === binding) return [];
+    const other = port < 55_000 ? port + 10_000 : port - 10_000;
+    const remedy = `Set port = ${other} in the link, and let the app call ${name}:${other}. ${service} needs no change.`;
+    return not('port', 'invalid-value', `${binding.target} itself listens on port ${port} in its container`, remedy);
+  });
+}
