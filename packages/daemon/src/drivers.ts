@@ -28,6 +28,7 @@ import {
   type Fleet,
   faultsOf,
   fleetOn,
+  isFromGit,
   onlyService,
   type PackageSource,
   plannedSecrets,
@@ -86,7 +87,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
   const system = linuxSystem(machine.account.environment);
   const git = system.findProgram('git');
   const lacksGit = (bound?: BindingDocument): boolean =>
-    git === null && bound !== undefined && bound.binding.source.package === undefined;
+    git === null && bound !== undefined && isFromGit(bound.binding.source);
   if ([...fleet.last.fleet.bindings.values()].some(lacksGit)) return gitMissing();
   const observerProgram = await assembleObserver(directories.cache);
   if (!observerProgram.ok) return observerProgram;

@@ -2,6 +2,7 @@ import type { DoctorCheck } from '@idunn/client';
 import type { GitSource } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Fleet } from '@idunn/release';
+import { isFromGit } from '@idunn/release';
 import type { DaemonHost } from './context.ts';
 
 /** Timeout for reading origins, in case a disk hangs. */
@@ -25,9 +26,9 @@ export async function readerCheck(
   const bad = (detail: string, remedy: string): DoctorCheck => ({ check, verdict: 'bad', detail, remedy });
   const sources = [...bindings.values()].map(({ binding }) => binding.source);
   try {
-    if (sources.length > 0 && sources.every((source) => source.package !== undefined)) {
+    if (sources.length > 0 && !sources.some(isFromGit)) {
       // The name `git` makes this replace the CLI's own check for Git.
-      return { check: 'git', verdict: 'good', detail: 'none is needed: every source is a package', remedy: null };
+      return { check: 'git', verdict: 'good', detail: 'none is needed: no source is a repository', remedy: null };
     }
     const reader = await git.reader(slow.signal);
     if (!reader.ok) return bad(reader.refusal.reason, reader.refusal.remedy);

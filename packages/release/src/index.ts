@@ -27,6 +27,7 @@ export {
 } from './authorization/store.ts';
 export { type WrittenVariable, withVariable } from './binding/edit-environment.ts';
 export { type BoundVariable, isAlwaysGiven, slotsOfVariable } from './binding/environment.ts';
+export { isFromGit } from './binding/generated.ts';
 export { addressOf } from './binding/graph.ts';
 export { isClusterBinding, machineOfFiles } from './binding/in-cluster.ts';
 export { type BindingDocument, parseBinding } from './binding/parse.ts';
@@ -168,6 +169,7 @@ export { accessTo, type OriginAccess } from './source/access.ts';
 export { staysInside } from './source/links.ts';
 export {
   FALLBACK_RECIPE,
+  GENERATED_RECIPE,
   hostKeyOf,
   isSameServer,
   PUSHED_ORIGIN,

@@ -45,6 +45,8 @@ export const plan = z.object({
       })
       .nullable(),
     minimumRevision: z.string(),
+    /** The whole tree of a source without a repository. */
+    files: z.record(z.string(), z.string()).optional(),
     /** Names and sources of the deploy keys and tokens used to read the origins. Never a value (F30). */
     credentials: z.exactOptional(z.array(secret)),
   }),

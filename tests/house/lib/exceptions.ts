@@ -383,6 +383,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${release}/adapters/files.ts`, rule: 'write', because: 'writes durably and removes trees' },
   { path: `${release}/adapters/https-inputs.ts`, rule: 'write', because: 'keeps fetched inputs' },
   { path: `${release}/adapters/installed-source.ts`, rule: 'write', because: 'copies installed bytes into a stage' },
+  { path: `${release}/generated/source.ts`, rule: 'write', because: 'writes generated files into a stage' },
   { path: `${release}/adapters/blob-digests.ts`, rule: 'write', because: 'caches the digests of blobs' },
   { path: `${release}/adapters/fingerprints.ts`, rule: 'write', because: 'links files and keeps their fingerprints' },
   { path: `${release}/adapters/install-files.ts`, rule: 'write', because: 'fills the directory of a release' },

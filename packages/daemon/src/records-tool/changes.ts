@@ -11,6 +11,7 @@ import {
   FALLBACK_RECIPE,
   type Fleet,
   faultsOf,
+  GENERATED_RECIPE,
   heldPackage,
   inputWarnings,
   whyNotReplanned,
@@ -82,6 +83,7 @@ async function liveRecipe(
     const held = await heldPackage(directories.releases, plan.package.digest);
     return (held.ok && held.value?.recipe) || null;
   }
+  if (plan.source.files !== undefined) return Buffer.from(plan.source.files[GENERATED_RECIPE] ?? '');
   if (plan.source.recipePath === FALLBACK_RECIPE) return Buffer.from(binding.source.fallback?.recipe ?? '');
   if (!existsSync(join(directories.cache, 'git'))) return null;
   const options = { directories, clock, reading: () => ({ uid: user.uid, ...source }) };

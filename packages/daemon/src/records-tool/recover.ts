@@ -6,7 +6,7 @@ import type { FleetRecovery, MaintenanceOrders, NamedBucket, StoredBackup, Targe
 import { CLAIM_FILE } from '@idunn/drivers';
 import { type Outcome, ok, type RecordStore, type Refusal, refusal, refused, replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { serverStoreOf } from '@idunn/release';
+import { isFromGit, serverStoreOf } from '@idunn/release';
 import { parseCredentials } from '@idunn/replication/s3';
 import { restoreFleet } from '../backups/fleet-restore.ts';
 import { RECORDS } from '../context.ts';
@@ -143,7 +143,7 @@ function recoveryOf(
     target,
     fault: binding === undefined && fault !== undefined ? `${fault.file}:${fault.line}: ${fault.message}` : null,
     wasUp,
-    commit: binding?.source.selection === 'ref-head' && binding.source.package === undefined ? commit : null,
+    commit: binding?.source.selection === 'ref-head' && isFromGit(binding.source) ? commit : null,
     machine: binding === undefined || binding.node === MACHINE ? null : binding.node,
     isInRegion: binding?.region !== undefined,
     ...(serverStoreOf(binding?.state) && { hasDatabase: true }),

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import type { HomePort } from '@idunn/authority';
 import { betterFirstHome, type Region } from '@idunn/region';
-import { PUSHED_ORIGIN } from '@idunn/release';
+import { isFromGit, PUSHED_ORIGIN } from '@idunn/release';
 import { servedLast } from '../verify/dossier.ts';
 import type { RegionDeps } from './membership.ts';
 import { tell } from './news.ts';
@@ -49,8 +49,7 @@ export class FirstHomes {
     if (binding?.region === undefined || this.#region.home.standing(service).kind !== 'unclaimed') return false;
     const { source, state } = binding;
     // Another machine could not deploy again from a repository that only this one has.
-    if (source.package === undefined && (source.origin === PUSHED_ORIGIN || source.origin.startsWith('/')))
-      return false;
+    if (isFromGit(source) && (source.origin === PUSHED_ORIGIN || source.origin.startsWith('/'))) return false;
     return (state === undefined || (await isEmpty(state.root))) && (await servedLast(store, service)) === null;
   }
 }

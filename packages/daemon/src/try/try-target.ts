@@ -1,7 +1,7 @@
 import { type EngineApi, type Requester, whySourceRevoked } from '@idunn/authority';
 import { type ObservedRun, type TrialObservation, type TryRequest } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, type Binding, isStaticPlan, type ReleaseProgress } from '@idunn/release';
+import { type AnyPlan, type Binding, isFromGit, isStaticPlan, type ReleaseProgress } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
@@ -60,7 +60,7 @@ export function whyNotTried({ target, node, source, prebuilt }: Binding, by: Req
   const not = (because: string, remedy = 'Deploy it with idunn up.'): Refusal =>
     refusal('feature-not-yet-supported', `${target} cannot be tried: ${because}.`, { remedy });
   if (!isHere) return not(`it runs on the machine ${node}`, 'Try it in a fleet on your own machine, or run idunn up.');
-  if (source.package !== undefined || prebuilt !== undefined) return not('Idunn does not build it from its sources');
+  if (!isFromGit(source) || prebuilt !== undefined) return not('Idunn does not build it from its sources');
   if (source.selection === 'signed-authorization') return not('its binding allows only signed releases');
   return by.tenant === 'local' ? null : refusal('operator-only', `Only the operator may try ${target}.`);
 }

@@ -12,6 +12,9 @@ export async function sourceChecks(
   if (source.origin === INSTALLED_ORIGIN) {
     return [{ check, verdict: 'unknown', detail: 'it was sealed from the files that are installed with Idunn' }];
   }
+  if (source.files !== undefined) {
+    return [{ check, verdict: 'ok', detail: `${source.ref} has no repository: the plan holds its whole source` }];
+  }
   if (packaged !== undefined) {
     return [{ check, verdict: 'unknown', detail: `it came as the package ${packaged.digest}, without its commit` }];
   }

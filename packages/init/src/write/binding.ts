@@ -39,7 +39,7 @@ export function bindingText(
   const service = proposal.kind === 'static' ? null : proposal;
   const { stores = [], variables = [], open = [], capabilities = [] }: Partial<Proposal> = service ?? {};
   const isStream = service ? protocolOf(service.health) === 'tcp' : false;
-  const { domain: domains = [], cluster } = place;
+  const { cluster } = place;
   const missing = new Set<string>();
   const where = (name: string): string => {
     const found = facts.programs[name] ?? null;
@@ -105,22 +105,7 @@ export function bindingText(
     stores.length === 0 && service?.postgres === undefined
       ? null
       : stateText(place.stateRoot, postgresText(service) ?? migrationsText(proposal)),
-    variables.length + open.length === 0
-      ? null
-      : [
-          '[environment]',
-          ...variables.flatMap(({ name, value, why, isSecret, isGuess }) => [
-            ...(isGuess === true ? guessLine(why) : [comment(why)]),
-            `${name} = ${isSecret === true ? `{ secret = ${quoted(name)} }` : wordOf(value)}`,
-          ]),
-          ...(open.length === 0
-            ? []
-            : ['# The program may read these too. Set one with idunn env set, and a password or key with --secret.']),
-          ...open.map(({ name, where: read }) => comment(`${name} = ""  (${read})`)),
-        ].join('\n'),
-    ...variables
-      .filter(({ isGenerated }) => isGenerated === true)
-      .map(({ name }) => `${GENERATED}\n[secret.${keyOf(name)}]\nstored = true\ngenerate = true`),
+    ...environmentText(variables, open),
     service === null ? SITE_WORKLOAD : workloadText(service, place),
     service !== null && service.health.kind === 'http' && cluster === undefined ? REPLAY : null,
     interpreters.includes('java') ? SLOW_START : null,
@@ -128,6 +113,36 @@ export function bindingText(
     service === null || cluster !== undefined ? null : RESTART_IF_HUNG,
     service === null || isStream || cluster !== undefined ? null : ROLL_BACK,
     service === null ? null : '# Private ports come from [ports] of fleet.toml.\n[endpoint]',
+    ...routeText(place, isStream),
+  ]);
+  return { text, missing: [...missing] };
+}
+
+export const environmentText = (
+  variables: Proposal['variables'],
+  open: Proposal['open'],
+): readonly (string | null)[] => [
+  variables.length + open.length === 0
+    ? null
+    : [
+        '[environment]',
+        ...variables.flatMap(({ name, value, why, isSecret, isGuess }) => [
+          ...(isGuess === true ? guessLine(why) : [comment(why)]),
+          `${name} = ${isSecret === true ? `{ secret = ${quoted(name)} }` : wordOf(value)}`,
+        ]),
+        ...(open.length === 0
+          ? []
+          : ['# The program may read these too. Set one with idunn env set, and a password or key with --secret.']),
+        ...open.map(({ name, where: read }) => comment(`${name} = ""  (${read})`)),
+      ].join('\n'),
+  ...variables
+    .filter(({ isGenerated }) => isGenerated === true)
+    .map(({ name }) => `${GENERATED}\n[secret.${keyOf(name)}]\nstored = true\ngenerate = true`),
+];
+
+export function routeText(place: BindingResources, isStream: boolean): readonly (string | null)[] {
+  const { domain: domains = [], cluster } = place;
+  return [
     [
       '# The stable address that clients connect to.',
       '[route]',
@@ -147,8 +162,7 @@ export function bindingText(
     domains.length === 0
       ? null
       : '# Each name gets a certificate from the authority under [acme] of fleet.toml.\n[route.tls]\nacme = true',
-  ]);
-  return { text, missing: [...missing] };
+  ];
 }
 
 export const stateText = (root: string, more = ''): string =>
@@ -163,7 +177,8 @@ const BACKUPS = [
   'backup_keep = 7',
 ].join('\n');
 
-const ROLL_BACK = '# Go back by itself if errors clearly rise just after a deployment.\n[watch]\nroll_back = true';
+export const ROLL_BACK =
+  '# Go back by itself if errors clearly rise just after a deployment.\n[watch]\nroll_back = true';
 
 const GENERATED = '# The first plan stores a random value, unless idunn secret set stored one before.';
 
@@ -180,7 +195,7 @@ const SLOW_START = [
   'ready_ms = 180_000',
 ].join('\n');
 
-const RESTART_IF_HUNG = [
+export const RESTART_IF_HUNG = [
   "# Restart it when it hangs: this long after the recipe's health.freshness_ms has passed without a good check.",
   '[continuity]',
   'failed_after_ms = 60_000',

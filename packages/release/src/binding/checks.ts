@@ -8,6 +8,7 @@ import { checkAccess, checkOrigin } from './access.ts';
 import { checkInterpreters, checkRunners } from './build-checks.ts';
 import { checkGraph } from './check-graph.ts';
 import { checkFirewall } from './firewall.ts';
+import { checkGenerated, generatorOf } from './generated.ts';
 import { checkPackage } from './package.ts';
 import type { BindingShape } from './schema.ts';
 import { checkSecretTables } from './secrets.ts';
@@ -17,9 +18,9 @@ import { checkWorkloadGrants } from './workload-grants.ts';
 
 /** Checks the constraints between a binding's fields. Fields that are themselves invalid are skipped. */
 export function checkBinding(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
+  const generator = generatorOf(document.value['source']);
   return [
-    ...checkOrigin(document),
-    ...checkPackage(document),
+    ...(generator ? checkGenerated(document, generator) : [...checkOrigin(document), ...checkPackage(document)]),
     ...checkAccess(document, binding.source),
     ...checkSelection(document, binding),
     ...checkRunners(document, binding),

@@ -6,7 +6,7 @@ import type { BindingShape } from './schema.ts';
 
 /** Polling deploys the head of a ref, so it is useless if something else selects what is deployed. */
 export function checkPoll(document: Document, { source, prebuilt }: Sections<BindingShape>): readonly ConfigFault[] {
-  if (source?.poll === undefined) return [];
+  if (source?.poll === undefined || source.image !== undefined) return [];
   const not = (why: string): ConfigFault[] => [
     faultAt(document, ['source', 'poll'], 'invalid-value', `source.poll: ${why}; take the line out`),
   ];

@@ -27,6 +27,7 @@ import { PROTECTIONS } from '../model/drivers.ts';
 import { OWN_NODE } from '../model/graph.ts';
 import { PUSHED_ORIGIN, PUSHED_REF } from '../source/origin.ts';
 import { accessShape, origin } from './access.ts';
+import { generatedShape } from './generated.ts';
 import { externalCapability, graphShape } from './graph.ts';
 import { packageShape } from './package.ts';
 import { prebuiltTable } from './prebuilt.ts';
@@ -64,6 +65,7 @@ const source = z.strictObject({
   ref: ref.optional().transform((named) => named ?? PUSHED_REF),
   ...accessShape,
   ...packageShape,
+  ...generatedShape,
   /** A server that Idunn runs, in place of a repository. */
   server: z
     .string()

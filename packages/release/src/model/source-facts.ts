@@ -27,6 +27,8 @@ export interface SourceFacts {
   readonly minimumRevision: string;
   /** The sources of the deploy keys and tokens used to read the origins, if any. */
   readonly credentials?: readonly SecretGrant[];
+  /** The whole tree of a generated source, by file name. */
+  readonly files?: Readonly<Record<string, string>>;
 }
 
 export type ObjectFormat = 'sha1' | 'sha256';

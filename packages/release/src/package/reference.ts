@@ -25,3 +25,12 @@ export function parsePackageName(text: string): PackageName | null {
   const { repository = '', tag = null, digest = null } = REFERENCE.exec(text)?.groups ?? {};
   return isRepository(repository) && (digest === null || isDigest(digest)) ? { repository, tag, digest } : null;
 }
+
+export const IMAGE_FORM = 'an image such as nginx, acme/wiki:4 or ghcr.io/acme/wiki:4, in lower case';
+
+/** As `parsePackageName`, but a short name is one of Docker Hub, and the tag is `latest` unless one is named. */
+export function parseImageName(text: string): PackageName | null {
+  const full = /^(?:localhost|[^/]*[.:][^/]*)\//.test(text) ? text : `docker.io/${text}`;
+  const name = parsePackageName(full.replace(/^(?:index\.)?docker\.io\/(?=[^/]+$)/, 'docker.io/library/'));
+  return name?.digest === null ? { ...name, tag: name.tag ?? 'latest' } : name;
+}

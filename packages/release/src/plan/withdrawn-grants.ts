@@ -1,4 +1,5 @@
 import { isDeepStrictEqual as isEqual } from 'node:util';
+import { generatorOf } from '../binding/generated.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import { admitsPrebuilt } from '../binding/prebuilt.ts';
 import type { Binding } from '../binding/schema.ts';
@@ -209,13 +210,14 @@ function routeGrants({ route: used }: AnyPlan, bound: BindingDocument): readonly
 function controls({ source, steward, prebuilt, package: packaged }: AnyPlan, binding: Binding): readonly Grant[] {
   const { selection, authorizers } = binding.source;
   const signer = source.authorization?.publicKey;
+  const isSameKind = (source.files === undefined) === (generatorOf(binding.source) === undefined);
   return [
     [
       ['source', 'authorizers'],
       selection !== 'signed-authorization' || (signer !== undefined && authorizers.includes(signer)),
       'was not authorized by any of these keys',
     ],
-    [['source'], packaged?.repository === binding.source.package, `comes from ${source.origin}`],
+    [['source'], isSameKind && packaged?.repository === binding.source.package, `comes from ${source.origin}`],
     ...(prebuilt?.artifacts ?? []).map(
       ({ id, url }): Grant => [
         ['prebuilt'],

@@ -1,8 +1,10 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isFromGit } from '../binding/generated.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import { resolveGenerated } from '../generated/resolve.ts';
 import type { Declaration } from '../model/graph.ts';
 import { pinnedRef } from '../model/package.ts';
 import type { PackageSource } from '../package/source.ts';
@@ -15,6 +17,7 @@ import { checkLinks } from '../plan/links.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
 import { parseRecipe } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
+import { FALLBACK_RECIPE } from '../source/origin.ts';
 import { selectSource } from '../source/selection.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
@@ -36,9 +39,7 @@ export async function declare(
   const authorized = isSigned ? await ports.authorizations.current(binding) : ok(null);
   const request = authorized.ok ? selectSource(binding, ref, authorized.value) : authorized;
   const ofCommit = async () => (request.ok ? ports.source.resolve(request.value, signal) : request);
-  const resolved = await (binding.source.package === undefined
-    ? ofCommit()
-    : resolvePackage(ports, bound, ref, signal));
+  const resolved = await (isFromGit(binding.source) ? ofCommit() : resolveWithoutGit(ports, bound, ref, signal));
   if (!resolved.ok) return resolved;
   const parsed = parseRecipe(Buffer.from(resolved.value.recipe, 'base64'), resolved.value.facts.recipePath);
   if (!parsed.ok) return parsed;
@@ -57,20 +58,21 @@ export async function declare(
     .filter(({ capability }) => externalOf(binding, capability) !== undefined)
     .map((need) => bindDependency(fleet, binding, { ...need, provider: null }));
   // The page's own recipe is in the binding. Its guesses were shown there, and no command could try them.
-  const isCommitted = parsed.value.document.text !== binding.source.fallback?.recipe;
+  const isCommitted = resolved.value.facts.recipePath !== FALLBACK_RECIPE;
   const isGuessed =
     recipe.service && isCommitted && [parsed.value, bound].some(({ document }) => /^# Guess:/m.test(document.text));
   const guessed = isGuessed && { guessedIn: resolved.value.facts.commit };
   return ok({ ...declarationOf(fleet, recipe, binding), external, ...guessed });
 }
 
-/** A ref that equals the serving commit selects the serving package, even if its tag has moved. */
-export async function resolvePackage(
+/** Resolves a package or a generated source. A ref that equals the serving commit selects the serving package, even if its tag has moved. */
+export async function resolveWithoutGit(
   { packages, served }: ReleaseServicePorts,
   bound: BindingDocument,
   ref: string | undefined,
   signal: AbortSignal,
 ): ReturnType<PackageSource['resolve']> {
+  if (bound.binding.source.package === undefined) return resolveGenerated(bound.binding, ref);
   const last = ref === undefined ? undefined : (await served(bound.binding.target))?.plan;
   const wanted = last !== undefined && last.source.commit === ref ? pinnedRef(last) : ref;
   return packages.resolve(bound, wanted, signal, last?.package);

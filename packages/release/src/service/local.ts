@@ -17,6 +17,7 @@ import type { CarriedBuilds } from '../carry/build-store.ts';
 import type { ReleaseMover } from '../carry/mover.ts';
 import type { Directories } from '../fleet/directories.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import { withGenerated } from '../generated/source.ts';
 import { createPackageSource, type PackageSource, type PackageSourceOptions } from '../package/source.ts';
 import type { OpenRegistry } from '../ports/registry-port.ts';
 import type { ReleaseService } from '../ports/release-port.ts';
@@ -111,7 +112,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
     buildsOnly: options.buildsOnly,
     policy: (bound) => readPolicy(options.fleet().root, bound),
     machine,
-    source: options.source,
+    source: withGenerated(options.source, stages),
     runner: options.runner,
     authorizations: options.authorizations ?? NOBODY,
     builds: options.builds ?? NOTHING_CARRIED,

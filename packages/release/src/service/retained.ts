@@ -1,4 +1,5 @@
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
+import { isFromGit } from '../binding/generated.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultsRefusal } from '../configuration/fault.ts';
 import { pinnedRef } from '../model/package.ts';
@@ -55,7 +56,7 @@ export async function checkRetained(
   }
   const changed = otherInterpreter(plan, host);
   if (changed !== null) return resealing(changed);
-  if (plan.package === undefined && !isProven(source, bound.binding.source)) {
+  if (isFromGit(bound.binding.source) && !isProven(source, bound.binding.source)) {
     const contained = await resolve(sourceRequest(bound.binding, 'pinned-object', source.commit));
     if (!contained.ok) return contained;
   }

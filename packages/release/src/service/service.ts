@@ -1,4 +1,5 @@
 import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isFromGit } from '../binding/generated.ts';
 import { inputWarnings } from '../compatibility/warnings.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
@@ -24,7 +25,7 @@ import { stageId, targetOf } from '../source/stage-paths.ts';
 import { toolWarnings } from '../tools/grants.ts';
 import { judgeOwnBuild } from '../trust/judge.ts';
 import { createCollector } from './collect.ts';
-import { chooseProviders, declare, resolvePackage } from './declare.ts';
+import { chooseProviders, declare, resolveWithoutGit } from './declare.ts';
 import { accepted, placeOfBinding } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { fetchPrebuilt } from './prebuilt.ts';
@@ -80,8 +81,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
         ? await ports.authorizations.current(bound.binding)
         : ok(null);
     if (!authorized.ok) return authorized;
-    const isPackage = bound.binding.source.package !== undefined;
-    const request = isPackage ? ok(null) : selectSource(bound.binding, ref, authorized.value);
+    const request = isFromGit(bound.binding.source) ? selectSource(bound.binding, ref, authorized.value) : ok(null);
     if (!request.ok) return request;
     const seen = await host.look(hostQuestions(fleet, bound));
     if (seen.ungranted !== undefined) return refused(seen.ungranted);
@@ -93,7 +93,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     if (faults.length > 0 && !mayWait) return refusedFaults(faults);
 
     const resolved: Outcome<ResolvedPackage> = await (request.value === null
-      ? resolvePackage(ports, bound, ref, signal)
+      ? resolveWithoutGit(ports, bound, ref, signal)
       : sourceOf(target).resolve({ ...request.value, ...(trial && { triedRecipe: trial.recipe }) }, signal));
     if (!resolved.ok) return faults.length > 0 ? refusedFaults(faults) : resolved;
     const { recipe: bytes, fetchMs } = resolved.value;

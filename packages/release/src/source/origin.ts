@@ -6,6 +6,11 @@ export const PUSHED_ORIGIN = 'idunn:pushed';
 export const PUSHED_REF = 'HEAD';
 /** The placeholder path for a recipe that came from the binding's `[source.fallback]`. */
 export const FALLBACK_RECIPE = 'idunn:binding';
+/** The placeholder origins of a generated source, and of one that stands for a ready-made image. */
+export const GENERATED_ORIGIN = 'idunn:generated';
+export const IMAGE_ORIGIN = 'idunn:image';
+/** The recipe among the files of a generated source. */
+export const GENERATED_RECIPE = 'recipe.toml';
 
 export interface SshOrigin {
   readonly transport: 'ssh';
