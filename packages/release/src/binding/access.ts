@@ -47,7 +47,7 @@ export const inherited = (source: Source, entry: Entry): Access =>
 /** Origin and ref are required together. Only a binding that accepts pushes may omit both. */
 export function checkOrigin(document: Document): readonly ConfigFault[] {
   const source = document.value['source'];
-  if (typeof source !== 'object' || source === null || 'package' in source || 'server' in source) return [];
+  if (typeof source !== 'object' || source === null || 'package' in source) return [];
   const missing = ['origin', 'ref'].filter((field) => !(field in source));
   const pushes = 'push' in source && source.push === true;
   if (pushes && missing.length === 2) return [];

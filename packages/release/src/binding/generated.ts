@@ -1,3 +1,4 @@
+import { parseServer, SERVER_KINDS } from '@idunn/kernel';
 import { z } from 'zod';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
@@ -9,12 +10,17 @@ export const generatedShape = {
     .string()
     .refine((text) => parseImageName(text) !== null, IMAGE_FORM)
     .optional(),
+  /** A server that Idunn runs, in place of a repository. */
+  server: z
+    .string()
+    .refine((text) => parseServer(text) !== null, `${SERVER_KINDS.join(', ')}, or with a version: "postgres:17"`)
+    .optional(),
 } as const;
 
 type Generator = keyof typeof generatedShape;
 
 /** The other keys of `[source]` that each of them may have. */
-const BESIDE: Readonly<Record<Generator, readonly string[]>> = { image: ['poll', 'fallback'] };
+const BESIDE: Readonly<Record<Generator, readonly string[]>> = { image: ['poll', 'fallback'], server: [] };
 
 /** The key that generates this `[source]`, if any. */
 export const generatorOf = (source: unknown): Generator | undefined =>

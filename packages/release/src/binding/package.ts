@@ -14,7 +14,7 @@ export const packageShape = {
 /** A source is either a package or Git commits, and may have only the fields of one kind. */
 export function checkPackage(document: Document): readonly ConfigFault[] {
   const source = document.value['source'];
-  if (typeof source !== 'object' || source === null || 'server' in source) return [];
+  if (typeof source !== 'object' || source === null) return [];
   const not = (path: readonly string[], why: string): ConfigFault =>
     faultAt(document, path, 'invalid-value', `${path.join('.')}: ${why}`);
   const missing = (field: string, why = ''): ConfigFault =>

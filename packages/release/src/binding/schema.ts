@@ -1,4 +1,4 @@
-import { parseServer, SERVER_KINDS, TOOL_NAMES } from '@idunn/kernel';
+import { TOOL_NAMES } from '@idunn/kernel';
 import { z } from 'zod';
 import {
   absolutePath,
@@ -66,11 +66,6 @@ const source = z.strictObject({
   ...accessShape,
   ...packageShape,
   ...generatedShape,
-  /** A server that Idunn runs, in place of a repository. */
-  server: z
-    .string()
-    .refine((text) => parseServer(text) !== null, `${SERVER_KINDS.join(', ')}, or with a version: "postgres:17"`)
-    .optional(),
   /**
    * How often to poll the origin for a new commit of `ref`, which is then deployed. If omitted, there is no polling.
    */

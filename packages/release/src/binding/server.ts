@@ -11,15 +11,11 @@ export function checkServer(document: Document, binding: Sections<BindingShape>)
   if (source?.server === undefined) return [];
   const not = (path: readonly string[], why: string): ConfigFault =>
     faultAt(document, path, 'invalid-value', `${path.join('.')}: ${why}`);
-  const foreign = Object.keys(document.value['source'] ?? {}).filter((field) => field !== 'server');
   const needs = [
     [state !== undefined, 'state', 'a root for its data'],
     [route?.protocol === 'tcp' && isLoopback(route.listen.host), 'route', 'protocol = "tcp" on loopback'],
     [secret?.[SERVER_PASSWORD]?.stored === true, 'secret', `[secret.${SERVER_PASSWORD}] with stored = true`],
     [binding.replicas === 1, 'replicas', 'to run once'],
   ] as const;
-  return [
-    ...foreign.map((field) => not(['source', field], 'a server has no other source')),
-    ...needs.flatMap(([has, table, what]) => (has ? [] : not([table], `a server needs ${what}`))),
-  ];
+  return needs.flatMap(([has, table, what]) => (has ? [] : not([table], `a server needs ${what}`)));
 }

@@ -12,5 +12,6 @@ export interface GeneratedSource {
 
 /** The source of a binding that needs nothing but the binding. Pure: the same binding gives the same build. */
 export function generate(binding: Binding): Outcome<GeneratedSource> {
+  // Each key of `generatedShape` that needs no look-up has its case here.
   return refused(refusal('recipe-missing', `Nothing generates the source of ${binding.target}.`));
 }
