@@ -209,6 +209,7 @@ const workload = z.strictObject({
   /** The primary group. Defaults to that of `user`. */
   group: accountName.optional(),
   network: id.optional(),
+  container_root: z.enum(['mapped', 'unmapped']).optional(),
   mount: list(mount),
   devices: list(absolutePath),
 });

@@ -8,6 +8,7 @@ const GIVEN_BY: readonly (readonly [field: keyof Binding['workload'], drivers: r
   ['unit_namespace', ['systemd']],
   ['relax', ['systemd']],
   ['network', ['container']],
+  ['container_root', ['container']],
   ['mount', ['systemd', 'container']],
   ['devices', ['systemd', 'container']],
 ];

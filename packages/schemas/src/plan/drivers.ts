@@ -32,6 +32,8 @@ export const container = z.object({
   /** The program's fixed port in its own network; a relay leads there from the endpoint's socket. */
   port: z.exactOptional(z.int()),
   writable: z.exactOptional(z.literal(true)),
+  /** The image runs as its own user, who may be root: of a range of ordinary ids, or `unmapped`, of the machine. */
+  root: z.exactOptional(z.enum(['mapped', 'unmapped'])),
 });
 
 export const nomad = z.object({ driver: z.literal('nomad') });

@@ -46,10 +46,13 @@ export const containerPlanning: ManagerPlanning<ContainerContract> = {
     stores: recipe.state?.store.flatMap(({ path, mount }) => (mount === undefined ? [] : { path, mount })) ?? [],
     ...(recipe.service?.port === undefined ? {} : { port: recipe.service.port }),
     ...(dockerfileOf(recipe)?.read_only === false ? { writable: true } : {}),
+    ...(binding.workload.container_root && { root: binding.workload.container_root }),
+    ...(binding.workload.container_root && dockerfileOf(recipe)?.read_only !== true && { writable: true }),
   }),
-  isGranted: ({ network, mounts, devices, port }, { workload, link }) =>
+  isGranted: ({ network, mounts, devices, port, root }, { workload, link }) =>
     (network === (workload.network ?? usualNetwork(port)) ||
       (link !== undefined && workload.network === undefined && network === 'bridge')) &&
+    (root !== 'unmapped' || workload.container_root === root) &&
     mounts.every((mount) => workload.mount.some((granted) => digestJson(granted) === digestJson(mount))) &&
     devices.every((device) => workload.devices.includes(device)),
 };
