@@ -66,6 +66,11 @@ export interface Facts {
   readonly texts: readonly SourceText[];
   /** Manifests and deployment files that exceed those limits, or are missing in the work tree. */
   readonly unread?: readonly string[];
+  /** The values of `--compose`, and the further files that compose files refer to. These may hold secrets. */
+  readonly compose?: {
+    readonly chosen: readonly string[];
+    readonly texts: readonly (SourceText & { readonly isTracked: boolean })[];
+  };
   /** The paths of the code that the start command reaches, once that is known. */
   readonly reached?: ReadonlySet<string>;
   /** Omitted if the directory is not a workspace package, or has its own lockfile. */

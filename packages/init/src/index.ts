@@ -1,6 +1,7 @@
 // Guesses a recipe and a binding from a repository, for `idunn init`, `idunn adopt` and the daemon.
 export { uniqueUser, useradd } from './accounts.ts';
 export { closedDirectory } from './closed.ts';
+export { type ComposeRequest } from './compose/files.ts';
 export { readEngine } from './dockerfile/read-engine.ts';
 export { type Facts } from './facts.ts';
 export { give, unreached } from './given.ts';

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { decodeText } from '@idunn/kernel';
+import { type ComposeRequest, readComposeTexts } from './compose/files.ts';
 import { DEPLOYMENT_FILES, IMAGE_SETTINGS, SUPERVISOR_FILES } from './declared/files.ts';
 import { CODE, type Facts, type SourceText, type Workspace } from './facts.ts';
 import { FRAMEWORKS } from './frameworks/index.ts';
@@ -30,6 +31,7 @@ const NOT_OURS = /(?:^|\/)(?:node_modules|vendor|third_party|dist|\.venv|venv)\/
 /** A work tree or a commit, seen from the program's directory. */
 export interface ProgramTree extends Pick<Facts, 'prefix' | 'tracked'> {
   readonly executable: readonly string[];
+  readonly compose?: ComposeRequest | undefined;
   /** All paths, relative to the repository root. */
   readonly everything: () => Promise<readonly string[]>;
   /** Reads a file by its path from the repository root. Returns `null` if it is not a file or exceeds the limit. */
@@ -37,7 +39,9 @@ export interface ProgramTree extends Pick<Facts, 'prefix' | 'tracked'> {
 }
 
 /** Reads the files that show how a program is built and started. */
-export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts' | 'unread' | 'workspace'>> {
+export async function readSources(
+  tree: ProgramTree,
+): Promise<Pick<Facts, 'texts' | 'unread' | 'workspace' | 'compose'>> {
   const { prefix, tracked } = tree;
   const mayBeMember =
     prefix !== '' && tracked.includes('package.json') && !LOCKFILES.some((one) => tracked.includes(one));
@@ -55,7 +59,11 @@ export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts
   const atTop = everything
     .filter((file) => TOP_VERSION_FILES.test(file))
     .map((file) => posix.relative(`/${prefix}`, `/${file}`));
-  const named = declarations.flatMap(({ text }) => [...text.matchAll(NAMES_DOCKERFILE)].map(([, path]) => path));
+  const isTracked = (file: string): boolean => tracked.includes(file) || everything.includes(posix.join(prefix, file));
+  const compose = await readComposeTexts(read, isTracked, declarations, tree.compose);
+  const named = [...declarations, ...compose.texts].flatMap(({ text }) =>
+    [...text.matchAll(NAMES_DOCKERFILE)].map(([, path]) => path),
+  );
   const names = new Set(named.map((path = '') => posix.basename(path)));
   const isTelling = (file: string): boolean =>
     !declares(file) && (CODE.test(file) || executables.has(file) || names.has(posix.basename(file)));
@@ -64,6 +72,7 @@ export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts
   return {
     unread: tracked.filter((file) => isMissed(file) && !declarations.some(({ path }) => path === file)),
     ...(workspace === null ? {} : { workspace }),
+    ...(compose.chosen.length + compose.texts.length > 0 && { compose }),
     texts: [
       ...declarations,
       ...(await readTexts(read, atTop, () => true)),

@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
-import { readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readFile, realpath, stat } from 'node:fs/promises';
+import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import { type Answer, answered, declined } from '@idunn/client';
-import { type Facts, readMachine, readSources } from '@idunn/init';
+import { type ComposeRequest, type Facts, readMachine, readSources } from '@idunn/init';
 import { controlGroups } from '../doctor/programs.ts';
 
 const run = promisify(execFile);
@@ -29,6 +29,7 @@ export async function readRepository(
   directory: string,
   variable: (name: string) => string | undefined,
   owner?: { readonly uid: number; readonly gid: number },
+  compose?: ComposeRequest,
 ): Promise<Answer<RepositoryFacts>> {
   // An fsmonitor in the repository's settings would run another user's program.
   const own = ['-c', 'core.fsmonitor=', '-C', directory];
@@ -41,6 +42,8 @@ export async function readRepository(
   const commit = await line('rev-parse', '--verify', 'HEAD');
   const ref = await line('symbolic-ref', '--quiet', 'HEAD');
   if (repository === null || commit === null || ref === null) {
+    const folder = repository === null || commit === null ? compose && (await readFolder(directory, compose)) : null;
+    if (folder) return answered(folder);
     const lacks =
       repository === null
         ? 'is not in a Git work tree'
@@ -59,10 +62,7 @@ export async function readRepository(
   const executable = (await listed('--stage')).flatMap((entry) => /^100755 .*\t([^]*)$/.exec(entry)?.[1] ?? []);
   const remote = await line('remote', 'get-url', 'origin');
   const prefix = ((await line('rev-parse', '--show-prefix')) ?? '').replace(/\/$/, '');
-  const read = async (file: string, limitBytes: number): Promise<Buffer | null> => {
-    const found = await stat(join(repository, file)).catch(() => null);
-    return found?.isFile() === true && found.size <= limitBytes ? readFile(join(repository, file)) : null;
-  };
+  const everything = () => listed('--full-name', '--', ':/');
   return answered({
     repository,
     prefix,
@@ -72,9 +72,27 @@ export async function readRepository(
     tracked,
     changed: await listed('--modified'),
     untracked: await listed('--others', '--exclude=node_modules', '--', ...DATABASES),
-    ...(await readSources({ prefix, tracked, executable, everything: () => listed('--full-name', '--', ':/'), read })),
+    ...(await readSources({ prefix, tracked, executable, everything, read: readerIn(repository), compose })),
   });
 }
+
+/** A folder without a commit will do if it has a compose file, since ready images need no source. */
+async function readFolder(directory: string, request: ComposeRequest): Promise<RepositoryFacts | null> {
+  const none = { prefix: '', tracked: [], untracked: [], commit: '', ref: '', remote: null };
+  const tree = { ...none, executable: [], everything: async () => [], read: readerIn(directory), compose: request };
+  const sources = await readSources(tree);
+  return sources.compose === undefined ? null : { ...none, ...sources, repository: directory };
+}
+
+/** A path or a link in a repository must not lead to the operator's other files, nor to Git's own (I11). */
+const readerIn =
+  (top: string) =>
+  async (file: string, limitBytes: number): Promise<Buffer | null> => {
+    const real = await realpath(join(top, file)).catch(() => null);
+    if (real === null || /^\.\.(?:\/|$)|(?:^|\/)\.git\//.test(relative(await realpath(top), real))) return null;
+    const found = await stat(real);
+    return found.isFile() && found.size <= limitBytes ? readFile(real).catch(() => null) : null;
+  };
 
 /** A token in the URL must not end up in any of the fleet's files. */
 function withoutPassword(remote: string): string | null {

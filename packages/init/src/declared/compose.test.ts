@@ -74,9 +74,9 @@ test('a declared PostgreSQL server leaves no SQLite file beside it', async () =>
 });
 
 test('a service that runs once is no worker, and what is not followed is said', async () => {
-  const all = await declared(composed('extends: base\n  setup: { build: ., command: node setup.js, restart: no }'));
+  const all = await declared(composed('restart: always\n  setup: { build: ., command: node setup.js, restart: no }'));
   assert.deepEqual(all.processes, []);
-  assert.match(all.doubts, /the extends of compose.yml is not followed\n.*node setup.js once/);
+  assert.match(all.doubts, /node setup.js once/);
   const kamal = await declared({ 'config/deploy.yml': 'service: shop', 'config/deploy.live.yml': '' });
   assert.match(kamal.doubts, /the destination config\/deploy.live.yml is not followed/);
 });

@@ -1,8 +1,9 @@
 import { posix } from 'node:path';
-import { parseEnv } from 'node:util';
+import { composeReader, projectAt } from '../compose/files.ts';
+import { type ComposeValue, settled } from '../compose/interpolate.ts';
+import type { ComposeMount, ComposeService } from '../compose/service.ts';
 import { CODE, type Facts, textOf } from '../facts.ts';
 import { isWithin } from '../paths.ts';
-import { type ComposeService, composeServices, settled } from './compose-file.ts';
 import { lineOf, notFollowed, variable } from './documents.ts';
 import { saysRequired } from './env-example.ts';
 import { FOR_DEVELOPMENT, migrates, selectsDevelopment, watches } from './files.ts';
@@ -22,110 +23,108 @@ const OF_THE_SYSTEM = /^\/(?:etc|dev|proc|sys|run|var\/run)(?:\/|$)/;
 /** The beginning of a command that waits for another service. */
 const WAITS = /^.{0,200}?(?:wait-for|\/dev\/tcp|pg_isready|nc -z).*?(?:\bdone\s*(?:;|&&)| -- |&&)\s*/s;
 
-/** The file that `compose.prod.yml` may override: `compose.yml`. */
-export const baseOf = (file: string): string => file.replace(/(?<=compose)[.-][\w.-]+(?=\.ya?ml$)/, '');
-
 /** The app's service in a compose file, with the services that run the same build as its workers. */
 export function readCompose(file: string, text: string, facts: Facts): DeploymentFile | null {
-  if (!/compose[^/]*$/.test(file) && !/^services:/m.test(text)) return null;
-  const at = (path: string): string => posix.join(posix.dirname(file), path, '.');
-  const base = textOf(facts, baseOf(file)) ?? text;
-  const services = composeServices(text, base === text ? [] : composeServices(base, []));
+  const isChosen = facts.compose?.chosen[0] !== undefined;
+  if (!isChosen && !/compose[^/]*$/.test(file) && !/^services:/m.test(text)) return null;
+  const { services } = projectAt(file, composeReader(facts), facts.compose?.chosen);
   const rank = ({ name, ports, build }: ComposeService): number =>
     Number(!BESIDE.test(name)) * 8 +
     Number(ports.length > 0) * 4 +
     Number(USUAL_NAME.test(name)) +
-    Number(build !== undefined && at(build.context) === '.') * 2;
+    Number(build?.context === '.') * 2;
   const ranked = services.toSorted((one, other) => rank(other) - rank(one));
-  const [ready, second] = ranked.filter(({ name, image = '' }) => !BESIDE.test(name) && !BESIDE.test(image));
+  const [ready, second] = ranked.filter((one) => !BESIDE.test(one.name) && !BESIDE.test(imageOf(one)));
   const app = ranked.find((one) => isOurs(facts, one, one === ready && second === undefined));
   const sourceOf = ({ build, image }: ComposeService): string =>
-    build === undefined ? (image ?? '') : [build.context, build.dockerfile, build.target].join(' ');
+    build === undefined ? (image?.text ?? '') : [build.context, build.dockerfile, build.stage].join(' ');
   const tasks = services.filter(
     (one) =>
       app !== undefined &&
       one !== app &&
       commandOf(one) &&
-      (sourceOf(one) === sourceOf(app) || (one.image && one.image === app.image)),
+      (sourceOf(one) === sourceOf(app) || (one.image && imageOf(one) === imageOf(app))),
   );
   // The file may offer the app twice, with different databases.
   const variants = services.filter(
-    (one) => one !== app && one.image !== undefined && one.image === app?.image && !tasks.includes(one),
+    (one) => one !== app && one.image !== undefined && imageOf(one) === app?.image?.text && !tasks.includes(one),
   );
   const isOfVariant = ({ name }: ComposeService): boolean =>
-    app?.depends_on[name] === undefined && variants.some((one) => one.name === name || name in one.depends_on);
+    !app?.dependsOn.has(name) && variants.some((one) => one.name === name || one.dependsOn.has(name));
   const others = services
     .filter((one) => one !== app && !tasks.includes(one) && !isOfVariant(one))
-    .map(({ name, image, build }) => ({ name, image: image ?? `built from ${at(build?.context ?? '.')}` }));
+    .map(({ name, image, build }) => ({ name, image: image?.shown ?? `built from ${build?.context}` }));
   if (app === undefined) {
-    return file.includes('/') ? null : { file, others, laptop: 'it does not run the app', image: ready?.image };
+    return file.includes('/') && !isChosen
+      ? null
+      : { file, others, laptop: 'it does not run the app', image: ready?.image?.shown };
   }
   const { build, healthcheck } = app;
   const commands = tasks.map((one) => [one.name, commandOf(one) ?? ''] as const);
   const release = commands.find(([name, command]) => migrates(command) || /^(?:migrat|prestart|release)/.test(name));
   const endsSoon = (name: string): boolean =>
-    tasks.some((one) => one.name === name && /^(?:no|false)$/.test(one.restart ?? '')) ||
-    services.some(({ depends_on }) => depends_on[name]?.condition === 'service_completed_successfully');
+    tasks.some((one) => one.name === name && /^(?:no|false)$/.test(one.restart)) ||
+    services.some(({ dependsOn }) => dependsOn.get(name) === 'service_completed_successfully');
   const further = commands.filter((one) => one !== release);
-  const mounts = (app.volumes ?? []).filter(({ source }) => source !== '');
-  const held = ({ source }: { source: string }): readonly string[] =>
-    source.startsWith('.') ? facts.tracked.filter((path) => at(source) === '.' || isWithin(path, at(source))) : [];
+  const mounts = app.mounts.filter(({ source }) => source.shown !== '');
+  const held = ({ source: { text: source } }: ComposeMount): readonly string[] =>
+    source.startsWith('.')
+      ? facts.tracked.filter((path) => source === '.' || isWithin(path, posix.normalize(source)))
+      : [];
   // A volume for static/ that neither a web server nor Django's collectstatic explains holds what the app writes.
-  const isUploads = ({ source, target }: (typeof mounts)[number]): boolean =>
+  const isUploads = ({ source, target }: ComposeMount): boolean =>
     target.endsWith('/static') &&
     !facts.tracked.some((path) => path.endsWith('manage.py') || /(?:^|\/)static\/.*\.(?:css|js)$/.test(path)) &&
-    services.every((one) => one === app || !one.volumes?.some((mount) => mount.source === source));
+    services.every((one) => one === app || !one.mounts.some((mount) => mount.source.text === source.text));
   const lost = mounts.filter(
     (one) =>
       one.isReadOnly ||
-      OF_THE_SYSTEM.test(one.source) ||
+      OF_THE_SYSTEM.test(one.source.text) ||
       (NO_DATA.test(one.target) && !isUploads(one)) ||
       held(one).some((path) => (DATA.test(one.target) ? isCode(path) : !/\.(?:git)?(?:keep|ignore)$/.test(path))),
   );
-  const link = /^include(?=:)|(?<=^ +)extends(?=:)/m.exec(text)?.[0];
   const modes = [...app.environment].filter(([name, value]) => selectsDevelopment(name, settled(value)));
-  const setting = modes.map((one) => one.join('=')).join(', ');
-  const isRequired = (name: string, value: string | null): boolean =>
-    /\$\{\w+:?\?/.test(value ?? '') ||
+  const setting = modes.map(([name, value]) => `${name}=${value.shown}`).join(', ');
+  const isRequired = (name: string, value: ComposeValue): boolean =>
+    value.unset === 'required' ||
+    value.isPrivate ||
     (!settled(value) &&
       saysRequired(text.match(new RegExp(`^[ -]*${name.replaceAll(/\W/g, '.')}\\b.*(#.*)`, 'm'))?.[1]));
-  // Compose fills in variables from the .env beside it.
-  const dotEnv = parseEnv(textOf(facts, at('.env')) ?? '');
-  const fromDotEnv = (value: string | null) => dotEnv[/^\$\{?(\w+)\}?$/.exec(value ?? '')?.[1] ?? ''] ?? null;
   const signs = [
     FOR_DEVELOPMENT.test(file) && 'its name says so',
     // A server may mount its checkout, but does not write to it.
     mounts.flatMap((one) => (one.isReadOnly && app.restart ? [] : held(one))).some(isCode) && 'it mounts the sources',
     watches(commandOf(app) ?? '') && 'it runs a development server',
-    FOR_DEVELOPMENT.test(`${build?.dockerfile}/${build?.target}`) && 'it builds for development',
-    /:(?:dev|develop|development|local)$/.test(app.image ?? '') && build !== undefined && `it builds ${app.image}`,
+    FOR_DEVELOPMENT.test(`${build?.dockerfile}/${build?.stage}`) && 'it builds for development',
+    /:(?:dev|develop|development|local)$/.test(imageOf(app)) && build !== undefined && `it builds ${app.image?.shown}`,
     // Nobody develops in a published image that restarts by itself.
     setting !== '' && (build !== undefined || !app.restart) && `it sets ${setting}`,
   ];
   return {
     file,
-    laptop: signs.find((sign) => sign !== false),
+    laptop: isChosen ? undefined : signs.find((sign) => sign !== false),
     build: build && {
-      dockerfile: at(posix.join(build.context, build.dockerfile)),
-      context: at(build.context),
-      stage: build.target,
+      ...build,
       args: new Map([...build.args].map(([name, value]) => [name, settled(value)])),
     },
-    image: build === undefined ? app.image : undefined,
-    entrypoint: app.entrypoint ?? undefined,
-    start: commandOf({ command: app.command }),
+    image: build === undefined ? app.image?.shown : undefined,
+    entrypoint: app.entrypoint?.map(({ shown }) => shown),
+    start: commandOf({ command: app.command, entrypoint: undefined }),
     releaseCommand: release?.[1],
     processes: further.filter(([name]) => !endsSoon(name)),
-    ports: app.ports,
-    healthcheck: healthcheck?.disable === true ? null : healthcheck?.test,
+    ports: app.ports.flatMap(({ target, protocol }) => (protocol === 'tcp' ? target : [])),
+    healthcheck: healthcheck && {
+      value: healthcheck.map(({ shown }) => shown).join(' '),
+      // A command with a value from outside the repository cannot be taken over.
+      argv: healthcheck.some((word) => settled(word) === null) ? [] : healthcheck.map(({ text: word }) => word),
+    },
     volumes: mounts.filter((one) => !lost.includes(one)).map(({ target }) => target),
     variables: [...app.environment]
       .filter(([name]) => modes.every(([mode]) => mode !== name))
-      .map(([name, value]) => variable(name, settled(value) ?? fromDotEnv(value), isRequired(name, value))),
-    hasEnvFile: app.env_file !== undefined,
+      .map(([name, value]) => variable(name, settled(value), isRequired(name, value))),
+    hasEnvFile: app.missingEnvFiles.length > 0,
     others,
     doubts: [
-      ...(link === undefined ? [] : [notFollowed(`the ${link} of ${file}`)]),
       ...(setting === '' ? [] : [notFollowed(`${setting} of ${file}`)]),
       ...further
         .filter(([name]) => endsSoon(name))
@@ -134,15 +133,19 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
           remedy: 'If the app needs that, add it to [release_command] of the recipe, or run it with idunn exec.',
         })),
       ...lost.map(({ source, target }) => ({
-        what: `${file} mounts ${source} at ${target}, and Idunn does not`,
+        what: `${file} mounts ${source.shown} at ${target}, and Idunn does not`,
         remedy: 'If the app needs that, put it into the image, or add a [[workload.mount]] to the binding.',
       })),
     ],
   };
 }
 
+const imageOf = ({ image }: ComposeService): string => image?.text ?? '';
+
 function commandOf({ entrypoint, command }: Pick<ComposeService, 'entrypoint' | 'command'>): string | undefined {
-  const words = [...(entrypoint ?? []), ...(command ?? [])];
+  const words = [...(entrypoint ?? []), ...(command ?? [])].map(({ text, shown, isPrivate }) =>
+    isPrivate ? shown : text,
+  );
   const line = words.length === 3 && words[1] === '-c' ? (words[2] ?? '') : lineOf(words);
   return line.trim().replace(WAITS, '') || undefined;
 }
@@ -151,7 +154,8 @@ function commandOf({ entrypoint, command }: Pick<ComposeService, 'entrypoint' | 
  * True for a service that is built here, or whose ready image is named after this repository or its package. For the
  * only one that is no database or proxy, a likeness or a usual name will do.
  */
-function isOurs(facts: Facts, { name: service, build, image = '' }: ComposeService, isOnly: boolean): boolean {
+function isOurs(facts: Facts, one: ComposeService, isOnly: boolean): boolean {
+  const [{ name: service, build }, image] = [one, imageOf(one)];
   const manifests = ['package.json', 'pyproject.toml', 'go.mod', 'Cargo.toml'].map((path) => textOf(facts, path) ?? '');
   const names = [
     posix.basename(facts.repository),

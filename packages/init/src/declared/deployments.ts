@@ -1,8 +1,9 @@
+import { baseOf, composeEntries } from '../compose/files.ts';
 import type { Facts } from '../facts.ts';
 import { COMMAND_CHARACTERS, procfileOf, webEntry } from '../guess/procfile.ts';
 import type { Doubt } from '../model.ts';
 import { readAppJson } from './app-json.ts';
-import { baseOf, readCompose } from './compose.ts';
+import { readCompose } from './compose.ts';
 import { faultOf, notFollowed, yamlOf } from './documents.ts';
 import { readEnvExample } from './env-example.ts';
 import { COMPOSE_FILES, ENV_EXAMPLES, FOR_OTHERS, FOR_PRODUCTION } from './files.ts';
@@ -34,9 +35,12 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
   const doubts = (facts.unread ?? [])
     .filter(isOfApp)
     .map((file) => unusable(file, 'it is too large, or missing in the work tree'));
+  const isChosen = facts.compose?.chosen[0] !== undefined;
   const read = (paths: RegExp, reader: Reader): readonly DeploymentFile[] =>
-    facts.texts
-      .filter(({ path }) => paths.test(path) && isOfApp(paths === COMPOSE_FILES ? path.replaceAll(EXAMPLE, '') : path))
+    (paths === COMPOSE_FILES
+      ? composeEntries(facts).filter(({ path }) => isChosen || isOfApp(path.replaceAll(EXAMPLE, '')))
+      : facts.texts.filter(({ path }) => paths.test(path) && isOfApp(path))
+    )
       .toSorted((one, other) => rank(one.path) - rank(other.path))
       .flatMap(({ path, text }) => {
         try {
@@ -49,10 +53,10 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
           return [];
         }
       });
-  const platforms = PLATFORMS.flatMap(([paths, reader]) =>
+  const platforms = PLATFORMS.slice(isChosen ? -1 : 0).flatMap(([paths, reader]) =>
     read(paths, reader)
       // An example that builds another folder is another program.
-      .filter(({ file, build }) => isOfApp(file) || (build?.context ?? '.') === '.')
+      .filter(({ file, build }) => isChosen || isOfApp(file) || (build?.context ?? '.') === '.')
       .toSorted((one, other) => distance(one) - distance(other)),
   );
   const [server, ...others] = platforms.filter(({ laptop }) => laptop === undefined);

@@ -1,0 +1,99 @@
+// The rules are those of https://github.com/compose-spec/compose-spec/blob/main/12-interpolation.md.
+
+/** A text of a compose file after interpolation. */
+export interface ComposeValue {
+  /** What Compose makes of it. Write it nowhere if it is private. */
+  readonly text: string;
+  /** With `${NAME}` in place of each private or unset variable. */
+  readonly shown: string;
+  /** Part of it comes from a file of variables that Git does not track. */
+  readonly isPrivate: boolean;
+  /** Part of it comes from a variable that nothing sets. With `required`, Compose would refuse to start. */
+  readonly unset?: 'optional' | 'required';
+}
+
+/** Each value may hold marks. */
+export type ComposeVariables = ReadonlyMap<string, string>;
+
+// Until a text is complete, a mark stands for each private or unset variable. It survives splitting and merging.
+const MARK = /\uE000([^\uE001]*)\uE001([?!]|[\da-f]*)\uE002/g;
+const mark = (name: string, content: string): string => `\uE000${name}\uE001${content}\uE002`;
+export const unsetMark = (name: string): string => mark(name, '?');
+
+/** References can multiply a value. */
+const VALUE_CHARACTERS = 262_144;
+
+export function valueOf(marked: string): ComposeValue {
+  const contents = [...marked.matchAll(MARK)].map(([, , content = '']) => content);
+  return {
+    text: marked.replaceAll(MARK, (_, _name, content: string) => Buffer.from(content, 'hex').toString()),
+    shown: marked.replaceAll(MARK, (_, name: string) => `\${${name}}`),
+    isPrivate: contents.some((content) => content.length > 1),
+    ...(contents.includes('!') ? { unset: 'required' } : contents.includes('?') && { unset: 'optional' }),
+  };
+}
+
+/** `null` for a value that comes from outside the repository. */
+export const settled = (value: ComposeValue | undefined): string | null =>
+  value === undefined || value.isPrivate || value.unset !== undefined ? null : value.text;
+
+export function interpolate(text: string, variables: ComposeVariables): string {
+  const reference = /\$(?:\$|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:\}|(:?)([-+?]))|(\{))/g;
+  let [result, at] = ['', 0];
+  for (let found = reference.exec(text); found !== null; found = reference.exec(text)) {
+    const [, bare, name = bare, colon, operator, broken] = found;
+    if (broken !== undefined) throw new Error('a ${ is not followed by a name and a }; write a plain $ as $$');
+    const end = operator === undefined ? reference.lastIndex : closingBrace(text, reference.lastIndex) + 1;
+    const other = (): string => interpolate(text.slice(reference.lastIndex, end - 1), variables);
+    const value = variables.get(name ?? '');
+    const isSet = value !== undefined && (!colon || valueOf(value).text !== '');
+    result += text.slice(at, found.index);
+    if (name === undefined) result += '$';
+    else if (operator === '+') result += isSet ? other() : '';
+    else result += isSet ? value : operator === '-' ? other() : mark(name, operator === '?' ? '!' : '?');
+    if (result.length > VALUE_CHARACTERS) throw new Error(`a value is longer than ${VALUE_CHARACTERS} characters`);
+    reference.lastIndex = at = end;
+  }
+  return result + text.slice(at);
+}
+
+function closingBrace(text: string, from: number): number {
+  for (let [at, depth] = [from, 1]; at < text.length; at += 1) {
+    depth += Number(text[at] === '{') - Number(text[at] === '}');
+    if (depth === 0) return at;
+  }
+  throw new Error('a ${ is never closed');
+}
+
+const NAME = String.raw`(?:export[ \t]+)?([\w.[\]-]+)[ \t]*`;
+const QUOTED = String.raw`"((?:\\[^]|[^"\\])*)"|'((?:\\[^]|[^'\\])*)'`;
+const ASSIGNMENT = new RegExp(String.raw`\s*(?:#.*|${NAME}(?:[=:][ \t]*(?:${QUOTED}|(?![ \t"'])(.*))|$)|$)`, 'my');
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', $: '$$', '"': '"', '\\': '\\' };
+
+/** A `.env` or an `env_file`, as compose-go's dotenv reads it. A fault never quotes the line. */
+export function envFileOf(
+  { path, text, isTracked }: { readonly path: string; readonly text: string; readonly isTracked: boolean },
+  outer: ComposeVariables,
+  isRaw = false,
+): ComposeVariables {
+  const own = new Map<string, string>();
+  const put = (name: string, value: string): void => {
+    const { text: plain, unset } = valueOf(value);
+    const hidden = mark(name, Buffer.from(plain).toString('hex')) + (unset ? unsetMark(name) : '');
+    own.set(name, isTracked || plain === '' ? value : hidden);
+  };
+  if (isRaw) for (const [, name = '', value = ''] of text.matchAll(/^[ \t]*([^\s#=]+)=(.*)/gm)) put(name, value);
+  for (let at = 0; !isRaw && text.slice(at).trim() !== ''; at = ASSIGNMENT.lastIndex) {
+    ASSIGNMENT.lastIndex = at;
+    const [whole = '', name, double, single, bare] = ASSIGNMENT.exec(text) ?? [];
+    const line = (): number => text.slice(0, at + text.slice(at).search(/\S/)).split('\n').length;
+    if (whole.trim() === '') throw new Error(`line ${line()} of ${path} is not NAME=VALUE, or its quote is not closed`);
+    if (name === undefined) continue;
+    const written = double?.replaceAll(/\\(.)/g, (pair, one: string) => ESCAPES[one] ?? pair) ?? bare?.split(' #')[0];
+    const known = new Map([...own, ...outer]);
+    if (single !== undefined) put(name, single.replaceAll("\\'", "'"));
+    else if (written !== undefined) put(name, interpolate(bare === undefined ? written : written.trim(), known));
+    else if (known.has(name)) own.set(name, known.get(name) ?? '');
+  }
+  return own;
+}

@@ -1,0 +1,157 @@
+// Puts the files of a compose project together, by chapters 5, 13 and 14 of https://github.com/compose-spec.
+import { posix } from 'node:path';
+import { isNode, isPair, parseDocument, visit } from 'yaml';
+import { faultOf } from '../declared/documents.ts';
+import { isTable } from '../write/sections.ts';
+import { type ComposeVariables, envFileOf, interpolate, unsetMark, valueOf } from './interpolate.ts';
+import { type ComposeService, type ComposeTable, listed, longForm, serviceOf, tableOf } from './service.ts';
+
+export interface ComposeText {
+  /** Relative to the inspected directory, as all paths here. */
+  readonly path: string;
+  readonly text: string;
+  readonly isTracked: boolean;
+}
+
+/** Answers `undefined` for a file that is missing, or lies outside the repository. */
+export type ComposeReader = (path: string) => ComposeText | undefined;
+
+export interface ComposeProject {
+  readonly files: readonly string[];
+  readonly services: readonly ComposeService[];
+  /** The services whose profiles are off. */
+  readonly inactive: readonly ComposeService[];
+  /** The keys beside `services`, such as `volumes`. */
+  readonly top: ComposeTable;
+}
+
+/** How deep `include` and `extends` may nest, and how many files and bases they may lead to. */
+const LIMITS = { depth: 16, steps: 1_000 };
+
+interface Scope {
+  readonly read: ComposeReader;
+  readonly variables: ComposeVariables;
+  readonly depth: number;
+  readonly steps: { count: number };
+}
+
+/** Later files override the first. Throws if one is missing or malformed. */
+export function loadCompose(files: readonly string[], read: ComposeReader): ComposeProject {
+  const directory = posix.dirname(files[0] ?? '');
+  const variables = dotEnv([posix.join(directory, '.env')], read, new Map());
+  const { services, ...top } = projectOf(files, directory, { read, variables, depth: 0, steps: { count: 0 } });
+  const all = Object.entries(tableOf(services)).map(([name, one]) => serviceOf(name, tableOf(one)));
+  if (all.length === 0) throw new Error('it has no services');
+  const chosen = valueOf(variables.get('COMPOSE_PROFILES') ?? '').text.split(/\s*,\s*/);
+  const on = all.filter(({ profiles }) => !profiles[0] || [...profiles, '*'].some((one) => chosen.includes(one)));
+  // Compose would start nothing, so the profiles were chosen on its command line.
+  const active = on.length > 0 ? on : all;
+  return { files, services: active, inactive: all.filter((one) => !active.includes(one)), top };
+}
+
+const dotEnv = (paths: readonly string[], read: ComposeReader, outer: ComposeVariables): ComposeVariables =>
+  new Map([...paths.flatMap((path) => read(path) ?? []).flatMap((file) => [...envFileOf(file, outer)]), ...outer]);
+
+function deeper(scope: Scope): Scope {
+  scope.steps.count += 1;
+  if (scope.depth < LIMITS.depth && scope.steps.count < LIMITS.steps) return { ...scope, depth: scope.depth + 1 };
+  throw new Error('its extends or include go round in a circle, or are too many');
+}
+
+function projectOf(files: readonly string[], directory: string, scope: Scope): ComposeTable {
+  let project: ComposeTable = {};
+  for (const file of files) {
+    const { data, replaced } = documentOf(file, scope);
+    const { include, services, ...rest } = data;
+    for (const entry of listed(include)) {
+      const { path = entry, project_directory: own, env_file } = tableOf(entry);
+      const at = (paths: unknown) => listed(paths).map((one) => pathFrom(directory, one));
+      const folder = at(own)[0] ?? posix.dirname(at(path)[0] ?? '');
+      const variables = dotEnv(env_file ? at(env_file) : [posix.join(folder, '.env')], scope.read, scope.variables);
+      project = merged(project, projectOf(at(path), folder, { ...deeper(scope), variables }));
+    }
+    const whole = Object.keys(tableOf(services)).map((name) => [name, extended(file, name, directory, scope)]);
+    project = merged(replaced.reduce(without, project), { ...rest, services: Object.fromEntries(whole) });
+  }
+  const services = Object.entries(tableOf(project['services'])).map(([name, one]) => [
+    name,
+    withEnvFiles(tableOf(one), scope),
+  ]);
+  return { ...project, services: Object.fromEntries(services) };
+}
+
+const pathFrom = (directory: string, path: unknown): string => {
+  const { text } = valueOf(String(path));
+  return posix.isAbsolute(text) ? text : posix.join(directory, text);
+};
+
+function extended(file: string, name: string, directory: string, scope: Scope): ComposeTable {
+  const { data, replaced } = documentOf(file, scope);
+  const written = tableOf(data['services'])[name];
+  if (!isTable(written)) throw new Error(`${file} has no service ${name}, or it is empty`);
+  const { extends: base, ...own } = longForm(written, (path) => pathFrom(directory, path));
+  if (base === undefined) return own;
+  const { service = base, file: other } = tableOf(base);
+  const from = other === undefined ? file : pathFrom(directory, other);
+  const inherited = extended(from, String(service), other ? posix.dirname(from) : directory, deeper(scope));
+  const paths = replaced.flatMap(([, owner, ...path]) => (owner === name ? [path] : []));
+  return merged(paths.reduce(without, inherited), own);
+}
+
+/** `environment` beats `env_file`. Afterwards that key lists only the files that were needed and not found. */
+function withEnvFiles(service: ComposeTable, { read, variables }: Scope): ComposeTable {
+  const values = new Map<string, unknown>();
+  const missing = listed(service['env_file']).filter((entry) => {
+    const { path, required, format } = tableOf(entry);
+    const file = read(String(path));
+    const known = new Map([...(values as ComposeVariables), ...variables]);
+    for (const [name, value] of file ? envFileOf(file, known, format === 'raw') : []) values.set(name, value);
+    return file === undefined && required !== 'false';
+  });
+  for (const [name, value] of Object.entries(tableOf(service['environment'])))
+    values.set(name, value ?? variables.get(name) ?? unsetMark(name));
+  return { ...service, environment: Object.fromEntries(values), env_file: missing };
+}
+
+/** The interpolated file with every scalar as text, and the paths that are tagged `!reset` or `!override`. */
+function documentOf(file: string, { read, variables }: Scope) {
+  const { text } = read(file) ?? {};
+  if (text === undefined) throw new Error(`${file} is missing, too large, or outside the repository`);
+  const document = parseDocument(text, { merge: true, uniqueKeys: false, logLevel: 'error' });
+  if (document.errors[0] !== undefined) throw new Error(`${faultOf(document.errors[0])} of ${file}`);
+  const replaced: string[][] = [];
+  visit(document, {
+    Pair(_, pair, parents) {
+      const tag = isNode(pair.value) ? pair.value.tag : undefined;
+      if (tag === '!reset' || tag === '!override')
+        replaced.push([...parents, pair].filter(isPair).map(({ key }) => String(key)));
+      return tag === '!reset' ? visit.REMOVE : undefined;
+    },
+    Scalar(place, node) {
+      // As a number, a long id or the version 1.10 would change.
+      if (place === 'key' || node.value === null) return;
+      const written = typeof node.value === 'number' ? node.source : String(node.value);
+      node.value = interpolate(written ?? '', variables);
+    },
+  });
+  // JSON refuses an alias that contains itself.
+  return { data: tableOf(JSON.parse(JSON.stringify(document.toJS()))), replaced };
+}
+
+function without(table: ComposeTable, [key = '', ...rest]: readonly string[]): ComposeTable {
+  const { [key]: inner, ...others } = table;
+  return rest.length === 0 || inner === undefined ? others : { ...table, [key]: without(tableOf(inner), rest) };
+}
+
+/** Tables are merged and lists appended, but a command is replaced, and a mount by one with the same target. */
+function merged(base: ComposeTable, over: ComposeTable): ComposeTable {
+  const entries = Object.entries(over).map(([key, own]) => {
+    const old = base[key];
+    if (isTable(old) && isTable(own)) return [key, merged(old, own)];
+    if (!Array.isArray(old) || !Array.isArray(own) || ['command', 'entrypoint', 'test'].includes(key))
+      return [key, own];
+    const idOf = (one: unknown) => (key === 'volumes' ? tableOf(one)['target'] : JSON.stringify(one));
+    return [key, [...new Map([...old, ...own].map((one) => [idOf(one), one])).values()]];
+  });
+  return { ...base, ...Object.fromEntries(entries) };
+}
