@@ -35,7 +35,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'turns the vendor into traits or a port': [
     'host/open-host.ts',
     'release/plan/features.ts',
-    'release/plan/postgres.ts',
+    'release/plan/server-store.ts',
     'schemas/plan/traits.ts',
   ],
   'runs psql': ['daemon/exec/service.ts', 'drivers/runtime/process/exec/psql.ts'],

@@ -14,6 +14,7 @@ const BY_FEATURE: Readonly<Partial<Record<Feature, readonly AgentPower[]>>> = {
   migration: ['migrations', 'backups', 'restore'],
   // Every deployment rehearses on a dump, also without a migration.
   postgres: ['migrations', 'backups', 'restore'],
+  mysql: ['migrations', 'backups', 'restore'],
   'stored-secret': ['secrets'],
   route: ['route'],
   acme: ['acme'],

@@ -112,9 +112,9 @@ export {
   type Lineage,
 } from './plan/host-facts.ts';
 export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
-export { boundPostgres, carriesLogin } from './plan/postgres.ts';
 export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, withCommandSecrets } from './plan/secrets.ts';
+export { boundPostgres, boundServerState, carriesLogin } from './plan/server-store.ts';
 export {
   explicitWaits,
   holdMsFor,

@@ -207,6 +207,8 @@ export const targetStatus = z.object({
    * stores too, which rules that out.
    */
   postgres: z.exactOptional(z.object({ database: z.string(), overlap: z.boolean(), hasFiles: z.boolean() })),
+  /** The same for a MySQL store, which never overlaps. */
+  mysql: z.exactOptional(z.object({ database: z.string(), overlap: z.boolean(), hasFiles: z.boolean() })),
   /** `null` if the target has no route. */
   route: z
     .object({

@@ -174,6 +174,8 @@ const state = z.strictObject({
         .optional(),
     })
     .optional(),
+  /** The same for a MySQL store. */
+  mysql: z.strictObject({ secret: secretName }).optional(),
   own_database: z.boolean().optional(),
   overlap: z.boolean().optional(),
   transition: z.enum(['none', 'migrate', 'fresh-root']).default('none'),

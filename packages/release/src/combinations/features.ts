@@ -24,6 +24,7 @@ export const FEATURES = {
   'open-backup': 'idunn backup --open',
   gated: 'an unmodified program with state',
   postgres: 'a PostgreSQL store',
+  mysql: 'a MySQL or MariaDB store',
   'stored-secret': 'stored secrets',
   exec: 'idunn exec',
   companions: 'workers',

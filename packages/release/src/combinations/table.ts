@@ -8,6 +8,7 @@ const NO_REGION = 'Take [region] out of the binding, so that the service stays o
 const OWN_LANGUAGE = 'Take tools out of the binding, and name the machine’s own programs there.';
 const LINUX = 'Run the service on a machine with Linux.';
 const INGRESS = 'Take it out of [route], and configure it in the cluster’s ingress.';
+const OWN_DATABASE = 'To manage the database yourself, write own_database = true in place of mysql in [state].';
 const NO_DRIVER = 'Take route.driver out of the binding: a Service carries the route.';
 
 /** All that a Windows agent can do. It refuses every other feature, so also each new one. */
@@ -49,6 +50,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
   cluster: {
     'no-image': 'Commit a Dockerfile. Then run idunn init --overwrite, and commit the new recipe.',
     'file-store': 'Keep the data in PostgreSQL. With SQLite or files, use several servers as a region.',
+    mysql: `${OWN_DATABASE} Or keep the data in PostgreSQL.`,
     'failed-after': 'Take continuity.failed_after_ms out of the binding. A pod that fails its probe gets no requests.',
     backoff: 'Take [continuity] out of the binding. Kubernetes restarts pods with its own backoff.',
     embedded: 'Use kind = "http" in [health] of the recipe.',
@@ -83,6 +85,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     static: 'Bind the site on each machine, without [region].',
     maintenance: NO_REGION,
     postgres: NO_REGION,
+    mysql: NO_REGION,
     dependencies: NO_REGION,
     signer: 'Take [signer] out of the binding.',
   },
@@ -110,5 +113,5 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'proxy-protocol': ROUTER,
     region: 'Use the built-in router or HAProxy.',
   },
-  replicas: {},
+  replicas: { mysql: `Take replicas out of the binding. ${OWN_DATABASE}` },
 };

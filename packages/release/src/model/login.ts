@@ -1,7 +1,7 @@
 import { partsOf } from '../configuration/slots.ts';
 import type { PostgresStore } from './plan.ts';
 
-/** The slots that carry a PostgreSQL login, each with its part of the URL. */
+/** The slots that carry a database login, each with its part of the URL. */
 const LOGIN_SLOTS: Readonly<Record<string, (url: URL) => string>> = {
   'state-url': (url) => url.href,
   'state-host': (url) => url.hostname.replace(/^\[|\]$/g, ''),
@@ -11,6 +11,7 @@ const LOGIN_SLOTS: Readonly<Record<string, (url: URL) => string>> = {
   'state-database': (url) => decodeURIComponent(url.pathname.slice(1)),
   // For libpq, naming an authority turns verification on. A URL that is put together from parts must not lose that.
   'state-sslmode': ({ searchParams }) => {
+    if (searchParams.has('ssl-mode')) return searchParams.get('ssl-mode') ?? '';
     const [mode, authority] = [searchParams.get('sslmode'), searchParams.get('sslrootcert')];
     if (authority === 'system') return mode ?? 'verify-full';
     return mode === 'require' && authority !== null ? 'verify-ca' : (mode ?? 'prefer');

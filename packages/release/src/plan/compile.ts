@@ -37,12 +37,12 @@ import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
 import { withPodEndpoint } from './managers/kubernetes.ts';
 import { checkManager, compileManager, isManaged } from './managers/managers.ts';
 import { withoutDeclinedStore } from './own-database.ts';
-import { checkPostgres, checkServerSecret } from './postgres.ts';
 import { compileRegion } from './region.ts';
 import { withReplicas } from './replicas.ts';
 import { compileRoute } from './route.ts';
 import { compileRunners } from './runners.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
+import { checkServerSecret, checkServerStore } from './server-store.ts';
 import { checkCarry, checkKind, compileSite } from './site.ts';
 import { compileState } from './state.ts';
 import { checkTransition, compileTransition } from './transition.ts';
@@ -95,7 +95,7 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
     ...checkCompanions(asked, bound, hostFacts),
     ...checkRelations(asked, bound),
     ...checkErrorPages(asked, bound),
-    ...checkPostgres(asked, bound),
+    ...checkServerStore(asked, bound),
     ...checkTransition(asked, bound, hostFacts),
     ...checkWritableHere(asked, bound, hostFacts),
     ...checkManager({ fleet, bound, asked, host: hostFacts }),

@@ -33,6 +33,7 @@ export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
     // A recipe may list migrations that its binding does not permit. Those never run.
     migration: transition !== undefined && (transition.kind !== 'none' || transition.everyRelease !== undefined),
     postgres: state?.postgres !== undefined,
+    mysql: state?.mysql !== undefined,
     'stored-secret': secrets.some((one) => 'storedFor' in one),
     route: Boolean(route),
     acme: route?.tls?.acme === true,

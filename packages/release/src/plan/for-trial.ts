@@ -31,11 +31,13 @@ export function forTrial(bound: BindingDocument, asked: RecipeDocument, { variab
     const parts = [value].flat().map((part) => (typeof part === 'object' && 'slot' in part ? `{${part.slot}}` : part));
     environment[name] = parts.every((part) => typeof part === 'string') ? parts.join('') : madeUp(name);
   }
-  const hasServer = state?.store.some(({ kind }) => isServerKind(kind)) && binding.state?.own_database !== true;
+  const server = binding.state?.own_database ? undefined : state?.store.find(({ kind }) => isServerKind(kind));
   const granted: Binding['state'] = state && {
     root: '/nonexistent',
     ...binding.state,
-    postgres: hasServer ? { secret: MADE_UP } : undefined,
+    postgres: undefined,
+    mysql: undefined,
+    ...(server && { [server.kind]: { secret: MADE_UP } }),
     overlap: false,
     transition: 'migrate',
     irreversible_cut: 'permit',

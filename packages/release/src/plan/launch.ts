@@ -6,8 +6,8 @@ import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue } from '../
 import { hasSocket, IMAGE_ARTIFACT, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileIdentity } from './identity.ts';
-import { carriesLogin } from './postgres.ts';
 import { compileSecrets, withoutSecrets } from './secrets.ts';
+import { carriesLogin } from './server-store.ts';
 import { compileWritable } from './writable.ts';
 
 /** The artifact that a sealed interpreter is installed as. */

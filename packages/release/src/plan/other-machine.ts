@@ -41,6 +41,7 @@ export const IN_BINDING: readonly Use[] = [
   ['migration', { at: ['state', 'transition'], when: isNot('none'), feature: 'migrations' }],
   ['migration', { at: ['state', 'backup_on_deploy'], when: isNot(false), feature: 'backups' }],
   ['postgres', { at: ['state', 'postgres'], feature: 'PostgreSQL stores' }],
+  ['mysql', { at: ['state', 'mysql'], feature: 'MySQL stores' }],
   ['backup', { at: ['state', 'backup_root'], feature: 'backups' }],
   ['backup', { at: ['state', 'backup_schedule'], feature: 'backups' }],
   [

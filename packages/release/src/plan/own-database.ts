@@ -1,7 +1,7 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import { isServerKind, serverStoreOf } from '../model/traits.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
-import { carriesLogin } from './postgres.ts';
+import { carriesLogin } from './server-store.ts';
 
 interface Documents {
   readonly binding: BindingDocument;
@@ -9,7 +9,7 @@ interface Documents {
 }
 
 /**
- * `state.own_database` in place of `state.postgres` declines the recipe's PostgreSQL store. The release command goes
+ * `state.own_database` in place of a server declines the recipe's store in that server. The release command goes
  * too, because its rehearsal would have no copy of that database.
  */
 export function withoutDeclinedStore({ binding: bound, recipe: asked }: Documents): Partial<Documents> {

@@ -58,7 +58,7 @@ test('overlap permits replicas, and files beside the database rule out both', ()
 
 test('a fault in a recipe’s stores names its cause', () => {
   const of = (...args: Parameters<typeof recipeText>) => faultLines(parseRecipe(recipeText(...args), 'r.toml')).join();
-  assert.match(of([DATABASE, { ...DATABASE, id: 'other' }]), /^[^,]*at most one PostgreSQL store$/);
+  assert.match(of([DATABASE, { ...DATABASE, id: 'other' }]), /^[^,]*at most one store in a database server$/);
   assert.match(of([{ ...DATABASE, path: 'db' }]), /has no files/);
   assert.match(of([{ id: 'db', kind: 'sqlite' }]), /missing-field state\.store\[0\]\.path is missing/);
   assert.match(of([DATABASE], {}, 'idunn'), /needs health\.kind/);

@@ -1,12 +1,13 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { refusedCell } from '../combinations/cells.ts';
+import { FEATURES } from '../combinations/features.ts';
 import { placesOfPlan, type TargetPlace } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import { hasOwnUser } from '../model/own-user.ts';
 import type { Plan } from '../model/plan.ts';
-import { traitsOf } from '../model/traits.ts';
+import { serverStoreOf, traitsOf } from '../model/traits.ts';
 import { podContractOf } from './managers/kubernetes.ts';
 
 /** The maximum number of replicas of one target. */
@@ -33,6 +34,9 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
   const { state, launch, rollout } = plan;
   if (count === 1) return null;
   if (count > REPLICA_LIMIT) return `a service has at most ${REPLICA_LIMIT} replicas`;
+  const server = serverStoreOf(state)?.kind;
+  const byStore = server && refusedCell(server, ['replicas']);
+  if (byStore) return `only one process may use ${FEATURES[byStore.feature]}`;
   if (state !== null && state.fence !== 'sessions-ended') {
     const what = traitsOf(state).hasServer ? 'files beside its database' : '[state]';
     return `it has ${what}, which only one process may write`;

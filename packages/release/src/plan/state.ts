@@ -1,8 +1,8 @@
 import type { Binding } from '../binding/schema.ts';
 import type { StateContract } from '../model/plan.ts';
-import { isServerKind } from '../model/traits.ts';
+import { isServerKind, traitsOf } from '../model/traits.ts';
 import type { Recipe } from '../recipe/schema.ts';
-import { compilePostgres } from './postgres.ts';
+import { compileServerStore } from './server-store.ts';
 
 export function compileState(recipe: Recipe, binding: Binding): StateContract | null {
   const { state: asked, health, process = [] } = recipe;
@@ -15,17 +15,19 @@ export function compileState(recipe: Recipe, binding: Binding): StateContract | 
   const fenceOfStores = epochFences ? 'epoch-raised' : 'tree-empty';
   // Scripts may copy the backup of a migration or of `backup_on_deploy` as a file, so that changes only on request.
   const isInParts = granted.backup_in_parts ?? recipe.release_command !== undefined;
-  return {
+  const server = compileServerStore(recipe, binding);
+  const state: StateContract = {
     // F20: the identity belongs to the target and outlives every release.
     stateId: granted.id ?? target,
     schema: asked.schema,
     accepts: [...new Set([asked.schema, ...asked.accepts])],
     root: granted.root,
     stores: stores.map(({ id, kind, path }) => ({ id, kind, path })),
-    ...compilePostgres(recipe, binding),
+    ...server,
     ...(isInParts && stores.some(({ kind }) => kind === 'files') && { backupInParts: true }),
     ...(granted.group === undefined ? {} : { group: granted.group }),
     lease: hasRows ? 'rows' : 'file',
-    fence: stores.length === 0 ? 'sessions-ended' : fenceOfStores,
+    fence: fenceOfStores,
   };
+  return stores.length === 0 && traitsOf(state).isFencedByLogin ? { ...state, fence: 'sessions-ended' } : state;
 }

@@ -14,7 +14,7 @@ export function checkStores(document: Document, { state, health }: Sections<Reci
     ];
     if (!isServerKind(kind)) return path === '' ? fault('path', 'missing-field', ' is missing') : [];
     if (index !== first)
-      return fault('kind', 'invalid-value', `: a service has at most one ${SERVER_NAMES[kind]} store`);
+      return fault('kind', 'invalid-value', `: a service has at most one store in a database server`);
     if (health?.kind === 'idunn') {
       return fault(
         'kind',

@@ -218,7 +218,7 @@ export function slotNeeds(
   const store = declared.state === 'unreadable' ? null : declared.state.find(({ id }) => id === name);
   const isInServer = store && isServerKind(store.kind);
   if (isLoginSlot(slot) && store !== null && !isInServer) {
-    return `a [[state.store]] with the id "${name}" and kind = "postgres"`;
+    return `a [[state.store]] with the id "${name}" and kind = "postgres" or "mysql"`;
   }
   switch (kind) {
     case 'state-root':

@@ -202,8 +202,8 @@ const state = z.strictObject({
     .array(
       z.strictObject({
         id,
-        kind: z.enum(['sqlite', 'files', 'postgres']),
-        /** Empty only for a PostgreSQL store. */
+        kind: z.enum(['sqlite', 'files', 'postgres', 'mysql']),
+        /** Empty only for a store in a server. */
         path: relativePath.optional().transform((path) => path ?? ''),
         mount: writablePath.optional(),
       }),

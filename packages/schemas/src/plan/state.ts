@@ -4,12 +4,12 @@ import { secret } from './secret.ts';
 
 export const stateStore = z.object({
   id: z.string(),
-  kind: z.enum(['sqlite', 'files', 'postgres']),
+  kind: z.enum(['sqlite', 'files', 'postgres', 'mysql']),
   /** Relative to the state root. */
   path: z.string(),
 });
 
-/** A store in a PostgreSQL server. Its database is named after the state's id. */
+/** A store in a database server. Its database is named after the state's id. */
 export const postgresStore = z.object({
   id: z.string(),
   /** Holds Idunn's own URL of the server. No program gets it. */
@@ -34,6 +34,8 @@ export const state = z.object({
   /** The stores in the root. */
   stores: z.array(stateStore),
   postgres: z.exactOptional(postgresStore),
+  /** In MySQL or MariaDB. It has no `pooler` and no `overlap`, and its lease is a file in the state root. */
+  mysql: z.exactOptional(postgresStore),
   /** A deployment's backup of many files is a directory, which shares unchanged files with earlier ones. */
   backupInParts: z.exactOptional(z.literal(true)),
   /**

@@ -20,19 +20,19 @@ type MaybeState = StateContract | null | undefined;
 
 /** Without a state, every trait is false. */
 export function traitsOf(state: MaybeState): StateTraits {
-  const postgres = state?.postgres;
+  const [postgres, server] = [state?.postgres, state?.postgres ?? state?.mysql];
   return {
-    hasServer: postgres !== undefined,
-    hasFiles: Boolean(state && (postgres === undefined || state.stores.length > 0)),
+    hasServer: server !== undefined,
+    hasFiles: Boolean(state && (server === undefined || state.stores.length > 0)),
     isFencedByLogin: postgres !== undefined,
     mayOverlap: postgres?.overlap === true,
-    comparesEveryRelease: postgres !== undefined,
-    backsUpEveryRelease: postgres?.backupOnDeploy === true,
+    comparesEveryRelease: server !== undefined,
+    backsUpEveryRelease: server?.backupOnDeploy === true,
   };
 }
 
 /** The kinds of store that are in a server, each with its name for messages. */
-export const SERVER_NAMES = { postgres: 'PostgreSQL' } as const;
+export const SERVER_NAMES = { postgres: 'PostgreSQL', mysql: 'MySQL' } as const;
 export type ServerKind = keyof typeof SERVER_NAMES;
 
 /** A store of any other kind has a path in the state root. */
@@ -42,9 +42,12 @@ export const isServerKind = (kind: string): kind is ServerKind => Object.hasOwn(
 export type WithServer<Fields> = { readonly [Kind in ServerKind]?: Fields | undefined };
 
 /** The store in a server, of which there is at most one. */
-export const serverStoreOf = <Fields extends object>(
+export function serverStoreOf<Fields extends object>(
   state: WithServer<Fields> | null | undefined,
-): (Fields & { readonly kind: ServerKind }) | undefined => state?.postgres && { ...state.postgres, kind: 'postgres' };
+): (Fields & { readonly kind: ServerKind }) | undefined {
+  if (state?.postgres) return { ...state.postgres, kind: 'postgres' };
+  return state?.mysql && { ...state.mysql, kind: 'mysql' };
+}
 
 /** The part of a state that lies in its root. */
-export const withoutServer = ({ postgres: _server, ...state }: StateContract): StateContract => state;
+export const withoutServer = ({ postgres: _one, mysql: _other, ...state }: StateContract): StateContract => state;

@@ -29,7 +29,7 @@ export const manifestSchema = z.object({
     .int()
     .min(0)
     .max(2 ** 48),
-  stores: z.array(z.object({ id: name, kind: z.enum(['sqlite', 'files', 'postgres']), path: storePath })),
+  stores: z.array(z.object({ id: name, kind: z.enum(['sqlite', 'files', 'postgres', 'mysql']), path: storePath })),
   /** The first few entries of the state root that were omitted or not copied exactly. */
   flaws: z.array(z.string()),
   /**

@@ -134,7 +134,9 @@ export class RestoreStaging {
     for (const kind of Object.keys(SERVER_NAMES) as ServerKind[]) {
       if ((await this.#deps.servers?.[kind]?.readDump(file, stateOf(plan)))?.ok !== true) continue;
       const reason = `${file} is a ${SERVER_NAMES[kind]} dump, and ${plan.target} has no such store.`;
-      return refused(refusal(`${kind}-not-used`, reason));
+      const remedy = `Declare a [[state.store]] with kind = "${kind}" in its recipe, and ${kind} in [state] of its binding.`;
+      // The engine and older records know one code for this, whatever the server.
+      return refused(refusal('postgres-not-used', reason, { remedy }));
     }
     return null;
   }

@@ -8,12 +8,20 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import type { Path } from '../configuration/path.ts';
 import { isLoginSlot } from '../model/login.ts';
 import type { PostgresStore, StateContract } from '../model/plan.ts';
+import { isServerKind, SERVER_NAMES, type ServerKind, serverStoreOf } from '../model/traits.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { sourceOf } from './secrets.ts';
 
 /** A role's name has at most 63 bytes, and also holds an activation and an epoch. */
 const STATE_ID_LIMIT = 30;
+
+/** The fields of a binding's state that need one kind of store. */
+const NEEDS_KIND = [
+  ['postgres', 'postgres'],
+  ['overlap', 'postgres'],
+  ['mysql', 'mysql'],
+] as const;
 
 export const carriesLogin = (value: BoundVariable): boolean => slotsOfVariable(value).some(isLoginSlot);
 
@@ -26,44 +34,44 @@ function variablesOf({ service }: Recipe, { environment }: Binding): [name: stri
   });
 }
 
-/** The recipe's PostgreSQL store and the binding's server must both be there, or neither (I11). */
-export function checkPostgres(asked: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
+/** The recipe's store in a server and the binding's server must both be there, or neither (I11). */
+export function checkServerStore(asked: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
   const { recipe } = asked;
   const { state } = binding;
   if (recipe.state === undefined || state === undefined) return [];
-  const index = recipe.state.store.findIndex(({ kind }) => kind === 'postgres');
+  const index = recipe.state.store.findIndex(({ kind }) => isServerKind(kind));
   const store = recipe.state.store[index];
   const at = ['state', 'store', index];
   const notAdmitted = (message: string, grant: Path): ConfigFault =>
     faultAt(asked.document, at, 'not-admitted', message, document.place(grant));
   const invalid = (path: Path, message: string): ConfigFault => faultAt(document, path, 'invalid-value', message);
-  if (store === undefined) {
-    return (['postgres', 'overlap'] as const).flatMap((field) => {
-      const message = `state.${field} needs a [[state.store]] with kind = "postgres" in the recipe`;
-      return state[field] ? [faultAt(document, ['state', field], 'not-requested', message)] : [];
-    });
+  const faults = NEEDS_KIND.flatMap(([field, kind]) => {
+    const message = `state.${field} needs a [[state.store]] with kind = "${kind}" in the recipe`;
+    return state[field] && store?.kind !== kind ? [faultAt(document, ['state', field], 'not-requested', message)] : [];
+  });
+  if (store === undefined || !isServerKind(store.kind)) return faults;
+  const { kind } = store;
+  const what = `a ${SERVER_NAMES[kind]} store`;
+  if (state[kind] === undefined) {
+    return [notAdmitted(`${what} needs ${kind} = { secret = "${kind}" } in [state] of the binding`, ['state'])];
   }
-  if (state.postgres === undefined) {
-    return [
-      notAdmitted('a PostgreSQL store needs postgres = { secret = "postgres" } in [state] of the binding', ['state']),
-    ];
-  }
-  const cell = refusedCell('postgres', placesOfBinding(binding));
-  const inRegion = 'a PostgreSQL store in a region: not yet supported';
-  const faults = cellFaults(cell, document, ['state', 'postgres'], 'feature-not-yet-supported', inRegion);
+  // A cluster refuses the field by itself.
+  const cell = refusedCell(kind, placesOfBinding(binding));
+  const where = `${what} ${cell?.place === 'region' ? 'in a region' : 'with replicas'}: not yet supported`;
+  faults.push(...cellFaults(cell, document, ['state', kind], 'feature-not-yet-supported', where));
   if ((state.id ?? binding.target).length > STATE_ID_LIMIT) {
     const message = `state.id names the database, and has at most ${STATE_ID_LIMIT} characters: set a shorter one`;
     faults.push(invalid(['state', 'id'], message));
   }
   if (state.transition === 'fresh-root') {
-    faults.push(invalid(['state', 'transition'], 'a PostgreSQL store has no root to set aside: use "migrate"'));
+    faults.push(invalid(['state', 'transition'], `${what} has no root to set aside: use "migrate"`));
   }
   const variables = variablesOf(recipe, binding);
   if (variables.length === 0) {
     const message =
       `the program gets no login: write DATABASE_URL = "{state-url:${store.id}}" in [environment] of the binding, ` +
       'and list DATABASE_URL in service.required_environment. To keep a database of your own, write ' +
-      'own_database = true in place of postgres in [state]';
+      `own_database = true in place of ${kind} in [state]`;
     faults.push(notAdmitted(message, ['environment']));
   }
   for (const [name, text] of variables) {
@@ -73,17 +81,18 @@ export function checkPostgres(asked: RecipeDocument, { binding, document }: Bind
   return faults;
 }
 
-/** Omitted without a PostgreSQL store, so the digests of other plans are unaffected. */
-export function compilePostgres(recipe: Recipe, binding: Binding): Pick<StateContract, 'postgres'> {
+/** Omitted without a server, so the digests of other plans are unaffected. */
+export function compileServerStore(recipe: Recipe, binding: Binding): Pick<StateContract, ServerKind> {
   const stores = recipe.state?.store ?? [];
-  const store = stores.find(({ kind }) => kind === 'postgres');
+  const store = stores.find(({ kind }) => isServerKind(kind));
   const { state, rollout } = binding;
-  if (store === undefined || state?.postgres === undefined) return {};
-  const { secret, pooler } = state.postgres;
+  const server = serverStoreOf(state);
+  if (store === undefined || state === undefined || server === undefined) return {};
+  const [{ kind, secret }, pooler] = [server, state.postgres?.pooler];
   // Only one process may write files or SQLite (I1).
   const overlap = state.overlap === true && stores.length === 1 && rollout.strategy !== 'stop-then-start';
   return {
-    postgres: {
+    [kind]: {
       id: store.id,
       secret: sourceOf(binding, secret),
       ...(pooler !== undefined && { pooler }),
@@ -95,24 +104,31 @@ export function compilePostgres(recipe: Recipe, binding: Binding): Pick<StateCon
 }
 
 /** The state as far as the binding alone defines it. That is enough to check its server, and for nothing else. */
-export function boundPostgres(binding: Binding): (StateContract & { readonly postgres: PostgresStore }) | null {
+export function boundServerState(binding: Binding): StateContract | null {
   const { state, target } = binding;
-  if (state?.postgres === undefined) return null;
-  const { secret, pooler } = state.postgres;
-  const postgres = {
+  const server = serverStoreOf(state);
+  if (state === undefined || server === undefined) return null;
+  const [{ kind, secret }, pooler] = [server, state.postgres?.pooler];
+  const store = {
     id: 'db',
     secret: sourceOf(binding, secret),
     ...(pooler !== undefined && { pooler }),
     variables: {},
   };
   const ofRecipe = { schema: target, accepts: [], stores: [], lease: 'file', fence: 'sessions-ended' } as const;
-  return { ...ofRecipe, stateId: state.id ?? target, root: state.root, postgres };
+  return { ...ofRecipe, stateId: state.id ?? target, root: state.root, [kind]: store };
+}
+
+export function boundPostgres(binding: Binding): (StateContract & { readonly postgres: PostgresStore }) | null {
+  const state = boundServerState(binding);
+  return state?.postgres === undefined ? null : { ...state, postgres: state.postgres };
 }
 
 /** Idunn's own URL can open any role, so a program that had it could never be locked out (P1). */
 export function checkServerSecret({ binding, document }: BindingDocument, given: readonly string[]): ConfigFault[] {
-  const name = binding.state?.postgres?.secret;
-  if (name === undefined || !given.includes(name)) return [];
+  const server = serverStoreOf(binding.state);
+  if (server === undefined || !given.includes(server.secret)) return [];
+  const { kind, secret: name } = server;
   const message = `the secret "${name}" is Idunn's own login, and no program may get it: use "{state-url:ID}" instead`;
-  return [faultAt(document, ['state', 'postgres'], 'invalid-value', message)];
+  return [faultAt(document, ['state', kind], 'invalid-value', message)];
 }
