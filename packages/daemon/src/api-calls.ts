@@ -40,6 +40,7 @@ import type { Drivers } from './drivers.ts';
 import { ExecRegistry } from './exec/registry.ts';
 import { createExecService } from './exec/service.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
+import { appStatus } from './fleet/apps.ts';
 import { plannedPolicy } from './fleet/planned-policy.ts';
 import { forwardedCheck } from './forwarded-check.ts';
 import { createGraph } from './graph/graph.ts';
@@ -136,6 +137,7 @@ export function apiParts(
       }
       return found;
     },
+    appOf: (target) => appStatus(fleet.last.fleet, target),
     subjectOf: (target, commit) => drivers.subjects.of(target, commit),
     async version() {
       return {

@@ -18,6 +18,7 @@ export * from './state/adopt/index.ts';
 export * from './state/backups/index.ts';
 export * from './state/migration/index.ts';
 export * from './state/postgres/index.ts';
+export * from './state/redis/index.ts';
 export * from './state/sqlite-lease/index.ts';
 export * from './state/store/index.ts';
 export { createBackground, type InBackground, inForeground } from './system/background/background.ts';

@@ -39,6 +39,8 @@ export const backup = z.object({
   /** How many of these bytes are holes in sparse files. */
   holeBytes: z.exactOptional(z.int()),
   digest,
+  /** The app's parts that have data outside its stores, each with the backup that was taken with this one. */
+  parts: z.exactOptional(z.array(z.object({ target: z.string(), file: z.string().nullable() }))),
   /** In a listing: whether the bucket held it at the last upload. Absent without `[offsite]`, or while unknown. */
   offsite: z.exactOptional(z.boolean()),
 });

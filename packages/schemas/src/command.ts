@@ -89,7 +89,14 @@ export const commandRequest = z.discriminatedUnion('kind', [
 ]);
 
 const batchTargets = z
-  .array(z.strictObject({ target: name, ref: z.string().min(1).max(255).nullable(), artifacts }))
+  .array(
+    z.strictObject({
+      target: name,
+      ref: z.string().min(1).max(255).nullable(),
+      artifacts,
+      triedCommit: choices.triedCommit,
+    }),
+  )
   .min(1)
   .refine((list) => new Set(list.map(({ target }) => target)).size === list.length, 'each target is named once');
 

@@ -92,6 +92,10 @@ export interface TargetRecovery {
   readonly isInRegion: boolean;
   /** Its state has a PostgreSQL database, whose server may have outlived the machine. */
   readonly hasDatabase?: true;
+  /** It is a server that Idunn runs. `store`: its data is in the backups of its apps, so it starts empty. */
+  readonly server?: 'store' | 'snapshot';
+  /** The server of Idunn's own that its database is in. */
+  readonly databaseIn?: string;
   /** `isClaimed`: the root holds a state that Idunn has owned. */
   readonly state: { readonly root: string; readonly isClaimed: boolean; readonly backup: StoredBackup | null } | null;
   /** The target's origin, if that is a local repository, and the Git bundle with its commits. */

@@ -152,6 +152,18 @@ export const targetStatus = z.object({
   url: z.exactOptional(z.string()),
   /** The subject line of the commit that is serving, or that served last. Omitted if unknown. */
   commitSubject: z.exactOptional(z.string()),
+  /** The app that it is a server or sibling of. */
+  partOf: z.exactOptional(z.string()),
+  /** An app's parts. `server` is the kind of a server. `sharesSource`: it is built from the app's own branch. */
+  parts: z.exactOptional(
+    z.array(
+      z.object({
+        target: z.string(),
+        server: z.exactOptional(z.string()),
+        sharesSource: z.exactOptional(z.literal(true)),
+      }),
+    ),
+  ),
   /** Omitted for a target on the daemon's own machine. */
   machine: z.exactOptional(targetMachine),
   /** Set while `idunn adopt` is neither finished nor undone. `next` is the command to run next. */

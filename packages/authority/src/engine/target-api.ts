@@ -12,6 +12,8 @@ export type { WaitNote };
 type AddedByDaemon =
   | 'health'
   | 'commitSubject'
+  | 'partOf'
+  | 'parts'
   | 'machine'
   | 'adoption'
   | 'maintenance'

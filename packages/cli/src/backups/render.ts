@@ -6,7 +6,7 @@ import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
 export function renderBackup(what: 'backed up' | 'intact', backup: BackupAnswer, style: Style): string[] {
-  const { target, takenAt, file, stores, stateSchema, flaws, warnings = [] } = backup;
+  const { target, takenAt, file, stores, stateSchema, flaws, warnings = [], parts = [] } = backup;
   const names = stores.map(({ kind, path }) => (isServerKind(kind) ? `the ${SERVER_NAMES[kind]} database` : path));
   const doubt = what === 'intact' ? 'unchanged, but may not be consistent:' : 'copied, but may not be consistent:';
   const head = backup.unverified === true ? style.note(doubt) : style.good(`${signsOf(style).yes} ${what}:`);
@@ -17,6 +17,9 @@ export function renderBackup(what: 'backed up' | 'intact', backup: BackupAnswer,
       ['  stores', `${printable(names.join(', '))} (${bytes(backup.contentBytes)})`],
       ['  schema', printable(`${stateSchema}, under commit ${short(backup.revision)}`)],
       ...flaws.map((flaw) => [`  ${style.note('note')}`, printable(flaw)]),
+      ...parts.flatMap((part) =>
+        part.file === null ? [[`  ${style.note('lacks')}`, `the data of ${part.target}`]] : [],
+      ),
       ...warnings.map((warning) => [`  ${style.note('warning')}`, printable(warning)]),
     ]),
   ];
@@ -28,6 +31,7 @@ const servedThen = ({ kind, revision }: Backups['backups'][number]): string =>
 
 export function renderBackups({ target, directory, schedule, backups, unreadable }: Backups, style: Style): string[] {
   const showsOffsite = backups.some(({ offsite }) => offsite !== undefined);
+  const parts = backups[0]?.parts?.map((part) => part.target) ?? [];
   const rows = backups.map((one) =>
     [
       dateTimeOf(one.takenAt),
@@ -36,12 +40,12 @@ export function renderBackups({ target, directory, schedule, backups, unreadable
       one.stateSchema,
       one.actor,
       ...(showsOffsite ? [one.offsite === true ? 'yes' : 'no'] : []),
+      ...parts.map((name) => (one.parts?.find((part) => part.target === name)?.file ? 'yes' : 'no')),
       one.reason === null ? one.file : `${one.file}  (${one.reason}${servedThen(one)})`,
     ].map(printable),
   );
-  const head = ['taken', 'kind', 'size', 'schema', 'by', ...(showsOffsite ? ['off-site'] : []), 'file'].map((word) =>
-    style.dim(word),
-  );
+  const more = [...(showsOffsite ? ['off-site'] : []), ...parts.map((name) => `with ${name}`)];
+  const head = ['taken', 'kind', 'size', 'schema', 'by', ...more, 'file'].map((word) => style.dim(word));
   const none = `${target} has no backup in ${printable(directory)}; idunn backup ${target} takes one.`;
   return [
     ...(rows.length === 0 ? [none] : table([head, ...rows])),

@@ -8,6 +8,7 @@ import {
   type RefusalAnswer,
 } from '@idunn/client';
 import { zoneWarning } from '@idunn/kernel/text';
+import { type AppPart, movedLine, readParts, staysAsItIs } from '../apps/members.ts';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import { leftOut } from '../deploy/left-out.ts';
 import type { PushOptions } from '../deploy/push.ts';
@@ -34,6 +35,8 @@ export interface BatchOptions extends CommonOptions, FollowOptions {
   readonly cache?: boolean;
   readonly at?: string;
   readonly timeZone?: string;
+  /** The parts of the apps that are deployed. */
+  readonly parts?: readonly AppPart[];
 }
 
 const PROFILE = 'profile:';
@@ -57,10 +60,10 @@ export async function batchCommand(
     refuse(environment, context.json, { code: 'words-invalid', reason, remedy: 'Run one command for each service.' });
     return EXIT.usage;
   }
-  const asked =
+  const { asked, parts } =
     kind === 'up'
-      ? await withRefs(context, names.value, options)
-      : names.value.map((target) => ({ target, ref: answered(null) }));
+      ? await toDeploy(context, subjects, names.value, options)
+      : { asked: names.value.map((target) => ({ target, ref: answered(null) })), parts: [] };
   const unpushed = asked.flatMap(({ target, ref }) => (ref.ok ? [] : reject(context, target, ref.refusal)));
   const targets = asked.flatMap(({ target, ref }) => (ref.ok ? { target, ref: ref.value } : []));
   if (targets.length === 0 || (unpushed.length > 0 && options.at !== undefined)) return worstExit(unpushed);
@@ -70,9 +73,23 @@ export async function batchCommand(
   const exits = [...unpushed];
   for (const [home, own] of Map.groupBy(targets, ({ target }) => homes.get(target) ?? null)) {
     const id = home !== null && options.operationId !== undefined && { operationId: `${options.operationId}:${home}` };
-    exits.push(await runBatch(context, { kind, title, targets: own }, { ...options, ...id }));
+    exits.push(await runBatch(context, { kind, title, targets: own }, { ...options, ...id, parts }));
   }
   return worstExit(exits);
+}
+
+/** `idunn up APP`, as one batch with its parts. */
+export async function upWithParts(
+  context: Context,
+  app: BatchRequest['targets'][number],
+  options: BatchOptions & { readonly parts: readonly AppPart[] },
+): Promise<number> {
+  const targets = [app];
+  for (const { target, ref } of await partsWithRefs(context, options.parts, options)) {
+    if (!ref.ok) return reject(context, target, ref.refusal);
+    targets.push({ target, ref: ref.value });
+  }
+  return runBatch(context, { kind: 'up', title: `up ${app.target}`, targets }, options);
 }
 
 /** Submits the batch and follows it. Repeating an operation id follows the original batch. */
@@ -103,6 +120,15 @@ export async function runBatch(
   };
   const taken = await askUntilAnswered(context, operationId, () => client.submitBatch(request));
   if (!taken.ok && lacksBatches(taken.refusal) && time === undefined) return oneByOne(context, request, options);
+  const guessed = !taken.ok && taken.refusal.code === 'guess-unconfirmed' ? Object(taken.refusal.detail).target : null;
+  const untried = targets.find(({ target, triedCommit }) => target === guessed && triedCommit === undefined);
+  if (!taken.ok && untried !== undefined) {
+    const { confirmGuesses } = await import('../try/first-up.ts');
+    const tried = await confirmGuesses(context, untried, taken.refusal, options.from);
+    if (!tried.ok) return reject(context, untried.target, tried.refusal);
+    const again = targets.map((one) => (one === untried ? { ...one, triedCommit: tried.value } : one));
+    return runBatch(context, { kind, title, targets: again }, { ...options, operationId }, alone);
+  }
   if (!taken.ok) {
     const isDenied = ['access-denied', 'operator-only'].includes(taken.refusal.code);
     const why = isDenied ? (alone ?? taken.refusal) : ofOlderDaemon(taken.refusal);
@@ -110,7 +136,12 @@ export async function runBatch(
   }
   const newest = targets.flatMap(({ target, ref }) => (kind === 'up' && ref === null ? target : []));
   environment.err.write(await leftOut(context, newest));
-  if (taken.value.state !== 'scheduled') return followBatch(context, taken.value, options);
+  const { parts = [] } = options;
+  const tellMoved = ({ targets: ended }: BatchAnswer): void => {
+    const staying = parts.filter(staysAsItIs).map(({ target }) => target);
+    if (parts.length > 0 && !json) printLines(environment.out, [movedLine(ended, staying)]);
+  };
+  if (taken.value.state !== 'scheduled') return followBatch(context, taken.value, options, tellMoved);
   // The four fields that every line of `up --json` has.
   const line = { event: 'batch', at: taken.value.acceptedAt, target: null, transaction: null };
   if (json) printJson(environment, { ...line, ...taken.value });
@@ -169,7 +200,8 @@ export async function planBatch(
   const names = await targetsOf(context.client, subjects);
   if (!names.ok) return refuse(environment, context.json, names.refusal);
   const targets: BatchRequest['targets'] = [];
-  for (const { target, ref } of await withRefs(context, names.value, { ...options, preview: true })) {
+  const { asked } = await toDeploy(context, subjects, names.value, { ...options, preview: true });
+  for (const { target, ref } of asked) {
     if (!ref.ok) return refuse(environment, context.json, ref.refusal);
     targets.push({ target, ref: ref.value });
   }
@@ -198,13 +230,34 @@ export async function aboutBatch(
   return show(opened.value, Promise.resolve(found), () => [`${id} had ended already. Its incidents close.`]);
 }
 
-async function withRefs(
+type Asked = { readonly target: string; readonly ref: Answer<string | null> }[];
+
+/** The named services and their parts, each with its ref. `profile:APP` means what `APP` does. */
+async function toDeploy(
   context: Context,
-  targets: readonly string[],
+  subjects: readonly string[],
+  names: readonly string[],
   options: Partial<PushOptions>,
-): Promise<{ readonly target: string; readonly ref: Answer<string | null> }[]> {
-  const asked = [];
-  for (const target of targets) asked.push({ target, ref: await refToDeploy(context, target, options) });
+): Promise<{ readonly asked: Asked; readonly parts: readonly AppPart[] }> {
+  const parts = (await readParts(context, names)).filter(({ target }) => !subjects.includes(target));
+  const asked: Asked = [];
+  for (const target of names.filter((name) => parts.every((part) => part.target !== name))) {
+    asked.push({ target, ref: await refToDeploy(context, target, options) });
+  }
+  return { asked: [...asked, ...(await partsWithRefs(context, parts, options))], parts };
+}
+
+/** `--ref` and `--from` name a commit of the app, so they apply only to the parts that are built from its branch. */
+async function partsWithRefs(
+  context: Context,
+  parts: readonly AppPart[],
+  options: Partial<PushOptions>,
+): Promise<Asked> {
+  const { ref: _ref, from: _from, ...others } = options;
+  const asked: Asked = [];
+  for (const { target, sharesSource } of parts.filter((part) => !staysAsItIs(part))) {
+    asked.push({ target, ref: await refToDeploy(context, target, sharesSource ? options : others) });
+  }
   return asked;
 }
 

@@ -31,7 +31,12 @@ function beginsMore({ state, targets, parallel }: BatchAnswer): boolean {
  * Shows a batch until it ends, the user interrupts, or the timeout expires. The batch continues when the command stops
  * following it.
  */
-export async function followBatch(context: Context, first: BatchAnswer, options: FollowOptions): Promise<number> {
+export async function followBatch(
+  context: Context,
+  first: BatchAnswer,
+  options: FollowOptions,
+  onEnd?: (batch: BatchAnswer) => void,
+): Promise<number> {
   const { environment, client, json, server } = context;
   const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
   const stop = new AbortController();
@@ -73,6 +78,7 @@ export async function followBatch(context: Context, first: BatchAnswer, options:
   }
   const exits = batch.targets.map(exitOf);
   if (batch.state === 'ended') {
+    onEnd?.(batch);
     for (const one of batch.targets.filter((target) => target.kind === 'up' && exitOf(target) === EXIT.done)) {
       exits.push(await awaitCertificates(context, one.target, untilMs));
     }

@@ -77,7 +77,12 @@ test('up in plain lines ends with one sentence that says what is admitted', asyn
         'write gap 4\\.6 ms, 3 requests held for at most 12 ms, 0 failed\\)\\.\\n$',
     ),
   );
-  assert.deepEqual(asked[0]?.body, { kind: 'up', operationId: 'op-1', target: 'ghostlight', ref: null });
+  assert.deepEqual(asked.find(({ body }) => body !== null)?.body, {
+    kind: 'up',
+    operationId: 'op-1',
+    target: 'ghostlight',
+    ref: null,
+  });
 });
 
 test('a gap that began long before the deployment is no gap of it', async (t) => {
@@ -266,7 +271,7 @@ test('takeover needs a name typed out when nobody can be asked', async (t) => {
   assert.equal(await run(environment(['takeover', 'ghostlight'])), 2);
   assert.equal(asked.length, 0);
   assert.equal(await run(environment(['takeover', 'ghostlight', '--confirm', 'old/ghostlight', '--json'])), 0);
-  assert.deepEqual(asked[0]?.body, {
+  assert.deepEqual(asked.find(({ body }) => body !== null)?.body, {
     kind: 'takeover',
     operationId: 'op-1',
     target: 'ghostlight',
@@ -286,7 +291,7 @@ test('takeover says whom it sets aside and what ends, before it asks for the nam
   };
   assert.equal(await run({ ...environment(['takeover', 'ghostlight']), ask }), 0);
   assert.match(questions.join(''), /unrecorded process .*: Idunn stops its processes on this machine/);
-  assert.deepEqual(asked[0]?.body, {
+  assert.deepEqual(asked.find(({ body }) => body !== null)?.body, {
     kind: 'takeover',
     operationId: 'op-1',
     target: 'ghostlight',

@@ -24,7 +24,7 @@ const atOnce = {
 test('I12: a daemon that dies before it answers is asked again, under the same operation id', async (t) => {
   const { environment, asked, err } = await stage(t, { 'POST /v1/commands': dying(3) });
   assert.equal(await run(environment(['up', 'ghostlight', '--detach'], atOnce)), 4);
-  const ids = asked.map(({ body }) => (body as { operationId: string }).operationId);
+  const ids = asked.flatMap(({ body }) => (body as { operationId: string } | null)?.operationId ?? []);
   assert.deepEqual(ids, ['op-1', 'op-1', 'op-1', 'op-1']);
   assert.match(err.join(''), /disconnected before it answered/);
 });

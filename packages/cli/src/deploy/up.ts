@@ -1,5 +1,6 @@
 import type { CommandRequest, RefusalAnswer } from '@idunn/client';
 import type { Digest } from '@idunn/kernel';
+import { readParts, staysAsItIs } from '../apps/members.ts';
 import { type CommonOptions, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
@@ -55,6 +56,15 @@ export async function up(environment: Environment, target: string, options: UpOp
   };
   // A batch cannot carry these options, so the providers must be deployed beforehand.
   const isAlone = options.allowBreaking !== undefined || options.newState || options.withoutUndo || options.watch;
+  const parts = await readParts(context, [target]);
+  if (!isAlone && !parts.every(staysAsItIs)) {
+    const { upWithParts } = await import('../batches/batch.ts');
+    return upWithParts(context, asked, { ...options, operationId, parts });
+  }
+  if (parts.length > 0 && !context.json) {
+    const how = parts.every(staysAsItIs) ? 'Left running' : 'With these options, not deployed';
+    environment.out.write(context.style.dim(`${how}: ${parts.map((part) => part.target).join(', ')}.`) + '\n');
+  }
   const withProviders = async (alone: RefusalAnswer): Promise<number> => {
     const { runBatch } = await import('../batches/batch.ts');
     return runBatch(

@@ -43,6 +43,7 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
       .argument('<target>', 'a service', targetName)
       .option('--confirm <name>', 'the service’s name, instead of typing it')
       .option('--delete-state', 'also delete its stores')
+      .option('--with-parts', 'also remove its servers and other parts, without being asked')
       .option('--backup', 'take it down and back up its data first')
       .option('--no-backup', 'do not offer a backup')
       .addOption(

@@ -21,6 +21,16 @@ export async function bringBack(
   targets: readonly TargetRecovery[],
   steps: RecoverySteps,
 ): Promise<Result[]> {
+  // An app's database can be loaded only into a server that runs.
+  const [servers, others] = [targets.filter(({ server }) => server), targets.filter(({ server }) => !server)];
+  return [...(await bringBackTogether(context, servers, steps)), ...(await bringBackTogether(context, others, steps))];
+}
+
+async function bringBackTogether(
+  context: Context,
+  targets: readonly TargetRecovery[],
+  steps: RecoverySteps,
+): Promise<Result[]> {
   const results = new Map<string, Result>();
   let waiting: TargetRecovery[] = [];
   for (const one of targets) {
@@ -91,7 +101,14 @@ async function prepare(
     isReady: wasUp,
   };
   if (state === null) return ready;
-  const server = recovery.hasDatabase && (await steps.prepareServer(target));
+  if (startsEmpty(recovery)) {
+    const made = await makeStateRoot(state.root);
+    const why = recovery.server === 'store' ? 'its databases come from the backups of its apps' : 'it has no backup';
+    // The backup of an app that was down is loaded too.
+    const isReady = wasUp || recovery.server === 'store';
+    return made.ok ? { ...left('not-started', `It is made anew: ${why}.`), isReady } : failed(made);
+  }
+  const server = recovery.hasDatabase && !recovery.databaseIn ? await steps.prepareServer(target) : null;
   if (server?.ok === false) return failed(server);
   // A disk that survived the machine is newer than any backup. An old snapshot of it looks the same.
   if (state.isClaimed) {
@@ -105,7 +122,7 @@ async function prepare(
   if (!file.ok) return failed(file);
   // A database that survived the machine has writes that the backup lacks (P6).
   const keeping = recovery.hasDatabase && ({ keepsDatabase: true } as const);
-  const note = keeping ? `${KEPT_DATABASE} ${ready.note ?? ''}`.trim() : ready.note;
+  const note = keeping && !recovery.databaseIn ? `${KEPT_DATABASE} ${ready.note ?? ''}`.trim() : ready.note;
   const code = await run(
     context,
     { kind: 'restore', operationId: operation(environment), target, file: file.value, ...keeping },
@@ -115,6 +132,9 @@ async function prepare(
     ? { ...ready, note, dataAsOf: state.backup.uploadedAt ?? state.backup.takenAt }
     : left('failed', `Its data is not restored; see above. --skip ${state.backup.name} tries the backup before.`);
 }
+
+const startsEmpty = ({ server, state }: TargetRecovery): boolean =>
+  server !== undefined && state?.isClaimed === false && state.backup === null;
 
 const skippedNote = ({ name, takenAt, uploadedAt: at = takenAt }: StoredBackup, nowMs: number): string =>
   `The backup of ${dateTimeOf(at)} (${ago(at, nowMs)}) was not restored. If that disk is older, as a snapshot ` +
@@ -130,13 +150,15 @@ const makeStateRoot = (root: string): Promise<Answer<unknown>> =>
     },
   }));
 
-async function deploy(context: Context, { target, commit }: TargetRecovery): Promise<'serving' | 'failed' | 'later'> {
+async function deploy(context: Context, recovery: TargetRecovery): Promise<'serving' | 'failed' | 'later'> {
+  const { target, commit } = recovery;
   let outcome: 'failed' | 'later' = 'failed';
   const later = (): Promise<number> => {
     outcome = 'later';
     return Promise.resolve(EXIT.failed);
   };
-  const request = { kind: 'up', operationId: operation(context.environment), target, ref: commit } as const;
+  const anew = startsEmpty(recovery) && ({ newState: true } as const);
+  const request = { kind: 'up', operationId: operation(context.environment), target, ref: commit, ...anew } as const;
   // That commit was live before, so its guesses need no trial.
   const asTried = () => run(context, { ...request, triedCommit: commit ?? '' }, {}, { 'providers-needed': later });
   const code = await run(context, request, {}, { 'providers-needed': later, 'guess-unconfirmed': asTried });

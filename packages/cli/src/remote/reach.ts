@@ -43,7 +43,7 @@ const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
   'offsite init': ['key', 'recipient', 'instanceRole'],
   'region init': ['address', 'machine', 'name', 'instanceRole', 'autoScalingGroup'],
   'region join': ['address', 'machine'],
-  remove: ['confirm', 'deleteState', 'backup', 'reason', 'operationId', 'detach', 'timeout', 'plain'],
+  remove: ['confirm', 'withParts', 'deleteState', 'backup', 'reason', 'operationId', 'detach', 'timeout', 'plain'],
 };
 
 /** Whether a command, with the names of the options that it was given, runs here and uses the server's API. */

@@ -1,5 +1,6 @@
 import type { Removal } from '@idunn/client';
 import { refusal } from '@idunn/kernel';
+import { type AppPart, readParts } from '../apps/members.ts';
 import { takeBackup } from '../backups/backup.ts';
 import { isOnAgent, whyNoPlace } from '../backups/backup-place.ts';
 import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
@@ -7,7 +8,7 @@ import type { OperationOptions } from '../deploy/restart.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { run } from '../follow/submit.ts';
-import { confirmName } from '../render/confirm.ts';
+import { agrees, confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { keptOnServer, renderLeftovers, renderRemoval } from './render.ts';
 
@@ -17,6 +18,7 @@ export interface RemoveOptions extends OperationOptions {
   /** If omitted, the user is asked. */
   readonly backup?: boolean;
   readonly backupTo?: string;
+  readonly withParts?: true;
 }
 
 /**
@@ -26,7 +28,60 @@ export async function remove(environment: Environment, target: string, options: 
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
-  const { client, json } = context;
+  const parts = await removableParts(context, target);
+  if (parts.length === 0) return removeOne(context, target, options);
+  const names = parts.map((part) => part.target).join(', ');
+  const { withParts, confirm, deleteState } = options;
+  const question = `${target} has the parts ${names}. Remove them too${deleteState ? ', and DELETE their data' : ''}?`;
+  if (withParts ?? (confirm === undefined && (await agrees(environment, question)))) {
+    return removeWithParts(context, target, parts, options);
+  }
+  const exit = await removeOne(context, target, options);
+  if (exit === EXIT.done && !context.json) {
+    environment.out.write(`Its parts stay: ${names}. To remove them: idunn remove ${target} --with-parts\n`);
+  }
+  return exit;
+}
+
+/** A removed part keeps its binding, and has nothing more to remove. */
+const removableParts = async (context: Context, app: string): Promise<AppPart[]> =>
+  (await readParts(context, [app])).filter(({ hasServed }) => hasServed);
+
+/** The servers go last, because a backup or the deletion of a database needs them. */
+async function removeWithParts(
+  context: Context,
+  app: string,
+  parts: readonly AppPart[],
+  options: RemoveOptions,
+): Promise<number> {
+  const { backupTo, ifState: _, operationId = context.environment.freshId('op'), ...common } = options;
+  const siblings = parts.filter(({ server }) => server === undefined);
+  const next = (target: string) => ({ ...common, operationId: `${operationId}:${target}`, detach: false });
+  // A sibling may need the app, or another sibling, and nothing that is needed can be removed.
+  const stopSiblings = async (): Promise<number> => {
+    if (siblings.length === 0) return EXIT.done;
+    const targets = siblings.map(({ target }) => ({ target, ref: null }));
+    const { runBatch } = await import('../batches/batch.ts');
+    return runBatch(context, { kind: 'down', title: `down the parts of ${app}`, targets }, next('parts'));
+  };
+  let exit = await removeOne(context, app, { ...options, operationId, detach: false }, stopSiblings);
+  for (const { target, server } of [...siblings, ...parts.filter((part) => !siblings.includes(part))]) {
+    if (exit !== EXIT.done) break;
+    // A server's data is in the backup of the app.
+    const backup = server === undefined ? backupTo !== undefined && { backup: true } : { backup: false };
+    exit = await removeOne(context, target, { ...next(target), confirm: target, ...backup });
+  }
+  return exit;
+}
+
+/** `first` runs once everything is confirmed. */
+async function removeOne(
+  context: Context,
+  target: string,
+  options: RemoveOptions,
+  first?: () => Promise<number>,
+): Promise<number> {
+  const { environment, client, json } = context;
   const deleteState = options.deleteState ?? false;
   const operationId = options.operationId ?? environment.freshId('op');
   const request = { kind: 'remove', operationId, target, deleteState } as const;
@@ -42,6 +97,8 @@ export async function remove(environment: Environment, target: string, options: 
   const backup = await wantsBackup(context, before.value, options);
   if (backup === null) return undecided(context, target);
   if (backup && options.ifState !== undefined) return inTwoSteps(context, target);
+  const prepared = (await first?.()) ?? EXIT.done;
+  if (prepared !== EXIT.done) return prepared;
   const backedUp = backup ? await backUpLast(context, before.value, options) : EXIT.done;
   if (backedUp !== EXIT.done) return backedUp;
   const removal = backup ? await client.removal(target, { deleteState }) : before;

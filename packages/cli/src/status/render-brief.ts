@@ -31,7 +31,12 @@ export function renderBriefStatus(status: Status, options: BriefOptions): string
   const hasMachineAway = machines.some(({ state }) => state !== 'attached');
   return [
     ...serviceLines(targets, options),
-    ...(named === undefined ? [] : targets.flatMap(factLines).map((line) => style.dim(`  ${line}`))),
+    ...(named === undefined
+      ? []
+      : targets
+          .slice(0, 1)
+          .flatMap(factLines)
+          .map((line) => style.dim(`  ${line}`))),
     ...(isEmpty && named === undefined ? ['No service yet. Run idunn init in its repository, and then idunn up.'] : []),
     ...targets.flatMap((one) => troubleLines(one, nowMs, style)),
     ...targets.flatMap((one) => writeLines(one, style)),
@@ -68,14 +73,14 @@ const SUBJECT_WIDTH = { least: 12, most: 50 };
 function serviceLines(targets: readonly TargetStatus[], { nowMs, style, reachable }: BriefOptions): string[] {
   const urlOf = ({ url }: TargetStatus): string => (url === undefined ? '' : reachable(url));
   const rows = (subjectWidth: number, hasUrl: boolean): string[] => {
-    const cells = targets.map((one) => {
+    const cells = targets.map((one, at) => {
       const revision = one.admitted?.revision ?? one.static?.revision ?? one.down?.revision ?? '';
       const subject = subjectWidth < SUBJECT_WIDTH.least ? '' : fit(printable(one.commitSubject ?? ''), subjectWidth);
       const since = one.admitted?.admittedAt ?? one.static?.flippedAt ?? one.down?.since;
       const where = one.machine === undefined ? [] : [`on ${one.machine.name}`];
       const age = style.dim([...(since === undefined ? [] : [ago(since, nowMs)]), ...where].join('  '));
       const commit = `${shortCommit(revision)} ${subject}`.trimEnd();
-      return [style.bold(one.target), markOf(one, style), commit, ...(hasUrl ? [urlOf(one)] : []), age];
+      return [nameAt(targets, at, style), markOf(one, style), commit, ...(hasUrl ? [urlOf(one)] : []), age];
     });
     return table(cells).map((row) => row.trimEnd());
   };
@@ -85,6 +90,14 @@ function serviceLines(targets: readonly TargetStatus[], { nowMs, style, reachabl
   if (room >= SUBJECT_WIDTH.least) return rows(room, true);
   const lines = rows(roomBeside(false), false);
   return targets.flatMap((one, index) => [lines[index] ?? '', ...(one.url === undefined ? [] : [`  ${urlOf(one)}`])]);
+}
+
+/** A part hangs below its app. */
+function nameAt(targets: readonly TargetStatus[], at: number, style: Style): string {
+  const { target = '', partOf } = targets[at] ?? {};
+  if (partOf === undefined || !targets.some((one) => one.target === partOf)) return style.bold(target);
+  const { branch, last } = signsOf(style);
+  return `${targets[at + 1]?.partOf === partOf ? branch : last} ${target}`;
 }
 
 /** The API's published `health` value reports every wait as `waiting`, even the wait for a build. */

@@ -54,7 +54,12 @@ const isAway = ({ target, admitted, transaction }: TargetStatus, { region }: Sta
   (admitted ?? transaction) === null &&
   region?.services.some(({ service, home }) => service === target && home !== region.machine) === true;
 
-export const targetsHere = (status: Status): TargetStatus[] => status.targets.filter((one) => !isAway(one, status));
+/** An app's parts follow it. */
+export function targetsHere(status: Status): TargetStatus[] {
+  const here = status.targets.filter((one) => !isAway(one, status));
+  const apps = Map.groupBy(here, ({ target, partOf }) => partOf ?? target);
+  return [...apps.values()].flatMap((all) => all.toSorted((a, b) => Number('partOf' in a) - Number('partOf' in b)));
+}
 
 /** The lines that are not about one target of this machine. */
 export function fleetLines(status: Status, nowMs: number, style: Style): string[] {
@@ -127,6 +132,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
           ...(target.runsAs === undefined ? [] : [`user ${target.runsAs.uid}`]),
         ]),
     ...(target.machine === undefined ? [] : [`on ${target.machine.name}`]),
+    ...(target.partOf === undefined ? [] : [`part of ${target.partOf}`]),
   ].join('  ');
   const branches = branchLines(target, nowMs, style, 'all');
   const truths = truthTable(target.incarnations, nowMs, style);

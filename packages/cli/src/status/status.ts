@@ -29,7 +29,7 @@ export async function status(
 }
 
 async function narrowed(
-  { client, located }: Context,
+  { client, located, json }: Context,
   target: string | undefined,
 ): ReturnType<Context['client']['status']> {
   const answer = await client.status(target);
@@ -39,6 +39,9 @@ async function narrowed(
   const found = { ...rest, ...(batches.length > 0 && { batches }), foundBy: located.by };
   if (target === undefined) return { ok: true, value: found };
   const targets = found.targets.filter((one) => one.target === target);
+  // Scripts read `targets` of one service as that service alone.
+  const fleet = json || targets[0]?.parts === undefined ? null : await client.status();
+  if (fleet?.ok) targets.push(...fleet.value.targets.filter(({ partOf }) => partOf === target));
   const { region, machines: all = [], ...own } = found;
   const machines = all.filter(({ name }) => name === targets[0]?.machine?.name);
   const local = { ...own, ...(machines.length > 0 && { machines }) };

@@ -117,6 +117,8 @@ export interface ApiParts {
   runsAs(views: readonly TargetView[]): Promise<Readonly<Record<string, NonNullable<TargetStatus['runsAs']>>>>;
   /** The first line of a commit's message, if it is known. */
   subjectOf?(target: string, commit: string): string | undefined;
+  /** From the last reading of the bindings. */
+  appOf?(target: string): Pick<TargetStatus, 'partOf' | 'parts'>;
   version(): Promise<Version>;
   /** Reloads the fleet's files. Naming one target in `about` is cheaper, and still returns the whole fleet. */
   fleet(about?: string): Promise<Outcome<FleetAnswer>>;

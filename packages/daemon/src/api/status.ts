@@ -83,6 +83,7 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
         ...(adoption && { adoption }),
         ...(dependencies && { dependencies }),
         ...(commitSubject && { commitSubject }),
+        ...parts.appOf?.(view.target),
       };
       const machine = parts.machines?.of(view.target);
       return { ...targetStatusOf(view, attended[view.target], runsAs[view.target], machine), ...more };

@@ -16,6 +16,7 @@ import { BackupKeeper } from './manager.ts';
 import { BackupScheduler } from './scheduler.ts';
 import { scheduledSettings } from './settings.ts';
 import { BackupTrials } from './trials.ts';
+import { partsOfBackup } from './with-parts.ts';
 
 /** The backups of a fleet: the API's parts, and the scheduler, which starts at its first `look`. */
 export function composeBackups(
@@ -43,6 +44,7 @@ export function composeBackups(
     const own = goes ? (await keeper.scheduled(target, settings)).map(localBackup) : [];
     const awaited = uploader.awaited(own).map(({ file }) => file);
     await keeper.prune(target, settings, newest, 'scheduled', awaited);
+    await keeper.pruneSnapshots(target, settings);
   };
   const { parts: offsite, uploader } = composeOffsite(context, { ...drivers, keeper, look, prune }, engine);
   const log = (text: string): void => context.log.warn({ part: 'backups' }, text);
@@ -77,6 +79,13 @@ export function composeBackups(
     timers: machine.timers,
     log,
   });
+  const answerOf = ({ manifest: whole, file, bytes }: BackupFile, snapshots: readonly BackupFile[]): BackupAnswer => {
+    const { losses: _, rows: __, ...manifest } = whole;
+    const parts = partsOfBackup(fleet.last.fleet, whole, snapshots);
+    return { ...manifest, schema: 'idunn.backup/v1', file, bytes, ...parts };
+  };
+  const answered = async (one: Outcome<BackupFile>): Promise<Outcome<BackupAnswer>> =>
+    one.ok ? ok(answerOf(one.value, await keeper.snapshotsOf(one.value.manifest.target))) : one;
   const parts: BackupParts = {
     async take({ target, to }, by, signal) {
       // If the binding is invalid, its backup directory is unknown.
@@ -99,6 +108,7 @@ export function composeBackups(
       const listed = await keeper.list(target, settings);
       if (!listed.ok) return listed;
       const { schedule, keep } = settings;
+      const snapshots = await keeper.snapshotsOf(target);
       const nextMs = schedule === null ? null : nextTime(schedule, machine.clock.wallMs());
       const nextAt = nextMs === null ? null : new Date(nextMs).toISOString();
       return ok({
@@ -108,7 +118,7 @@ export function composeBackups(
         schedule: schedule === null ? null : { ...schedule, keep, nextAt },
         backups: listed.value.backups.map((one) => {
           const isThere = uploader.holds(basename(one.file));
-          return { ...answerOf(one), ...(isThere === null ? {} : { offsite: isThere }) };
+          return { ...answerOf(one, snapshots), ...(isThere === null ? {} : { offsite: isThere }) };
         }),
         unreadable: [...listed.value.unreadable],
       });
@@ -124,15 +134,3 @@ export function composeBackups(
   };
   return { parts, scheduler, trials, offsite, uploader, discard };
 }
-
-function answerOf({ manifest: whole, ...file }: BackupFile): BackupAnswer {
-  const { losses: _, rows: __, ...manifest } = whole;
-  return {
-    ...manifest,
-    schema: 'idunn.backup/v1',
-    ...file,
-  };
-}
-
-const answered = (outcome: Outcome<BackupFile>): Outcome<BackupAnswer> =>
-  outcome.ok ? ok(answerOf(outcome.value)) : outcome;

@@ -13,9 +13,11 @@ import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
+import { backupOfServer, snapshotParts } from '../fleet/apps.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../machines/refusals.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { type BackupSettings, backupSettings } from './settings.ts';
+import { snapshotNote, whyOnlyWithApp } from './with-parts.ts';
 
 export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
@@ -28,6 +30,16 @@ export interface BackupOrder {
   readonly by: Requester;
   /** A new file, or a directory for one. */
   readonly to?: string | undefined;
+}
+
+/** `missed`: why a server that belongs with the backup has no snapshot. */
+export type TakenBackup = BackupFile & { readonly missed?: readonly string[] };
+
+/** What the backups of an app and of its servers share. */
+interface Occasion {
+  readonly takenAt: string;
+  readonly snapshots?: readonly string[];
+  readonly isWithApp?: true;
 }
 
 type StatefulPlan = Plan & { readonly state: StateContract };
@@ -67,21 +79,59 @@ export class BackupKeeper {
     return hasAgent && this.#drivers.hosts.on(machine).link?.standing().kind === 'silent';
   }
 
-  take(order: BackupOrder, signal: AbortSignal, settings = this.settingsOf(order.target)) {
-    return this.#take(order, signal, settings).catch(asRefused);
+  /**
+   * The snapshots come first. A job that ends between the two copies then runs again after a restore. In the other
+   * order it would be in neither. A snapshot that fails does not keep the app from being backed up.
+   */
+  async take(
+    order: BackupOrder,
+    signal: AbortSignal,
+    settings = this.settingsOf(order.target),
+  ): Promise<Outcome<TakenBackup>> {
+    const { fleet } = this.#context.fleet.last;
+    const takenAt = new Date(this.#context.machine.clock.wallMs()).toISOString();
+    const hasState = fleet.bindings.get(order.target)?.binding.state !== undefined;
+    const all = snapshotParts(fleet, order.target);
+    const [only] = all;
+    if (!hasState && only !== undefined && all.length === 1) return this.take({ ...order, target: only }, signal);
+    const snapshots = new Map<string, Outcome<BackupFile>>();
+    for (const target of hasState ? all : []) {
+      const part = { target, kind: order.kind, by: order.by };
+      const taking = this.#take(part, signal, this.settingsOf(target), { takenAt, isWithApp: true });
+      snapshots.set(target, await taking.catch(asRefused));
+    }
+    const notes = [...snapshots].map(([target, one]) => snapshotNote(target, one));
+    const occasion = { takenAt, ...(notes.length > 0 && { snapshots: notes }) };
+    const taken = await this.#take(order, signal, settings, occasion).catch(asRefused);
+    const missed = [...snapshots].flatMap(([target, one]) => (one.ok ? [] : snapshotNote(target, one)));
+    if (taken.ok) return missed.length === 0 ? taken : ok({ ...taken.value, missed });
+    // Each retry would leave one more.
+    for (const [target, one] of snapshots) if (one.ok) await this.#delete(target, one.value.file).catch(asRefused);
+    return taken;
   }
 
-  async #take(order: BackupOrder, signal: AbortSignal, { location }: BackupSettings): Promise<Outcome<BackupFile>> {
+  /** The backups of the servers that are taken with those of this app. */
+  async snapshotsOf(app: string): Promise<readonly BackupFile[]> {
+    const parts = snapshotParts(this.#context.fleet.last.fleet, app);
+    const lists = await Promise.all(parts.map((part) => this.list(part, this.settingsOf(part))));
+    return lists.flatMap((listed) => (listed.ok ? listed.value.backups : []));
+  }
+
+  async #take(
+    order: BackupOrder,
+    signal: AbortSignal,
+    { location }: BackupSettings,
+    { takenAt, isWithApp, ...snapshots }: Occasion,
+  ): Promise<Outcome<BackupFile>> {
     const { target, kind, by, to } = order;
-    const { clock, ids } = this.#context.machine;
+    const { ids } = this.#context.machine;
     const plan = await this.planOf(target, signal);
     if (!plan.ok) return plan;
-    const { fleet, machine, source, state, launch } = plan.value;
+    const { fleet, machine, source, state, launch, route } = plan.value;
     const backups = this.#backupsOn(machine, target);
     if (!backups.ok) return backups;
     const gone = await this.#engine?.whyStateGone(target, state);
     if (gone) return refused(gone);
-    const takenAt = new Date(clock.wallMs()).toISOString();
     const about = { fleet, target, kind, takenAt, actor: by.actor, reason: by.reason ?? null, revision: source.commit };
     // A copy of a half-migrated state would pass for a good backup, and in time displace the good ones.
     // Nothing is awaited between this read and the call of the host, so a later migration waits for the copy.
@@ -92,7 +142,12 @@ export class BackupKeeper {
       return refused(refusal('backup-failed', reason, { remedy: `idunn status ${target} shows the migration.` }));
     }
     const isLive = record !== null && onDuty(record) !== null;
-    const request = { id: ids.fresh('backup'), ...location, state, launch, about, isLive };
+    const now = this.#context.fleet.last.fleet;
+    const whyNot = isLive && !isWithApp ? whyOnlyWithApp(now, target) : null;
+    if (whyNot !== null) return refused(whyNot);
+    const isAsked = isLive && backupOfServer(now.bindings.get(target)?.binding) === 'snapshot';
+    const server = isAsked && route !== null && { snapshotFrom: route.listen };
+    const request = { id: ids.fresh('backup'), ...location, state, launch, about, isLive, ...server, ...snapshots };
     const taken = await backups.value.take(to === undefined ? request : { ...request, to }, signal);
     if (!taken.ok) return taken;
     const { file, bytes, manifest } = taken.value;
@@ -147,12 +202,24 @@ export class BackupKeeper {
     const sound = all.filter(({ manifest }) => hasSoundDatabases(manifest)).map(({ file }) => file);
     const lastSound = sound.includes(newest) ? newest : sound[0];
     const older = all.filter(({ file }) => file !== newest && !kept.includes(file));
-    const backups = await this.backupsOf(target);
-    for (const { file } of older.slice(settings.keep - 1)) {
-      if (file === lastSound || !backups.ok) continue;
-      await backups.value.remove(target, file);
-      await this.record(IDUNN, 'backup.deleted', target, { file });
+    for (const { file } of older.slice(settings.keep - 1)) if (file !== lastSound) await this.#delete(target, file);
+  }
+
+  /** Deletes the scheduled snapshots that are older than every scheduled backup of their app. */
+  async pruneSnapshots(app: string, settings: BackupSettings): Promise<void> {
+    for (const part of snapshotParts(this.#context.fleet.last.fleet, app)) {
+      const oldest = (await this.scheduled(app, settings)).at(-1)?.manifest.takenAt ?? '';
+      for (const { file, manifest } of await this.scheduled(part, this.settingsOf(part))) {
+        if (manifest.takenAt < oldest) await this.#delete(part, file);
+      }
     }
+  }
+
+  async #delete(target: string, file: string): Promise<void> {
+    const backups = await this.backupsOf(target);
+    if (!backups.ok) return;
+    await backups.value.remove(target, file);
+    await this.record(IDUNN, 'backup.deleted', target, { file });
   }
 
   /** Records a deployment's backup once. After a crash the engine asks again, and the host returns the same file. */

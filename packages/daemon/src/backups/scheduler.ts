@@ -151,6 +151,7 @@ export class BackupScheduler {
     watched.failure = null;
     watched.obstacles = (taken.ok ? taken.value.manifest.warnings : undefined)?.filter(isObstacle) ?? [];
     if (!taken.ok) return;
+    watched.obstacles = [...watched.obstacles, ...(taken.value.missed ?? [])];
     watched.lastMs = Date.parse(taken.value.manifest.takenAt);
     await keeper.prune(target, watched.settings, taken.value.file);
   }

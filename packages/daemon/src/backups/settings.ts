@@ -1,5 +1,6 @@
 import type { BackupLocation } from '@idunn/host';
 import type { Binding, Fleet, Schedule } from '@idunn/release';
+import { snapshotTaker } from '../fleet/apps.ts';
 import { isCovered } from '../offsite/settings.ts';
 
 /** Scheduled backups that are kept if the binding does not say. */
@@ -33,6 +34,7 @@ export function backupSettings(target: string, binding?: Binding): BackupSetting
 /** `[offsite]` gives its schedule to a target that has none. */
 export function scheduledSettings(own: BackupSettings, fleet: Fleet, target: string): BackupSettings {
   if (own.schedule !== null || fleet.offsite === undefined || !isCovered(fleet, target)) return own;
+  if (snapshotTaker(fleet, target) !== null) return own;
   const keep = fleet.bindings.get(target)?.binding.state?.backup_keep ?? KEEP_WITH_BUCKET;
   return { ...own, schedule: fleet.offsite.schedule, keep, isImplied: true };
 }

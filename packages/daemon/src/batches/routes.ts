@@ -43,13 +43,17 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
   serve('submitBatch', BODY_LIMIT, async ({ body, by, signal }) => {
     const { operationId, kind, targets, noCache = false, at = null, expect } = body;
     const conditions = expect && { conditional: { target: targets[0]?.target ?? '', expect } };
-    const asking = { ...(await by()), ...conditions, operationId, request: { kind, targets, noCache, at } };
+    // A repeat is the same request, whether or not a trial came before it.
+    const request = { kind, targets: targets.map(({ triedCommit: _, ...one }) => one), noCache, at };
+    const asking = { ...(await by()), ...conditions, operationId, request };
     const again = await batches.repeat(asking);
     if (again !== null) return answer(again);
     if (parts.ending.isEnding()) return refused(refusal('fleet-ending', 'The daemon is about to exit.'));
     const order = (await whyUnknown(targets)) ?? (await orderOf(parts, body, signal));
     for (const { target, request } of order.ok ? order.value.entries : []) {
-      const untried = request.kind === 'up' ? await parts.whyUntried?.({ target, ref: request.ref }, signal) : null;
+      const asked = targets.find((one) => one.target === target);
+      const untried =
+        request.kind === 'up' ? await parts.whyUntried?.({ ...asked, target, ref: request.ref }, signal) : null;
       if (untried) return untried;
     }
     // If the client has left, the order may lack the targets whose plans were cut off.

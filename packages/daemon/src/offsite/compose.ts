@@ -4,6 +4,7 @@ import type { OffsiteParts } from '../api/deps.ts';
 import type { BackupKeeper } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
+import { snapshotTaker } from '../fleet/apps.ts';
 import { LocalBackups } from './local.ts';
 import { isCovered, NOT_CONFIGURED } from './settings.ts';
 import { OffsiteUploader } from './uploader.ts';
@@ -57,7 +58,7 @@ export function composeOffsite(
       // An invalid binding is refused by name, not skipped.
       const isFaulty = (target: string): boolean => !bindings.has(target) && !offsite.exclude.includes(target);
       for (const target of now.targets.filter((one) => isCovered(now.fleet, one) || isFaulty(one))) {
-        if (((await keeper.servedPlan(target))?.state ?? null) === null) continue;
+        if (((await keeper.servedPlan(target))?.state ?? null) === null || snapshotTaker(now.fleet, target)) continue;
         const bound = isFaulty(target) ? await fleet.readFor(target) : ok(null);
         // Manual backups are never deleted.
         const one = bound.ok ? await keeper.take({ target, kind: 'scheduled', by }, signal) : bound;

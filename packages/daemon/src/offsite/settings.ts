@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import type { Binding, Fleet } from '@idunn/release';
 import { machineOfFiles } from '@idunn/release';
+import { backupOfServer, snapshotTaker, storesIn } from '../fleet/apps.ts';
 import { MACHINE } from '../machine.ts';
 import { pathsIn } from '../records-tool/content.ts';
 
@@ -15,10 +16,12 @@ export const NOT_CONFIGURED: Outcome<never> = refused(
  * Whether a target's backups go to the bucket. On an agent's machine the binding must ask for backups, because the
  * machine's owner may not have granted them.
  */
-export function isCovered({ offsite, bindings }: Fleet, target: string): boolean {
-  const binding = bindings.get(target)?.binding;
-  if (offsite?.exclude.includes(target) !== false || binding?.state === undefined) return false;
-  return machineOfFiles(binding) === MACHINE || binding.state.backup_schedule !== undefined;
+export function isCovered(fleet: Fleet, target: string): boolean {
+  const binding = fleet.bindings.get(target)?.binding;
+  if (fleet.offsite?.exclude.includes(target) !== false || binding?.state === undefined) return false;
+  if (backupOfServer(binding) === 'store') return false;
+  const { state } = snapshotTaker(fleet, target) ?? binding;
+  return machineOfFiles(binding) === MACHINE || state?.backup_schedule !== undefined;
 }
 
 /** A repository on this machine, which would be lost with it. */
@@ -39,6 +42,8 @@ export const fileKeyPath = (state: string, target: string): string => join(state
 /** Lists what a recovery would need that is not in the bucket, apart from installed programs. */
 export function lacksOf(fleet: Fleet): string[] {
   return [...fleet.bindings].flatMap(([target, { binding }]) => {
+    if (backupOfServer(binding) === 'store')
+      return storesIn(fleet, target).length > 0 ? [] : [`the data of ${target}: no service has a store in it`];
     const isExcluded = fleet.offsite?.exclude.includes(target) === true;
     const why = isExcluded
       ? 'offsite.exclude names it'

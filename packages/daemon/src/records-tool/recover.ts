@@ -10,6 +10,7 @@ import { isFromGit, serverStoreOf } from '@idunn/release';
 import { parseCredentials } from '@idunn/replication/s3';
 import { restoreFleet } from '../backups/fleet-restore.ts';
 import { RECORDS } from '../context.ts';
+import { backupOfServer, snapshotTaker } from '../fleet/apps.ts';
 import { type FleetReading, openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';
 import { OffsiteBucket } from '../offsite/bucket.ts';
@@ -135,7 +136,12 @@ function recoveryOf(
   const binding = fleet.bindings.get(target)?.binding;
   const fault = faults.find(({ file }) => file.endsWith(`/bindings/${target}.toml`));
   const { commit = null, wasUp = false } = served[target] ?? {};
-  const backup = backups.find(({ subject }) => subject === target) ?? null;
+  const server = backupOfServer(binding);
+  const databaseIn = Object.values(binding?.secret ?? {}).find((secret) => secret.server !== undefined)?.server;
+  const own = server === 'store' ? [] : backups.filter(({ subject }) => subject === target);
+  // A queue that is newer than its app's data lacks the jobs whose results that data lacks too.
+  const ofApp = backups.find(({ subject }) => subject === snapshotTaker(fleet, target)?.target);
+  const backup = own.find(({ takenAt }) => ofApp === undefined || takenAt <= ofApp.takenAt) ?? own.at(-1) ?? null;
   const root = binding?.state?.root;
   const origin = binding === undefined ? null : localOrigin(binding);
   const bundle = bundleOf(fleet.directories.state, target);
@@ -147,6 +153,8 @@ function recoveryOf(
     machine: binding === undefined || binding.node === MACHINE ? null : binding.node,
     isInRegion: binding?.region !== undefined,
     ...(serverStoreOf(binding?.state) && { hasDatabase: true }),
+    ...(server && { server }),
+    ...(databaseIn && { databaseIn }),
     state: root === undefined ? null : { root, isClaimed: existsSync(join(root, CLAIM_FILE)), backup },
     repository: origin !== null && existsSync(bundle) ? { ...origin, bundle } : null,
   };

@@ -8,6 +8,7 @@ import { traitsOf } from '@idunn/release';
 import { backupSettings } from '../backups/settings.ts';
 import { type DaemonContext, RECORDS } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
+import { storesIn } from '../fleet/apps.ts';
 import { recordedPlan, recordedState } from './records.ts';
 import { hostUnlessRemoved, whyNotDeletable } from './state.ts';
 
@@ -23,6 +24,12 @@ export async function previewRemoval(
   if (freeze !== undefined) {
     const reason = `${target} is under the freeze of ${freeze.by}: ${freeze.reason}`;
     return refused(refusal('removal-frozen', reason, { remedy: `Clear it first: ${freeze.clearedBy}` }));
+  }
+  // Even a service that is down has its data there, and needs the password that a removal deletes.
+  for (const user of storesIn(fleet.last.fleet, target)) {
+    if ((await recordedState(store, user)) === null) continue;
+    const remedy = `Remove ${user} first. For an app with all its parts: idunn remove APP --with-parts.`;
+    return refused(refusal('provider-in-use', `${target} holds the database of ${user}.`, { remedy }));
   }
   const kept = await recordedState(store, target);
   const why = deleteState && kept !== null ? await whyNotDeletable(context, drivers, target, kept) : null;

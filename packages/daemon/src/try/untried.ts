@@ -31,6 +31,6 @@ export function untriedGuard({ fleet, store }: DaemonContext, release: ReleaseSe
     const remedy =
       `Run idunn up ${target} in a clone of the app, which tries them. ` +
       'Or check the lines "# Guess:" in its recipe and binding, and delete them.';
-    return refused(refusal('guess-unconfirmed', reason, { remedy, detail: { commit, origin } }));
+    return refused(refusal('guess-unconfirmed', reason, { remedy, detail: { target, commit, origin } }));
   };
 }

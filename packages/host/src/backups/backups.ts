@@ -13,6 +13,7 @@ import {
   inForeground,
   listBackups,
   otherDatabases,
+  redisSnapshot,
   removeBackup,
   type ServerStores,
   type SqliteLease,
@@ -47,10 +48,12 @@ export function openBackups(
   }
 
   const backups: HostBackups = {
-    take: (request, signal) =>
-      inBackground('backup', signal, (stop) =>
-        driver.take({ ...request, file: fileFor(request), lacks: otherDatabases(request.launch, secrets) }, stop),
-      ),
+    take: ({ snapshotFrom, snapshots, ...request }, signal) =>
+      inBackground('backup', signal, (stop) => {
+        const lacks = otherDatabases(request.launch, secrets, snapshots);
+        const root = snapshotFrom && { root: redisSnapshot(snapshotFrom, secrets) };
+        return driver.take({ ...request, ...root, file: fileFor(request), lacks }, stop);
+      }),
     check: (_target, request, signal) => inBackground('verification', signal, (stop) => driver.check(request, stop)),
     async list(location) {
       const directory = backupDirectory(directories, location);

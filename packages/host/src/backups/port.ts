@@ -16,10 +16,14 @@ export interface BackupLocation {
 }
 
 export interface HostBackupRequest
-  extends Omit<TakeRequest, 'file' | 'mayBeEmpty' | 'shared' | 'isRehearsed' | 'lacks'>,
+  extends Omit<TakeRequest, 'file' | 'mayBeEmpty' | 'shared' | 'isRehearsed' | 'lacks' | 'root'>,
     BackupLocation {
   /** A new file, or a directory for one. Without it, the backup goes to the target's location. */
   readonly to?: string;
+  /** The target is a Redis that runs at this address. It is asked for a snapshot, and its files are not read. */
+  readonly snapshotFrom?: { readonly host: string; readonly port: number };
+  /** For each Redis that is part of the app, a note that says where its snapshot is. */
+  readonly snapshots?: readonly string[];
 }
 
 export interface LocatedBackups extends BackupListing {

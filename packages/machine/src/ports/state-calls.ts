@@ -150,7 +150,16 @@ const location = { target: name, backupRoot };
 const about = shownBackup
   .pick({ fleet: true, kind: true, actor: true, reason: true, revision: true })
   .extend({ target: name, takenAt: z.iso.datetime() });
-const taking = { id: name, state, launch, about, isLive: z.boolean().exactOptional(), to: text.exactOptional() };
+const taking = {
+  id: name,
+  state,
+  launch,
+  about,
+  isLive: z.boolean().exactOptional(),
+  to: text.exactOptional(),
+  snapshotFrom: z.strictObject({ host: name, port: z.int().min(1).max(65_535) }).exactOptional(),
+  snapshots: z.array(text).max(64).readonly().exactOptional(),
+};
 const ofFile = { args: z.tuple([name, text]), about: (target: string, file: string) => ({ target, backups: [file] }) };
 
 export interface CarriedBackups extends Omit<HostBackups, 'read'> {

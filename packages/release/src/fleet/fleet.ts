@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { isClusterBinding, machineOfFiles, placedIn } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault, ConfigLocation } from '../configuration/fault.ts';
 import { OWN_NODE } from '../model/graph.ts';
@@ -58,8 +59,10 @@ export interface Fleet {
   readonly offsite?: OffsiteSettings;
   /** If omitted, the default paths apply. */
   readonly nginx?: NginxSettings;
-  /** Profile name to its targets. */
+  /** Profile name to its targets. An app with parts is a profile too, unless the fleet file has one of its name. */
   readonly profiles: Readonly<Record<string, readonly string[]>>;
+  /** By app, the bindings that are `part_of` it. Omitted if there are none. */
+  readonly parts?: ReadonlyMap<string, readonly Binding[]>;
   readonly nomad?: NomadSettings;
   /** If omitted, the daemon listens on no TCP port. */
   readonly page?: PageSettings;
@@ -103,6 +106,10 @@ export function assembleFleet(
       );
     });
   }
+  const parts = partsByApp(byTarget);
+  for (const [app, own] of parts) {
+    if (!Object.hasOwn(profiles, app)) profiles[app] = [app, ...own.map(({ target }) => target)];
+  }
   const { id, ports, daemon, notify, source, acme, region, ladder } = fleet;
   const places = ladder?.places === undefined ? null : resolve(root, ladder.places);
   return {
@@ -135,11 +142,19 @@ export function assembleFleet(
       ...(fleet.machines === undefined ? {} : { machines: fleet.machines }),
       ...(clusters && { clusters }),
       profiles,
+      ...(parts.size > 0 && { parts }),
       bindings: byTarget,
       ...(fleet.nomad === undefined ? {} : { nomad: fleet.nomad }),
     },
     faults,
   };
+}
+
+/** Parts have no parts. One whose app has no valid binding is an ordinary service, which outlives that app. */
+function partsByApp(bound: ReadonlyMap<string, BindingDocument>): ReadonlyMap<string, readonly Binding[]> {
+  const isApp = (name = ''): boolean => bound.has(name) && bound.get(name)?.binding.part_of === undefined;
+  const parts = [...bound.values()].map(({ binding }) => binding).filter(({ part_of: app }) => isApp(app));
+  return Map.groupBy(parts, ({ part_of: app = '' }) => app);
 }
 
 /**

@@ -1,12 +1,14 @@
 import type { LaunchContract, LaunchValue, SecretGrant } from '@idunn/release';
 import { readSecret, type SecretSources } from '../../system/secrets/gather.ts';
 
+const QUEUE = 'Redis';
+
 /** By the scheme of a URL, or by a word in a variable's name. */
 const KINDS: readonly (readonly [string, RegExp])[] = [
   ['PostgreSQL', /^(?:postgres(?:ql)?|postgis|pg(?:sql)?|psql)$/i],
   ['MySQL', /^(?:mysql2?|mariadb|trilogy)$/i],
   ['MongoDB', /^mongo(?:db)?$/i],
-  ['Redis', /^(?:rediss?|valkeys?)$/i],
+  [QUEUE, /^(?:rediss?|valkeys?)$/i],
   ['SQL Server', /^(?:sqlserver|mssql)$/i],
   ['ClickHouse', /^clickhouse$/i],
   ['Neo4j', /^(?:neo4j|bolt)$/i],
@@ -48,17 +50,19 @@ async function settingsOf(secret: SecretGrant, sources?: SecretSources): Promise
 
 /**
  * A note for each database that a program's variables or secrets point to, and that is none of its stores. A note has
- * the name of the setting, and never any part of its value.
+ * the name of the setting, and never any part of its value. `snapshots` are the notes on the program's own Redis.
  */
 export async function otherDatabases(
   { environment, secrets }: Pick<LaunchContract, 'environment' | 'secrets'>,
   sources?: SecretSources,
+  snapshots: readonly string[] = [],
 ): Promise<readonly string[]> {
   const plain = Object.entries(environment).map(([name, value]) => [name, textOf(value)] as const);
   const secret = (await Promise.all(secrets.map((one) => settingsOf(one, sources)))).flat();
-  return [...new Map([...plain, ...secret])].flatMap(([name, value]) => {
+  const notes = [...new Map([...plain, ...secret])].flatMap(([name, value]) => {
     const kind = value === undefined ? undefined : kindOf(name, value);
-    if (kind === undefined) return [];
+    if (kind === undefined || (kind === QUEUE && snapshots.length > 0)) return [];
     return `${name} names a ${kind && `${kind} `}database that Idunn does not back up`;
   });
+  return [...snapshots, ...notes];
 }

@@ -8,7 +8,7 @@ import { pinDirectory } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { isRestoring } from '../sqlite-lease/exchange.ts';
-import { type SnapshotOrder, type StoreSnapshot } from '../store/port.ts';
+import { type SnapshotOrder, type StorePort, type StoreSnapshot } from '../store/port.ts';
 import { failed } from '../store/root-snapshot.ts';
 import { type ServerStores, storesFor } from '../store/stores.ts';
 import { type BackupFile, bytesOf } from './directory.ts';
@@ -33,6 +33,8 @@ export interface TakeRequest extends Omit<SnapshotOrder, 'work' | 'copy'> {
   readonly mayBeEmpty?: boolean;
   /** Notes about data of the program that is outside its state. */
   readonly lacks?: readonly string[];
+  /** Takes the place of the copy of the root's files, for a state that is a running server's. */
+  readonly root?: Pick<StorePort, 'snapshot'>;
   readonly about: Pick<BackupFacts, 'fleet' | 'target' | 'kind' | 'takenAt' | 'actor' | 'reason' | 'revision'>;
 }
 
@@ -112,7 +114,7 @@ async function copyWithFacts(
   const { id, state, about } = request;
   const before = await positionOf(lease, state);
   const snapshots: StoreSnapshot[] = [];
-  for (const store of storesFor(deps.servers, state)) {
+  for (const store of request.root ? [request.root] : storesFor(deps.servers, state)) {
     const snapshot = await store.snapshot({ ...request, work: scratch.pathOf(id), copy }, context);
     if (!snapshot.ok) return snapshot;
     snapshots.push(snapshot.value);

@@ -1,0 +1,47 @@
+// Which services a command on an app means.
+import type { BatchTarget, TargetStatus } from '@idunn/client';
+import type { Context } from '../context.ts';
+
+export type AppPart = NonNullable<TargetStatus['parts']>[number] & {
+  readonly isRunning: boolean;
+  /** It runs, or was taken down. */
+  readonly hasServed: boolean;
+};
+
+type Known = Pick<TargetStatus, 'target' | 'parts' | 'admitted' | 'static' | 'down'>;
+
+/** The parts of these services, without those that the caller may not see. */
+export function partsAmong(fleet: readonly Known[], apps: readonly string[]): AppPart[] {
+  const parts = fleet.flatMap(({ target, parts: own = [] }) => (apps.includes(target) ? own : []));
+  return parts.flatMap((part) => {
+    const view = fleet.find(({ target }) => target === part.target);
+    const isRunning = Boolean(view?.admitted ?? view?.static);
+    return view === undefined ? [] : { ...part, isRunning, hasServed: isRunning || view.down !== undefined };
+  });
+}
+
+/** A tenant and a deploy-only key act on one service at a time, so for them no app has parts. */
+export async function readParts({ client, isTenant }: Context, apps: readonly string[]): Promise<AppPart[]> {
+  if (isTenant) return [];
+  const first = await client.status(apps.length === 1 ? apps[0] : undefined);
+  if (!first.ok || first.value.targets.every(({ parts }) => parts === undefined)) return [];
+  const whole = apps.length === 1 ? await client.status() : first;
+  return whole.ok ? partsAmong(whole.value.targets, apps) : [];
+}
+
+/** An app's deployment starts its servers, and never restarts one. */
+export const staysAsItIs = ({ server, isRunning }: AppPart): boolean => server !== undefined && isRunning;
+
+/** What became of each member of an app, since they do not move as one. */
+export function movedLine(
+  ended: readonly Pick<BatchTarget, 'target' | 'outcome'>[],
+  staying: readonly string[],
+): string {
+  const all = [...ended, ...staying.map((target) => ({ target, outcome: 'unchanged' }))];
+  const labelOf = (outcome: string | null): string =>
+    outcome === 'admitted' ? 'Deployed' : outcome === 'unchanged' ? 'Left running' : 'Not deployed';
+  const groups = Map.groupBy(all, ({ outcome }) => labelOf(outcome));
+  const lists = [...groups].map(([label, some]) => `${label}: ${some.map(({ target }) => target).join(', ')}.`);
+  const isHalfWay = groups.has('Deployed') && groups.has('Not deployed');
+  return [...lists, ...(isHalfWay ? ['What was deployed is not rolled back.'] : [])].join(' ');
+}

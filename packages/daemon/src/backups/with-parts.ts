@@ -1,0 +1,39 @@
+// The backup of an app takes a snapshot of its Redis too. That is a backup of the server, of the same kind and time.
+import { basename } from 'node:path';
+import type { BackupAnswer } from '@idunn/client';
+import type { BackupFile } from '@idunn/drivers';
+import { type Outcome, type Refusal, refusal } from '@idunn/kernel';
+import type { Fleet } from '@idunn/release';
+import { backupOfServer, partsWithData, snapshotTaker, storesIn } from '../fleet/apps.ts';
+
+/** Why a running server has no backup by itself, or `null`. */
+export function whyOnlyWithApp(fleet: Fleet, server: string): Refusal | null {
+  const isStore = backupOfServer(fleet.bindings.get(server)?.binding) === 'store';
+  const taker = snapshotTaker(fleet, server);
+  if (!isStore && taker === null) return null;
+  const apps = taker === null ? storesIn(fleet, server) : [taker.target];
+  const reason = `${server} is a server, whose files are not copied while it runs.`;
+  const remedy =
+    apps.length === 0
+      ? `No service has a store in it. Use its own dump tool, or run idunn down ${server} first.`
+      : `Its data is backed up with its app: ${apps.map((app) => `idunn backup ${app}`).join(', ')}.`;
+  return refusal('nothing-to-back-up', reason, { remedy });
+}
+
+export const snapshotNote = (server: string, taken: Outcome<BackupFile>): string =>
+  taken.ok
+    ? `${server} is backed up with it, in ${basename(taken.value.file)}`
+    : `${server} is NOT backed up with it. ${taken.refusal.reason}`;
+
+/** For each part with data of its own, the file that was taken with a backup of the app. */
+export function partsOfBackup(
+  fleet: Fleet,
+  { target, takenAt }: BackupFile['manifest'],
+  snapshots: readonly BackupFile[],
+): Pick<BackupAnswer, 'parts'> {
+  const parts = partsWithData(fleet, target).map((part) => {
+    const same = snapshots.find(({ manifest }) => manifest.target === part.target && manifest.takenAt === takenAt);
+    return { target: part.target, file: same?.file ?? null };
+  });
+  return parts.length === 0 ? {} : { parts };
+}

@@ -1,0 +1,48 @@
+// What the bindings say about an app and its parts.
+import type { TargetStatus } from '@idunn/client';
+import { parseServer, SERVERS } from '@idunn/kernel';
+import { type Binding, type Fleet, isFromGit } from '@idunn/release';
+
+type Bound = Pick<Fleet, 'bindings' | 'parts'>;
+
+function appOf({ bindings, parts }: Bound, target: string): Binding | null {
+  const app = bindings.get(target)?.binding.part_of;
+  return app !== undefined && parts?.has(app) === true ? (bindings.get(app)?.binding ?? null) : null;
+}
+
+export function appStatus(fleet: Bound, target: string): Pick<TargetStatus, 'partOf' | 'parts'> {
+  const app = appOf(fleet, target);
+  if (app !== null) return { partOf: app.target };
+  const own = fleet.bindings.get(target)?.binding.source;
+  const parts = fleet.parts?.get(target)?.map(({ target: part, source }) => {
+    const server = parseServer(source.server)?.kind;
+    const isSame = own && isFromGit(own) && isFromGit(source) && own.origin === source.origin && own.ref === source.ref;
+    return { target: part, ...(server && { server }), ...(isSame && { sharesSource: true as const }) };
+  });
+  return parts === undefined ? {} : { parts };
+}
+
+/** How a server's data is backed up: as the `store` of each app that has one in it, or as a `snapshot` of the whole. */
+export function backupOfServer(binding: Binding | undefined): 'store' | 'snapshot' | null {
+  const server = parseServer(binding?.source.server);
+  return server === null ? null : SERVERS[server.kind].store === null ? 'snapshot' : 'store';
+}
+
+/** The services that have a store in this server. */
+export const storesIn = ({ bindings }: Bound, server: string): string[] =>
+  [...bindings].flatMap(([target, { binding }]) =>
+    Object.values(binding.secret).some((secret) => secret.server === server) ? target : [],
+  );
+
+/** The app whose backups take this server's snapshots. That of an app without data has backups of its own. */
+export function snapshotTaker(fleet: Bound, target: string): Binding | null {
+  const app = backupOfServer(fleet.bindings.get(target)?.binding) === 'snapshot' ? appOf(fleet, target) : null;
+  return app?.state === undefined ? null : app;
+}
+
+/** An app's parts whose data is in none of its stores. */
+export const partsWithData = ({ parts }: Bound, app: string): readonly Binding[] =>
+  parts?.get(app)?.filter((part) => part.state !== undefined && backupOfServer(part) !== 'store') ?? [];
+
+export const snapshotParts = (fleet: Bound, app: string): string[] =>
+  partsWithData(fleet, app).flatMap((part) => (backupOfServer(part) === 'snapshot' ? part.target : []));

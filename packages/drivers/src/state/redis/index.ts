@@ -1,0 +1,1 @@
+export { redisSnapshot } from './snapshot.ts';
