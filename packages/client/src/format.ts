@@ -93,8 +93,17 @@ export const span = (ms: number): string =>
   ms < 60_000 ? `${Math.floor(ms / 1_000)} s` : duration(ms).replace(/ 00 s$/, '');
 
 /** The health that people are shown. The API's `health` tells only what the program and its check report. */
-export const shownHealth = ({ health, symptom }: Pick<TargetStatus, 'health' | 'symptom'>): TargetStatus['health'] =>
-  symptom !== undefined && (health === 'healthy' || health === 'degraded') ? symptom.health : health;
+export function shownHealth(target: Pick<TargetStatus, 'health' | 'symptom' | 'dependencies'>): TargetStatus['health'] {
+  const { health, symptom } = target;
+  if (symptom !== undefined && (health === 'healthy' || health === 'degraded')) return symptom.health;
+  return health === 'healthy' && brokenLinks(target).length > 0 ? 'degraded' : health;
+}
+
+/** One line for each link whose service does not serve. */
+export const brokenLinks = ({ dependencies = [] }: Pick<TargetStatus, 'dependencies'>): string[] =>
+  dependencies.flatMap(({ schema, capability, because }) =>
+    schema === 'link' && because !== null ? `it cannot reach ${capability}: ${because}` : [],
+  );
 
 /** The symptom, unless an incident about it is shown already. */
 export const symptomText = ({ symptom, incidents }: TargetStatus): string | undefined =>

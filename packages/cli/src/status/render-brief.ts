@@ -4,7 +4,7 @@ import { podsText } from '@idunn/client/words';
 import { shortCommit } from '../follow/stage-outcome.ts';
 import { stageAt } from '../follow/stages.ts';
 import { ordinaryText, waitLines } from '../follow/waits.ts';
-import { ago, shownHealth } from '../render/format.ts';
+import { ago, brokenLinks, shownHealth } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { healthMark, type Style, signsOf } from '../render/style.ts';
 import { fit, table, widthOf } from '../render/table.ts';
@@ -121,6 +121,7 @@ function troubleLines(target: TargetStatus, nowMs: number, style: Style): string
       : []),
     ...workLines(target, nowMs, style),
     ...branchLines(target, nowMs, style, 'trouble'),
+    ...(target.health === 'healthy' ? brokenLinks(target).map(printable) : []),
     ...disagreements.map(({ code, detail }) => `${style.bad(code)}  ${printable(detail)}`),
   ];
   const lines = [

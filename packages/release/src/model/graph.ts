@@ -88,6 +88,9 @@ export const isLoopback = (host: string): boolean => /^(?:127\.|::1$|localhost$)
 export const hasOwnNetwork = ({ manager }: { readonly manager?: { driver: string; network?: string } }): boolean =>
   manager?.driver === 'container' && manager.network !== 'host';
 
+/** The host name of a link or a dependency in a container. */
+export const linkNameOf = (capability: string): string => capability.replaceAll('/', '-');
+
 interface PortsAsked {
   readonly host: string;
   readonly fromPort?: number | undefined;

@@ -107,6 +107,19 @@ export interface PinnedInput {
   readonly maxBytes: number;
 }
 
+/** In a container with its own network, `name` and `port` lead to `address`. */
+export interface ProgramLink {
+  readonly name: string;
+  readonly port: number;
+  readonly address: { readonly host: string; readonly port: number };
+  /** What a request needs to pass a route that has names, a prefix or TLS. */
+  readonly http?: { readonly domain: string; readonly prefix: string; readonly tls: boolean };
+  /** The `source.server` of a server that Idunn runs. */
+  readonly server?: string;
+  /** For such a server that holds no store: the name of the secret with its password. */
+  readonly secret?: string;
+}
+
 export interface LaunchContract {
   readonly program: LaunchProgram;
   /**
@@ -138,6 +151,8 @@ export interface LaunchContract {
   readonly identity?: WorkloadIdentity;
   /** The manager that starts the program. If omitted, the daemon starts it. */
   readonly manager?: ManagerContract;
+  /** The services that the programs call. Omitted if there are none. */
+  readonly links?: readonly ProgramLink[];
   /** The binding declares that the program never forks. This substitutes for a control group. */
   readonly singleProcess: boolean;
   /** Additional processes, if any, with the same environment, secrets, user and limits. */

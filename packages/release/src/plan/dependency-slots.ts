@@ -1,8 +1,9 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
 import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
-import { hasOwnNetwork, type PlannedDependency } from '../model/graph.ts';
+import { hasOwnNetwork, linkNameOf, type PlannedDependency } from '../model/graph.ts';
 import type { LaunchPart, LaunchValue, Plan, SecretGrant } from '../model/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 
@@ -56,7 +57,11 @@ export function fillDependencies(
     if (parts.length > 1 && plan.health.kind === 'attended' && plan.health.probe.kind === 'command') {
       not(part.slot, 'must be the whole value where health is probed by a command');
     }
-    if (dependency?.provider !== null && plan.launch.secrets.some(({ name }) => name === granted.name)) {
+    // A link's password is among the launch's secrets already.
+    if (
+      dependency?.provider !== null &&
+      plan.launch.secrets.some((one) => one.name === granted.name && !isDeepStrictEqual(one, granted))
+    ) {
       not(part.slot, `needs the name "${granted.name}", which a secret of this binding has`);
     }
     const { variables = [], around } = secrets.get(granted.name) ?? {};
@@ -89,8 +94,9 @@ function fill(plan: Plan, value: LaunchValue, not: Not, outOfReach: OutOfReach):
   const parts: LaunchPart[] = [];
   for (const part of partsOf(value)) {
     const [slot, what, name] = ('slot' in part ? SLOT.exec(part.slot) : null) ?? [];
-    const { address: outside, provider, link } = (slot === undefined ? null : dependencyOf(plan, slot)) ?? {};
-    const address = link && hasOwnNetwork(plan.launch) ? { host: name ?? '', port: link.port } : outside;
+    const { address: outside, provider } = (slot === undefined ? null : dependencyOf(plan, slot)) ?? {};
+    const link = plan.launch.links?.find((one) => one.name === linkNameOf(name ?? ''));
+    const address = link && hasOwnNetwork(plan.launch) ? { host: link.name, port: link.port } : outside;
     if (slot === undefined) parts.push(part);
     else if (provider === undefined) not(slot, `needs a [[dependency]] on "${name}" in the recipe, or a link`);
     else if (provider === null && address === undefined) return { literal: '' };

@@ -9,7 +9,7 @@ import { isLoopback, OWN_NODE, type PlannedDependency } from '../model/graph.ts'
 import type { Plan, SecretGrant } from '../model/plan.ts';
 import { addressOfBinding, declarationOf, externalOf, isRelated } from './declaration.ts';
 import { type Documents, fillDependencies } from './dependency-slots.ts';
-import { checkLinks, linksOf } from './links.ts';
+import { checkLinks, linksOf, withLinks } from './links.ts';
 import { compileSecrets } from './secrets.ts';
 
 export interface GraphInputs extends Documents {
@@ -57,11 +57,9 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
   }
   const graph =
     isRelated(recipe) || dependencies.length > 0 ? { graph: { dependencies, after, before, conflicts } } : {};
-  return fillDependencies(
-    { ...plan, ...graph },
-    inputs,
-    (dependency) => credentialOf(fleet, binding, dependency),
-    (provider, what) => whyOutOfReach(binding, fleet.bindings.get(provider)?.binding, what),
+  const credential = (dependency: PlannedDependency) => credentialOf(fleet, binding, dependency);
+  return fillDependencies(withLinks({ ...plan, ...graph }, fleet, credential), inputs, credential, (provider, what) =>
+    whyOutOfReach(binding, fleet.bindings.get(provider)?.binding, what),
   );
 }
 

@@ -1,3 +1,4 @@
+import { parseServer, SERVERS } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
@@ -5,7 +6,9 @@ import { placesOfBinding } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import type { OpenDependency } from '../model/graph.ts';
+import { containerOf } from '../model/drivers.ts';
+import { hasOwnNetwork, isLoopback, linkNameOf, type OpenDependency, type PlannedDependency } from '../model/graph.ts';
+import type { LaunchContract, Plan, ProgramLink, SecretGrant } from '../model/plan.ts';
 import type { Documents } from './dependency-slots.ts';
 
 /** A link asks for no schema, so every release of its service meets it. A service cannot wait for itself. */
@@ -51,4 +54,49 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
     const remedy = `Set port = ${other} in the link, and let the app call ${name}:${other}. ${service} needs no change.`;
     return not('port', 'invalid-value', `${binding.target} itself listens on port ${port} in its container`, remedy);
   });
+}
+
+/** A dependency on loopback becomes a link where a container asks for its address, which it could not reach. */
+function portOf({ link, address, capability }: PlannedDependency, launch: LaunchContract): number | undefined {
+  if (link !== undefined) return link.port;
+  if (!address || !isLoopback(address.host) || !hasOwnNetwork(launch)) return undefined;
+  const isAsked = ['host', 'port'].some((part) =>
+    JSON.stringify(launch).includes(`"dependency-${part}:${capability}"`),
+  );
+  return isAsked && address.port !== containerOf(launch)?.port ? address.port : undefined;
+}
+
+/** The plan with the links in its launch, and with the passwords with which a container's relay logs in. */
+export function withLinks(
+  plan: Plan,
+  fleet: Fleet,
+  credentialOf: (one: PlannedDependency) => SecretGrant | null,
+): Plan {
+  const secrets = new Map(plan.launch.secrets.map((one) => [one.name, one]));
+  const links = (plan.graph?.dependencies ?? []).flatMap((dependency): ProgramLink[] => {
+    const [{ capability, provider, address }, port] = [dependency, portOf(dependency, plan.launch)];
+    if (port === undefined || address === undefined) return [];
+    const { route, source } = fleet.bindings.get(provider ?? '')?.binding ?? {};
+    const [server, http] = [source?.server, route && httpOf(route)];
+    const kind = parseServer(server)?.kind;
+    const grant = kind !== undefined && SERVERS[kind].store === null ? credentialOf(dependency) : null;
+    if (grant !== null && hasOwnNetwork(plan.launch) && !secrets.has(grant.name)) secrets.set(grant.name, grant);
+    const name = linkNameOf(capability);
+    return [
+      { name, port, address, ...(http && { http }), ...(server && { server }), ...(grant && { secret: grant.name }) },
+    ];
+  });
+  return links.length === 0 ? plan : { ...plan, launch: { ...plan.launch, links, secrets: [...secrets.values()] } };
+}
+
+function httpOf({
+  protocol,
+  names,
+  tls,
+  prefixes,
+  strip_prefix: strips,
+}: NonNullable<Binding['route']>): ProgramLink['http'] {
+  const prefix = (strips === true && prefixes?.[0]) || '';
+  if (protocol !== 'http' || (names.length === 0 && tls === undefined && prefix === '')) return undefined;
+  return { domain: names[0]?.replace('*', 'idunn') ?? 'localhost', prefix, tls: tls !== undefined };
 }

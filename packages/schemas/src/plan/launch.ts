@@ -19,6 +19,16 @@ const launchPart = z.union([z.object({ literal: z.string() }), z.object({ slot: 
 
 export const launchValue = z.union([launchPart, z.object({ parts: z.array(launchPart) })]);
 
+/** A service that the programs call. In a container with its own network, `name` and `port` lead to `address`. */
+const link = z.object({
+  name: z.string(),
+  port: z.int(),
+  address: z.object({ host: z.string(), port: z.int() }),
+  http: z.exactOptional(z.object({ domain: z.string(), prefix: z.string(), tls: z.boolean() })),
+  server: z.exactOptional(z.string()),
+  secret: z.exactOptional(z.string()),
+});
+
 const packaged = z.object({ artifact: z.string(), path: z.string() });
 
 const interpreted = {
@@ -91,6 +101,7 @@ export const launch = z.object({
   /** Scratch paths and mounted stores in the service's artifact. If omitted, the artifact is read-only. */
   writable: z.exactOptional(writablePaths),
   singleProcess: z.boolean(),
+  links: z.exactOptional(z.array(link)),
   compiled: z.exactOptional(z.array(compiledFile)),
   jobs: z.exactOptional(
     z.array(

@@ -2,9 +2,10 @@ import { existsSync } from 'node:fs';
 import { lchown, lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ContainerContract } from '@idunn/release';
+import { type ContainerContract, hasOwnNetwork } from '@idunn/release';
 import { KILLED_FIRST } from '../../system/background/priority.ts';
 import { groupsOf } from '../../system/linux/devices.ts';
+import { linkHost } from '../process/database-relay/destinations.ts';
 import type { ManagedStart } from '../supervisor/manager.ts';
 import { type ContainerGrants, confined } from './confined.ts';
 import { SCRATCH, type SealedImage } from './images.ts';
@@ -71,6 +72,9 @@ export async function specOf(
   const blanked = Object.fromEntries(Object.keys(variablesOf(image)).map((name) => [name, '']));
   // Ignore errors here: the engine reports a device that disappeared since planning.
   const groups = [runs?.stateGid ?? [], await groupsOf(contract.devices).catch(() => [])].flat();
+  const links = (hasOwnNetwork(request.launch) && request.launch.links) || [];
+  // musl compares the names of /etc/hosts by case, and a URL's host is in lower case.
+  const hosts = links.flatMap(({ name }, at) => [name, name.toLowerCase()].map((one) => `${one}:${linkHost(at)}`));
   return ok({
     Image: image.Id,
     Entrypoint: words.argv.slice(0, 1),
@@ -87,7 +91,10 @@ export async function specOf(
       ...(copy !== null && { OomScoreAdj: KILLED_FIRST }),
       ReadonlyRootfs: contract.writable !== true,
       // Many images listen on port 80. That is safe, because the container has its own network namespace.
-      ...(contract.port === undefined ? {} : { Sysctls: { 'net.ipv4.ip_unprivileged_port_start': '0' } }),
+      ...(contract.port === undefined && hosts.length === 0
+        ? {}
+        : { Sysctls: { 'net.ipv4.ip_unprivileged_port_start': '0' } }),
+      ...(hosts.length > 0 && { ExtraHosts: [...new Set(hosts)] }),
     },
   });
 }

@@ -200,7 +200,8 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
   if (started.refusal.code !== 'rehearsal-failed') return unstarted(inWords(started.refusal));
   const because = started.refusal.reason.replace(/^The rehearsal of \S+ failed: /, '');
   if (network === true) return unstarted(`It needs the network, which a trial never gets: ${because}`);
-  const { lastLines } = Object(started.refusal.detail) as { lastLines?: readonly string[] };
+  const { lastLines, absent } = Object(started.refusal.detail) as Partial<Record<string, readonly string[]>>;
+  if (absent !== undefined) return unstarted(`It needs another service: ${because}`);
   const output = lastLines?.length ? ` Its last output: ${lastLines.slice(-3).join(' | ').slice(-500)}` : '';
   return { outcome: 'failed', reason: `The app does not start on it: ${because}${output}`, isUnfit: true };
 }

@@ -1,18 +1,24 @@
 import { once } from 'node:events';
 import { existsSync, realpathSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
+import { dirname, join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isLoopback } from '@idunn/release';
-import type { StartRequest } from '../../supervisor/start-request.ts';
+import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
+import { containerOf, hasOwnNetwork, isLoopback, type LaunchContract, type ProgramLink } from '@idunn/release';
+import { readOwnIfThere } from '../../../system/files.ts';
+import type { Forward, StartRequest } from '../../supervisor/start-request.ts';
 import type { ProcessDriverOptions } from '../options.ts';
+import type { ProcessFiles } from '../process-files.ts';
+import { linkHost, linkSocket } from './destinations.ts';
 import { openOuterRelay } from './outer-relays.ts';
 
-const POSTGRES_PORT = 5_432;
+const usualPortOf = ({ protocol }: URL): number =>
+  Object.entries(SERVERS).find(([kind]) => protocol.startsWith(kind))?.[1].port ?? 0;
 
 export function addressOf(url: string): { readonly host: string; readonly port: number } {
-  const { hostname, port } = new URL(url);
-  return { host: hostname.replaceAll(/^\[|\]$/g, '').toLowerCase(), port: Number(port || POSTGRES_PORT) };
+  const parsed = new URL(url);
+  const { hostname, port } = parsed;
+  return { host: hostname.replaceAll(/^\[|\]$/g, '').toLowerCase(), port: Number(port || usualPortOf(parsed)) };
 }
 
 /** The Unix socket that a URL names in place of a host. */
@@ -31,32 +37,73 @@ export function filesToReach(login: DatabaseAccess | undefined): readonly string
 export async function throughLoopback(database: DatabaseAccess, network: 'own' | 'shared'): Promise<DatabaseAccess> {
   if (database.socket === undefined) return database;
   const url = new URL(database.url);
-  url.host = `127.0.0.1:${network === 'own' ? POSTGRES_PORT : await freePort()}`;
+  url.host = `127.0.0.1:${network === 'own' ? usualPortOf(url) : await freePort()}`;
   for (const name of ['host', 'port']) if (url.searchParams.has(name)) url.searchParams.delete(name);
   return { ...database, url: url.href };
 }
 
+/** Every port that the inner relay opens. Of two with one address, the store's server has it. */
+export function forwardsOf({ login, forwards = [] }: Pick<StartRequest, 'login' | 'forwards'>): readonly Forward[] {
+  const all = [...(login?.socket === undefined ? [] : [{ ...addressOf(login.url), path: login.socket }]), ...forwards];
+  return all.filter((one, at) => at === all.findIndex(({ host, port }) => host === one.host && port === one.port));
+}
+
+/** The directories that a program must see for its relay. A restarted relay makes new sockets there. */
+export const forwardDirectories = (request: StartRequest, { directory }: Pick<ProcessFiles, 'directory'>): string[] =>
+  [...new Set(forwardsOf(request).map(({ path }) => dirname(path)))].filter((one) => one !== directory);
+
+/** The password that a link is granted, if the activation has it. */
+export const passwordOf = ({ secret }: ProgramLink, files: ProcessFiles): string | undefined =>
+  (secret && readOwnIfThere(join(files.keptSecrets, secret))) || undefined;
+
+/** Where a program calls a link. `null` in the container that listens on that port itself. */
+export function forwardOf(launch: LaunchContract, link: ProgramLink, files: ProcessFiles, role: 'service' | 'task') {
+  if (!hasOwnNetwork(launch)) return isLoopback(link.address.host) ? { ...link.address, link: link.name } : null;
+  if (role === 'service' && link.port === containerOf(launch)?.port) return null;
+  const host = linkHost(launch.links?.indexOf(link) ?? 0);
+  return { host, port: link.port, password: passwordOf(link, files), link: link.name };
+}
+
 /**
- * A container in a network of its own has its own loopback. Two relays then carry the server's port into it, so the URL
- * stays the same and the server sees a local client.
+ * A container in a network of its own has its own loopback, and so has a task that is `isOffline`. Two relays then
+ * carry the ports of the store's server and of the links into it, and each server sees a local client.
  */
-export async function withWayToServer(
+export async function withRelays(
   request: StartRequest,
+  {
+    files,
+    role,
+    isOffline,
+  }: { readonly files: ProcessFiles; readonly role: 'service' | 'task'; readonly isOffline: boolean },
   options: ProcessDriverOptions,
 ): Promise<Outcome<StartRequest>> {
-  const { login, launch } = request;
-  if (login === undefined || login.socket !== undefined || launch.manager?.driver !== 'container') return ok(request);
-  if (socketOf(login.url) !== null) {
+  const { login, launch, forwards: standIns = [] } = request;
+  const live = login?.socket === undefined && containerOf(launch) ? login : undefined;
+  if (live !== undefined && socketOf(live.url) !== null) {
     const reason = `The URL of ${request.target}'s PostgreSQL server names a Unix socket, which a container lacks.`;
     return refused(refusal('postgres-login-unfit', reason, { remedy: 'Store a URL with the host 127.0.0.1 instead.' }));
   }
-  const server = addressOf(login.url);
-  if (launch.manager.network === 'host' || !isLoopback(server.host)) return ok(request);
-  const socket = await openOuterRelay(request.activation.activation, server, options);
-  return socket.ok ? ok({ ...request, login: { ...login, socket: socket.value } }) : socket;
+  if (!hasOwnNetwork(launch) && !isOffline) return ok(request);
+  const server = live && isLoopback(addressOf(live.url).host) ? live : undefined;
+  const { links: all = [] } = launch;
+  const wanted = all.map((link) =>
+    standIns.some((one) => one.link === link.name) ? null : forwardOf(launch, link, files, role),
+  );
+  // A rehearsal gets no socket but those that it uses (P5). An activation's workers may use more than its service.
+  const links = all.map((link, at) => (request.forwards !== undefined && wanted[at] === null ? null : link));
+  if (server === undefined && links.every((one) => one === null)) return ok(request);
+  const destinations = { ...(server && addressOf(server.url)), ...(links.length > 0 && { links }) };
+  const socket = await openOuterRelay(request.activation.activation, destinations, options);
+  if (!socket.ok) return socket;
+  const forwards = wanted.flatMap((one, at) => (one === null ? [] : { ...one, path: linkSocket(socket.value, at) }));
+  return ok({
+    ...request,
+    ...(server && { login: { ...server, socket: socket.value } }),
+    forwards: [...standIns, ...forwards],
+  });
 }
 
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   await using server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   return (server.address() as AddressInfo).port;

@@ -1,8 +1,8 @@
 import { relayLoopback } from './pipe.ts';
 
-// Runs in a program's network namespace, and carries its connections to the database out of it.
+// Runs in a program's network namespace, and carries its connections to its database and its links out of it.
 
 // In a container the program needs its database until it exits, and its exit ends this process too.
 if (process.ppid === 1) process.on('SIGTERM', () => {});
 
-await relayLoopback(process.argv.slice(2));
+await relayLoopback(process.argv[2] ?? '');

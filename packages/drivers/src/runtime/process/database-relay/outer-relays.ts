@@ -3,13 +3,21 @@ import { existsSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { type Outcome, ok, pause, Turns } from '@idunn/kernel';
-import { makeDirectory, placePrivate, removeEmpty, unlinkIfThere } from '../../../system/files.ts';
+import {
+  makeDirectory,
+  namesIn,
+  placePrivate,
+  readOwnIfThere,
+  removeEmpty,
+  unlinkIfThere,
+} from '../../../system/files.ts';
 import { bornInside } from '../../../system/linux/control-group.ts';
 import { letPass } from '../../../system/user/give.ts';
 import { activationFiles } from '../../activations/activation-directory.ts';
 import { helperGroups } from '../delegated-group.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { notStartable } from '../program-file.ts';
+import type { Destinations } from './destinations.ts';
 import { comesToListen } from './listening.ts';
 
 const programFile = import.meta.url.endsWith('.ts') ? './outer-relay.ts' : './outer-relay.js';
@@ -28,20 +36,24 @@ function filesOf(activation: string, { roots }: Options): RelayFiles {
   return { address: `${own}/db.json`, alive: `${own}/db.alive`, directory: `${own}/db`, socket: `${own}/db/db.sock` };
 }
 
-/** Starts the relay that the containers of an activation share, unless it runs. Returns their socket. */
+/** Starts the relay that the containers of an activation share, unless it runs. Returns the server's socket. */
 export function openOuterRelay(
   activation: string,
-  server: { readonly host: string; readonly port: number },
+  destinations: Destinations,
   options: Options,
 ): Promise<Outcome<string>> {
   const files = filesOf(activation, options);
   return turns.take(activation, async () => {
     await makeDirectory(files.directory);
     await letPass(files.directory);
-    await placePrivate(files.address, JSON.stringify(server));
+    // A command without a login must not take the server from the others.
+    const before = JSON.parse(readOwnIfThere(files.address) ?? '{}') as Destinations;
+    await placePrivate(files.address, JSON.stringify({ ...before, ...destinations }));
     const link = await reachOrStart(files, options);
     link?.destroy();
-    return link === null ? notStartable(PROGRAM, 'the relay to the database ended at once') : ok(files.socket);
+    return link === null
+      ? notStartable(PROGRAM, 'the relay to the database and the links ended at once')
+      : ok(files.socket);
   });
 }
 
@@ -60,18 +72,26 @@ export async function superviseOuterRelay(activation: string, options: Options, 
 
 /** The relay then exits by itself. */
 export async function removeOuterRelay(activation: string, options: Options): Promise<void> {
-  const { address, alive, socket, directory } = filesOf(activation, options);
+  const files = filesOf(activation, options);
+  const { address, directory } = files;
   if (!existsSync(directory)) return;
   await turns.take(activation, async () => {
-    for (const file of [address, alive, socket]) await unlinkIfThere(file);
+    await unlinkIfThere(address);
+    await removeSockets(files);
     await removeEmpty(directory);
   });
 }
 
-async function reachOrStart({ address, alive, socket }: RelayFiles, { delegated }: Options): Promise<Socket | null> {
+async function removeSockets({ alive, directory }: RelayFiles): Promise<void> {
+  for (const file of [alive, ...(await namesIn(directory)).map((name) => `${directory}/${name}`)])
+    await unlinkIfThere(file);
+}
+
+async function reachOrStart(files: RelayFiles, { delegated }: Options): Promise<Socket | null> {
+  const { address, alive, socket } = files;
   const running = await reach(alive);
   if (running !== null) return running;
-  for (const stale of [alive, socket]) await unlinkIfThere(stale);
+  await removeSockets(files);
   const words = ['--max-semi-space-size=1', PROGRAM, address, socket, alive];
   const relay = bornInside(helperGroups(delegated ?? null), () =>
     spawn(process.execPath, words, { cwd: '/', env: {}, detached: true, stdio: ['ignore', 'pipe', 'ignore'] }),

@@ -1,21 +1,42 @@
 import { once } from 'node:events';
-import { connect, createServer, type NetConnectOpts, type Server } from 'node:net';
+import { readFileSync } from 'node:fs';
+import { connect, createServer, type NetConnectOpts, type Server, type Socket } from 'node:net';
+import type { GateOrders } from '../gate/orders.ts';
 
 /** A server that forwards each connection. When one side ends or fails, the other side sees that. */
-export const forwardingTo = (address: NetConnectOpts): Server =>
+export const forwardingTo = (address: NetConnectOpts, password?: string): Server =>
   createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
     const server = connect({ ...address, allowHalfOpen: true, noDelay: true });
     client.on('error', () => server.destroy());
     server.on('error', () => client.destroy());
-    client.pipe(server).pipe(client);
+    if (password === undefined) server.pipe(client);
+    else logIn(server, password, () => server.pipe(client));
+    client.pipe(server);
   });
 
-/** Forwards a loopback port to a Unix socket. Prints a line once it listens, for which the launcher waits. */
-export async function relayLoopback([host = '', port, path = '']: readonly string[]): Promise<void> {
-  const listen = (address: string): Promise<unknown> =>
-    once(forwardingTo({ path }).listen(Number(port), address), 'listening');
-  await listen(host === 'localhost' ? '127.0.0.1' : host);
-  // Some clients try only one address of localhost. A namespace may lack IPv6.
-  if (host === 'localhost') await listen('::1').catch(() => {});
+/** Redis answers in order, so its first line is the answer to this `AUTH`. After a refusal the client gets `NOAUTH`. */
+function logIn(server: Socket, password: string, then: () => void): void {
+  server.write(`*2\r\n$4\r\nAUTH\r\n$${Buffer.byteLength(password)}\r\n${password}\r\n`);
+  const skip = (chunk: Buffer): void => {
+    const end = chunk.indexOf('\n');
+    if (end === -1) return;
+    server.off('data', skip).off('end', then).pause();
+    server.unshift(chunk.subarray(end + 1));
+    then();
+  };
+  server.on('data', skip).once('end', then);
+}
+
+/** Opens the forwards of a launcher's orders. Prints a line once they listen, for which the launcher waits. */
+export async function relayLoopback(ordersFile: string): Promise<NonNullable<GateOrders['forwards']>> {
+  const { forwards = [] } = JSON.parse(readFileSync(ordersFile, 'utf8')) as GateOrders;
+  for (const { host, port, path, password } of forwards) {
+    const listen = (address: string): Promise<unknown> =>
+      once(forwardingTo({ path }, password).listen(port, address), 'listening');
+    await listen(host === 'localhost' ? '127.0.0.1' : host);
+    // Some clients try only one address of localhost. A namespace may lack IPv6.
+    if (host === 'localhost') await listen('::1').catch(() => {});
+  }
   console.log('listening');
+  return forwards;
 }

@@ -7,7 +7,7 @@ import { endpointSocketIn } from '../../activations/activation-directory.ts';
 import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { ImagePrograms } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
-import { addressOf } from '../database-relay/addresses.ts';
+import { forwardsOf } from '../database-relay/addresses.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import type { Ticket } from '../ticket.ts';
 import type { GateOrders } from './orders.ts';
@@ -82,14 +82,15 @@ export function orderTask(
 }
 
 async function placeOrders(
-  { activation: { activation }, launch, login }: StartRequest,
+  request: StartRequest,
   words: LaunchWords,
   files: ProcessFiles,
   runs: RunsAs | null,
   inside: Inside | undefined,
   { portRelay, ...own }: Omit<GateOrders, 'schema' | 'activation' | 'socket' | 'environment'>,
 ): Promise<Outcome<LauncherBirth>> {
-  const { memoryBytes, processes } = launch.limits;
+  const { activation } = request.activation;
+  const { memoryBytes, processes } = request.launch.limits;
   if ((memoryBytes ?? LEAST.memoryBytes) < LEAST.memoryBytes) return tooLittle('memoryBytes', LEAST.memoryBytes);
   if ((processes ?? LEAST.processes) < LEAST.processes) return tooLittle('processes', LEAST.processes);
   const orders: GateOrders = {
@@ -97,7 +98,7 @@ async function placeOrders(
     activation,
     socket: files.gate,
     ...(inside === undefined ? {} : { log: inside.log }),
-    ...relayOrders(portRelay, login, inside),
+    ...relayOrders(portRelay, forwardsOf(request), files, inside),
     ...own,
     environment: words.environment,
   };
@@ -113,23 +114,23 @@ async function placeOrders(
 /** A port relay also does the inner relay's work. That saves a process, and the attendant notices its death. */
 function relayOrders(
   portRelay: GateOrders['portRelay'],
-  login: StartRequest['login'],
+  forwards: NonNullable<GateOrders['forwards']>,
+  files: ProcessFiles,
   inside: Inside | undefined,
-): Pick<GateOrders, 'portRelay' | 'databaseRelay'> {
-  if (login?.socket === undefined) return portRelay === undefined ? {} : { portRelay };
-  const { host, port } = addressOf(login.url);
+): Pick<GateOrders, 'portRelay' | 'databaseRelay' | 'forwards'> {
+  if (forwards.length === 0) return portRelay === undefined ? {} : { portRelay };
   const program: LaunchWords['argv'] = portRelay ?? [...nodeIn(inside), '--max-semi-space-size=1', INNER_RELAY];
-  return { databaseRelay: [...program, host, String(port), login.socket] };
+  return { databaseRelay: [...program, files.orders], forwards };
 }
 
-/** The command of a task in a sandbox. If its database needs a relay, that is a launcher, which starts both. */
+/** The command of a task in a sandbox. If it needs a relay, that is a launcher, which starts both. */
 export async function behindRelay(
   request: StartRequest,
   words: LaunchWords,
   files: ProcessFiles,
   runs: RunsAs | null,
 ): Promise<Outcome<LaunchWords>> {
-  if (request.login?.socket === undefined) return ok(words);
+  if (forwardsOf(request).length === 0) return ok(words);
   const launcher = await orderTask(request, words, files, runs);
   return launcher.ok ? ok(launcher.value.words) : launcher;
 }

@@ -31,7 +31,7 @@ if (orders.databaseRelay !== undefined) {
   const env = { IDUNN_ACTIVATION: orders.activation };
   // Detached, so that Ctrl-C and other signals to the program's process group do not reach it.
   const relay = spawn(node, args, { stdio: ['ignore', 'pipe', 'inherit'], env, detached: true });
-  if (!(await comesToListen(relay))) throw new Error('the relay to the database did not start');
+  if (!(await comesToListen(relay))) throw new Error('the relay to the database and the links did not start');
 }
 
 const server = createServer((socket) => {

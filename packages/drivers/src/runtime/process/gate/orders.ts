@@ -1,3 +1,5 @@
+import type { Forward } from '../../supervisor/start-request.ts';
+
 /** The launcher's instructions. They are written before the ticket and read once at its start. */
 export interface GateOrders {
   readonly schema: 'idunn.gate-orders/v1';
@@ -15,8 +17,10 @@ export interface GateOrders {
   readonly streams?: readonly [string, string, string];
   /** For a container with a fixed port: the command of the port relay, which the launcher starts. */
   readonly portRelay?: readonly [string, ...string[]];
-  /** The command of the relay to the database. The launcher waits until it listens. */
+  /** The command of the relay to the database and the links. The launcher waits until it listens. */
   readonly databaseRelay?: readonly [string, ...string[]];
+  /** That relay reads these itself, because a password may stand in no argument. */
+  readonly forwards?: readonly Forward[];
   /** The command of the probe server, which reads the other fields of this object itself. */
   readonly probe?: { readonly server: readonly [string, ...string[]] };
   /** The program's command, preceded by any wrapper that sets limits. */

@@ -8,9 +8,9 @@ import { relayLoopback } from '../database-relay/pipe.ts';
  * Runs in a container whose program listens on a fixed port. It forwards connections from the activation's Unix socket
  * to that port, so two builds can run side by side and no port is published. The socket exists only while the program
  * listens, because a probe treats a connection as a sign of life. Arguments: the socket's path, the port, and the
- * arguments of the inner relay to a database, if there is one.
+ * launcher's orders if they have forwards.
  */
-const [socket = '', word, ...database] = process.argv.slice(2);
+const [socket = '', word, orders] = process.argv.slice(2);
 const port = Number(word);
 
 const LOOK_MS = 20;
@@ -21,12 +21,14 @@ const BACKLOG = 4_096;
 // Ignore SIGTERM to keep forwarding the program's last responses. The relay exits with the container.
 process.on('SIGTERM', () => {});
 
-if (database.length > 0) await relayLoopback(database);
+const forwards = orders === undefined ? [] : await relayLoopback(orders);
 for (;;) await carry(await whenListening());
 
 async function whenListening(): Promise<string> {
   for (let looks = 0; ; ) {
-    const listeners = listening().filter((one) => one.port !== Number(database[1]));
+    const listeners = listening().filter(
+      (one) => one.port === port || !forwards.some((other) => other.port === one.port),
+    );
     const own = listeners.find((one) => one.port === port);
     if (own !== undefined) return own.host;
     if (listeners.length > 0 && ++looks === PATIENT_LOOKS) {

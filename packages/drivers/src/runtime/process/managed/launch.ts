@@ -6,7 +6,7 @@ import type { LaunchWords } from '../../activations/launch-command.ts';
 import { probeEnvironment } from '../../activations/probe-command.ts';
 import type { ManagedStart, ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
-import { filesToReach, withWayToServer } from '../database-relay/addresses.ts';
+import { filesToReach, forwardsOf, withRelays } from '../database-relay/addresses.ts';
 import { type LauncherBirth, orderLauncher, orderTask } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';
 import type { ProcessFiles } from '../process-files.ts';
@@ -46,7 +46,7 @@ export async function prepareLaunch(
   { options, digests }: Pick<ProcessContext, 'options'> & Partial<Pick<ProcessContext, 'digests'>>,
 ): Promise<Outcome<ManagedLaunch>> {
   const { images, isolates } = manager;
-  const reaching = await withWayToServer(asked, options);
+  const reaching = await withRelays(asked, { files, role, isOffline: isolation?.network === false }, options);
   if (!reaching.ok) return reaching;
   const request = reaching.value;
   const program = await (images?.program(request) ?? executed(request.command, digests));
@@ -56,7 +56,7 @@ export async function prepareLaunch(
   const binds = isolates ? await bindsFor({ ...request, copy: isolation?.copy ?? undefined }, runs, options) : ok({});
   if (!binds.ok) return binds;
   const isGated = request.start === 'gated';
-  const needsLauncher = images !== undefined || request.login?.socket !== undefined;
+  const needsLauncher = images !== undefined || forwardsOf(request).length > 0;
   const isLaunchedTask = needsLauncher && role === 'task';
   const minted = role === 'service' ? readOwnIfThere(files.probe) : null;
   const server = minted === null ? undefined : options.probeServer && ownProgram(options.probeServer, manager);

@@ -7,6 +7,7 @@ import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';
 import type { ManagedStart, ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
+import { forwardDirectories } from '../database-relay/addresses.ts';
 import { statePaths } from '../exec/state-paths.ts';
 import type { ProcessFiles } from '../process-files.ts';
 
@@ -48,7 +49,7 @@ export function pathsOf(
     ...(request.launch.program.kind === 'image' ? [] : programs.filter((path) => path !== undefined)),
     ...(request.compiled ?? []),
     ...(observer === null ? [] : [dirname(observer.socket)]),
-    ...(request.login?.socket ? [dirname(request.login.socket)] : []),
+    ...forwardDirectories(request, files),
     ...(launcher?.entry ? [packageOf(launcher.entry)] : []),
   ].filter((path) => !path.startsWith(`${release}/`));
   return {

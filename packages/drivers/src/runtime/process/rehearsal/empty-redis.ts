@@ -1,31 +1,67 @@
 // Many apps do not start without Redis. With the real one, a rehearsal would take the live app's jobs from its queues.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { NamedServer } from '@idunn/kernel';
+import { installedServers } from '../../../system/installed-servers.ts';
+import { type RunsAs, userWords } from '../../../system/user/setpriv.ts';
 
 type Variables = Readonly<Record<string, string>>;
 
-const SERVERS = ['/usr/bin', '/usr/local/bin'].flatMap((bin) => [`${bin}/redis-server`, `${bin}/valkey-server`]);
-const [HOST, PORT] = ['127.0.0.1', '6379'];
+export const HOSTED_REDIS = { host: '127.0.0.1', port: 6_379 } as const;
 /** A loopback address on which it does not listen. */
 export const NO_REDIS = '127.0.0.63';
 
-/**
- * For a sandbox with a network of its own: the words that start an empty Redis before a command, and the variables that
- * lead the app to it. `null` if no variable names a Redis, or if this machine has no such program.
- */
-export function emptyRedis(environment: Variables, asUser: readonly string[], host = HOST) {
-  const parts: Variables = { URL: `redis://${host}:${PORT}`, HOST: host, PORT, PASSWORD: '' };
+const START_MS = 20_000;
+/** It has no port and no file, and lacks the commands by which it would call another server. */
+const SETTINGS = ['port 0', 'save ""', 'maxmemory 256mb', 'unixsocketperm 666'].concat(
+  ['MIGRATE', 'REPLICAOF', 'SLAVEOF'].map((command) => `rename-command ${command} ""`),
+);
+
+/** The program of a linked server; or, until that is installed, any that speaks its protocol. */
+export function redisProgram(server?: NamedServer | null): string | undefined {
+  const own = server ? installedServers(server.kind) : [];
+  const same = own.filter((bin) => basename(dirname(bin)).startsWith(`${server?.kind}-${server?.version}`));
+  const places = [...same, ...own, '/usr/bin', '/usr/local/bin', ...installedServers('redis', 'valkey')];
+  const names = [server?.kind ?? [], 'redis', 'valkey'].flat();
+  return places.flatMap((bin) => names.map((name) => `${bin}/${name}-server`)).find((path) => existsSync(path));
+}
+
+/** The variables that lead an app from a hosted Redis to the empty one. `null` if no variable names a Redis. */
+export function toEmptyRedis(environment: Variables, host: string = HOSTED_REDIS.host): Variables | null {
+  const { port } = HOSTED_REDIS;
+  const parts: Variables = { URL: `redis://${host}:${port}`, HOST: host, PORT: `${port}`, PASSWORD: '' };
   const moved = Object.entries(environment).flatMap(([name, value]) => {
     const url = /^rediss?:\/\/[^/]*(\/\d+)?/.exec(value);
     const part = url ? 'URL' : /(?:REDIS|VALKEY)_(URL|HOST|PORT|PASSWORD)$/.exec(name)?.[1];
     return part === undefined || value === '' ? [] : [[name, `${parts[part]}${url?.[1] ?? ''}`] as const];
   });
-  const server = moved.length === 0 ? undefined : SERVERS.find((path) => existsSync(path));
-  if (server === undefined) return null;
-  const start = [...asUser, server, '--bind', HOST, '--port', PORT, '--save', '', '--dir', '/dev'];
-  // The pipe ends when the server is ready, or has failed.
-  const script = `(${start.map(quoted).join(' ')} &) | /bin/grep -qi 'ready to accept'; exec "$@"`;
-  const words = ['/bin/sh', '-c', script, 'sh'] as const;
-  return { words, environment: { ...environment, ...Object.fromEntries(moved) } };
+  return moved.length === 0 ? null : { ...environment, ...Object.fromEntries(moved) };
 }
 
-const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
+/** Starts it as the app's user, on a Unix socket. Returns its last line if it does not start. */
+export async function startEmptyRedis(
+  program: string,
+  { path, password }: { readonly path: string; readonly password?: string | undefined },
+  { id, runs, stack }: { readonly id: string; readonly runs: RunsAs | null; readonly stack: AsyncDisposableStack },
+): Promise<string | null> {
+  const [file = '', ...words] = [...userWords(runs), program, '-'];
+  // After a crash the sweep finds it by this variable, which Redis would overwrite with its title.
+  const server = spawn(file, words, { cwd: dirname(path), env: { IDUNN_ACTIVATION: id }, stdio: 'pipe' });
+  const ended = once(server, 'close').catch(() => {});
+  stack.defer(async () => void (server.kill('SIGKILL'), await ended));
+  const hex = Buffer.from(password ?? '')
+    .toString('hex')
+    .replaceAll(/../g, '\\x$&');
+  const settings = [...SETTINGS, 'set-proc-title no', `unixsocket ${basename(path)}`, `requirepass "${hex}"`];
+  server.stdin.on('error', () => {}).end(settings.join('\n'));
+  let last = 'it printed nothing';
+  for await (last of createInterface({ input: server.stdout, signal: AbortSignal.timeout(START_MS) })) {
+    if (!/ready to accept/i.test(last)) continue;
+    server.stdout.on('data', () => {});
+    return null;
+  }
+  return last;
+}

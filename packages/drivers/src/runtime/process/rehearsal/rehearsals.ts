@@ -27,6 +27,7 @@ import { reportProbes } from './report-probes.ts';
 import { type RehearsalResult, readResult } from './result.ts';
 import { createSandboxFinder, type FindSandbox } from './sandbox.ts';
 import { type StagedRehearsal, type Staging, stage } from './stage.ts';
+import { withAbsence } from './stand-ins.ts';
 
 /** How long the rehearser itself may take to begin and to end, as a child and under a manager. */
 const REHEARSER_MS = { child: 20_000, managed: 60_000 } as const;
@@ -233,7 +234,7 @@ export class Rehearsals {
       lastLines: [...lastLines],
       ...(warnings.length > 0 && { warnings: warnings.join('\n') }),
     };
-    const why = failure(request, probe?.said ?? 'it ended without a verdict', detail);
+    const why = withAbsence(failure(request, probe?.said ?? 'it ended without a verdict', detail), staged.called);
     const { logs } = this.#context.options.roots;
     const text = await wholeLog(place.log, redactor);
     return refused(

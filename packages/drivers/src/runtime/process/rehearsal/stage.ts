@@ -1,4 +1,4 @@
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { RehearsalRequest } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
@@ -19,7 +19,7 @@ import { probeEnvironment, probeWords } from '../../activations/probe-command.ts
 import { placeSecrets } from '../../activations/secrets.ts';
 import type { ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
-import { filesToReach, throughLoopback } from '../database-relay/addresses.ts';
+import { filesToReach, forwardDirectories, forwardsOf, throughLoopback } from '../database-relay/addresses.ts';
 import { behindRelay } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';
 import { ownProgram, packageOf } from '../managed/paths.ts';
@@ -30,11 +30,12 @@ import type { RunTask } from '../tasks/task.ts';
 import { viewWords } from '../writable/mounts.ts';
 import { prepareView } from '../writable/view.ts';
 import { companionWords } from './companion-commands.ts';
-import { emptyRedis, NO_REDIS } from './empty-redis.ts';
+import { NO_REDIS, toEmptyRedis } from './empty-redis.ts';
 import { type ProgramView, searchFor, treeOf } from './outside-stores.ts';
 import type { RehearsalPaths } from './place.ts';
 import type { RehearsalOrders } from './result.ts';
 import { type SandboxView, sandboxWords } from './sandbox.ts';
+import { withStandIns } from './stand-ins.ts';
 
 /** The extra threads and memory allowed for the rehearser itself. */
 const REHEARSER = { processes: 32, memoryBytes: 268_435_456 } as const;
@@ -59,6 +60,8 @@ export interface StagedRehearsal {
   /** The file in which the rehearser writes its verdict. */
   readonly result: string;
   readonly seen: ProgramView;
+  /** The absent links that the program has called. */
+  readonly called: ReadonlySet<string>;
 }
 
 /** Writes the rehearser's orders for a program, and returns the command that runs in the program's place. */
@@ -101,14 +104,16 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const asked = { requestId: place.id, target, activation, release, launch: { ...launch, limits }, state };
   const prepared = await prepareStart(options, { ...asked, start: 'embedded' }, place.log);
   if (!prepared.ok) return prepared;
-  const start = withLogin(prepared.value, login);
+  const hasSiblings = request.rehearsal.network === true;
+  // A container may bring a Redis of its own, which needs the port.
+  const reach = { isOffline, hasSiblings, replacesHosted: isOffline && manager === null };
+  const standIns = await withStandIns(withLogin(prepared.value, login), { role: 'service', files, runs, ...reach });
+  const { request: start, called } = standIns;
   const seen = { launch, state, tree: treeOf(launch, (artifact) => artifactFile(artifact, '')) };
   const directory = manager ? files.directory : files.own;
   const [ordersFile, result] = [join(directory, 'rehearsal.json'), join(directory, 'result.json')];
   const rehearser = manager ? ownProgram(staging.rehearser, manager) : { argv: staging.rehearser, read: [] };
-  const replace: Replace = async ({ argv, environment: given, cwd }) => {
-    const redis = isOffline && manager === null ? emptyRedis(given, before) : null;
-    const environment = redis?.environment ?? given;
+  const replace: Replace = async ({ argv, environment, cwd }) => {
     const orders: RehearsalOrders = {
       schema: 'idunn.rehearsal-orders/v1',
       argv: [...before, ...argv],
@@ -137,18 +142,14 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
         : { search: searchFor(seen, runs?.uid ?? process.getuid?.() ?? 0) }),
     };
     // Only a migration of PostgreSQL has the network when it is live.
-    const withoutRedis = redis && !request.database ? emptyRedis(given, before, NO_REDIS)?.environment : undefined;
+    const withoutRedis = standIns.hasHostedRedis && !request.database ? toEmptyRedis(environment, NO_REDIS) : undefined;
     const trial = staging.trial && { ...staging.trial.orders, withoutRedis };
     await placePrivate(ordersFile, JSON.stringify({ ...orders, trial }), (manager && runs) ?? undefined);
     const marks = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
-    return {
-      argv: redis === null ? [...rehearser.argv, ordersFile] : [...redis.words, ...rehearser.argv, ordersFile],
-      environment: marks,
-      entry: null,
-      cwd,
-    };
+    return { argv: [...rehearser.argv, ordersFile], environment: marks, entry: null, cwd };
   };
-  if (manager === null) return ok({ seen, result, run: inSandbox(staging, start, runs, replace) });
+  if (manager === null)
+    return ok({ seen, result, called, run: standIns.around(inSandbox(staging, start, runs, replace)) });
   await writeDurably(place.contract, JSON.stringify(launch.manager), 0o600);
   const wrapper = { replace, read: [...rehearser.read, ...hostInterpreters(launch).map(({ path }) => path)] };
   const hidden = request.replay ? [...SOCKETS, ...request.replay.hidden, ...(await otherSockets(start))] : [];
@@ -156,7 +157,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const order = { role: 'service', request: start, files, runs, wrapper, isolation } as const;
   const run: RunTask = (signal) =>
     withOverlays(staging.copy, 'manager', () => runUnderManager(manager, order, options, signal));
-  return ok({ seen, result, run });
+  return ok({ seen, result, called, run: standIns.around(run) });
 }
 
 const activationOf = ({ request: { target, release, launch }, place, port }: Staging): Activation => ({
@@ -210,8 +211,8 @@ function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null,
   };
 }
 
-const otherSockets = async ({ login }: StartRequest): Promise<string[]> =>
-  (await listeningPaths()).filter((path) => path !== login?.socket);
+const otherSockets = async (request: StartRequest): Promise<string[]> =>
+  (await listeningPaths()).filter((path) => !forwardsOf(request).some((own) => own.path === path));
 
 /** Real requests get the sandbox of a migration, which also hides the machine's sockets and /tmp. */
 async function sealedSight(
@@ -224,7 +225,6 @@ async function sealedSight(
   const temporary = join(place.directory, 'tmp');
   await makeDirectory(temporary);
   if (runs !== null) await giveTo(temporary, runs);
-  const socket = start.login?.socket;
   const interpreters = hostInterpreters(launch).map(({ path }) => path);
   return {
     ...view,
@@ -237,7 +237,7 @@ async function sealedSight(
     sockets: await otherSockets(start),
     shown: [
       ...ownProgram(rehearser, {}).read,
-      ...(socket && entry ? [dirname(socket), packageOf(entry)] : []),
+      ...(entry ? [...forwardDirectories(start, place.files), packageOf(entry)] : []),
       ...filesToReach(start.login),
     ],
   };

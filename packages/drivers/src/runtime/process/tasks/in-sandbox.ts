@@ -1,11 +1,9 @@
-import { dirname } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
 import { withOverlays } from '../../../state/trial/overlays.ts';
-import { filesToReach } from '../database-relay/addresses.ts';
+import { filesToReach, forwardDirectories, withRelays } from '../database-relay/addresses.ts';
 import { behindRelay } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';
 import { packageOf } from '../managed/paths.ts';
-import { emptyRedis } from '../rehearsal/empty-redis.ts';
 import type { ProcessContext } from '../start.ts';
 import { prepareView } from '../writable/view.ts';
 import { runAsChild } from './runner.ts';
@@ -30,10 +28,7 @@ export async function inSandbox(
   if (!writable.ok) return writable;
   const running = await executed(request.command);
   if (!running.ok) return running;
-  const own = running.value.words;
-  // The live run of this rehearsal will have the network, and so the real Redis.
-  const redis = request.login?.socket && bubblewrap !== null && !network ? emptyRedis(own.environment, []) : null;
-  const words = redis ? { ...own, environment: redis.environment, argv: [...redis.words, ...own.argv] as const } : own;
+  const { words } = running.value;
   const release = options.artifactFile(request.release, '', '');
   const view = {
     temporary,
@@ -42,18 +37,23 @@ export async function inSandbox(
     writable: writable.value,
     cwd: words.cwd,
     state: { source: copy?.path ?? state.root, root: state.root },
-    interpreter: own.argv[0].startsWith(release) ? null : own.argv[0],
+    interpreter: words.argv[0].startsWith(release) ? null : words.argv[0],
     hidden,
     sockets,
     network,
   };
   // The tasks of one run share the launcher's orders, so each writes them only when its turn has come.
   return ok(async (signal) => {
-    const first = await behindRelay(request, words, files, runs);
+    const relayed = await withRelays(
+      request,
+      { files, role: 'task', isOffline: bubblewrap !== null && !network },
+      options,
+    );
+    if (!relayed.ok) return relayed;
+    const first = await behindRelay(relayed.value, words, files, runs);
     if (!first.ok) return first;
-    const socket = request.login?.socket;
-    const relay = socket ? [dirname(socket), process.execPath, packageOf(first.value.entry ?? '')] : [];
-    const shown = [...relay, ...filesToReach(request.login)];
+    const relay = first.value === words ? [] : [process.execPath, packageOf(first.value.entry ?? '')];
+    const shown = [...relay, ...forwardDirectories(relayed.value, files), ...filesToReach(request.login)];
     const sandbox = bubblewrap === null ? [] : migrationSandbox(bubblewrap, { ...view, shown });
     const order = { request, files, runs, words: first.value };
     return withOverlays(copy, bubblewrap === null ? 'nothing' : 'sandbox', (enter) =>

@@ -36,6 +36,7 @@ import { processFiles } from '../process-files.ts';
 import { keptToCopy } from '../rehearsal/exposure.ts';
 import { withDatabaseHint } from '../rehearsal/outside-stores.ts';
 import type { FindSandbox } from '../rehearsal/sandbox.ts';
+import { absenceOf, withStandIns } from '../rehearsal/stand-ins.ts';
 import { groupOf, type ProcessContext } from '../start.ts';
 import { unavailable } from '../writable/namespace.ts';
 import { removeScratch } from '../writable/scratch.ts';
@@ -60,7 +61,11 @@ export interface ProgramDeps
   readonly hidden: () => readonly string[];
 }
 
-type Ready = MigrationStep & { readonly place: TaskPlace; readonly run: RunTask };
+type Ready = MigrationStep & {
+  readonly place: TaskPlace;
+  readonly run: RunTask;
+  readonly called?: ReadonlySet<string> | undefined;
+};
 
 /** Runs the programs of a change one after the other: under a manager that confines them, else in the sandbox. */
 export class MigrationPrograms implements MigrationTasks {
@@ -155,10 +160,14 @@ export class MigrationPrograms implements MigrationTasks {
       const environment = { ...filled.value.environment, ...variablesOf(launch.secrets, secrets.value) };
       const command = { ...filled.value, environment };
       const request = withLogin({ ...shared, launch: step.launch, activation: context.activation, command }, login);
-      const task = { request, files, runs, copy, ...reach };
+      // With a store's server the live run has the network, and so a hosted Redis.
+      const replacesHosted = login?.socket !== undefined && confined.bubblewrap !== null;
+      const order = { role: 'task', files, runs, isOffline: sandbox.ok, hasSiblings: false, replacesHosted } as const;
+      const standIns = copy === undefined && login?.socket === undefined ? null : await withStandIns(request, order);
+      const task = { request: standIns?.request ?? request, files, runs, copy, ...reach };
       const prepared = await (manager ? this.#underManager(task, manager) : inSandbox(task, confined, this.#deps));
       if (!prepared.ok) return prepared;
-      ready.push({ ...step, place, run: prepared.value });
+      ready.push({ ...step, place, run: standIns?.around(prepared.value) ?? prepared.value, called: standIns?.called });
     }
     if (!sandbox.ok)
       say(log, `not confined: it can reach the network and all that its user can. ${sandbox.refusal.reason}`);
@@ -186,7 +195,8 @@ export class MigrationPrograms implements MigrationTasks {
       const left = await endTask(run.id, step.place, this.#deps);
       await this.#closeOutput(run.id);
       if (fault === null && left === null) continue;
-      const detail = `${step.name} ${fault ?? `left processes behind: ${left}`}`;
+      const cause = step.called?.size ? `. ${absenceOf(step.called)} Move that call to the service's start` : '';
+      const detail = `${step.name} ${fault ?? `left processes behind: ${left}`}${cause}`;
       const output = await this.lastWords(run);
       say(run.log, detail);
       return { outcome: signal.aborted ? 'interrupted' : 'failed', detail: `${detail}${output}` };

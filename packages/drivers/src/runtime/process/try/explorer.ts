@@ -26,8 +26,8 @@ const givenPort = trial.port ?? orders.endpoint?.port ?? null;
 const programs = orders.companions.map((one, index) => ({ ...one, ...trial.roles[index] }));
 const runs: ObservedRun[] = [];
 
-const seenByDecoys = await openDecoys([givenPort, trial.relayPort], () => runs.at(-1)?.name ?? '');
-const notTheApps = [...listeningSockets().map(({ port }) => port), trial.relayPort];
+const seenByDecoys = await openDecoys([givenPort], () => runs.at(-1)?.name ?? '');
+const notTheApps = listeningSockets().map(({ port }) => port);
 const listening = () => listeningSockets().filter(({ port }) => !notTheApps.includes(port));
 const listWritten = watchWrites(trial.places, performance.timeOrigin, [dirname(orders.result)]);
 

@@ -13,8 +13,6 @@ export interface ExplorationOrders {
   readonly paths: readonly string[];
   /** A written path belongs to the first that holds it. */
   readonly places: readonly (Pick<ObservedWrite, 'place' | 'store'> & { readonly path: string })[];
-  /** The relay to a PostgreSQL store has that server's port. */
-  readonly relayPort: number | null;
   /** The variables of a migration that will have no network, if the service has an empty Redis. */
   readonly withoutRedis?: Readonly<Record<string, string>>;
 }

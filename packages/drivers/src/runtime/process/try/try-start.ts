@@ -14,6 +14,7 @@ import { redactorFor, redactText, tailOf } from '../../activations/log-file.ts';
 import { closeOutput } from '../output.ts';
 import { treeOf } from '../rehearsal/outside-stores.ts';
 import { type Staging, stage } from '../rehearsal/stage.ts';
+import { absenceOf } from '../rehearsal/stand-ins.ts';
 import type { ExplorationOrders, ExplorerResult } from './orders.ts';
 import { routedHeaders, trialLaunch } from './trial-launch.ts';
 import { makeWritablePlaces, TRIAL_HOME } from './writable-places.ts';
@@ -72,7 +73,6 @@ export async function tryStart(
     headers: routedHeaders(plan),
     paths,
     healthPath: health.path,
-    relayPort: database ? 5_432 : null,
     places: [
       ...state.stores.flatMap(({ id, path }) => {
         const mounts = container?.stores.filter((one) => one.path === path).map(({ mount }) => mount) ?? [];
@@ -113,5 +113,8 @@ export async function tryStart(
           .slice(0, key === 'body' ? BODY_CHARACTERS : undefined)
           .toWellFormed()
       : value;
-  return ok({ ...(JSON.parse(result, clean) as ExplorerResult), madeUp });
+  const facts = JSON.parse(result, clean) as ExplorerResult;
+  const { called } = staged.value;
+  for (const run of facts.runs) if (run.exitCode && called.size > 0) run.output += `\nError: ${absenceOf(called)}\n`;
+  return ok({ ...facts, madeUp });
 }

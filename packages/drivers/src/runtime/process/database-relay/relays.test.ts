@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { type AddressInfo, connect, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { text } from 'node:stream/consumers';
+import { type TestContext, test } from 'node:test';
+import { redisProgram, startEmptyRedis } from '../rehearsal/empty-redis.ts';
+import { addressOf } from './addresses.ts';
+import { forwardingTo } from './pipe.ts';
+import { throughRoute } from './through-route.ts';
+
+async function listen(t: TestContext, server: Server) {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => void server.close());
+  return { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
+}
+
+test('a URL without a port has that of its kind of server', () => {
+  const ports = ['postgresql://db/a', 'postgres://db/a', 'mysql://db/a', 'mysql://db:1/a'].map(
+    (url) => addressOf(url).port,
+  );
+  assert.deepEqual(ports, [5_432, 5_432, 3_306, 1]);
+});
+
+const program = redisProgram();
+test('the relay logs in to Redis, and a client may still do that itself', {
+  skip: !program && 'it needs Redis',
+}, async (t) => {
+  await using directory = await mkdtempDisposable(`${tmpdir()}/relay-`);
+  await using stack = new AsyncDisposableStack();
+  const [path, password] = [`${directory.path}/0.sock`, 'pä\\s#s'];
+  assert.equal(await startEmptyRedis(program ?? '', { path, password }, { id: 'test', runs: null, stack }), null);
+  const ask = async (given: string | undefined, command: string) => {
+    const client = connect(await listen(t, forwardingTo({ path }, given)));
+    client.write(`${command}\r\nQUIT\r\n`);
+    return (await text(client)).split('\r\n')[0] ?? '';
+  };
+  assert.equal(await ask(password, 'PING'), '+PONG');
+  assert.equal(await ask(password, `AUTH '${password}'`), '+OK');
+  assert.equal(await ask(password, 'HELLO 3'), '%7');
+  assert.equal(await ask(password, `HELLO 3 AUTH default '${password}'`), '%7');
+  assert.match(await ask(password, 'REPLICAOF NO ONE'), /unknown command/);
+  for (const wrong of [undefined, 'old']) assert.match(await ask(wrong, 'PING'), /^-NOAUTH/);
+});
+
+test('a request and an upgrade reach a route under its domain and prefix', async (t) => {
+  const route = createServer(async (request, response) => {
+    response
+      .writeHead(201, { 'set-cookie': ['a=1', 'b=2'] })
+      .end(`${request.headers.host}${request.url} ${await text(request)}`);
+  }).on('upgrade', ({ headers, url }, socket) => socket.end(`${headers.host}${url} ${headers.upgrade}`));
+  const at = await listen(t, throughRoute(await listen(t, route), { domain: 'shop.test', prefix: '/api', tls: false }));
+  const answer = await fetch(`http://127.0.0.1:${at.port}/jobs?a`, { method: 'POST', body: 'one' });
+  assert.deepEqual(
+    [answer.status, answer.headers.getSetCookie(), await answer.text()],
+    [201, ['a=1', 'b=2'], 'shop.test/api/jobs?a one'],
+  );
+  const client = connect(at);
+  client.write('GET /live HTTP/1.1\r\nHost: web\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n');
+  assert.equal(await text(client), 'shop.test/api/live websocket');
+});
