@@ -11,6 +11,7 @@ import { setUpAgain } from '../postgres/setup.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { setup } from '../setup/setup.ts';
+import { createUsers } from '../setup/target-users.ts';
 import { bringBack } from './bring-back.ts';
 import { type CredentialOptions, credentialsOf, withDaemon } from './bucket-access.ts';
 import { type AgeKeys, checkKeyPlace, readKeyFile } from './key-file.ts';
@@ -83,6 +84,12 @@ export async function offsiteRestore(
   if (options.setup && (await systemdRuns())) {
     const code = await setup(environment, { fleet: directory, json, yes: true });
     if (code !== EXIT.done) return code;
+  } else if (environment.root) {
+    // Without `setup`, it was `init` that created the services' users.
+    for (const { target } of targets) {
+      const created = await createUsers(environment, directory, target);
+      if (!created.ok) return refuse(environment, json, created.refusal);
+    }
   }
   const opened = await withDaemon(environment, { fleet: directory, json });
   if (!opened.ok) return refuse(environment, json, opened.refusal);

@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Fleet } from '@idunn/release';
+import { whyOnlyWithApp } from '../backups/with-parts.ts';
+import { isCovered, lacksOf } from '../offsite/settings.ts';
+import { appStatus, snapshotParts } from './apps.ts';
+
+const GIT = { origin: 'https://git.example.org/shop', ref: 'refs/heads/main' };
+
+function fleetWith(app: object): Fleet {
+  const common = { node: 'local', state: { root: '/srv/any' }, secret: {}, workload: {}, source: GIT };
+  const parts = [
+    { target: 'shop-postgres', source: { server: 'postgres:17' } },
+    { target: 'shop-redis', source: { server: 'redis' } },
+    { target: 'shop-api' },
+  ].map((one) => ({ ...common, part_of: 'shop', ...one }));
+  const all = [{ ...common, target: 'shop', secret: { postgres: { server: 'shop-postgres' } }, ...app }, ...parts];
+  const bindings = new Map(all.map((binding) => [binding.target, { binding }]));
+  return { bindings, parts: new Map([['shop', parts]]), offsite: { exclude: [] } } as unknown as Fleet;
+}
+
+test('the status tells servers from the parts that are built with the app', () => {
+  const fleet = fleetWith({});
+  assert.deepEqual(appStatus(fleet, 'shop-redis'), { partOf: 'shop' });
+  assert.deepEqual(appStatus(fleet, 'shop').parts, [
+    { target: 'shop-postgres', server: 'postgres' },
+    { target: 'shop-redis', server: 'redis' },
+    { target: 'shop-api', sharesSource: true },
+  ]);
+});
+
+test('servers are backed up with their app, and only a snapshot goes to the bucket', () => {
+  const fleet = fleetWith({});
+  assert.deepEqual(snapshotParts(fleet, 'shop'), ['shop-redis']);
+  for (const server of ['shop-redis', 'shop-postgres']) {
+    assert.match(whyOnlyWithApp(fleet, server)?.remedy ?? '', /idunn backup shop\.$/);
+  }
+  assert.equal(whyOnlyWithApp(fleet, 'shop-api'), null);
+  assert.deepEqual([isCovered(fleet, 'shop-redis'), isCovered(fleet, 'shop-postgres')], [true, false]);
+});
+
+test('without a state in the app, its Redis is backed up by itself, and the bucket lacks its database server', () => {
+  const fleet = fleetWith({ state: undefined, secret: {} });
+  assert.equal(whyOnlyWithApp(fleet, 'shop-redis'), null);
+  const server = new Map([...fleet.bindings].filter(([target]) => target === 'shop-postgres'));
+  assert.match(lacksOf({ ...fleet, bindings: server }).join(), /shop-postgres: no service has a store in it/);
+});
