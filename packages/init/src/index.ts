@@ -2,6 +2,7 @@
 export { uniqueUser, useradd } from './accounts.ts';
 export { closedDirectory } from './closed.ts';
 export { type ComposeRequest } from './compose/files.ts';
+export { proposeWithParts } from './compose/translate.ts';
 export { readEngine } from './dockerfile/read-engine.ts';
 export { type Facts } from './facts.ts';
 export { give, unreached } from './given.ts';
@@ -19,6 +20,8 @@ export {
   type Guess,
   type Proposal,
   type ProposedArgument,
+  type ProposedServer,
+  type ProposedWiring,
   type Store,
   type Variable,
   type Wishes,
@@ -34,6 +37,7 @@ export { runTrial, type StartOnce, type TrialResult } from './trial/trial.ts';
 export { toolOf, withTools } from './versions/tools.ts';
 export { findWorkspace } from './workspace.ts';
 export { type BindingResources, bindingText, DAILY_BACKUPS, SERVER_SECRET } from './write/binding.ts';
+export { filesOf, type ProposedFiles } from './write/files.ts';
 export { fleetText } from './write/fleet.ts';
 export { type ImageService, imageBindingText } from './write/image.ts';
 export { mergedText } from './write/merge.ts';

@@ -1,3 +1,5 @@
+import type { NamedServer } from '@idunn/kernel';
+
 export type Language = 'node' | 'python' | 'ruby' | 'java' | 'go' | 'rust';
 
 /** A literal argument, or a slot that Idunn fills. */
@@ -27,6 +29,8 @@ export interface Doubt {
   readonly remedy: string;
   /** It would go live with a public key, in debug mode or on a server for development. */
   readonly isUnsafe?: true;
+  /** Until it is settled, the app or one of its parts is unlikely to work. */
+  readonly isBlocking?: true;
 }
 
 /** A variable whose value only the operator knows. */
@@ -123,6 +127,34 @@ export interface ProposedProcess {
   readonly id: string;
   readonly program: ProposedService;
   readonly args: readonly ProposedArgument[];
+  /** The image's entrypoint stands before `args`. */
+  readonly usesEntrypoint?: boolean;
+}
+
+/** A server that Idunn runs for an app. */
+export interface ProposedServer {
+  readonly kind: 'server';
+  readonly target: string;
+  readonly wanted: NamedServer & { app: string; link: string; target: string; clients?: readonly string[] };
+}
+
+export type ProposedLink = { readonly service: string; readonly port: number; readonly wait?: false };
+
+/** How a service belongs to an app of several. */
+export interface ProposedWiring {
+  readonly partOf?: string | undefined;
+  /** The ready image that it runs. `shown` hides what came from a file that Git does not track. */
+  readonly ready?: { readonly text: string; readonly shown: string } | undefined;
+  /** The image's own health check applies, if it has one. */
+  readonly checksItself?: boolean;
+  /** The name of its recipe, beside the app's. */
+  readonly recipe?: string;
+  /** `null`: it has no port. */
+  readonly route?: 'http' | 'tcp' | null;
+  readonly servers?: readonly ProposedServer['wanted'][];
+  readonly links?: Readonly<Record<string, ProposedLink>>;
+  /** The values to store, by the secret's name. They go into no file and no output. */
+  readonly secrets?: Readonly<Record<string, string>>;
 }
 
 /** How the program is built and started, as inferred from the kind of repository. */
@@ -184,6 +216,9 @@ export interface Proposal extends ProposedLaunch {
   readonly singleProcess: boolean;
   /** What migrates its state for each release: Django's command, or the program at startup. */
   readonly migrations?: 'django' | 'own';
+  readonly wiring?: ProposedWiring;
+  /** The servers and siblings that are written with it. */
+  readonly parts?: readonly (Proposal | ProposedServer)[];
 }
 
 /** The proposal for a static release. */
@@ -206,6 +241,8 @@ export interface Wishes {
   readonly stores: readonly Store[];
   /** Whether Idunn manages a PostgreSQL database for it. By default the repository decides. */
   readonly postgres?: boolean | undefined;
+  /** Its database is a store on a server of Idunn's, whichever kind. */
+  readonly hasServer?: boolean;
   readonly embedded: boolean;
   /** The path prefixes that the route strips. */
   readonly stripped?: readonly string[];

@@ -73,8 +73,9 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const settings = frameworkSettings(running, started, decidePostgres(running, wishes, names));
   const { postgres } = settings;
   const release = wishes.asItIs === true ? null : findReleaseCommand(facts, settings.releaseCommand);
+  const hasServer = postgres !== null || wishes.hasServer === true;
   const isReleased =
-    release !== null && (postgres !== null || settings.stores.length > 0) && facts.controlGroups && !facts.runsAsRoot;
+    release !== null && (hasServer || settings.stores.length > 0) && facts.controlGroups && !facts.runsAsRoot;
   const commands = [
     isReleased ? withoutCommand(started, release.started) : started,
     ...further.commands,
@@ -136,7 +137,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const reached = [...all, ...(readsPort ? port : [])];
   if (!usesSdk) doubts.push(...unreached(launch, reached, used));
   guesses.push(...health.guesses);
-  const hasDatabase = postgres !== null || stores.some(({ kind }) => kind === 'sqlite');
+  const hasDatabase = hasServer || stores.some(({ kind }) => kind === 'sqlite');
   const isMigratedHere = hasDatabase || (stores.length > 0 && !doubts.some(isDatabaseDoubt));
   const { releaseCommand, ...released } = guessReleaseCommand(facts, release, isMigratedHere);
   guesses.push(...further.guesses, ...released.guesses);
@@ -216,7 +217,7 @@ function frameworkSettings(facts: Facts, { language }: Started, wishes: Wishes):
   return { ...settings, variables: settings.variables.filter((one) => !isLost(one)) };
 }
 
-function targetName(name: string, { repository, prefix }: Facts): string {
+export function targetName(name: string, { repository, prefix }: Facts): string {
   const from = [name.replace(/^@[^/]*\//, ''), `${repository}/${prefix}`.replace(/\/+$/, '').split('/').at(-1) ?? ''];
   const names = from.map((one) =>
     one

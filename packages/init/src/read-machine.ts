@@ -10,7 +10,7 @@ import { STACKS } from './stacks/index.ts';
 
 const run = promisify(execFile);
 const ANSWER_MS = 20_000;
-const PORTS = { from: 8_080, to: 8_279 };
+const PORTS = { from: 8_080, count: 200 };
 /** Programs that commonly run steps and start scripts. */
 const OTHERS = ['perl', 'php', 'hugo', 'deno', 'sh', 'bash', 'javac', 'make'];
 const PROGRAMS = [...STACKS.flatMap(({ programs }) => programs), ...OTHERS];
@@ -136,7 +136,7 @@ export const stateRootOf = (fleet: string, target: string): string =>
   fleet === '/etc/idunn' ? `/srv/${target}` : join(fleet, 'data', target);
 
 /** Returns the first port that no binding of the fleet uses and no process listens on. */
-export async function freePort(bindings: string): Promise<number> {
+export async function freePort(bindings: string, from = PORTS.from): Promise<number> {
   const names = (await readdir(bindings).catch(() => [])).filter((name) => name.endsWith('.toml'));
   const texts = await Promise.all(names.map((name) => readTextFile(join(bindings, name))));
   const taken = new Set(
@@ -146,10 +146,10 @@ export async function freePort(bindings: string): Promise<number> {
       ),
     ),
   );
-  for (let port = PORTS.from; port <= PORTS.to; port++) {
+  for (let port = from; port < from + PORTS.count; port++) {
     if (!taken.has(port) && (await isFreePort(port))) return port;
   }
-  return PORTS.from;
+  return from;
 }
 
 /** Whether the loopback port can be bound now. */

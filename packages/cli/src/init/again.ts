@@ -73,7 +73,8 @@ export function decidedIn(
     tableOf(binding ?? '', name),
   );
   const push = /^push\s*=\s*true/m.test(source);
-  if (!push && !source.includes(`\norigin = ${quoted(repository)}`)) return {};
+  const hasNoRepository = /^(?:image|server)\s*=/m.test(source);
+  if (!push && !hasNoRepository && !source.includes(`\norigin = ${quoted(repository)}`)) return {};
   const listen = /^listen\s*=.*/m.exec(route)?.[0] ?? '';
   const port = /\bport\s*=\s*([\d_]+)/.exec(listen)?.[1];
   const host = /\bhost\s*=\s*"([^"]+)"/.exec(listen)?.[1];

@@ -3,15 +3,15 @@ import { join } from 'node:path';
 import { type Answer, answered, createClient, declined, fleetDirectories, operatorSocket } from '@idunn/client';
 import {
   type AnyProposal,
-  type BindingResources,
-  bindingText,
+  type Doubt,
   type Facts,
+  filesOf,
   NO_START,
   propose,
   proposeAny,
+  proposeWithParts,
   RECIPE,
   readEngine,
-  recipeText,
   type Store,
   type Wishes,
   withKeptStores,
@@ -19,7 +19,7 @@ import {
   withoutMigrations,
   withTools,
 } from '@idunn/init';
-import { type FleetPlacement, placeInFleet } from '@idunn/install/setup';
+import { placeInFleet } from '@idunn/install/setup';
 import { exists, makeOwnDirectory, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { boundCluster } from '../bound.ts';
@@ -31,16 +31,19 @@ import { readPrograms } from '../edge/repository.ts';
 import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
-import { chooseUsers, createUsers, setUpFleet } from '../setup/target-users.ts';
+import { createUsers, setUpFleet } from '../setup/target-users.ts';
 import { admittedIn, clusterChoicesIn, decidedIn, differencesOf, targetIn, textAt } from './again.ts';
+import { storeSecrets, withoutPrivate } from './carried-secrets.ts';
 import { checkNamesFree, domainDoubts, loopbackDoubt, withAuthority } from './domains.ts';
+import { bindingFileOf, draftsOf, type ProposalPlace, type ServiceDraft } from './drafts.ts';
 import { ownUserFindings } from './own-user.ts';
-import { keepProposal, storesWithData, withOwnLines } from './proposed.ts';
+import { keepProposal, storesWithData } from './proposed.ts';
 import { type InitReport, renderDifferences, renderInit } from './render.ts';
 import { valueCommands } from './value-commands.ts';
 import { openWorkTree, type WorkTree } from './work-tree.ts';
 
 export interface InitOptions extends CommonOptions {
+  readonly compose?: readonly string[];
   readonly repository?: string;
   readonly target?: string;
   readonly port?: number;
@@ -66,7 +69,10 @@ export interface InitOptions extends CommonOptions {
  */
 export async function init(environment: Environment, words: readonly string[], options: InitOptions): Promise<number> {
   const sent = environment.caller?.workTree;
-  const tree = sent === undefined ? await openWorkTree(environment, options.repository) : ofThisVersion(sent);
+  const tree =
+    sent === undefined
+      ? await openWorkTree(environment, options.repository, options.compose ?? [])
+      : ofThisVersion(sent);
   // `host` is `--host` among the options, and the route's address in a binding.
   const { host: _server, ...given } = options as InitOptions & { readonly host?: unknown };
   const answer = tree.ok
@@ -82,7 +88,8 @@ export async function init(environment: Environment, words: readonly string[], o
 
 /** `init` runs none of the repository's code, so a trial needs the user's word. */
 async function offerTrial(environment: Environment, report: InitReport, options: InitOptions): Promise<void> {
-  if (!report.written || report.kind === 'static' || !environment.out.terminal) return;
+  const hasRecipe = report.files.some(({ path }) => path.endsWith(RECIPE));
+  if (!report.written || !hasRecipe || report.kind === 'static' || !environment.out.terminal) return;
   const answer = await environment.ask('\nBuild it now, and try it on throwaway data? That runs its code. [y/N] ');
   if (/^y(?:es)?$/i.test(answer?.trim() ?? '')) await (await import('../try/try.ts')).tryApp(environment, options);
 }
@@ -111,7 +118,17 @@ async function initialise(
   const groups = site === null ? {} : { controlGroups: (await controlGroups(site.unit)).verdict === 'good' };
   const known = await placeInFleet(environment, { ...options, port: 0 }, 'any');
   const engine = await readEngine(facts, known.ok ? known.value.directory : null, variable);
-  const proposed = await proposeOrAsk(environment, { ...facts, ...groups, ...engine }, wishesOf(words, options));
+  const [all, wishes] = [{ ...facts, ...groups, ...engine }, wishesOf(words, options)];
+  const whole = await proposeOrAsk(environment, all, wishes);
+  if (!whole.ok) return whole;
+  const { target, wiring, parts = [] } = { wiring: undefined, parts: undefined, ...whole.value };
+  // No recipe tells a second run the name of a ready image's binding.
+  if (wiring?.ready && options.target === undefined) return initialise(environment, tree, words, { ...given, target });
+  const isBound = (name: string) => known.ok && exists(bindingFileOf(known.value.directory, name));
+  const [hasApp, ...hasParts] = await Promise.all([target, ...parts.map((one) => one.target)].map(isBound));
+  // A service that has run without parts must not get new, empty servers unasked.
+  const staysAlone = hasApp && parts[0] && !hasParts.includes(true) && !wiring?.ready && given.compose === undefined;
+  const proposed = staysAlone ? proposeAny(all, wishes) : whole;
   if (!proposed.ok) return proposed;
   const kept = given.state === undefined ? await storesWithData(tree.recipe, stateRoot) : [];
   const proposal = withKeptStores(isElsewhere ? proposed.value : withTools(proposed.value, facts), kept);
@@ -156,21 +173,6 @@ async function decidedBefore(
   return { target, isElsewhere, ...decided, ...(keepsPort && { port }), ...(cluster && { cluster }) };
 }
 
-export interface ProposalPlace extends Pick<WorkTree, 'recipe' | 'writeRecipe'> {
-  /** The program's directory in its work tree. */
-  readonly directory: string;
-  readonly facts: Facts;
-  readonly fleet: FleetPlacement & BindingResources;
-  /** The daemon runs as root, so the program gets users of its own. */
-  readonly createsUsers: boolean;
-  /** What to do about files that differ from the proposal. `show` also refuses. Defaults to `refuse`. */
-  readonly again?: 'overwrite' | 'show' | 'refuse';
-  /** The names of the options that were given. */
-  readonly flags?: readonly string[];
-  /** The service is being adopted from a systemd unit, and its data is copied in later. */
-  readonly isAdopted?: boolean;
-}
-
 /** Checks the files of a proposal, and writes them unless they are only to be printed. */
 export async function writeProposal(
   environment: Environment,
@@ -179,102 +181,103 @@ export async function writeProposal(
   print: boolean,
 ): Promise<Answer<InitReport>> {
   const { directory, facts, fleet, createsUsers } = place;
-  const stores = proposal.kind === 'static' ? [] : proposal.stores;
-  const hasPostgres = 'postgres' in proposal;
-  const users =
-    proposal.kind === 'static' || !createsUsers
-      ? []
-      : ((place.isAdopted === true ? undefined : fleet.users) ??
-        (await chooseUsers(fleet.directory, proposal.target, proposal.health.kind === 'idunn' || stores.length === 0)));
-  const { text, missing } = bindingText(proposal, facts, { users, ...fleet });
-  const proposed = { recipe: recipeText(proposal, facts.prefix), binding: text };
-  const recipeFile = join(directory, RECIPE);
-  const bindingFile = join(fleet.directory, 'bindings', `${proposal.target}.toml`);
-  const merged =
-    print || place.again === undefined
-      ? answered({ ...proposed, doubts: [] })
-      : await withOwnLines(proposed, place.recipe, bindingFile, place.flags);
-  if (!merged.ok) return merged;
-  const { recipe, binding } = merged.value;
-  const files = [
-    ...(fleet.text === null ? [] : [{ path: join(fleet.directory, 'fleet.toml'), text: fleet.text }]),
-    { path: recipeFile, text: recipe },
-    { path: bindingFile, text: binding },
+  const drafted = await draftsOf(environment, proposal, place, print);
+  if (!drafted.ok) return drafted;
+  const drafts = drafted.value;
+  const [app, ...parts] = drafts;
+  const fleetFile = join(fleet.directory, 'fleet.toml');
+  const compared = [
+    ...(fleet.text === null ? [] : [{ path: fleetFile, text: fleet.text, before: await textAt(fleetFile) }]),
+    ...drafts.flatMap(({ recipe, binding }) => [recipe ?? [], binding].flat()),
   ];
-  const compared = await Promise.all(
-    files.map(async (file) => ({ ...file, before: file.path === recipeFile ? place.recipe : await textAt(file.path) })),
-  );
   const differences = differencesOf(compared);
   if (differences[0] !== undefined && !print && place.again !== 'overwrite') {
-    const style = styleOf(environment, environment.out);
-    if (place.again === 'show') printLines(environment.out, [...renderDifferences(differences, style).slice(1), '']);
+    const lines = renderDifferences(withoutPrivate(differences, drafts), styleOf(environment, environment.out));
+    if (place.again === 'show') printLines(environment.out, [...lines.slice(1), '']);
     return declined('init-exists', `${differences[0].path} already exists; nothing was written`, ifExists(place));
   }
-  const admitted = admittedIn((await textAt(bindingFile)) ?? binding);
-  if (!print && admitted !== admittedIn(proposed.binding)) {
+  const admitted = admittedIn(app.binding.before ?? app.binding.text);
+  if (!print && admitted !== admittedIn(app.proposed.binding)) {
     return declined(
       'init-exists',
-      `${bindingFile} names another origin or branch (${admitted}); nothing was written`,
+      `${app.binding.path} names another origin or branch (${admitted}); nothing was written`,
       'Run idunn init in that repository and on that branch, or edit the files by hand; --print shows the proposal.',
     );
   }
   const existing = compared.flatMap(({ path, before }) => (before === null ? [] : [path]));
   const unchanged = existing.filter((path) => differences.every((one) => one.path !== path));
-  const changed = files.filter(({ path }) => !unchanged.includes(path));
-  const written = print
-    ? answered(false)
-    : await write(changed, stores.length > 0 || hasPostgres ? stores : null, place);
+  const changed = compared.filter(({ path }) => !unchanged.includes(path));
+  const written = print ? answered(false) : await write(changed, drafts, place);
   if (!written.ok) return written;
-  // Without that file the next run only keeps more than it must.
-  if (written.value) await keepProposal(proposed, bindingFile).catch(() => undefined);
-  const created =
-    createsUsers && written.value ? await createUsers(environment, fleet.directory, proposal.target) : written;
-  if (!created.ok) return created;
-  // Users that are only proposed do not exist yet, so they cannot be looked up.
-  const checked = written.value ? binding : bindingText(proposal, facts, fleet).text;
-  // Without those users, a migration would be refused because it would run as root.
-  const hasUsers = written.value || users.length === 0;
-  const complete = withoutAsked(recipe, checked);
-  const { faults, start, lacksAuthority } = await checkFiles({
-    fleet: { directory: fleet.directory, text: fleet.text },
-    recipe: { file: recipeFile, text: hasUsers ? complete : withoutMigrations(complete) },
-    binding: { file: bindingFile, text: checked },
-  });
-  const lacking = missing.map((name) => ({
+  for (const draft of written.value ? drafts : []) {
+    // Without that file the next run only keeps more than it must.
+    await keepProposal(draft.proposed, draft.binding.path).catch(() => undefined);
+    const created = createsUsers ? await createUsers(environment, fleet.directory, draft.proposal.target) : written;
+    if (!created.ok) return created;
+  }
+  const unstored = written.value ? await storeSecrets(environment, drafts, fleet.directory) : [];
+  const checks = [];
+  for (const draft of drafts) checks.push(await checkDraft(draft, place, written.value));
+  const { start = null, lacksAuthority } = checks[0] ?? {};
+  const lacking = app.missing.map((name) => ({
     what: `${name} is not on the path`,
-    remedy: `Install it, or correct its file in ${bindingFile}.`,
+    remedy: `Install it, or correct its file in ${app.binding.path}.`,
   }));
-  const ofUser = await ownUserFindings(users, proposal, facts, fleet.served);
-  return answered({
+  const ofUser = await ownUserFindings(app.users, proposal, facts, fleet.served);
+  const paths = drafts.flatMap((one) => one.stores.map(({ path }) => join(one.fleet.stateRoot, path)));
+  const report: InitReport = {
     target: proposal.target,
     kind: proposal.kind,
     start,
     written: written.value,
-    files,
+    files: compared.map(({ path, text }) => ({ path, text })),
+    ...(parts.length > 0 && { parts: parts.map((one) => one.proposal.target) }),
     ...(differences.length > 0 && { differences }),
     ...(unchanged.length > 0 && { unchanged }),
     doubts: [
-      ...merged.value.doubts,
+      ...unstored,
+      ...drafts.flatMap((one) => one.doubts),
       ...proposal.doubts,
       ...lacking,
       ...ofUser.doubts,
       ...domainDoubts(fleet.domain ?? [], lacksAuthority === true, fleet.directory),
-    ],
+    ].toSorted((one: Doubt, other: Doubt) => Number(other.isBlocking ?? false) - Number(one.isBlocking ?? false)),
     guesses: [...proposal.guesses, ...ofUser.guesses],
-    asked: proposal.kind === 'static' ? [] : (proposal.asked ?? []),
-    faults: faults.filter(({ code }) => hasUsers || code !== 'container-needs-user'),
-    state: stores.length === 0 ? null : fleet.stateRoot,
-    ...(stores.length > 0 && { stores: stores.map(({ path }) => join(fleet.stateRoot, path)) }),
+    asked: drafts.flatMap(askedOf),
+    faults: checks.flatMap((one) => one?.faults ?? []),
+    ...(checks.some((one, at) => one === null && drafts[at]?.proposal.kind !== 'server') && { isUnchecked: true }),
+    state: paths.length === 0 ? null : fleet.stateRoot,
+    ...(paths.length > 0 && { stores: paths }),
     ...(environment.caller && { onServer: true }),
     ...(await nextWords(
       environment,
       directory,
       changed.map(({ path }) => path),
-      proposal,
+      drafts,
       fleet,
-      fleet.push === true,
+      unstored.length > 0,
     )),
+  };
+  return answered(withoutPrivate(report, drafts));
+}
+
+const askedOf = ({ proposal }: ServiceDraft) => ('asked' in proposal ? (proposal.asked ?? []) : []);
+
+/** `null` if it has no recipe of its own, or links to a binding that is not written. */
+async function checkDraft(draft: ServiceDraft, { facts, fleet }: ProposalPlace, isWritten: boolean) {
+  const { proposal, recipe, binding, users, wiring: { links = {}, servers = [] } = {} } = draft;
+  if (recipe === null || (!isWritten && (Object.keys(links)[0] ?? servers[0] ?? draft.wiring?.partOf))) return null;
+  // Users that are only proposed do not exist yet, so they cannot be looked up.
+  const checked = isWritten ? binding.text : filesOf(proposal, facts, draft.fleet).binding;
+  // Without those users, a migration would be refused because it would run as root.
+  const hasUsers = isWritten || users.length === 0;
+  const complete = withoutAsked(recipe.text, checked);
+  const answer = await checkFiles({
+    fleet: { directory: fleet.directory, text: isWritten ? null : fleet.text },
+    recipe: { file: recipe.path, text: hasUsers ? complete : withoutMigrations(complete) },
+    binding: { file: binding.path, text: checked },
   });
+  return { ...answer, faults: answer.faults.filter(({ code }) => hasUsers || code !== 'container-needs-user') };
 }
 
 const ifExists = ({ again }: ProposalPlace): string =>
@@ -302,7 +305,7 @@ const wishesOf = (
 
 /** On a terminal, asks once for the start command, and only if the repository does not show it. */
 async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wishes): Promise<Answer<AnyProposal>> {
-  const proposed = proposeAny(facts, wishes);
+  const proposed = proposeWithParts(facts, wishes);
   if (proposed.ok || wishes.start.length > 0) return proposed;
   // Any other refusal is a fault that a start command cannot fix.
   if (proposed.refusal.reason !== NO_START) return proposed;
@@ -320,8 +323,8 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
 /** Replaces existing files. The binding's previous text is kept next to it. */
 async function write(
   files: InitReport['files'],
-  stores: readonly Store[] | null,
-  { directory, writeRecipe, isAdopted, again, fleet: { stateRoot, directory: fleet } }: ProposalPlace,
+  drafts: readonly ServiceDraft[],
+  { writeRecipe, isAdopted, again, fleet: { directory: fleet } }: ProposalPlace,
 ): Promise<Answer<boolean>> {
   // Check first, because a recipe written without its binding would make the next attempt fail.
   const bindings = join(fleet, 'bindings');
@@ -334,15 +337,20 @@ async function write(
   }
   try {
     for (const { path, text } of files) {
-      if (path === join(directory, RECIPE)) await writeRecipe(text);
+      const owner = drafts.find(({ recipe }) => recipe?.path === path);
+      if (owner !== undefined) await writeRecipe(text, owner.wiring?.recipe);
       else if (again === 'overwrite' && (await exists(path))) await replaceFile(path, text, true);
       else await writeOnce(path, text);
     }
-    if (stores === null) return answered(true);
-    await makeOwnDirectory(stateRoot);
-    // A program expects its configured data directory to exist. The deployment makes a mounted one, with its files.
-    const directories = isAdopted === true ? [] : stores.filter(({ kind, mount }) => kind === 'files' && !mount);
-    for (const { path } of directories) await makeOwnDirectory(join(stateRoot, path));
+    for (const {
+      stores,
+      fleet: { stateRoot },
+    } of drafts.filter(({ hasState }) => hasState)) {
+      await makeOwnDirectory(stateRoot);
+      // A program expects its data directory to exist. The deployment makes a mounted one, with its files.
+      const directories = isAdopted === true ? [] : stores.filter(({ kind, mount }) => kind === 'files' && !mount);
+      for (const { path } of directories) await makeOwnDirectory(join(stateRoot, path));
+    }
     return answered(true);
   } catch (error) {
     return declined(
@@ -364,11 +372,13 @@ async function nextWords(
   environment: Environment,
   directory: string,
   paths: readonly string[],
-  proposal: AnyProposal,
-  fleet: FleetPlacement,
-  push: boolean,
+  drafts: readonly [ServiceDraft, ...ServiceDraft[]],
+  fleet: ProposalPlace['fleet'],
+  lacksSecrets: boolean,
 ): Promise<Pick<InitReport, 'next' | 'postgres'>> {
-  const { target } = proposal;
+  const [{ proposal, wiring, recipe }] = drafts;
+  const [{ target }, push] = [proposal, fleet.push === true && drafts.some((one) => one.recipe !== null)];
+  const needsServer = 'postgres' in proposal && !wiring?.servers?.some(({ kind }) => kind === 'postgres');
   const inTree = paths.filter((path) => path.startsWith(`${directory}/`) && !path.startsWith(`${fleet.directory}/`));
   const named = inTree.map((path) => pasted(path.slice(directory.length + 1))).join(' ');
   const at = directory === environment.directory ? '' : ` -C ${pasted(directory)}`;
@@ -379,16 +389,18 @@ async function nextWords(
   const flag = fleet.flag === null ? '' : ` --fleet ${pasted(fleet.flag)}`;
   const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const serves = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
-  const asked = proposal.kind === 'static' ? [] : (proposal.asked ?? []);
   const next = [
     ...(named === '' ? [] : [`git${at} add ${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
     ...(serves ? [] : [`${idunn} daemon --detach`]),
-    ...valueCommands(idunn, target, asked),
-    ...(proposal.kind === 'static' ? [] : [`${idunn} try${isHere ? '' : ` --repository ${pasted(directory)}`}`]),
-    'postgres' in proposal ? `${idunn} postgres setup ${target}` : `${idunn} plan ${target}${from}`,
+    ...(lacksSecrets ? [`idunn ${environment.argv.map(pasted).join(' ')}`] : []),
+    ...drafts.flatMap((one) => valueCommands(idunn, one.proposal.target, askedOf(one))),
+    ...(proposal.kind === 'static' || recipe === null
+      ? []
+      : [`${idunn} try${isHere ? '' : ` --repository ${pasted(directory)}`}`]),
+    needsServer ? `${idunn} postgres setup ${target}` : `${idunn} plan ${target}${from}`,
     `${idunn} up ${target}${from}`,
   ];
-  if (!('postgres' in proposal)) return { next };
+  if (!needsServer) return { next };
   const postgres = {
     hosted: `${idunn} secret set ${target} postgres`,
     existingData: `${idunn} restore ${target} --from ${target}.dump`,

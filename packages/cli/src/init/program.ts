@@ -38,6 +38,11 @@ export function initCommands(idunn: Command, environment: Environment, finish: F
         'stack',
       ]),
     )
+    .option(
+      '--compose <file>',
+      'translate this compose file as it is; repeat it for files that override it',
+      (file: string, earlier: readonly string[] = []) => [...earlier, file],
+    )
     .option('--tests', 'run the app’s own tests in each build')
     .option('--embedded', 'the program uses the SDK, @idunn/workload')
     .option('--push', 'name no repository: commits are pushed from a clone with up --from')

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { type AnyProposal, type AskedVariable, DAILY_BACKUPS, type Doubt, type Guess, RECIPE } from '@idunn/init';
 import type { CheckAnswer } from '../edge/check-files.ts';
 import { plural } from '../render/format.ts';
@@ -22,6 +23,10 @@ export interface InitReport {
   readonly doubts: readonly Doubt[];
   readonly asked: readonly AskedVariable[];
   readonly faults: CheckAnswer['faults'];
+  /** Some files could not be checked yet: an image must be read first, or they refer to unwritten ones. */
+  readonly isUnchecked?: true;
+  /** The app's servers and siblings. */
+  readonly parts?: readonly string[];
   /** The directory of the state; `null` without state. */
   readonly state: string | null;
   /** The path of each store in it. */
@@ -36,12 +41,16 @@ export interface InitReport {
 /** The human-readable report: files, guesses with their evidence, doubts with their remedies, and the next commands. */
 export function renderInit(report: InitReport, style: Style): string[] {
   const signs = signsOf(style);
-  const { written, files, guesses, doubts, faults, state, next, asked, differences = [], unchanged = [] } = report;
+  const { written, files, guesses, faults, state, next, asked, differences = [], unchanged = [] } = report;
+  const { blocking = [], doubts = [] } = Object.groupBy(report.doubts, (one) =>
+    one.isBlocking ? 'blocking' : 'doubts',
+  );
   const { suspected = [], known = [] } = Object.groupBy(guesses, ({ kind = 'suspected' }) =>
     kind === 'suspected' ? 'suspected' : 'known',
   );
   const machine = report.onServer ? 'the server' : 'this machine';
-  const placeOf = (path: string): string => (report.onServer && !path.endsWith(RECIPE) ? ' on the server' : '');
+  const placeOf = (path: string): string =>
+    report.onServer && !path.includes(dirname(RECIPE)) ? ' on the server' : '';
   return [
     ...(written
       ? files.map(
@@ -50,6 +59,8 @@ export function renderInit(report: InitReport, style: Style): string[] {
         )
       : files.flatMap(({ path, text }) => [style.bold(`── ${path}`), ...text.trimEnd().split('\n'), ''])),
     ...renderDifferences(differences, style),
+    ...(blocking.length === 0 ? [] : ['', style.bold('It is unlikely to work until you settle these')]),
+    ...blocking.flatMap(({ what, remedy }) => [style.bad(`  ${signs.no} ${what}`), `      ${remedy}`]),
     '',
     style.bold('Guessed, and why'),
     ...known.flatMap(({ what, because }) => [`  ${signs.yes} ${what}`, style.dim(`      ${because}`)]),
@@ -63,7 +74,12 @@ export function renderInit(report: InitReport, style: Style): string[] {
     ),
     '',
     ...(faults.length === 0
-      ? [`${style.good(signs.yes)} both files are valid on ${machine}`, ...startText(report)]
+      ? [
+          report.isUnchecked
+            ? `  ${signs.doubt} idunn plan checks the files`
+            : `${style.good(signs.yes)} ${report.parts ? 'the' : 'both'} files are valid on ${machine}`,
+          ...startText(report),
+        ]
       : [`${style.bad(signs.no)} ${plural(faults.length, 'mistake')} to correct before the first plan`]),
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(state === null ? [] : [`  the only files that Idunn keeps are in ${report.stores?.join(', ') ?? state}`]),

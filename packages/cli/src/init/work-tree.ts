@@ -1,5 +1,5 @@
-import { stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { readdir, stat } from 'node:fs/promises';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
 import { RECIPE } from '@idunn/init';
 import { exists, type InstallEnvironment, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
@@ -16,16 +16,29 @@ export interface WorkTreeContent {
   readonly typedIn: string;
   readonly facts: RepositoryFacts;
   readonly recipe: string | null;
+  /** The recipes of the app's further builds, which lie beside its own, by name. */
+  readonly recipes?: Readonly<Record<string, string | null>>;
 }
 
 export interface WorkTree extends WorkTreeContent {
   /** Creates or replaces the recipe. Git has its previous text. Throws if it cannot. */
-  writeRecipe(text: string): Promise<void>;
+  writeRecipe(text: string, name?: string): Promise<void>;
 }
 
-export async function openWorkTree(environment: InstallEnvironment, repository = '.'): Promise<Answer<WorkTree>> {
+/** The names of further recipes. A server asks for them, and must not reach another file. */
+const PART = /^part-[a-z0-9-]+$/;
+
+/** Only with `compose`, the values of `--compose`, are files read that Git does not track. */
+export async function openWorkTree(
+  environment: InstallEnvironment,
+  repository = '.',
+  compose?: readonly string[],
+): Promise<Answer<WorkTree>> {
   const directory = resolve(environment.directory, repository);
-  const facts = await readRepository(directory, (name) => environment.variable(name));
+  const request = compose && {
+    chosen: compose.map((file) => relative(directory, resolve(environment.directory, file))),
+  };
+  const facts = await readRepository(directory, (name) => environment.variable(name), undefined, request);
   if (!facts.ok) return facts;
   // A user who ran sudo in their own work tree must be able to edit and check out the new file.
   const caller = sudoCaller(environment);
@@ -43,10 +56,15 @@ export async function openWorkTree(environment: InstallEnvironment, repository =
 export async function recipeIn(
   directory: string,
   owner?: { readonly uid: number; readonly gid: number },
-): Promise<Pick<WorkTree, 'recipe' | 'writeRecipe'>> {
-  const file = join(directory, RECIPE);
+): Promise<Pick<WorkTree, 'recipe' | 'recipes' | 'writeRecipe'>> {
+  const folder = join(directory, dirname(RECIPE));
+  const fileOf = (name = ''): string => (PART.test(name) ? join(folder, `${name}.toml`) : join(directory, RECIPE));
+  const names = (await readdir(folder).catch(() => [])).map((file) => basename(file, '.toml'));
+  const recipes = names.filter((name) => PART.test(name)).map(async (name) => [name, await textAt(fileOf(name))]);
   return {
-    recipe: await textAt(file),
-    writeRecipe: async (text) => ((await exists(file)) ? replaceFile(file, text, false) : writeOnce(file, text, owner)),
+    recipe: await textAt(fileOf()),
+    recipes: Object.fromEntries(await Promise.all(recipes)),
+    writeRecipe: async (text, name) =>
+      (await exists(fileOf(name))) ? replaceFile(fileOf(name), text, false) : writeOnce(fileOf(name), text, owner),
   };
 }

@@ -21,7 +21,7 @@ export interface CommandStart {
 }
 
 export type CommandMessage =
-  | { readonly kind: 'out' | 'err' | 'ask' | 'writeRecipe'; readonly text: string }
+  | { readonly kind: 'out' | 'err' | 'ask' | 'writeRecipe'; readonly text: string; readonly name?: string | undefined }
   | { readonly kind: 'exit'; readonly code: number };
 
 export const sendMessage = (stream: Duplex, message: CommandStart | CommandMessage | string | null): void =>

@@ -57,7 +57,8 @@ async function converse(
         break;
       case 'writeRecipe': {
         const written =
-          workTree?.writeRecipe(message.text) ?? Promise.reject(new Error('this command writes no recipe'));
+          workTree?.writeRecipe(message.text, message.name) ??
+          Promise.reject(new Error('this command writes no recipe'));
         sendMessage(
           stream,
           await written.then(

@@ -12,12 +12,16 @@ export async function serveCommand(environment: Environment, fleet: string | nul
     ...start[kind],
     write: (text) => sendMessage(stream, { kind, text }),
   });
-  const request = async (kind: 'ask' | 'writeRecipe', text: string): Promise<string | null | undefined> => {
-    sendMessage(stream, { kind, text });
+  const request = async (
+    kind: 'ask' | 'writeRecipe',
+    text: string,
+    name?: string,
+  ): Promise<string | null | undefined> => {
+    sendMessage(stream, { kind, text, name });
     return (await messages.next()).value as string | null | undefined;
   };
-  const writeRecipe = async (text: string): Promise<void> => {
-    const failure = await request('writeRecipe', text);
+  const writeRecipe = async (text: string, name?: string): Promise<void> => {
+    const failure = await request('writeRecipe', text, name);
     if (failure !== null) throw new Error(failure ?? 'the connection broke');
   };
   const workTree = start.workTree && { ...start.workTree, writeRecipe };

@@ -11,9 +11,9 @@ import { remember } from './remember.ts';
 export async function initOnServer(
   environment: Environment,
   destination: SshDestination,
-  { repository, print, json }: InitOptions,
+  { repository, print, json, compose = [] }: InitOptions,
 ): Promise<Answer<number>> {
-  const tree = await openWorkTree(environment, repository);
+  const tree = await openWorkTree(environment, repository, compose);
   if (!tree.ok) return tree;
   return runOnServer(environment, destination, {
     workTree: tree.value,

@@ -1,7 +1,6 @@
 // Puts the files of a compose project together, by chapters 5, 13 and 14 of https://github.com/compose-spec.
 import { posix } from 'node:path';
 import { isNode, isPair, parseDocument, visit } from 'yaml';
-import { faultOf } from '../declared/documents.ts';
 import { isTable } from '../write/sections.ts';
 import { type ComposeVariables, envFileOf, interpolate, unsetMark, valueOf } from './interpolate.ts';
 import { type ComposeService, type ComposeTable, listed, longForm, serviceOf, tableOf } from './service.ts';
@@ -118,7 +117,8 @@ function documentOf(file: string, { read, variables }: Scope) {
   const { text } = read(file) ?? {};
   if (text === undefined) throw new Error(`${file} is missing, too large, or outside the repository`);
   const document = parseDocument(text, { merge: true, uniqueKeys: false, logLevel: 'error' });
-  if (document.errors[0] !== undefined) throw new Error(`${faultOf(document.errors[0])} of ${file}`);
+  const [fault] = document.errors;
+  if (fault !== undefined) throw new Error(`${fault.message.split(/:?\n/)[0]} of ${file}`);
   const replaced: string[][] = [];
   visit(document, {
     Pair(_, pair, parents) {

@@ -73,10 +73,10 @@ test('a declared PostgreSQL server leaves no SQLite file beside it', async () =>
   assert.partialDeepStrictEqual(await proposed(files, STACK), { postgres: { overlap: true } });
 });
 
-test('a service that runs once is no worker, and what is not followed is said', async () => {
+test('a service that runs once is the release command, and what is not followed is said', async () => {
   const all = await declared(composed('restart: always\n  setup: { build: ., command: node setup.js, restart: no }'));
   assert.deepEqual(all.processes, []);
-  assert.match(all.doubts, /node setup.js once/);
+  assert.equal(all.release, 'node setup.js');
   const kamal = await declared({ 'config/deploy.yml': 'service: shop', 'config/deploy.live.yml': '' });
   assert.match(kamal.doubts, /the destination config\/deploy.live.yml is not followed/);
 });

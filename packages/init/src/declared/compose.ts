@@ -1,12 +1,13 @@
 import { posix } from 'node:path';
 import { composeReader, projectAt } from '../compose/files.ts';
 import { type ComposeValue, settled } from '../compose/interpolate.ts';
+import { imageOf, portsOf, releaseAmong, runsOnce, tasksBeside } from '../compose/roles.ts';
 import type { ComposeMount, ComposeService } from '../compose/service.ts';
 import { CODE, type Facts, textOf } from '../facts.ts';
 import { isWithin } from '../paths.ts';
 import { lineOf, notFollowed, variable } from './documents.ts';
 import { saysRequired } from './env-example.ts';
-import { FOR_DEVELOPMENT, migrates, selectsDevelopment, watches } from './files.ts';
+import { FOR_DEVELOPMENT, selectsDevelopment, watches } from './files.ts';
 import type { DeploymentFile } from './model.ts';
 
 /** Services that stand beside an app, even where the repository builds them. */
@@ -27,7 +28,8 @@ const WAITS = /^.{0,200}?(?:wait-for|\/dev\/tcp|pg_isready|nc -z).*?(?:\bdone\s*
 export function readCompose(file: string, text: string, facts: Facts): DeploymentFile | null {
   const isChosen = facts.compose?.chosen[0] !== undefined;
   if (!isChosen && !/compose[^/]*$/.test(file) && !/^services:/m.test(text)) return null;
-  const { services } = projectAt(file, composeReader(facts), facts.compose?.chosen);
+  const project = projectAt(file, composeReader(facts), facts.compose?.chosen);
+  const { services } = project;
   const rank = ({ name, ports, build }: ComposeService): number =>
     Number(!BESIDE.test(name)) * 8 +
     Number(ports.length > 0) * 4 +
@@ -36,15 +38,7 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
   const ranked = services.toSorted((one, other) => rank(other) - rank(one));
   const [ready, second] = ranked.filter((one) => !BESIDE.test(one.name) && !BESIDE.test(imageOf(one)));
   const app = ranked.find((one) => isOurs(facts, one, one === ready && second === undefined));
-  const sourceOf = ({ build, image }: ComposeService): string =>
-    build === undefined ? (image?.text ?? '') : [build.context, build.dockerfile, build.stage].join(' ');
-  const tasks = services.filter(
-    (one) =>
-      app !== undefined &&
-      one !== app &&
-      commandOf(one) &&
-      (sourceOf(one) === sourceOf(app) || (one.image && imageOf(one) === imageOf(app))),
-  );
+  const tasks = app === undefined ? [] : tasksBeside(app, services);
   // The file may offer the app twice, with different databases.
   const variants = services.filter(
     (one) => one !== app && one.image !== undefined && imageOf(one) === app?.image?.text && !tasks.includes(one),
@@ -57,14 +51,12 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
   if (app === undefined) {
     return file.includes('/') && !isChosen
       ? null
-      : { file, others, laptop: 'it does not run the app', image: ready?.image?.shown };
+      : { file, project, others, laptop: 'it does not run the app', image: ready?.image?.shown };
   }
   const { build, healthcheck } = app;
   const commands = tasks.map((one) => [one.name, commandOf(one) ?? ''] as const);
-  const release = commands.find(([name, command]) => migrates(command) || /^(?:migrat|prestart|release)/.test(name));
-  const endsSoon = (name: string): boolean =>
-    tasks.some((one) => one.name === name && /^(?:no|false)$/.test(one.restart)) ||
-    services.some(({ dependsOn }) => dependsOn.get(name) === 'service_completed_successfully');
+  const release = commands.find(([name]) => name === releaseAmong(tasks, services)?.name);
+  const endsSoon = (name: string): boolean => tasks.some((one) => one.name === name && runsOnce(one, services));
   const further = commands.filter((one) => one !== release);
   const mounts = app.mounts.filter(({ source }) => source.shown !== '');
   const held = ({ source: { text: source } }: ComposeMount): readonly string[] =>
@@ -102,6 +94,8 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
   ];
   return {
     file,
+    project,
+    service: app,
     laptop: isChosen ? undefined : signs.find((sign) => sign !== false),
     build: build && {
       ...build,
@@ -112,7 +106,7 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
     start: commandOf({ command: app.command, entrypoint: undefined }),
     releaseCommand: release?.[1],
     processes: further.filter(([name]) => !endsSoon(name)),
-    ports: app.ports.flatMap(({ target, protocol }) => (protocol === 'tcp' ? target : [])),
+    ports: portsOf(app, app.ports.length > 0 ? [] : services),
     healthcheck: healthcheck && {
       value: healthcheck.map(({ shown }) => shown).join(' '),
       // A command with a value from outside the repository cannot be taken over.
@@ -139,8 +133,6 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
     ],
   };
 }
-
-const imageOf = ({ image }: ComposeService): string => image?.text ?? '';
 
 function commandOf({ entrypoint, command }: Pick<ComposeService, 'entrypoint' | 'command'>): string | undefined {
   const words = [...(entrypoint ?? []), ...(command ?? [])].map(({ text, shown, isPrivate }) =>

@@ -1,3 +1,5 @@
+import type { ComposeProject } from '../compose/load.ts';
+import type { ComposeService } from '../compose/service.ts';
 import type { Doubt } from '../model.ts';
 
 /** A value, and the file that declares it, as `FILE` or `FILE:LINE`. */
@@ -45,6 +47,9 @@ export interface DeploymentFile {
   readonly hasEnvFile?: boolean;
   /** The services that run beside the app. */
   readonly others?: readonly { readonly name: string; readonly image: string }[];
+  /** All its services, and the app's among them. */
+  readonly project?: ComposeProject;
+  readonly service?: ComposeService | undefined;
   readonly doubts?: readonly Doubt[];
 }
 

@@ -144,9 +144,10 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
     ),
     declaredFact(`it is started by ${start.value}`, start.where ?? ''),
   ];
-  const hasState = stores.length > 0 || postgres !== null;
+  const hasServer = postgres !== null || wishes.hasServer === true;
+  const hasState = stores.length > 0 || hasServer;
   const servers = serverDoubts(facts, stores, postgres !== null, settings.doubts);
-  const isElsewhere = postgres === null && [...servers, ...settings.doubts].some(isDatabaseDoubt);
+  const isElsewhere = !hasServer && [...servers, ...settings.doubts].some(isDatabaseDoubt);
   const tasks = tasksOf(facts, known, start.value, hasState && !isElsewhere);
   const parts = [port, health, databases, volumes, variables];
   const proposal: Proposal = {

@@ -10,11 +10,11 @@ const ANSWER_MS = 5_000;
 
 /** Pings the fleet's container engine, if the repository has files that need one. */
 export async function readEngine(
-  { tracked }: Pick<Facts, 'tracked'>,
+  { tracked, compose }: Pick<Facts, 'tracked' | 'compose'>,
   fleet: string | null,
   variable: (name: string) => string | undefined,
 ): Promise<Pick<Facts, 'engine'>> {
-  if (!tracked.some((path) => IMAGE_FILES.test(path))) return {};
+  if (compose === undefined && !tracked.some((path) => IMAGE_FILES.test(path))) return {};
   const settings = fleet === null ? {} : await readSettings(join(fleet, 'fleet.toml'));
   const { socket: named } = (settings['containers'] ?? {}) as { readonly socket?: unknown };
   const socket = engineSocket(typeof named === 'string' ? named : undefined, variable('XDG_RUNTIME_DIR'));

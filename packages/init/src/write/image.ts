@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import type { AskedVariable, ProposedHealth, Variable } from '../model.ts';
+import type { AskedVariable, ProposedHealth, Store, Variable } from '../model.ts';
 import { type BindingResources, environmentText, RESTART_IF_HUNG, ROLL_BACK, routeText, stateText } from './binding.ts';
 import { comment, listOf, paragraphs, quoted } from './toml.ts';
 
@@ -67,18 +67,25 @@ backup_in_parts = true`;
 
 const lines = (...all: readonly (string | false | undefined)[]): string => all.filter(Boolean).join('\n');
 
-function recipeOf({ port, entrypoint, args, asked = [], health, volumes }: ImageService): string {
+/** A store for each directory of a container. */
+export function volumeStores(volumes: readonly string[]): readonly (Store & { readonly mount: string })[] {
   const names = volumes.map((mount) =>
     posix
       .basename(mount)
       .toLowerCase()
       .replaceAll(/[^a-z0-9]+/g, '-'),
   );
-  const stores = volumes.map((mount, at) => {
+  return volumes.map((mount, at) => {
     const name = /[a-z][a-z0-9-]{0,30}[a-z0-9]/.exec(names[at] ?? '')?.[0] ?? 'data';
-    const id = quoted(name === names[at] && names.indexOf(name) === at ? name : `${name}-${at + 1}`);
-    return lines('[[state.store]]', `id = ${id}`, 'kind = "files"', `path = ${id}`, `mount = ${quoted(mount)}`);
+    const id = name === names[at] && names.indexOf(name) === at && name !== 'db' ? name : `${name}-${at + 1}`;
+    return { id, kind: 'files', path: id, mount };
   });
+}
+
+function recipeOf({ port, entrypoint, args, asked = [], health, volumes }: ImageService): string {
+  const stores = volumeStores(volumes).map(({ id, mount }) =>
+    lines('[[state.store]]', `id = "${id}"`, 'kind = "files"', `path = "${id}"`, `mount = ${quoted(mount)}`),
+  );
   return paragraphs([
     lines(
       '[service]',

@@ -178,6 +178,12 @@ export const withoutMigrations = (recipe: string): string =>
     .filter((part) => part.trimEnd() !== DJANGO_MIGRATION && !part.startsWith(RELEASE_COMMAND))
     .join('\n\n');
 
+/** The workers and the release command of a ready image. */
+export const tasksText = ({ processes, releaseCommand }: Proposal): readonly string[] => [
+  ...processes.map(processText),
+  ...(releaseCommand ? [[RELEASE_COMMAND, ...programLines(releaseCommand)].join('\n')] : []),
+];
+
 const processText = (process: ProposedProcess): string =>
   [
     '# Runs beside the service, with its environment and state, and is restarted when it ends.',
@@ -189,12 +195,14 @@ const processText = (process: ProposedProcess): string =>
 const programLines = ({
   program: { path, interpreter, interpreterArgs, module },
   args,
+  usesEntrypoint,
 }: Omit<ProposedProcess, 'id'>): readonly string[] => [
   ...(path === null ? [] : [`path = ${quoted(path)}`]),
   ...(interpreter === null ? [] : [`interpreter = ${quoted(interpreter)}`]),
   ...(interpreterArgs === undefined ? [] : [`interpreter_args = ${listOf(interpreterArgs)}`]),
   ...(module === undefined ? [] : [`module = ${quoted(module)}`]),
   ...(args.length === 0 ? [] : [`args = ${listOf(args)}`]),
+  ...(usesEntrypoint === true ? ['use_entrypoint = true'] : []),
 ];
 
 const becomesText = ({ path, interpreter, module }: Packaged, table: 'service' | 'process'): string =>

@@ -119,16 +119,18 @@ function imageProgram(image: NonNullable<AskedService['image']>, entrypoint?: re
 }
 
 type AskedService = NonNullable<Recipe['service']>;
-type AskedProgram = Pick<AskedService, 'artifact' | 'path' | 'interpreter' | 'interpreter_args' | 'module'>;
+type AskedProgram = Pick<AskedService, 'artifact' | 'path' | 'interpreter' | 'interpreter_args' | 'module'> & {
+  readonly use_entrypoint?: boolean | undefined;
+};
 
 export function compileProgram(
-  { artifact, path = '', interpreter, interpreter_args: words, module }: AskedProgram,
+  { artifact, path = '', interpreter, interpreter_args: words, module, use_entrypoint }: AskedProgram,
   { external_input: inputs, service }: Recipe,
   binding: Binding,
   host: HostFacts,
 ): LaunchProgram {
-  // The `args` of a task are its whole command, so the image's entrypoint does not precede them.
-  if (service?.image !== undefined) return imageProgram(service.image, []);
+  // The `args` of a task are its whole command, unless it asks for the image's entrypoint before them.
+  if (service?.image !== undefined) return imageProgram(service.image, use_entrypoint ? undefined : []);
   if (interpreter === undefined) return { kind: 'artifact', artifact, path };
   const admitted = granted(binding.interpreter, interpreter);
   const entry = {

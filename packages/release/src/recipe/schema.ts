@@ -148,6 +148,7 @@ const companion = service
     id: id.refine((name) => name !== 'main', '"main" is the name of the process of [service]'),
     /** Defaults to the service's artifact. */
     artifact: id.optional(),
+    use_entrypoint: z.boolean().optional(),
     settle_ms: durationMs(30_000).default(1_000),
     rehearse: z.boolean().default(true),
   });
@@ -214,7 +215,7 @@ const state = z.strictObject({
 
 /** Without a program, the service migrates by itself. Without `from` and `to`, it runs for every new release. */
 const migration = job
-  .pick({ artifact: true, path: true, interpreter: true, module: true, interpreter_args: true })
+  .pick({ artifact: true, path: true, interpreter: true, module: true, interpreter_args: true, use_entrypoint: true })
   .extend({
     args: z.array(launchWord).max(1_024).optional(),
     from: z.array(contractName).min(1).max(LIST_LIMIT).optional(),

@@ -1,0 +1,38 @@
+// The values of a compose file that are passwords, or come from a file that Git does not track.
+import type { Doubt } from '@idunn/init';
+import { openContext } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import type { ServiceDraft } from './drafts.ts';
+
+/** Stores those that have no value yet, so a second run keeps one that was changed since. Names what it could not. */
+export async function storeSecrets(
+  environment: Environment,
+  drafts: readonly ServiceDraft[],
+  fleet: string,
+): Promise<readonly Doubt[]> {
+  const doubts: Doubt[] = [];
+  for (const { proposal, wiring } of drafts) {
+    const values = Object.entries(wiring?.secrets ?? {});
+    if (values.length === 0) continue;
+    const opened = await openContext(environment, { fleet });
+    const known = opened.ok ? await opened.value.client.secrets(proposal.target) : opened;
+    const stored = known.ok ? known.value.secrets.flatMap(({ name, version }) => (version === null ? [] : name)) : [];
+    const secrets = values
+      .filter(([name]) => !stored.includes(name))
+      .map(([name, value]) => ({ name, value: Buffer.from(value).toString('base64') }));
+    const set =
+      opened.ok && known.ok && secrets[0] ? await opened.value.client.setSecrets(proposal.target, { secrets }) : known;
+    if (set.ok) continue;
+    const what = `${proposal.target} lacks the secrets ${secrets.map(({ name }) => name).join(', ')}: ${set.refusal.reason}`;
+    doubts.push({ what, remedy: 'Repeat this command while the daemon runs. It then stores them.', isBlocking: true });
+  }
+  return doubts;
+}
+
+/** An image's name may hold a private variable, and must be in the binding. The output shows the variable. */
+export function withoutPrivate<T>(report: T, drafts: readonly ServiceDraft[]): T {
+  const images = drafts.flatMap(({ wiring }) => wiring?.ready ?? []);
+  const hidden = (text: string): string =>
+    images.reduce((all, one) => all.replaceAll(`"${one.text}"`, () => `"${one.shown}"`), text);
+  return JSON.parse(JSON.stringify(report), (_, value) => (typeof value === 'string' ? hidden(value) : value)) as T;
+}

@@ -1,0 +1,100 @@
+// The files of an app and of its parts, merged with those that exist and compared with them, before any is written.
+import { join } from 'node:path';
+import { type Answer, answered, declined } from '@idunn/client';
+import {
+  type AnyProposal,
+  type BindingResources,
+  type Facts,
+  filesOf,
+  freePort,
+  type ProposedServer,
+  quoted,
+} from '@idunn/init';
+import { type FleetPlacement, placeInFleet } from '@idunn/install/setup';
+import { SERVERS } from '@idunn/kernel';
+import type { Environment } from '../edge/environment.ts';
+import { chooseUsers } from '../setup/target-users.ts';
+import { decidedIn, textAt } from './again.ts';
+import { withOwnLines } from './proposed.ts';
+import type { WorkTree } from './work-tree.ts';
+
+export interface ProposalPlace extends Pick<WorkTree, 'recipe' | 'recipes' | 'writeRecipe'> {
+  /** The program's directory in its work tree. */
+  readonly directory: string;
+  readonly facts: Facts;
+  readonly fleet: FleetPlacement & BindingResources;
+  /** The daemon runs as root, so the program gets users of its own. */
+  readonly createsUsers: boolean;
+  /** What to do about files that differ from the proposal. `show` also refuses. Defaults to `refuse`. */
+  readonly again?: 'overwrite' | 'show' | 'refuse';
+  /** The names of the options that were given. */
+  readonly flags?: readonly string[];
+  /** The service is being adopted from a systemd unit, and its data is copied in later. */
+  readonly isAdopted?: boolean;
+}
+
+export type ServiceDraft = Extract<Awaited<ReturnType<typeof draftOf>>, { ok: true }>['value'];
+
+/** A server's route is at its usual port plus this, and a sibling's from `SIBLING_PORT` upwards. */
+const [SERVER_OFFSET, SIBLING_PORT] = [10_000, 8_180];
+
+export const bindingFileOf = (fleet: string, target: string): string => join(fleet, 'bindings', `${target}.toml`);
+
+/** The app's draft, and then one for each part. */
+export async function draftsOf(
+  environment: Environment,
+  app: AnyProposal,
+  place: ProposalPlace,
+  print: boolean,
+): Promise<Answer<readonly [ServiceDraft, ...ServiceDraft[]]>> {
+  const first = await draftOf(app, place, print);
+  if (!first.ok) return first;
+  const drafts: [ServiceDraft, ...ServiceDraft[]] = [first.value];
+  const { directory, push } = place.fleet;
+  for (const part of app.kind === 'static' ? [] : (app.parts ?? [])) {
+    const file = bindingFileOf(directory, part.target);
+    const before = await textAt(file);
+    if (!print && before !== null && !before.includes(`part_of = ${quoted(app.target)}`)) {
+      const reason = `${file} is another service, and no part of ${app.target}; nothing was written`;
+      return declined('init-exists', reason, 'Give the app another name with --target.');
+    }
+    const isPromised = (port: number): boolean => drafts.some(({ fleet }) => fleet.port === port);
+    let port = (part.kind === 'server' ? SERVERS[part.wanted.kind].port + SERVER_OFFSET : SIBLING_PORT) - 1;
+    do port = await freePort(join(directory, 'bindings'), port + 1);
+    while (isPromised(port));
+    const placed = await placeInFleet(environment, { fleet: directory, port }, part.target);
+    if (!placed.ok) return placed;
+    const { commit = place.facts.commit, ...decided } = decidedIn(before, place.facts.repository);
+    const fleet = { ...placed.value, ...(push && { push }), ...decided };
+    const draft = await draftOf(part, { ...place, facts: { ...place.facts, commit }, fleet, flags: [] }, print);
+    if (!draft.ok) return draft;
+    drafts.push(draft.value);
+  }
+  return answered(drafts);
+}
+
+async function draftOf(proposal: AnyProposal | ProposedServer, place: ProposalPlace, print: boolean) {
+  const { directory, facts, fleet, createsUsers } = place;
+  const { wiring, health, stores = [] } = 'stores' in proposal ? proposal : {};
+  // A server keeps files, and a ready image may.
+  const hasFiles = stores.length > 0 || proposal.kind === 'server' || wiring?.ready !== undefined;
+  const users =
+    proposal.kind === 'static' || !createsUsers
+      ? []
+      : ((place.isAdopted === true ? undefined : fleet.users) ??
+        (await chooseUsers(fleet.directory, proposal.target, health?.kind === 'idunn' || !hasFiles)));
+  const { recipePath, missing, ...proposed } = filesOf(proposal, facts, { users, ...fleet });
+  const bindingFile = bindingFileOf(fleet.directory, proposal.target);
+  const own = wiring?.recipe === undefined ? place.recipe : (place.recipes?.[wiring.recipe] ?? null);
+  const merged =
+    print || place.again === undefined
+      ? answered({ ...proposed, doubts: [] })
+      : await withOwnLines(proposed, recipePath === null ? null : own, bindingFile, place.flags);
+  if (!merged.ok) return merged;
+  const recipe =
+    recipePath === null ? null : { path: join(directory, recipePath), text: merged.value.recipe, before: own };
+  const binding = { path: bindingFile, text: merged.value.binding, before: await textAt(bindingFile) };
+  const hasState = hasFiles || 'postgres' in proposal || wiring?.servers?.some(({ kind }) => SERVERS[kind].store);
+  const { doubts } = merged.value;
+  return answered({ proposal, wiring, fleet, users, proposed, recipe, binding, missing, doubts, stores, hasState });
+}

@@ -1,0 +1,245 @@
+// One service of Idunn's from a service of a compose file and the tasks beside it, without its variables.
+
+import { dockerfilesOf } from '../declared/dockerfile.ts';
+import { isSetting, variable } from '../declared/documents.ts';
+import { pathOf } from '../declared/index.ts';
+import type { Facts } from '../facts.ts';
+import { ANY_ANSWER } from '../guess/health.ts';
+import { declaredFact, type Proposal, type ProposedHealth, type Wishes } from '../model.ts';
+import { isWithin } from '../paths.ts';
+import { volumeStores } from '../write/image.ts';
+import { gap, holdsData } from './gaps.ts';
+import { type ComposeValue, settled } from './interpolate.ts';
+import { isPublic, portsOf, releaseAmong, runsOnce, speaksHttp } from './roles.ts';
+import type { ComposeService } from './service.ts';
+
+export type ComposeMember = Readonly<ReturnType<typeof memberOf>>;
+
+const IN_IMAGE = { artifact: '', path: null, interpreter: null };
+
+export const idOf = (name: string): string =>
+  name
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, '-')
+    .slice(0, 63)
+    .replaceAll(/^-|-$/g, '');
+
+export function memberOf(
+  service: ComposeService,
+  tasks: readonly ComposeService[],
+  services: readonly ComposeService[],
+  facts: Facts,
+  app: string,
+  isApp: boolean,
+) {
+  const { build, name } = service;
+  const args = new Map(
+    [...(build?.args ?? [])].map(([key, value]) => [key, isSecretValue(key, value) ? null : settled(value)]),
+  );
+  const dockerfile =
+    build &&
+    dockerfilesOf(facts, { file: '', start: service.command?.[0]?.shown, build: { ...build, args } }).find(
+      ({ path }) => path === build.dockerfile,
+    );
+  const callers = isApp ? [] : services.filter((one) => one !== service);
+  const release = releaseAmong(tasks, services);
+  // A task gets the variables of its service, so what only a task had goes there too, unless its command can carry it.
+  const further = tasks
+    .flatMap(({ environment }) => [...environment])
+    .filter(([key, value]) => !isPlain(key, value, services));
+  return {
+    service,
+    tasks,
+    release,
+    workers: tasks.filter((one) => one !== release && !runsOnce(one, services)),
+    target: isApp ? app : idOf(`${app}-${name}`),
+    partOf: isApp ? undefined : app,
+    dockerfile,
+    environment: new Map([...further, ...service.environment]) as ComposeService['environment'],
+    port: (portsOf(service, callers)[0] ?? dockerfile?.image?.ports[0]?.value) as number | undefined,
+    isContainer: true as boolean,
+  };
+}
+
+export const isSecretValue = (name: string, { text, isPrivate }: ComposeValue): boolean =>
+  isPrivate ||
+  variable(name, text).isSecret ||
+  /(?:password|pwd)=|:[^/]*@tcp\(/i.test(text) ||
+  (/(?:^|_)(?:PASS(?:PHRASE)?|PWD?|KEY|SALT|AUTH|DSN)$/i.test(name) && !isSetting(name, text));
+
+const isPlain = (name: string, value: ComposeValue, services: readonly ComposeService[]): boolean =>
+  settled(value) !== null &&
+  !isSecretValue(name, value) &&
+  !/DB|DATABASE|SQL|POSTGRES|REDIS/i.test(name) &&
+  !services.some(({ hosts }) => hosts.some((host) => value.text.split(/[@/:]/).includes(host)));
+
+/** A word that holds a password, such as `--token=…` or the one after `--password`, goes into no recipe. */
+function wordsOf(values: readonly ComposeValue[] = []): readonly string[] {
+  const words = values.map(({ shown }, at) =>
+    /^-.*(?:pass(?:word)?|secret|token|key)$/i.test(values[at - 1]?.text ?? '') ? HIDDEN : shown,
+  );
+  return words.map((word) =>
+    word.replaceAll(
+      /(?<=(?:pass(?:word)?|secret|token|key)[= ]|:\/\/[^\s/:]*:(?=\S+@))(?![-/$]|true|false)[^\s@&]+/gi,
+      HIDDEN,
+    ),
+  );
+}
+const HIDDEN = 'PASSWORD_LEFT_OUT';
+
+/** `wishes` are given for the app. */
+export function proposalOf(member: ComposeMember, facts: Facts, file: string, wishes: Wishes | null): Proposal {
+  const { service, tasks, target, dockerfile, port = wishes && dockerfile ? 8_080 : undefined } = member;
+  const isServed = wishes !== null || (port !== undefined && isPublic(service));
+  const route = isServed && speaksHttp(port) && !wishes?.tcp ? 'http' : isServed || port !== undefined ? 'tcp' : null;
+  const mounted = [service, ...tasks].flatMap(({ mounts }) =>
+    mounts.filter((one) => holdsData(one, facts)).map((one) => one.target),
+  );
+  const all = [...new Set([...mounted, ...(dockerfile?.image?.volumes ?? []).map(({ value }) => value)])];
+  const volumes = all.filter((one) => !all.some((outer) => outer !== one && isWithin(one, outer)));
+  const [entrypoint, args] = [wordsOf(service.entrypoint), wordsOf(service.command)];
+  const check = service.healthcheck ?? [];
+  const isUsable =
+    check.length > 0 && check.every((word) => settled(word) !== null) && !wordsOf(check).join().includes(HIDDEN);
+  const argv = isUsable
+    ? check.map(({ text }) => text)
+    : service.healthcheck === null
+      ? undefined
+      : dockerfile?.image?.healthcheck?.argv;
+  const path = route === 'http' ? (wishes?.health ?? pathOf(check.map(({ shown }) => shown).join(' '))) : undefined;
+  const usual: ProposedHealth =
+    route === 'http'
+      ? { kind: 'http', path: '/', status: ANY_ANSWER }
+      : route
+        ? { kind: 'tcp' }
+        : { kind: 'command', argv: ['true'], protocol: 'tcp' };
+  const own: ProposedHealth | undefined =
+    argv?.[0] && !wishes?.health
+      ? { kind: 'command', argv, protocol: route ?? 'tcp' }
+      : path
+        ? { kind: 'http', path }
+        : undefined;
+  const source = dockerfile?.path ?? service.image?.shown;
+  const name = `${service.name} becomes ${target}`;
+  return {
+    ...{
+      kind: 'dockerfile',
+      name: target,
+      target,
+      steps: [],
+      artifacts: [],
+      several: null,
+      brought: null,
+      processes: [],
+    },
+    ...{ schema: `${target}/1`, capabilities: [], variables: [], open: [], singleProcess: false },
+    service: IN_IMAGE,
+    image: {
+      dockerfile: dockerfile?.path ?? '',
+      context: dockerfile?.context ?? '',
+      ...(dockerfile?.stage && { stage: dockerfile.stage }),
+      args: Object.fromEntries(dockerfile?.args ?? []),
+      // An empty entrypoint takes the image's away.
+      ...(service.entrypoint &&
+        entrypoint.length + args.length > 0 && { entrypoint: entrypoint[0] ? entrypoint : args }),
+      port: port ?? 0,
+      registries: dockerfile?.registries ?? [],
+    },
+    args: service.entrypoint && !entrypoint[0] ? [] : args,
+    health: own ?? usual,
+    stores: volumeStores(volumes),
+    wiring: {
+      partOf: member.partOf,
+      route,
+      ...(dockerfile === undefined && {
+        ready: service.image,
+        checksItself: own === undefined && service.healthcheck === undefined,
+      }),
+      ...(dockerfile && member.partOf && { recipe: idOf(`part-${service.name}`) }),
+    },
+    guesses: [
+      declaredFact(
+        `${name}, from ${source}${route === null ? ', without a port' : `, with ${route.toUpperCase()} on ${port === undefined ? 'its image’s port' : `port ${port}`}`}`,
+        `${file} has it`,
+      ),
+      ...volumes.map((mount) => declaredFact(`all that ${target} writes to ${mount} is kept`, `${file} names it`)),
+    ],
+    doubts: [
+      ...(dockerfile?.obstacle
+        ? [gap(`${service.name}: ${dockerfile.obstacle}`, 'Correct that before the first deployment.', true)]
+        : []),
+      ...(check.length > 0 && !isUsable
+        ? [
+            gap(
+              `${service.name}: its health check holds a secret or an unset variable, and is not carried over`,
+              'Write one that reads its own variables under [health] of its recipe.',
+            ),
+          ]
+        : []),
+    ],
+  };
+}
+
+/** Gives a container's workers and release command their words and their own variables, as Compose would. */
+export function withTasks(proposal: Proposal, member: ComposeMember, isOwn: boolean): Proposal {
+  const { service, tasks, workers, release, environment, isContainer } = member;
+  const doubts = [...proposal.doubts];
+  const taskOf = (task: ComposeService) => {
+    const differing = [...task.environment].filter(([name, value]) => environment.get(name)?.text !== value.text);
+    const words = [...wordsOf(task.entrypoint), ...wordsOf(task.command)];
+    // Nothing can stand before an entrypoint that only the image knows.
+    const usesEntrypoint = task.entrypoint === undefined;
+    const isProgram =
+      !usesEntrypoint || member.dockerfile?.image?.entrypoint === null || /^(?:(?:ba)?sh|\/|\.\/)/.test(words[0] ?? '');
+    const given = isContainer && isProgram ? differing.filter(([name, value]) => isPlain(name, value, [service])) : [];
+    const lost = differing.filter((one) => !given.includes(one)).map(([name]) => name);
+    const what = `${task.name} gets the variables of ${service.name}, and not its own ${lost.join(', ')}`;
+    if (lost.length > 0) doubts.push(gap(what, 'Set them in its command in the recipe.', true));
+    const lead = given.length === 0 ? [] : ['env', ...given.map(([name, { text }]) => `${name}=${text}`)];
+    return { program: IN_IMAGE, args: [...lead, ...words], usesEntrypoint };
+  };
+  const processes = workers.map((task) => ({ id: idOf(task.name).replace(/^main$/, 'main-process'), ...taskOf(task) }));
+  const releaseCommand = release && taskOf(release);
+  if (JSON.stringify([proposal.args, proposal.image, processes, releaseCommand]).includes(HIDDEN))
+    doubts.push(
+      gap(
+        `${service.name}: a password in a command is left out, as ${HIDDEN}`,
+        'Pass it in a variable, with idunn env set --secret.',
+        true,
+      ),
+    );
+  if (isOwn) {
+    // The app's own proposal has decided which of them can run.
+    const same = (id: string) => (isContainer ? processes.find((one) => one.id === id) : undefined);
+    const released = isContainer && proposal.releaseCommand && releaseCommand;
+    return {
+      ...proposal,
+      doubts,
+      processes: proposal.processes.map((one) => same(one.id) ?? one),
+      ...(released && { releaseCommand: released }),
+    };
+  }
+  for (const { name } of tasks.filter((one) => one !== release && !workers.includes(one)))
+    doubts.push(
+      gap(
+        `${name} runs once, and is not translated`,
+        `Add it to [release_command] of ${member.target}, or run it with idunn exec.`,
+        true,
+      ),
+    );
+  const guesses = [...workers, release ?? []]
+    .flat()
+    .map((task) =>
+      declaredFact(
+        `${task.name} becomes ${task === release ? 'the release command' : 'a worker'} of ${member.target}`,
+        `it has the image of ${service.name}`,
+      ),
+    );
+  return {
+    ...proposal,
+    processes,
+    ...(releaseCommand && { releaseCommand }),
+    doubts,
+    guesses: [...proposal.guesses, ...guesses],
+  };
+}

@@ -1,0 +1,89 @@
+import { posix } from 'node:path';
+import type { Facts } from '../facts.ts';
+import type { AnyProposal, Proposal, ProposedServer } from '../model.ts';
+import { serverBinding, withServer, withServerStore } from '../servers/write.ts';
+import { type BindingResources, bindingText } from './binding.ts';
+import { imageBindingText } from './image.ts';
+import { RECIPE, recipeText, tasksText } from './recipe.ts';
+import { sectionsOf, textOfSections, valueIn, withKey, withTable } from './sections.ts';
+import { paragraphs } from './toml.ts';
+
+export interface ProposedFiles {
+  /** Relative to the program's directory. `null` for a service without a repository, whose `recipe` is empty. */
+  readonly recipePath: string | null;
+  readonly recipe: string;
+  readonly binding: string;
+  /** The required programs that were not found. */
+  readonly missing: readonly string[];
+}
+
+/** The files of an app or of one of its parts, with the lines that lead to its servers and siblings. */
+export function filesOf(proposal: AnyProposal | ProposedServer, facts: Facts, place: BindingResources): ProposedFiles {
+  const none = { recipePath: null, recipe: '', missing: [] };
+  if (proposal.kind === 'server')
+    return { ...none, binding: serverBinding({ ...proposal.wanted, ...place, user: place.users?.[0] }).text };
+  const {
+    ready,
+    recipe: name,
+    partOf,
+    route,
+    links = {},
+    servers = [],
+  } = (proposal.kind === 'static' ? null : proposal.wiring) ?? {};
+  const written = servers.map((wanted) => serverBinding({ ...wanted, ...place }));
+  const withStores = (recipe: string): string => written.reduce((text, one) => withServerStore(text, one, []), recipe);
+  const recipePath = name === undefined ? RECIPE : RECIPE.replace('recipe', name);
+  const { text, missing } =
+    ready && proposal.kind !== 'static'
+      ? { ...none, text: readyText(proposal, ready.text, place, withStores) }
+      : bindingText(proposal, facts, place);
+  let [recipe, binding] = [
+    sectionsOf(withStores(recipeText(proposal, facts.prefix))),
+    sectionsOf(written.reduce((all, one) => withServer(all, one, {}, place.stateRoot), text)),
+  ];
+  for (const [host, link] of Object.entries(links))
+    binding = withTable(binding, `link.${/^[\w-]+$/.test(host) ? host : `"${host}"`}`, link, '');
+  if (ready !== undefined) {
+    if ('releaseCommand' in proposal) binding = withKey(binding, 'state', 'transition', 'migrate', '');
+    return { ...none, binding: textOfSections(binding) };
+  }
+  if (partOf !== undefined)
+    binding = withKey(
+      withKey(binding, '', 'part_of', partOf, ''),
+      'source',
+      'recipe',
+      posix.join(facts.prefix, recipePath),
+      '',
+    );
+  if (route === null) {
+    for (const key of ['port', 'protocol', 'routed']) recipe = withKey(recipe, 'service', key, null, '');
+    binding = withKey(binding, 'workload', 'network', 'bridge', '').filter(
+      (one) => !['route', 'endpoint'].includes(one.name),
+    );
+  }
+  return { recipePath, recipe: textOfSections(recipe), binding: textOfSections(binding), missing };
+}
+
+function readyText(
+  proposal: Proposal,
+  image: string,
+  place: BindingResources,
+  withStores: (recipe: string) => string,
+): string {
+  const { wiring: { partOf, route = null, checksItself } = {}, image: { port, entrypoint } = {} } = proposal;
+  const service = { ...proposal, image, protocol: route, port: port || undefined, entrypoint, partOf };
+  const text = imageBindingText(
+    {
+      ...service,
+      volumes: proposal.stores.map(({ mount = '' }) => mount),
+      health: checksItself ? undefined : proposal.health,
+      args: proposal.args.map(String),
+    },
+    place,
+  );
+  const sections = sectionsOf(text);
+  const plain = String(valueIn(sections, 'source.fallback', 'recipe'));
+  const recipe = withStores(paragraphs([plain.trimEnd(), ...tasksText(proposal)]));
+  if (text.includes(plain) && !recipe.includes("'''")) return text.replace(plain, () => recipe);
+  return textOfSections(withKey(sections, 'source.fallback', 'recipe', recipe, ''));
+}
