@@ -17,11 +17,23 @@ export async function generateSecrets(
   target: string,
   needed: readonly SecretGrant[],
 ): Promise<Outcome<unknown>> {
-  const tables = fleet.last.fleet.bindings.get(target)?.binding.secret ?? {};
-  const marked = needed.filter(({ name, carriedFor }) => tables[name]?.generate === true && carriedFor === undefined);
-  if (marked.length === 0) return ok(null);
-  const used = await admittedSecrets(store, target);
-  const names = new Set(marked.map(({ name }) => name).filter((name) => used.every((one) => one.name !== name)));
-  const values = [...names].map((name) => ({ name, bytes: Buffer.from(randomBytes(GENERATED_BYTES).toString('hex')) }));
-  return values.length === 0 ? ok(null) : secrets.add(target, values, IDUNN);
+  // The password of a server is needed by its app's plan, which may come first.
+  const owned = needed.map((one) =>
+    'storedFor' in one ? { ...one, owner: one.storedFor, name: one.storedAs ?? one.name } : { ...one, owner: target },
+  );
+  const marked = owned.filter(
+    ({ owner, name, carriedFor }) =>
+      fleet.last.fleet.bindings.get(owner)?.binding.secret[name]?.generate === true && carriedFor === undefined,
+  );
+  for (const [owner, own] of Map.groupBy(marked, (one) => one.owner)) {
+    const used = await admittedSecrets(store, owner);
+    const names = new Set(own.map(({ name }) => name).filter((name) => used.every((one) => one.name !== name)));
+    const values = [...names].map((name) => ({
+      name,
+      bytes: Buffer.from(randomBytes(GENERATED_BYTES).toString('hex')),
+    }));
+    const added = values.length === 0 ? ok(null) : await secrets.add(owner, values, IDUNN);
+    if (!added.ok) return added;
+  }
+  return ok(null);
 }

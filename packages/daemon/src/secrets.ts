@@ -47,6 +47,8 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
       const others = (only === undefined ? fleet.last.targets : [only]).flatMap((target) =>
         boundFor(target)
           .filter(({ name }) => !stored.some((one) => one.bound && one.target === target && one.name === name))
+          // A server's login is listed as the password of that server.
+          .filter((secret) => !('storedAs' in secret))
           .map((secret): Listed => ({ target, name: secret.name, source: sourceOf(secret), bound: true, ...NO_VALUE })),
       );
       const all = [...stored, ...others].toSorted(
@@ -59,10 +61,10 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
       // Refuse if the binding reads the secret from elsewhere. An operator who rotates a leaked value would wrongly
       // believe it replaced.
       const elsewhere = boundFor(target).find(
-        (one) => !('storedFor' in one) && values.some(({ name }) => name === one.name),
+        (one) => !isStored([one], one.name) && values.some(({ name }) => name === one.name),
       );
       if (elsewhere !== undefined) {
-        const reason = `The binding of ${target} takes ${elsewhere.name} from a ${sourceOf(elsewhere)}.`;
+        const reason = `The binding of ${target} takes ${elsewhere.name} from a ${'storedFor' in elsewhere ? 'server' : sourceOf(elsewhere)}.`;
         return refused(refusal('secret-not-stored', reason));
       }
       // The daemon connects to this URL as its own user, and reads the files that it names.

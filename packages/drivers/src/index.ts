@@ -38,6 +38,7 @@ export type { CopyContext as CopySite } from '@idunn/kernel/helper';
 export type { ReaderAccount as Account } from './build/git/reader.ts';
 export type { ObserverDriver as ObserverLink } from './runtime/observer-link/observer-link.ts';
 export type * from './runtime/supervisor/manager.ts';
+export { findServersIn } from './system/installed-servers.ts';
 export type * from './system/trial.ts';
 export { routeCapabilities } from './traffic/proxies/capabilities.ts';
 export * from './traffic/proxies/directory.ts';

@@ -4,6 +4,7 @@ import {
   attendWatched,
   connectPrograms,
   createSqliteLease,
+  findServersIn,
   loginsOf,
   logReader,
   measureHeadroom,
@@ -19,6 +20,7 @@ import {
   type LocalReleaseOptions,
   releaseDirectory,
   stagesDirectory,
+  toolsDirectory,
 } from '@idunn/release';
 import { createAdoption } from './adopt/adoption.ts';
 import { openBackground } from './background.ts';
@@ -46,6 +48,7 @@ export function openHost(options: HostOptions, openRuntime: Open<Runtime>): Prom
 export async function openHost(options: HostOptions, openRuntime: Open<Runtime>): Promise<PortableHost> {
   const { fleet, machine, name, directories, key, keyring, secrets, hidden, log, clock, timers, ids } = options;
   const digests = createDigestMemo(clock);
+  findServersIn(toolsDirectory(directories.releases));
   const { lease, postgres } = withPostgres(createSqliteLease(), { fleet, key: key.signingKey, secrets, clock });
   const servers = { postgres: openPostgresStore(options, postgres) };
   const logins = loginsOf(servers);

@@ -30,6 +30,8 @@ export { namesServer } from './postgres/database.ts';
 export { propose, proposeAny } from './propose.ts';
 export { freePort, isFreePort, readMachine, stateRootOf } from './read-machine.ts';
 export { readSources } from './read-sources.ts';
+export { type AdditionOrder, addition, chooseServer } from './servers/addition.ts';
+export { declaredServers } from './servers/variables.ts';
 export { serverBinding, type WantedServer, type WrittenServer, withServer, withServerStore } from './servers/write.ts';
 export type { TrialFinding } from './trial/model.ts';
 export { patchedBinding, patchedRecipe, withoutAsked, withoutGuessMarks } from './trial/patch.ts';

@@ -3,7 +3,7 @@ import { access, constants, readdir, readFile, realpath } from 'node:fs/promises
 import { createServer } from 'node:net';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
-import { NETWORK_VARIABLES, readTextFile, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
+import { NETWORK_VARIABLES, readTextFile, SERVERS, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
 import { closedDirectory } from './closed.ts';
 import type { Facts, InstalledTool } from './facts.ts';
 import { STACKS } from './stacks/index.ts';
@@ -24,7 +24,7 @@ export async function readMachine(
     [...PROGRAMS, ...(interpreter === undefined ? [] : [interpreter])],
     variable('PATH'),
   );
-  const inspected = TOOL_NAMES.map(async (name) => {
+  const inspected = TOOL_NAMES.filter((name) => !(name in SERVERS)).map(async (name) => {
     const file = found.programs[TOOL_PROGRAMS[name][0]];
     return [name, file ? await inspectTool(name, file) : {}] as const;
   });

@@ -140,7 +140,16 @@ export { pause, unless, within } from './waiting.ts';
 
 // Aliases for the names that were released.
 
-export { type NamedServer, parseServer, SERVER_KINDS, SERVER_PASSWORD, SERVERS, type ServerKind } from './servers.ts';
+export {
+  majorOfServer,
+  type NamedServer,
+  otherMajor,
+  parseServer,
+  SERVER_KINDS,
+  SERVER_PASSWORD,
+  SERVERS,
+  type ServerKind,
+} from './servers.ts';
 export type { BatchConditions as BatchGuards } from './store/port.ts';
 export type { LockAttempt as Held } from './system/process-lock.ts';
 export { compareToolVersions, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from './tools.ts';

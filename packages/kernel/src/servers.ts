@@ -1,13 +1,24 @@
+import { type Refusal, refusal } from './refusal.ts';
+
+const MARIADB = {
+  path: '/usr/sbin/mariadbd',
+  remedy:
+    'Idunn cannot install MariaDB. Run sudo apt install mariadb-server, whose own server may stay stopped. ' +
+    'Or run the official image with idunn up NAME --image mariadb, and store its URL as for a hosted server. ' +
+    'Or take MySQL, which needs neither: idunn add mysql.',
+} as const;
+
 /**
  * The servers that Idunn runs beside an app, by the names of `source.server`. `store` is the kind of store that an app
- * has in one. `version` is the one that a new binding gets.
+ * has in one. `version` is the one that a new binding gets. Versions share their files if their first `majorNumbers`
+ * numbers agree. One that is `packaged` comes from the machine, and Idunn installs the others.
  */
 export const SERVERS = {
-  postgres: { title: 'PostgreSQL', port: 5432, store: 'postgres', version: '17' },
-  mysql: { title: 'MySQL', port: 3306, store: 'mysql', version: '8.4' },
-  mariadb: { title: 'MariaDB', port: 3306, store: 'mysql', version: null },
-  redis: { title: 'Redis', port: 6379, store: null, version: '8' },
-  valkey: { title: 'Valkey', port: 6379, store: null, version: '9' },
+  postgres: { title: 'PostgreSQL', port: 5432, store: 'postgres', version: '17', majorNumbers: 1, packaged: null },
+  mysql: { title: 'MySQL', port: 3306, store: 'mysql', version: '8.4', majorNumbers: 2, packaged: null },
+  mariadb: { title: 'MariaDB', port: 3306, store: 'mysql', version: null, majorNumbers: 2, packaged: MARIADB },
+  redis: { title: 'Redis', port: 6379, store: null, version: '8', majorNumbers: 1, packaged: null },
+  valkey: { title: 'Valkey', port: 6379, store: null, version: '9', majorNumbers: 1, packaged: null },
 } as const;
 
 export type ServerKind = keyof typeof SERVERS;
@@ -27,4 +38,20 @@ export function parseServer(text: string | undefined): NamedServer | null {
   const [, name, version] = /^([a-z]+)(?::(\d{1,4}(?:\.\d{1,4}){0,2}))?$/.exec(text ?? '') ?? [];
   const kind = SERVER_KINDS.find((one) => one === name);
   return kind === undefined ? null : { kind, version };
+}
+
+export const majorOfServer = (kind: ServerKind, version: string): string =>
+  version.split('.', SERVERS[kind].majorNumbers).join('.');
+
+type MajorChange = Readonly<Record<'app' | 'target' | 'old' | 'wanted', string>> & { readonly kind: ServerKind };
+
+export function otherMajor({ app, target, kind, old, wanted }: MajorChange): Refusal {
+  const { title, store } = SERVERS[kind];
+  const add = `idunn add ${kind} ${wanted} --to ${app} --replace`;
+  const way =
+    store === null
+      ? `Let its queues run empty. ${add} then starts an empty server beside it, and idunn up ${app} moves over.`
+      : `Run idunn down ${app}, idunn backup ${app}, ${add}, and idunn restore ${app} --latest.`;
+  const reason = `${target} has the files of ${title} ${old}, on which version ${wanted} must not start.`;
+  return refusal('provider-incompatible', reason, { remedy: `${way} ${target} stays until you remove it.` });
 }

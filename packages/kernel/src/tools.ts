@@ -1,6 +1,6 @@
 /**
- * The languages and package tools that Idunn can install, each with the programs that it brings. The names are those
- * of `[tools]` in a recipe.
+ * The languages, package tools and servers that Idunn can install, each with the programs that it brings. The names
+ * are those of `[tools]` in a recipe.
  */
 export const TOOL_PROGRAMS = {
   python: ['python3', 'python', 'pip', 'pip3'],
@@ -15,6 +15,10 @@ export const TOOL_PROGRAMS = {
   bun: ['bun'],
   maven: ['mvn'],
   gradle: ['gradle'],
+  postgres: ['postgres', 'initdb', 'pg_isready', 'psql', 'pg_dump', 'pg_restore'],
+  mysql: ['mysqld', 'mysqladmin', 'mysql', 'mysqldump'],
+  redis: ['redis-server', 'redis-cli'],
+  valkey: ['valkey-server', 'valkey-cli'],
 } as const;
 
 export type ToolName = keyof typeof TOOL_PROGRAMS;

@@ -39,6 +39,7 @@ import { bindingFileOf, draftsOf, type ProposalPlace, type ServiceDraft } from '
 import { ownUserFindings } from './own-user.ts';
 import { keepProposal, storesWithData } from './proposed.ts';
 import { type InitReport, renderDifferences, renderInit } from './render.ts';
+import { type ServersToAdd, serversToAdd } from './servers.ts';
 import { valueCommands } from './value-commands.ts';
 import { openWorkTree, type WorkTree } from './work-tree.ts';
 
@@ -256,6 +257,7 @@ export async function writeProposal(
       drafts,
       fleet,
       unstored.length > 0,
+      serversToAdd(drafts[0].proposal, place.facts, drafts[0].binding.text),
     )),
   };
   return answered(withoutPrivate(report, drafts));
@@ -375,6 +377,7 @@ async function nextWords(
   drafts: readonly [ServiceDraft, ...ServiceDraft[]],
   fleet: ProposalPlace['fleet'],
   lacksSecrets: boolean,
+  servers: ServersToAdd,
 ): Promise<Pick<InitReport, 'next' | 'postgres'>> {
   const [{ proposal, wiring, recipe }] = drafts;
   const [{ target }, push] = [proposal, fleet.push === true && drafts.some((one) => one.recipe !== null)];
@@ -389,15 +392,20 @@ async function nextWords(
   const flag = fleet.flag === null ? '' : ` --fleet ${pasted(fleet.flag)}`;
   const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const serves = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
+  const daemon = serves ? [] : [`${idunn} daemon --detach`];
+  const adds = servers.kinds.map((kind) => `${idunn} add ${kind}${isHere ? '' : ` --to ${target}`}`);
+  const isOpen = ({ name }: { readonly name: string }): boolean => !servers.variables.includes(name);
   const next = [
+    // `add` may change the recipe.
+    ...(adds.length === 0 ? [] : [...daemon, ...adds]),
     ...(named === '' ? [] : [`git${at} add ${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
-    ...(serves ? [] : [`${idunn} daemon --detach`]),
+    ...(adds.length === 0 ? daemon : []),
     ...(lacksSecrets ? [`idunn ${environment.argv.map(pasted).join(' ')}`] : []),
-    ...drafts.flatMap((one) => valueCommands(idunn, one.proposal.target, askedOf(one))),
+    ...drafts.flatMap((one) => valueCommands(idunn, one.proposal.target, askedOf(one).filter(isOpen))),
     ...(proposal.kind === 'static' || recipe === null
       ? []
       : [`${idunn} try${isHere ? '' : ` --repository ${pasted(directory)}`}`]),
-    needsServer ? `${idunn} postgres setup ${target}` : `${idunn} plan ${target}${from}`,
+    servers.needsSetup ? `${idunn} postgres setup ${target}` : `${idunn} plan ${target}${from}`,
     `${idunn} up ${target}${from}`,
   ];
   if (!needsServer) return { next };

@@ -114,7 +114,7 @@ const renderDatabase = ({ postgres, onServer }: InitReport, style: Style): strin
         style.bold(`That gives it a new, empty database on ${onServer ? 'the server' : 'this machine'}`),
         '  To bring existing data, dump it with pg_dump -Fc, and run this before idunn up:',
         `      ${postgres.existingData}`,
-        '  To use a hosted server, give its URL in place of postgres setup:',
+        '  To use a hosted server, give its URL in place of postgres setup or add postgres:',
         `      ${postgres.hosted}`,
         '  To keep a database that Idunn does not manage, run this, and give its address with idunn env set:',
         `      ${postgres.unmanaged}`,

@@ -21,6 +21,7 @@ export const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
     'scale',
     'job',
     'certificate',
+    'add',
     'postgres',
     'backup',
     'restore',

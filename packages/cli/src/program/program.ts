@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
+import { addCommand } from '../add/program.ts';
 import { adoptCommand } from '../adopt/program.ts';
 import { backupCommands } from '../backups/program.ts';
 import { isBatchId, isSeveral, more, onlyForOne, parallel } from '../batches/program.ts';
@@ -318,6 +319,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   envCommands(idunn, environment, finish);
   maintenanceCommands(idunn, environment, finish);
   secretCommands(idunn, environment, finish);
+  addCommand(idunn, environment, finish);
   postgresCommands(idunn, environment, finish);
   accessCommands(idunn, environment, finish);
   ladderCommands(idunn, environment, finish);

@@ -24,7 +24,7 @@ const REMOTE: ReadonlySet<string> = new Set(
 /** Commands that work on the server's files, and so run there. */
 const ON_SERVER: ReadonlySet<string> = new Set(
   [
-    ['init', 'try', 'setup', 'upgrade', 'doctor', 'postgres setup', 'access list', 'access remove'],
+    ['init', 'try', 'add', 'setup', 'upgrade', 'doctor', 'postgres setup', 'access list', 'access remove'],
     ['engage', 'clear', 'status'].flatMap((verb) => [`freeze ${verb}`, `hold ${verb}`]),
   ].flat(),
 );

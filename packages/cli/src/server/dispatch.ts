@@ -4,7 +4,7 @@ import type { Environment } from '../edge/environment.ts';
 import { runOnServer } from '../remote/run-on-server.ts';
 import type { SshDestination } from '../remote/ssh.ts';
 
-/** Runs a command that works on the server's files. Four of them have a part to do on this machine. */
+/** Runs a command that works on the server's files. Some of them have a part to do on this machine. */
 export async function onServer(
   environment: Environment,
   destination: SshDestination,
@@ -16,6 +16,11 @@ export async function onServer(
       return (await import('./init.ts')).initOnServer(environment, destination, command.optsWithGlobals());
     case 'try':
       return (await import('./try.ts')).tryOnServer(environment, destination, command.optsWithGlobals());
+    case 'add': {
+      // With --to, it needs no repository.
+      const tree = await (await import('../init/work-tree.ts')).openWorkTree(environment);
+      return runOnServer(environment, destination, tree.ok ? { workTree: tree.value } : {});
+    }
     case 'setup':
       return (await import('./setup.ts')).setUpServer(environment, destination, command.optsWithGlobals());
     case 'upgrade': {

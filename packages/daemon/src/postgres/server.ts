@@ -22,7 +22,8 @@ export async function checkBoundServer(
   const state = binding && boundPostgres(binding);
   if (!state) return refused(refusal('postgres-not-used', `No binding gives ${target} a PostgreSQL server.`));
   const { secret } = state.postgres;
-  const stored = 'storedFor' in secret ? await context.secrets.read(target, secret.name) : null;
+  const stored =
+    'storedFor' in secret && secret.storedFor === target ? await context.secrets.read(target, secret.name) : null;
   const isMissing = stored?.ok === false && stored.refusal.code === 'secret-not-set';
   const [, role, port] = (stored?.ok && SET_UP.exec(stored.value.toString())) || [];
   return ok({

@@ -24,6 +24,14 @@ export function targetTrier(context: DaemonContext, { hosts }: Drivers, engine: 
     const binding = admitted.value.fleet.bindings.get(target)?.binding;
     const barred = binding && whyNotTried(binding, by, hosts.hasFilesHere(binding.node));
     if (barred) return refused(barred);
+    // A trial starts throwaway servers, and a server's plan installs its programs.
+    for (const { service } of Object.values(binding?.link ?? {})) {
+      const isServer = admitted.value.fleet.bindings.get(service)?.binding.source.server !== undefined;
+      const installed = isServer
+        ? await release.planAny({ target: service, portsTaken: true, progress }, signal)
+        : null;
+      if (installed?.ok === false) return installed;
+    }
     const order = { target, ...(ref !== null && { ref }), portsTaken: true, trial: { recipe, variables } } as const;
     const planned = await release.planAny({ ...order, progress }, signal);
     if (!planned.ok) return planned;

@@ -18,7 +18,9 @@ export async function withOwnDatabase(
   const secret = boundPostgres(binding)?.postgres.secret;
   if (secret === undefined) return binding.state?.own_database === true ? text : null;
   const hasServer =
-    !('storedFor' in secret) || (await secrets.list(binding.target)).some(({ name }) => name === secret.name);
+    !('storedFor' in secret) ||
+    secret.storedFor !== binding.target ||
+    (await secrets.list(binding.target)).some(({ name }) => name === secret.name);
   const wasUsed = (await recordedState(store, binding.target))?.state.postgres !== undefined;
   return hasServer || wasUsed || !SERVER.test(text) ? null : text.replace(SERVER, OWN);
 }

@@ -95,7 +95,8 @@ export const serverDoubt = ({ name, because }: { readonly name: string; readonly
     'during a deployment the old and the new version both write to it',
   remedy:
     'Run the server and its backups yourself, give its address with idunn env set, and migrate with idunn exec.' +
-    (name === 'PostgreSQL' ? MANAGE : ''),
+    (name === 'PostgreSQL' ? MANAGE : '') +
+    (name === 'MySQL' || name === 'Redis' ? `\nOr let Idunn run it: idunn add ${name.toLowerCase()}.` : ''),
 });
 const MANAGE = '\nOr let Idunn manage the database: read its URL from DATABASE_URL, and run idunn init --postgres.';
 

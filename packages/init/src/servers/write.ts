@@ -4,6 +4,7 @@ import { type NamedServer, SERVER_PASSWORD, SERVERS } from '@idunn/kernel';
 import { stateText } from '../write/binding.ts';
 import { sectionsOf, textOfSections, valueIn, withItem, withKey, withSection, withTable } from '../write/sections.ts';
 import { comment, listOf, paragraphs, quoted } from '../write/toml.ts';
+import { serverValue } from './variables.ts';
 
 export interface WantedServer extends NamedServer {
   /** The service that it is part of. */
@@ -41,7 +42,8 @@ const STORE = 'db';
 export function serverBinding(wanted: WantedServer): WrittenServer {
   const { app, kind, link = kind, target = `${app}-${kind}`, clients = [], user } = wanted;
   const { title, port, store, version: usual } = SERVERS[kind];
-  const version = wanted.version ?? usual;
+  // A packaged server has the machine's version.
+  const version = usual && (wanted.version ?? usual);
   const text = paragraphs([
     comment(`The ${title} server of ${app}. Idunn has its recipe: docs/guides/dependencies.md.`),
     `schema = "idunn.binding/v1"\ntarget = ${quoted(target)}\npart_of = ${quoted(app)}`,
@@ -61,8 +63,7 @@ export function serverBinding(wanted: WantedServer): WrittenServer {
   ]);
   const linked = { [`link.${link}`]: { service: target, port } };
   if (store === null) {
-    const url = `redis://:{dependency-secret:${link}}@{dependency-host:${link}}:{dependency-port:${link}}`;
-    return { target, text, url, variable: 'REDIS_URL', store, tables: linked };
+    return { target, text, url: serverValue(kind, link, 'URL'), variable: 'REDIS_URL', store, tables: linked };
   }
   const tables = { ...linked, [`secret.${store}`]: { server: target }, state: { [store]: { secret: store } } };
   return { target, text, url: `{state-url:${STORE}}`, variable: 'DATABASE_URL', store, tables };
@@ -80,10 +81,20 @@ export function withServer(
 ): string {
   let sections = sectionsOf(binding);
   if (store !== null && valueIn(sections, 'state', 'root') === undefined) {
-    const [, state] = sectionsOf(`\n${stateText(stateRoot, '\ntransition = "migrate"\nrequire_undo = true')}`);
+    // Its builds have overlapped so far, and PostgreSQL lets them go on.
+    const overlaps = store === 'postgres' && valueIn(sections, 'route', 'protocol') !== 'tcp';
+    const more = `\ntransition = "migrate"\nrequire_undo = true${overlaps ? '\noverlap = true' : ''}`;
+    const [, state] = sectionsOf(`\n${stateText(stateRoot, more)}`);
     // Two users would take turns, and only one can own the data.
-    sections = withKey(sections, 'workload', 'alternate_user', null, '');
+    if (!overlaps) sections = withKey(sections, 'workload', 'alternate_user', null, '');
     if (state !== undefined) sections = withSection(sections, state, () => false);
+  }
+  if (store !== null) {
+    // The lines of the database that this one replaces.
+    sections = withKey(sections, 'state', 'own_database', null, '');
+    sections = sections.map((one) =>
+      one.name === `secret.${store}` ? { ...one, entries: one.entries.filter(({ key }) => key === 'server') } : one,
+    );
   }
   for (const [table, values] of Object.entries({ ...tables, environment: variables })) {
     for (const [key, value] of Object.entries(values)) sections = withKey(sections, table, key, value, '');
@@ -92,10 +103,15 @@ export function withServer(
 }
 
 /** The app's recipe with the server's store, unless it has one of that kind, and asking for these variables. */
-export function withServerStore(recipe: string, { store }: WrittenServer, variables: readonly string[]): string {
+export function withServerStore(recipe: string, { store }: WrittenServer, variables: readonly string[], id = STORE) {
   let sections = sectionsOf(recipe);
   if (store !== null && !sections.some(({ name }) => valueIn(sections, name, 'kind') === store)) {
-    sections = withTable(sections, `state.store#${STORE}`, { id: STORE, kind: store }, '');
+    sections = withTable(
+      sectionsOf(recipe.replace(/^# No \[state\].*\n\n?/m, '')),
+      `state.store#${id}`,
+      { id, kind: store },
+      '',
+    );
   }
   for (const name of variables) sections = withItem(sections, 'service', 'required_environment', name, '');
   return textOfSections(sections);

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { compareToolVersions, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
+import { compareToolVersions, SERVERS, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
 import { type Facts, textOf } from '../facts.ts';
 import { type AnyProposal, declaredFact } from '../model.ts';
 import { packageManager } from '../stacks/node/managers.ts';
@@ -7,7 +7,7 @@ import { namedVersions } from './named.ts';
 import { satisfies, singleVersion } from './range.ts';
 
 /** The release lines to choose from where the repository leaves a choice, the most widely supported first. */
-const LINES: Readonly<Record<ToolName, string>> = {
+const LINES: Readonly<Partial<Record<ToolName, string>>> = {
   python: '3.13 3.12 3.14 3.11 3.10 3.9 3.8 3.15',
   node: '22 24 20 26 18 16 14',
   ruby: '3.4 3.3 3.2 3.1 4.0',
@@ -34,8 +34,9 @@ const RUNS_ON: Readonly<Record<string, ToolName>> = {
   gradlew: 'java',
 };
 
+/** An app that calls `psql` gets no whole server installed for that. */
 export const toolOf = (program: string): ToolName | undefined =>
-  TOOL_NAMES.find((name) => TOOL_PROGRAMS[name].some((one) => one === program));
+  TOOL_NAMES.find((name) => !(name in SERVERS) && TOOL_PROGRAMS[name].some((one) => one === program));
 
 /** The programs that a proposal starts, also by a shell's command line. */
 export function programsOf(proposal: AnyProposal): readonly string[] {
@@ -84,10 +85,11 @@ export function withTools<P extends AnyProposal>(proposal: P, facts: Facts): P {
     const lack =
       whyNotOwn(facts, name, used, first?.range, proposal) ?? whyNotOwn(facts, name, used, named[0]?.within, proposal);
     if (lack === null) continue;
-    const lines = LINES[name].split(' ');
+    const lines = (LINES[name] ?? '').split(' ');
     const wanted = [...named.flatMap(({ range }) => singleVersion(range) ?? []), ...lines];
     // Go itself fetches a newer toolchain if go.mod needs one.
-    const version = name === 'go' && first?.file.endsWith('go.mod') ? LINES.go : chosen(first?.range ?? '', wanted);
+    const version =
+      name === 'go' && first?.file.endsWith('go.mod') ? lines.join(' ') : chosen(first?.range ?? '', wanted);
     tools[name] = version;
     const because = first === undefined ? lack : `${first.file} asks for ${first.range}, and ${lack}`;
     if (lines.some((line) => compareToolVersions(`${line}.9999`, version) >= 0)) {

@@ -55,7 +55,7 @@ export function sectionsOf(given: string): readonly TomlSection[] {
   return [{ name: '', lead: '', header: '', entries: top }, ...tables, end];
 }
 
-const valueAt = (document: unknown, path: readonly (string | number)[]): unknown =>
+export const valueAt = (document: unknown, path: readonly (string | number)[]): unknown =>
   path.reduce((value, part) => (value as Record<string | number, unknown> | undefined)?.[part], document);
 
 export const textOfSections = (sections: readonly TomlSection[]): string =>

@@ -1,2 +1,2 @@
 export { isForeignRole, newAdmin } from './admin.ts';
-export { findServer, runAsOwner } from './local-server.ts';
+export { findServer, hasLocalServer, runAsOwner } from './local-server.ts';

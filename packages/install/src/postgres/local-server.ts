@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
@@ -29,7 +30,11 @@ export async function findServer(
   const ports = names.flatMap((name) => LOCK_FILE.exec(name)?.[1] ?? []).map(Number);
   if (ports.length === 0) {
     const reason = `No PostgreSQL server runs on this machine: ${socketDirectory} has no socket.`;
-    return declined('postgres-not-set-up', reason, `${howToStart()}, and then this command again. ${otherwise}`);
+    return declined(
+      'postgres-not-set-up',
+      reason,
+      `${howToStart()}, and then this command again. Or let Idunn run one: idunn add postgres. ${otherwise}`,
+    );
   }
   const [port, second] = ports.filter((one) => one === (wanted ?? one));
   if (port === undefined || second !== undefined) {
@@ -40,8 +45,12 @@ export async function findServer(
   return answered({ socketDirectory, port, owner: { uid, gid } });
 }
 
+const has = (program: string): boolean => findProgram(program, SYSTEM_PATH) !== null;
+
+/** Whether this machine has a server of its own, running or not. */
+export const hasLocalServer = (): boolean => has('pg_ctlcluster') || has('postgres') || existsSync(SOCKETS);
+
 function howToStart(): string {
-  const has = (program: string): boolean => findProgram(program, SYSTEM_PATH) !== null;
   const start = 'sudo systemctl enable --now postgresql';
   if (has('pg_ctlcluster')) return 'Run sudo service postgresql start';
   if (has('postgres')) return `Run ${start} (the first time, after sudo postgresql-setup --initdb)`;

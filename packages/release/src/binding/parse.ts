@@ -6,6 +6,7 @@ import { parseSections } from '../configuration/sections.ts';
 import { checkBinding } from './checks.ts';
 import { checkPoll } from './poll.ts';
 import { type Binding, bindingShape } from './schema.ts';
+import { withServerGrants } from './server.ts';
 import { unsupportedInBinding } from './unsupported.ts';
 
 /** A valid binding, with its source file for reporting faults that are found later. */
@@ -28,5 +29,5 @@ export function parseBinding(source: string | Uint8Array, file: string): Outcome
     ...checkPoll(document, sections),
   ];
   if (all.length > 0) return refusedFaults(all);
-  return ok({ binding: sections as Binding, document, digest: digestBytes(source) });
+  return ok({ binding: withServerGrants(sections as Binding, document), document, digest: digestBytes(source) });
 }

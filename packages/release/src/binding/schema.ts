@@ -389,7 +389,9 @@ export type BindingShape = typeof bindingShape;
 type Written = { readonly [K in keyof BindingShape]: z.infer<BindingShape[K]> };
 /** No file names the driver `kubernetes`. A binding gets it when its `node` is a cluster of the fleet. */
 type Workload = Omit<Written['workload'], 'driver'> & { driver: Written['workload']['driver'] | 'kubernetes' };
-export type Binding = Omit<Written, 'workload'> & { readonly workload: Workload };
+/** The fleet adds `within` to a secret that names one of its servers. */
+type Secrets = Record<string, Written['secret'][string] & { within?: { before: string; after: string } }>;
+export type Binding = Omit<Written, 'workload' | 'secret'> & { readonly workload: Workload; readonly secret: Secrets };
 
 function isPublicKey(text: string): boolean {
   const bytes = Buffer.from(text, 'base64');

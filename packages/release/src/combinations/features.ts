@@ -36,6 +36,7 @@ export const FEATURES = {
   'no-image': 'a program without an image',
   mounts: 'mounts, devices and container networks',
   tools: 'languages that Idunn installs',
+  server: 'a server that Idunn runs',
   compiled: 'compiled files',
   writable: 'scratch paths and mounted stores',
   'start-script': 'a start script',

@@ -6,6 +6,7 @@ const ROUTER = 'Use driver = "router" in [route] of the binding.';
 const OWN_PAGES = 'Take service.error_pages out of the recipe, or use the built-in router.';
 const NO_REGION = 'Take [region] out of the binding, so that the service stays on one machine.';
 const OWN_LANGUAGE = 'Take tools out of the binding, and name the machine’s own programs there.';
+const OWN_SERVER = 'Keep the binding that idunn add wrote, or use a hosted server.';
 const LINUX = 'Run the service on a machine with Linux.';
 const INGRESS = 'Take it out of [route], and configure it in the cluster’s ingress.';
 const OWN_DATABASE = 'To manage the database yourself, write own_database = true in place of mysql in [state].';
@@ -32,9 +33,10 @@ const ON_WINDOWS: readonly Feature[] = [
  */
 export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Feature, string>>>>> = {
   systemd: {},
-  container: {},
+  container: { server: OWN_SERVER },
   nomad: { processes: 'Take limits.processes out of the binding, or use another driver.' },
   agent: {
+    server: OWN_SERVER,
     tools: OWN_LANGUAGE,
     // What belongs to the daemon's own machine
     'loopback-provider': 'Bind the provider to an address that the daemon can reach.',
@@ -48,6 +50,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     Object.keys(FEATURES).flatMap((feature) => (ON_WINDOWS.includes(feature as Feature) ? [] : [[feature, LINUX]])),
   ),
   cluster: {
+    server: OWN_SERVER,
     'no-image': 'Commit a Dockerfile. Then run idunn init --overwrite, and commit the new recipe.',
     'file-store': 'Keep the data in PostgreSQL. With SQLite or files, use several servers as a region.',
     mysql: `${OWN_DATABASE} Or keep the data in PostgreSQL.`,
@@ -78,6 +81,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     region: 'Take [region] out of the binding: the cluster replaces lost pods.',
   },
   region: {
+    server: OWN_SERVER,
     tools: OWN_LANGUAGE,
     firewall: 'Open the port on every machine of the region yourself.',
     rollout: NO_REGION,
@@ -90,6 +94,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     signer: 'Take [signer] out of the binding.',
   },
   haproxy: {
+    server: OWN_SERVER,
     acme: 'Name a certificate and a key in route.tls, or use the built-in router.',
     rollout: ROUTER,
     replicas: ROUTER,
@@ -101,6 +106,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'body-limit': ROUTER,
   },
   nginx: {
+    server: OWN_SERVER,
     acme: 'Name a certificate and a key in route.tls, or use the built-in router.',
     rollout: ROUTER,
     replicas: ROUTER,
@@ -113,5 +119,5 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'proxy-protocol': ROUTER,
     region: 'Use the built-in router or HAProxy.',
   },
-  replicas: { mysql: `Take replicas out of the binding. ${OWN_DATABASE}` },
+  replicas: { server: OWN_SERVER, mysql: `Take replicas out of the binding. ${OWN_DATABASE}` },
 };

@@ -5,6 +5,7 @@ import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault, ConfigLocation } from '../configuration/fault.ts';
 import { OWN_NODE } from '../model/graph.ts';
+import { withServerLogins } from '../servers/logins.ts';
 import type { Checkers } from './checkers.ts';
 import { type ClusterSettings, clustersOf } from './clusters.ts';
 import type { Directories } from './directories.ts';
@@ -143,7 +144,7 @@ export function assembleFleet(
       ...(clusters && { clusters }),
       profiles,
       ...(parts.size > 0 && { parts }),
-      bindings: byTarget,
+      bindings: withServerLogins(byTarget),
       ...(fleet.nomad === undefined ? {} : { nomad: fleet.nomad }),
     },
     faults,

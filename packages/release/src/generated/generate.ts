@@ -1,5 +1,6 @@
-import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, parseServer, refusal, refused } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
+import { serverSource } from '../servers/source.ts';
 
 /** What stands in for a commit, for a binding without a repository. */
 export interface GeneratedSource {
@@ -13,5 +14,7 @@ export interface GeneratedSource {
 /** The source of a binding that needs nothing but the binding. Pure: the same binding gives the same build. */
 export function generate(binding: Binding): Outcome<GeneratedSource> {
   // Each key of `generatedShape` that needs no look-up has its case here.
+  const server = parseServer(binding.source.server);
+  if (server !== null) return ok(serverSource(binding.target, server));
   return refused(refusal('recipe-missing', `Nothing generates the source of ${binding.target}.`));
 }

@@ -1,4 +1,4 @@
-import type { Evidence } from '@idunn/kernel';
+import { type Evidence, parseServer, SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { placesOfAgent } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
@@ -66,11 +66,13 @@ export function checkNode({ binding, document }: BindingDocument, machine: strin
 }
 
 function checkPrograms({ binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
+  const server = parseServer(binding.source.server);
   const missing = (path: Path, file: string, evidence: Evidence<unknown> | undefined): ConfigFault[] => {
     if (evidence?.kind === 'seen' && evidence.value !== 'not-executable') return [];
-    return [
-      faultAt(document, path, 'host-program-missing', `${file} ${problem(evidence, 'is not an executable file')}`),
-    ];
+    const message = `${file} ${problem(evidence, 'is not an executable file')}`;
+    const { remedy } = (server && SERVERS[server.kind].packaged) ?? {};
+    const fault = faultAt(document, remedy ? ['source', 'server'] : path, 'host-program-missing', message);
+    return [{ ...fault, ...(remedy && { remedy }) }];
   };
   return [
     ...Object.entries(binding.interpreter).flatMap(([name, { path }]) =>

@@ -20,6 +20,7 @@ import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
+import { asServerPlan, checkServerUse } from '../servers/plan.ts';
 import { checkAdmission } from './admit.ts';
 import { checkCapacity } from './check-capacity.ts';
 import { checkEnd } from './check-holding.ts';
@@ -94,6 +95,7 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
     ...(inCluster ? [] : checkCapacity(asked, bound, hostFacts)),
     ...checkCompanions(asked, bound, hostFacts),
     ...checkRelations(asked, bound),
+    ...checkServerUse(bound, hostFacts),
     ...checkErrorPages(asked, bound),
     ...checkServerStore(asked, bound),
     ...checkTransition(asked, bound, hostFacts),
@@ -122,7 +124,7 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
   const unfenced = [...checkEnd(bound, { launch, rollout, state }, hostFacts), ...exposedLogin];
   if (unfenced.length > 0) return refusedFaults(unfenced);
   const rehearsal = state !== null && health.kind !== 'idunn' ? compileRehearsal(binding) : null;
-  const exposed = rehearsal === null ? [] : checkRehearsal(bound, launch, state, hostFacts);
+  const exposed = rehearsal === null || binding.source.server ? [] : checkRehearsal(bound, launch, state, hostFacts);
   if (exposed.length > 0) return refusedFaults(exposed);
   const plan: Plan = {
     schema: 'idunn.plan/v1',
@@ -140,7 +142,7 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
     ...compileRegion(binding),
     ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners, state }))),
   };
-  const replicated = withReplicas(bound, plan);
+  const replicated = withReplicas(bound, asServerPlan(plan, binding));
   return replicated.ok ? withGraph(replicated.value, inputs) : replicated;
 }
 
@@ -198,11 +200,12 @@ function withoutBuild(asked: RecipeDocument, binding: Binding): RecipeDocument {
  */
 function unaskedIn(
   { service, process: companions = [] }: Recipe,
-  { environment, secret, process = {} }: Binding,
+  binding: Binding,
   used: readonly SecretGrant[],
 ): Pick<Plan, 'unasked'> {
+  const { environment, secret, process = {} } = binding;
   const asked = new Set([
-    ...givenVariables(service?.required_environment ?? [], environment).map((name) => `environment.${name}`),
+    ...givenVariables(service?.required_environment ?? [], binding).map((name) => `environment.${name}`),
     ...used.map(({ name }) => `secret.${name}`),
     ...companions.map(({ id }) => `process.${id}`),
   ]);

@@ -36,7 +36,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
   const { limits } = binding;
   const identity = compileIdentity(binding, host);
   const variables = Object.fromEntries(
-    givenVariables(service.required_environment, binding.environment)
+    givenVariables(service.required_environment, binding)
       .map((name) => [name, granted(binding.environment, name)] as const)
       .filter(([, value]) => !carriesLogin(value)),
   );

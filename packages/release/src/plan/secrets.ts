@@ -1,4 +1,4 @@
-import { digestJson } from '@idunn/kernel';
+import { digestJson, SERVER_PASSWORD } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isSecretReference, type SecretReference } from '../binding/secrets.ts';
 import type { Plan, SecretGrant } from '../model/plan.ts';
@@ -38,6 +38,9 @@ export function sourceOf(binding: Binding, name: string): SecretGrant {
   const table = Object.hasOwn(binding.secret, name) ? binding.secret[name] : undefined;
   const carried = binding.region === undefined ? {} : { carriedFor: binding.target };
   if (table?.file !== undefined) return { name, file: table.file, ...carried };
+  if (table?.server !== undefined) {
+    return { name, storedFor: table.server, storedAs: SERVER_PASSWORD, ...(table.within && { within: table.within }) };
+  }
   if (table?.command === undefined) return { name, storedFor: binding.target };
   const { command, environment = {}, timeout_ms: timeoutMs = COMMAND_TIMEOUT_MS } = table;
   const secrets = compileSecrets(binding, environment).flatMap((secret) => ('command' in secret ? [] : [secret]));

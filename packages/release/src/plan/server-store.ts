@@ -26,8 +26,9 @@ const NEEDS_KIND = [
 export const carriesLogin = (value: BoundVariable): boolean => slotsOfVariable(value).some(isLoginSlot);
 
 /** The variables of the service that carry its login. */
-function variablesOf({ service }: Recipe, { environment }: Binding): [name: string, text: string][] {
-  return givenVariables(service?.required_environment ?? [], environment).flatMap((name): [string, string][] => {
+function variablesOf({ service }: Recipe, binding: Binding): [name: string, text: string][] {
+  const { environment } = binding;
+  return givenVariables(service?.required_environment ?? [], binding).flatMap((name): [string, string][] => {
     const value = Object.hasOwn(environment, name) ? environment[name] : undefined;
     if (value === undefined || !carriesLogin(value)) return [];
     return [[name, typeof value === 'string' ? value : `{${slotsOfVariable(value).join()}}`]];

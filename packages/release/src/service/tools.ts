@@ -1,9 +1,10 @@
-import { digestJson, type Outcome, ok, seen } from '@idunn/kernel';
+import { digestJson, type Outcome, ok, refused, seen } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { compileAnyPlan, type PlanInputs } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
+import { whyOtherMajor } from '../servers/plan.ts';
 import { networkOf, toolsAsked, withToolPrograms, withTools } from '../tools/grants.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
@@ -40,6 +41,8 @@ export async function compileWithTools(
   const [pins, network] = [choices?.updateTools ? 'newest' : 'kept', networkOf(inputs.binding.binding)] as const;
   const tools = await ports.tools.provide({ target, asked, known, pins, network, progress, onInstall }, signal);
   if (!tools.ok) return tools;
+  const incompatible = whyOtherMajor(inputs.binding.binding, known, tools.value);
+  if (incompatible !== null) return refused(incompatible);
   const binding = withToolPrograms(inputs.binding, tools.value);
   const { interpreters, programs } = await ports.host.look(hostQuestions(inputs.fleet, binding));
   const compiled = compileAnyPlan({ ...inputs, binding, hostFacts: { ...inputs.hostFacts, interpreters, programs } });

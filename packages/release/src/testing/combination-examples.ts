@@ -122,6 +122,19 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   'no-image': { recipe: { service: { ...PLAIN.recipe.service, image: undefined } } },
   mounts: { binding: { workload: { driver: 'systemd', devices: ['/dev/fuse'] } }, needs: ['systemd'] },
   tools: { binding: { tools: ['node'] } },
+  server: {
+    recipe: {
+      service: { protocol: 'tcp', routed: true },
+      health: { kind: 'tcp', path: undefined },
+      state: { store: [{ id: 'data', kind: 'files', path: 'data' }] },
+    },
+    binding: {
+      source: { origin: undefined, ref: undefined, minimum_revision: undefined, server: 'redis' },
+      state: { root: '/srv/web' },
+      secret: { password: { stored: true } },
+      route: { protocol: 'tcp', listen: { host: '127.0.0.1', port: 6379 } },
+    },
+  },
   compiled: {
     recipe: { compiled: [{ artifact: 'app', path: 'server.js', argv: ['node', '{input}', '{output}'] }] },
     binding: { interpreter: { node: { compile: true } } },

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { appendFile, chmod, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Outcome, ok, refusal, refused, systemTimers, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
@@ -37,7 +37,14 @@ const CONDA: Partial<Record<ToolName, readonly string[]>> = {
   poetry: ['poetry'],
   maven: ['maven', '--no-deps'],
   gradle: ['gradle', '--no-deps'],
+  postgres: ['postgresql', 'pgvector', 'postgis'],
+  mysql: ['mysql-server', 'mysql-client'],
+  redis: ['redis-server'],
+  valkey: ['valkey-server'],
 };
+
+/** Only a superuser could create these. As at a hosted server, the owner of a database may, in a rehearsal too. */
+const TRUSTED_EXTENSIONS = ['vector', 'postgis', 'earthdistance', 'pg_stat_statements'];
 
 /** The others come from npm. Yarn moved to another package with version 2. */
 function npmPackage(name: ToolName, asked: string): string {
@@ -143,6 +150,9 @@ export async function openInstaller(
     for (const folder of ['compiler_compat', 'share/python_compiler_compat']) await link(`${folder}/ld`, '/usr/bin/ld');
     // node-gyp looks here too, and the headers of libuv and OpenSSL are not among those of this Node.
     if (name === 'node') await link('src', 'include');
+    for (const file of TRUSTED_EXTENSIONS.map((one) => join(draft, `share/extension/${one}.control`))) {
+      if (existsSync(file)) await appendFile(file, '\ntrusted = true\n');
+    }
     await mkdir(programsOfTool(draft));
     // Ruby names the compiler that built it.
     for (const program of name === 'ruby' ? ['cc', 'c++', 'gcc', 'g++', 'cpp', 'ar', 'ld', 'ranlib', 'strip'] : []) {

@@ -1,7 +1,7 @@
 import { compareToolVersions, type Outcome, ok, refusal, refused, type ToolName } from '@idunn/kernel';
 
 /** These change incompatibly with their second number, the others with their first. */
-const BY_MINOR: readonly ToolName[] = ['python', 'ruby', 'go'];
+const BY_MINOR: readonly ToolName[] = ['python', 'ruby', 'go', 'mysql'];
 
 export const isVersionOf = (asked: string, version: string): boolean => `${version}.`.startsWith(`${asked}.`);
 

@@ -32,7 +32,8 @@ export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
     .nullable(),
   redirect: address.nullable(),
   proxyProtocol: z.boolean(),
-  idleMs: z.int().min(1).max(LIMITS.contractIdleMs),
+  /** 0, which only a stream has, is no limit. */
+  idleMs: z.int().min(0).max(LIMITS.contractIdleMs),
   ...holds,
   trustedProxies: z
     .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()]))

@@ -18,6 +18,8 @@ export const storedSecret = z.object({
   storedFor: z.string(),
   /** The secret's name at that target, if that target is a provider. */
   storedAs: z.exactOptional(z.string()),
+  /** For the login of a server: the text of its URL before and after the stored password. */
+  within: z.exactOptional(z.object({ before: z.string(), after: z.string() })),
 });
 
 export const secret = z.union([

@@ -3,6 +3,7 @@ import { readdir, realpath } from 'node:fs/promises';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { runProgram } from '@idunn/kernel/postgres';
+import { installedServers } from '../../system/installed-servers.ts';
 import type { Session } from './port.ts';
 
 /** One installation of PostgreSQL. */
@@ -41,9 +42,9 @@ export async function findPrograms(major: number, need: Need, path?: string): Pr
   return refused(refusal('postgres-programs-missing', reason, { remedy: howToInstall(major, need) }));
 }
 
-/** Every installation on the PATH or in a known layout, oldest first. */
+/** Every installation of Idunn's, on the PATH or in a known layout, oldest first. */
 export async function installedPrograms(need: Need, path = process.env['PATH'] ?? ''): Promise<readonly Programs[]> {
-  const places = [...path.split(delimiter), '/usr/bin', '/usr/local/pgsql/bin'];
+  const places = [...installedServers('postgres'), ...path.split(delimiter), '/usr/bin', '/usr/local/pgsql/bin'];
   for (const [parent, pattern] of LAYOUTS) {
     const names = await readdir(parent).catch(() => []);
     places.push(...names.filter((name) => pattern.test(name)).map((name) => join(parent, name, 'bin')));

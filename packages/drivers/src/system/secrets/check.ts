@@ -43,7 +43,7 @@ export function alsoRefused<T>(first: Outcome<T>, second: Outcome<never> | null)
 /** The secret with Idunn's URL of a PostgreSQL server is not set. */
 export function noServer(target: string, name: string): Outcome<never> {
   const remedy =
-    `Run idunn postgres setup ${target}. ` +
+    `Run idunn postgres setup ${target}, or without a server on this machine idunn add postgres --to ${target}. ` +
     `For a hosted server, store its URL with idunn secret set ${target} ${name}. ` +
     'To keep a database of your own, run idunn init --no-postgres --overwrite.';
   return refused(refusal('secret-not-set', `${target} has no PostgreSQL server yet.`, { remedy }));

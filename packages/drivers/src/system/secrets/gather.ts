@@ -54,8 +54,10 @@ async function readOrCarried(secret: SecretGrant, sources: SecretSources): Promi
 async function readSource(secret: SecretGrant, sources: SecretSources): Promise<Outcome<Buffer>> {
   if ('file' in secret) return readSecretFile(secret.file, `The file ${secret.file} of secret ${secret.name}`);
   if ('storedFor' in secret) {
-    const { storedFor, storedAs = secret.name } = secret;
-    return sources.secretStore?.read(storedFor, storedAs) ?? notSet(storedFor, [storedAs]);
+    const { storedFor, storedAs = secret.name, within } = secret;
+    const read = (await sources.secretStore?.read(storedFor, storedAs)) ?? notSet(storedFor, [storedAs]);
+    if (!read.ok || within === undefined) return read;
+    return ok(Buffer.from(within.before + encodeURIComponent(bareLine(read.value).toString()) + within.after));
   }
   const needed = await gatherSecrets(secret.secrets, sources);
   if (!needed.ok) return needed;

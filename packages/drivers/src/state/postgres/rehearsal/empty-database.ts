@@ -26,7 +26,7 @@ export async function withEmptyDatabase<T>(
   work: (access: DatabaseAccess) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
   const programs = (await installedPrograms('server', path)).at(-1);
-  const remedy = 'Run idunn postgres setup, or install the package postgresql.';
+  const remedy = 'Run idunn add postgres, or install the package postgresql.';
   if (!programs) return refused(refusal('postgres-programs-missing', 'PostgreSQL is not installed here.', { remedy }));
   await using server = await temporary.start(programs, {}, signal);
   const plain = { roles: [], rights: [], extensions: [], encoding: 'UTF8', locale: { datctype: 'C.UTF-8' } };

@@ -1,0 +1,133 @@
+import { join } from 'node:path';
+import { type Answer, answered, declined } from '@idunn/client';
+import { type AdditionOrder, addition, chooseServer, freePort, RECIPE } from '@idunn/init';
+import { placeInFleet } from '@idunn/install/setup';
+import { shellQuoted } from '@idunn/install/shell';
+import { exists, makeOwnDirectory, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
+import { messageOf, type NamedServer, SERVERS } from '@idunn/kernel';
+import { boundTargets } from '../bound.ts';
+import { type Context, openContext, refuse } from '../context.ts';
+import { type UpOptions, up } from '../deploy/up.ts';
+import type { Environment } from '../edge/environment.ts';
+import { readPrograms } from '../edge/repository.ts';
+import { EXIT } from '../exit.ts';
+import { offerDaemon } from '../fleet/offer-daemon.ts';
+import { targetIn, textAt } from '../init/again.ts';
+import { openWorkTree } from '../init/work-tree.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { signsOf } from '../render/style.ts';
+import { chooseUsers, createUsers } from '../setup/target-users.ts';
+
+export interface AddOptions extends UpOptions {
+  readonly variable?: readonly string[];
+  readonly port?: number;
+  readonly replace?: boolean;
+}
+
+/** A server's port is near its usual one, which a server of the machine may want. */
+const PORT_OFFSET = 10_000;
+
+/** `idunn add KIND`: starts the server first, so that the app's files change only once it runs. */
+export async function addServer(environment: Environment, app: string, server: NamedServer, options: AddOptions) {
+  const context = await openContext(environment, options);
+  const exit = !context.ok
+    ? context
+    : await add(context.value, app, server, options).catch((error: unknown) => {
+        const remedy = 'Correct that, and run the command again. It edits only tables that have a [header].';
+        return declined('init-not-written', messageOf(error), remedy);
+      });
+  return exit.ok ? exit.value : refuse(environment, options.json ?? false, exit.refusal);
+}
+
+async function add(context: Context, app: string, named: NamedServer, options: AddOptions): Promise<Answer<number>> {
+  const { environment, client, located, json, style } = context;
+  const noDaemon = await offerDaemon(context, options);
+  if (noDaemon !== null) return { ok: false, refusal: noDaemon };
+  const fileOf = (target: string): string => join(located.directory, 'bindings', `${target}.toml`);
+  const sent = environment.caller?.workTree;
+  const opened = environment.caller ? answered(sent) : await openWorkTree(environment);
+  const tree = opened.ok && opened.value && targetIn(opened.value.recipe) === app ? opened.value : null;
+  const secrets = await client.secrets(app);
+  if (!secrets.ok) return secrets;
+  const bindings = new Map<string, string>();
+  for (const one of (await boundTargets(located.directory)) ?? []) bindings.set(one, (await textAt(fileOf(one))) ?? '');
+  const programs = tree && (await readPrograms((name) => environment.variable(name)));
+  const order: AdditionOrder = {
+    ...named,
+    app,
+    bindings,
+    tree: tree && programs && { recipe: tree.recipe ?? '', facts: { ...tree.facts, ...programs } },
+    secrets: secrets.value.secrets.flatMap(({ name, version }) => (version ? name : [])),
+    variables: options.variable ?? [],
+    replace: options.replace === true,
+  };
+  const chosen = chooseServer(order);
+  if (!chosen.ok) return chosen;
+  const { target, link, text } = chosen.value;
+  const { title, port: usual, packaged } = SERVERS[named.kind];
+  if (packaged !== null && (named.version !== undefined || !(await exists(packaged.path)))) {
+    const reason = `${title} comes from the machine’s package, in its version, as ${packaged.path}`;
+    return declined(
+      'host-program-missing',
+      reason,
+      `${named.version ? 'Leave the version out. ' : ''}${packaged.remedy}`,
+    );
+  }
+  const place = (name: string) => placeInFleet(environment, { fleet: located.directory, port: 0 }, name);
+  const [own, theirs] = [await place(target), await place(app)];
+  if (!own.ok) return own;
+  if (!theirs.ok) return theirs;
+  const port = options.port ?? (await freePort(join(located.directory, 'bindings'), usual + PORT_OFFSET));
+  const [user] = environment.root ? await chooseUsers(located.directory, target, false) : [];
+  const { stateRoot } = own.value;
+  const files = addition(order, { ...named, app, target, link, stateRoot, port, user }, theirs.value.stateRoot);
+  if (!files.ok) return files;
+  const { server, binding, recipe, variables, notes } = files.value;
+
+  const written: string[] = [];
+  const write = async (name: string, next: string, root: string): Promise<void> => {
+    const before = bindings.get(name);
+    if (next === before) return;
+    if (next.includes(root) && before?.includes(root) !== true) await makeOwnDirectory(root);
+    await (before === undefined ? writeOnce(fileOf(name), next) : replaceFile(fileOf(name), next, true));
+    written.push(fileOf(name));
+  };
+  await write(target, text ?? server, stateRoot);
+  const created = environment.root ? await createUsers(environment, located.directory, target) : answered(null);
+  if (!created.ok) return created;
+  // With --json, the output is one document, and the progress goes to standard error.
+  const exit = await up(json ? { ...environment, out: environment.err } : environment, target, options);
+  if (exit !== EXIT.done) {
+    const before = bindings.get(target);
+    // A version that cannot start must not stay in the binding.
+    if (before !== undefined && before !== text) await replaceFile(fileOf(target), before, false);
+    const way = `Run the command again${before === undefined ? `, or give up with idunn remove ${target}` : ''}.`;
+    const why = { code: 'provider-missing', reason: `${target} did not start, so ${app} is as it was`, remedy: way };
+    refuse(environment, json, why);
+    return answered(exit);
+  }
+  await write(app, binding, theirs.value.stateRoot);
+  const isEdited = tree !== null && recipe !== null && recipe !== tree.recipe;
+  if (isEdited) await tree.writeRecipe(recipe).then(() => written.push(RECIPE));
+
+  const flag = located.by === '--fleet' ? ` --fleet ${shellQuoted(located.directory)}` : '';
+  const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
+  const pushes = !environment.caller && /^push = true/m.test(binding) ? ' --from .' : '';
+  const next = [
+    ...(isEdited ? [`git add ${RECIPE}`, `git commit -m "Keep the data of ${app} in ${title}"`] : []),
+    ...(isEdited || written.includes(fileOf(app)) ? [`${idunn} up ${app}${pushes}`] : []),
+  ];
+  const yes = style.good(signsOf(style).yes);
+  if (json)
+    printJson(environment, { schema: 'idunn.add/v1', target: app, server: target, written, variables, notes, next });
+  else {
+    printLines(environment.out, [
+      '',
+      ...written.map((path) => `${yes} wrote ${path}`),
+      `${yes} ${title} runs as ${target}, and ${app} finds it in ${variables.join(', ')}`,
+      ...notes.map((note) => `  ${note}`),
+      ...(next.length === 0 ? [] : ['', style.bold('Next'), ...next.map((words) => `  ${words}`)]),
+    ]);
+  }
+  return answered(EXIT.done);
+}

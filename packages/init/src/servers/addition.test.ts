@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parse } from 'smol-toml';
+import type { Facts } from '../facts.ts';
+import { type AdditionOrder, addition, chooseServer } from './addition.ts';
+import { declaredServers } from './variables.ts';
+
+const BINDING = 'target = "shop"\n\n# mine\n[environment]\nPORT = "{endpoint-port}"\n';
+const RECIPE = 'target = "shop"\n\n[service]\nrequired_environment = ["PORT"]\n';
+
+const factsOf = (files: Readonly<Record<string, string>>): Facts => ({
+  ...{ repository: '/srv/app', prefix: '', commit: '0'.repeat(40), ref: 'refs/heads/main', remote: null },
+  ...{ tracked: Object.keys(files), untracked: [], programs: {}, network: [], controlGroups: true },
+  texts: Object.entries(files).map(([path, text]) => ({ path, text })),
+});
+
+/** Adds a server as the command does, and returns the order that a second run would get. */
+function add(more: Partial<AdditionOrder>) {
+  const order: AdditionOrder = {
+    ...{ app: 'shop', kind: 'redis', secrets: [], variables: [], replace: false },
+    bindings: new Map([['shop', BINDING]]),
+    tree: { recipe: RECIPE, facts: factsOf({}) },
+    ...more,
+  };
+  const chosen = chooseServer(order);
+  if (!chosen.ok) throw new Error(`${chosen.refusal.reason} ${chosen.refusal.remedy}`);
+  const { target, link, text } = chosen.value;
+  const files = addition(order, { ...order, target, link, stateRoot: `/srv/${target}`, port: 7_000 }, '/srv/shop');
+  if (!files.ok) throw new Error(files.refusal.reason);
+  const { binding, recipe, server } = files.value;
+  const bindings = new Map([...order.bindings, ['shop', binding], [target, text ?? server]]);
+  const tree = order.tree && { ...order.tree, recipe: recipe ?? '' };
+  return { ...files.value, target, again: { kind: order.kind, bindings, tree } };
+}
+
+test('Redis needs no change of the recipe, and each variable keeps its database', () => {
+  const facts = factsOf({ 'app.py': 'os.environ.get("CELERY_BROKER_URL", "redis://localhost:6379/1")' });
+  const { binding, recipe, variables } = add({ tree: { recipe: RECIPE, facts } });
+  assert.equal(recipe, RECIPE);
+  assert.deepEqual(variables, ['CELERY_BROKER_URL']);
+  assert.match(binding, /# mine\n[^]*CELERY_BROKER_URL = "redis:\/\/:\{dependency-secret:redis\}@.*\/1"/);
+});
+
+test('a database gets a store with a free id, and a second run changes nothing', () => {
+  const recipe = `${RECIPE}\n[[state.store]]\nid = "db"\nkind = "sqlite"\npath = "a.db"\n`;
+  for (const kind of ['postgres', 'mariadb', 'redis'] as const) {
+    const first = add({ kind, tree: { recipe, facts: factsOf({}) } });
+    assert.deepEqual(add(first.again).again, first.again);
+    if (kind !== 'redis') assert.match(first.binding, new RegExp(`DATABASE_URL = "\\{state-url:${kind}\\}"`));
+  }
+});
+
+test('the recipe of an image is edited in its binding', () => {
+  const image = `target = "shop"\n[source]\nimage = "wiki"\n[source.fallback]\nrecipe = '''\n[service]\nport = 80\n'''\n`;
+  const { binding } = add({ kind: 'mysql', tree: null, variables: ['DB_HOST'], bindings: new Map([['shop', image]]) });
+  assert.match(binding, /'''\n\[service\][^']*kind = "mysql"\n'''/);
+  assert.partialDeepStrictEqual(parse(binding), { environment: { DB_HOST: '{state-host:db}' } });
+});
+
+test('an app keeps the server that it has, unless it is replaced', () => {
+  const bindings = new Map([['shop', `${BINDING}REDIS_URL = { secret = "REDIS_URL" }\n`]]);
+  assert.throws(() => add({ bindings }), /has a server already, in the variable REDIS_URL/);
+  assert.throws(() => add({ kind: 'postgres', secrets: ['postgres'] }), /in the secret postgres/);
+  assert.throws(() => add({ ...add({ kind: 'postgres' }).again, kind: 'mysql' }), /has a PostgreSQL store/);
+  assert.match(add({ bindings, replace: true }).binding, /REDIS_URL = "redis:/);
+});
+
+test('a minor version changes the server, and a major one needs another server', () => {
+  const { again } = add({ kind: 'postgres', version: '17' });
+  assert.match(add({ ...again, version: '17.10' }).again.bindings.get('shop-postgres') ?? '', /"postgres:17.10"/);
+  assert.throws(() => add({ ...again, version: '18' }), /must not start.*--replace/);
+  const moved = add({ ...again, version: '18', replace: true });
+  assert.match(moved.binding, /server = "shop-postgres-18"/);
+  assert.equal(moved.again.bindings.get('shop-postgres'), again.bindings.get('shop-postgres'));
+});
+
+test('a server is proposed for a driver together with a variable', () => {
+  const kinds = (requirements: string, source: string) =>
+    declaredServers(factsOf({ 'requirements.txt': requirements, 'app.py': source }), { stores: [] }).map(
+      ({ kind }) => kind,
+    );
+  const source = 'os.environ["REDIS_URL"]\nos.environ["MYSQL_HOST"]';
+  assert.deepEqual(kinds('redis\npymysql', source), ['mysql', 'redis']);
+  assert.deepEqual(kinds('redis\npymysql', ''), []);
+  assert.deepEqual(kinds('flask', source), []);
+});

@@ -1,0 +1,141 @@
+// Decides what `idunn add` writes.
+
+import { majorOfServer, type NamedServer, otherMajor, parseServer, SERVERS } from '@idunn/kernel';
+import { type Answer, answered, declined } from '@idunn/schemas/answer';
+import { parse } from 'smol-toml';
+import type { Facts } from '../facts.ts';
+import { sectionsOf, textOfSections, valueAt, withKey } from '../write/sections.ts';
+import { serverValue, serverVariables } from './variables.ts';
+import { serverBinding, type WantedServer, withServer, withServerStore } from './write.ts';
+
+export interface AdditionOrder extends NamedServer {
+  readonly app: string;
+  /** The texts of the fleet's bindings, by service. */
+  readonly bindings: ReadonlyMap<string, string>;
+  /** The app's work tree, if the command was typed there. */
+  readonly tree: { readonly recipe: string; readonly facts: Facts } | null;
+  /** The app's stored secrets that have a value. */
+  readonly secrets: readonly string[];
+  /** Further variables that should lead to the server. */
+  readonly variables: readonly string[];
+  /** Leave the server that the app has now. */
+  readonly replace: boolean;
+}
+
+export interface ChosenServer {
+  readonly target: string;
+  readonly link: string;
+  /** Its binding, in the version that was asked for. `null` for a new server. */
+  readonly text: string | null;
+}
+
+const at = (text: string | undefined, ...path: readonly string[]): unknown => valueAt(parse(text ?? ''), path);
+const entriesAt = (text: string, key: string): [string, unknown][] => Object.entries(Object(at(text, key)));
+
+/** The server that the app links to already, or the name of a new one. Throws for a binding that is no TOML. */
+export function chooseServer({ app, kind, version, bindings, replace }: AdditionOrder): Answer<ChosenServer> {
+  const binding = bindings.get(app);
+  if (binding === undefined) return declined('target-unknown', `no binding has ${app}`, 'Run idunn init first.');
+  const isElsewhere = (at(binding, 'node') ?? 'local') !== 'local' || at(binding, 'region') !== undefined;
+  if (isElsewhere || at(binding, 'source', 'server') || at(binding, 'workload', 'driver') === 'static-release') {
+    const reason = `a server goes only beside an app on the daemon’s own machine, and ${app} is none`;
+    return declined('feature-not-yet-supported', reason, 'Name the app with --to, or use a hosted server.');
+  }
+  const serverOf = (target: string) => parseServer(String(at(bindings.get(target), 'source', 'server')));
+  const links = entriesAt(binding, 'link').map(([link, to]) => ({ link, target: String(valueAt(to, ['service'])) }));
+  const linked = links.find(({ target }) => serverOf(target)?.kind === kind);
+  const { link, target } = linked ?? { link: kind, target: `${app}-${kind}` };
+  const named = (name: string): Answer<ChosenServer> => {
+    const text = bindings.get(name);
+    if (text === undefined) return answered({ target: name, link, text: null });
+    const { kind: own, version: old = SERVERS[kind].version } = serverOf(name) ?? {};
+    if (own !== kind || (!linked && at(text, 'part_of') !== app)) {
+      return declined('init-exists', `${name} is another service already`, `Rename it, or run idunn remove ${name}.`);
+    }
+    if (version === undefined || old === null) return answered({ target: name, link, text });
+    const [from, wanted] = [majorOfServer(kind, old), majorOfServer(kind, version)];
+    // For MySQL, "8" is any of its major versions. Planning then compares the installed ones.
+    if (`${from}.`.startsWith(`${wanted}.`) || wanted.startsWith(`${from}.`)) {
+      const changed = withKey(sectionsOf(text), 'source', 'server', `${kind}:${version}`, '');
+      return answered({ target: name, link, text: textOfSections(changed) });
+    }
+    const beside = `${app}-${kind}-${wanted.replace('.', '-')}`;
+    if (replace && name !== beside) return named(beside);
+    const { code, reason, remedy } = otherMajor({ app, target: name, kind, old: from, wanted });
+    return { ok: false, refusal: { code, reason, remedy } };
+  };
+  return named(target);
+}
+
+export interface Addition {
+  /** The binding of the server, if that is new. */
+  readonly server: string;
+  readonly binding: string;
+  /** `null` if the binding holds the recipe, or none is at hand. */
+  readonly recipe: string | null;
+  /** The variables that lead to the server. */
+  readonly variables: readonly string[];
+  /** What the user must still do to the recipe. */
+  readonly notes: readonly string[];
+}
+
+/** The files with the server in them. Refused if the app would lose sight of data. Throws if a file cannot be edited. */
+export function addition(order: AdditionOrder, wanted: WantedServer, stateRoot: string): Answer<Addition> {
+  const { app, kind, tree, replace } = order;
+  const [before = '', server, link = kind] = [order.bindings.get(app), serverBinding(wanted), wanted.link];
+  const { store, target } = server;
+  const fallback = at(before, 'source', 'fallback', 'recipe') as string | undefined;
+  const recipe = tree?.recipe ?? fallback;
+  const stores = (at(recipe, 'state', 'store') ?? []) as readonly { id: string; kind: string }[];
+  const other = Object.values(SERVERS).find(
+    (one) => store && one.store && one.store !== store && at(before, 'state', one.store),
+  );
+  if (other) {
+    const remedy = 'Take that store out of its recipe and binding first.';
+    return declined('init-exists', `${app} has a ${other.title} store, and an app has one database server`, remedy);
+  }
+  const id = stores.find((one) => one.kind === store)?.id ?? (stores.some((one) => one.id === 'db') ? kind : 'db');
+  const slot = store === null ? `{dependency-host:${link}}` : `{state-(?:url|host):${id}}`;
+  const isOurs = (value: unknown): boolean => new RegExp(slot.replace('{', '\\{')).test(JSON.stringify(value));
+  const bound = new Map(entriesAt(before, 'environment'));
+  const known = [...bound].filter(([, value]) => isOurs(value)).map(([name]) => name);
+  const found = known.length > 0 || tree === null ? {} : serverVariables(tree.facts, kind, link);
+  const isUnnamed = known.length + order.variables.length + Object.keys(found).length === 0;
+  const given = (isUnnamed ? [server.variable] : order.variables).map((one) => [one, serverValue(kind, link, one)]);
+  const variables = Object.entries<string>({ ...found, ...Object.fromEntries(given) }).map(
+    ([name, value]) => [name, store === null ? value : value.replaceAll(':db}', `:${id}}`)] as const,
+  );
+  const secret = store === null ? undefined : String(at(before, 'state', store, 'secret') ?? store);
+  const isLinked = (name: unknown): boolean => name === undefined || name === target;
+  const table = secret === undefined ? undefined : at(before, 'secret', secret);
+  const taken = [
+    ...variables.flatMap(([name, value]) => ((bound.get(name) ?? value) === value ? [] : `the variable ${name}`)),
+    ...((table ? valueAt(table, ['server']) !== target : order.secrets.includes(secret ?? ''))
+      ? [`the secret ${secret}`]
+      : []),
+    ...(isLinked(at(before, 'link', link, 'service')) ? [] : [`the link ${link}`]),
+  ];
+  if (taken.length > 0 && !replace) {
+    const remedy = 'To use a new, empty server in its place, add --replace. Back up first: no data moves by itself.';
+    return declined('init-exists', `${app} has a server already, in ${taken.join(' and ')}`, remedy);
+  }
+  const names = variables.map(([name]) => name);
+  const edited = recipe === undefined || store === null ? recipe : withServerStore(recipe, server, names, id);
+  let binding = withServer(before, server, Object.fromEntries(variables), stateRoot);
+  if (tree === null && fallback !== undefined && edited !== undefined) {
+    binding = binding.includes(`'''\n${fallback}'''`)
+      ? binding.replace(`'''\n${fallback}'''`, () => `'''\n${edited}'''`)
+      : textOfSections(withKey(sectionsOf(binding), 'source.fallback', 'recipe', edited, ''));
+  }
+  const lines = `[[state.store]] with id = "${id}" and kind = "${store}", and ${names.join(', ')} in required_environment`;
+  const migrates = at(edited, 'release_command') ?? at(edited, 'migration') ?? at(binding, 'source', 'image');
+  const notes =
+    store === null || at(before, 'state', store) !== undefined
+      ? []
+      : [
+          ...(recipe === undefined ? [`The recipe needs ${lines}. In its repository, this command adds them.`] : []),
+          ...(migrates ? [] : ['If a command creates its tables, name it in the recipe: docs/guides/migrations.md.']),
+        ];
+  const all = [...new Set([...known, ...names])];
+  return answered({ server: server.text, binding, recipe: tree && (edited ?? null), variables: all, notes });
+}

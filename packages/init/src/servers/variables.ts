@@ -1,0 +1,49 @@
+// Which servers an app declares, and the variables by which it finds one.
+
+import { SERVERS, type ServerKind } from '@idunn/kernel';
+import { declaredOf } from '../declared/index.ts';
+import type { Facts } from '../facts.ts';
+import { readVariables } from '../guess/environment.ts';
+import { serverSigns } from '../guess/state-signs.ts';
+import type { Proposal } from '../model.ts';
+import { LOGIN_AND_PLACE, loginPartOf, loginSlot, loginsOf, partNamed } from '../postgres/logins.ts';
+
+type Variables = Readonly<Record<string, string>>;
+
+/** The value of a variable, by the end of its name: a part of the login, or else the URL in the form of `example`. */
+export function serverValue(kind: ServerKind, link: string, name: string, example: string | null = null): string {
+  const part = partNamed(name.toUpperCase().split('_').at(-1) ?? '') ?? 'url';
+  if (SERVERS[kind].store !== null) {
+    const scheme = /^mysql(?:2|\+\w+)(?=:)/.exec(example ?? '')?.[0];
+    return part === 'url' && scheme ? `${scheme}://${LOGIN_AND_PLACE}` : loginSlot(part);
+  }
+  const [host, port, password] = ['host', 'port', 'secret'].map((one) => `{dependency-${one}:${link}}`);
+  const url = `redis://:${password}@${host}:${port}${/\/\d+$/.exec(example ?? '')?.[0] ?? ''}`;
+  return { url, host, port, password, user: 'default', database: '0' }[part] ?? url;
+}
+
+/** The variables from which the sources or the deployment files take the address of such a server. */
+export function serverVariables(facts: Facts, kind: ServerKind, link: string): Variables {
+  const { store } = SERVERS[kind];
+  if (store === 'postgres') return Object.fromEntries(loginsOf(facts).map(({ name, value }) => [name, String(value)]));
+  const declared = declaredOf(facts).variables.map(({ name, written }) => ({ name, fallback: written }));
+  const named = [...readVariables(facts), ...declared].filter(({ name, fallback }) => {
+    if (name.includes('TEST')) return false;
+    const scheme = /^(\w+)[\w+]*:\/\//.exec(fallback ?? '')?.[1];
+    if (scheme !== undefined) return scheme.startsWith(store ?? 'redis');
+    if (store === null) return /(?:REDIS|VALKEY)_(?:UR[LI]|HOST|PORT|PASSWORD)$|^CELERY_BROKER_URL$/.test(name);
+    return !/^(?:PG|POSTGRES)/.test(name) && loginPartOf(name.replace(/^(?:MYSQL|MARIADB)_/, 'DB_')) !== null;
+  });
+  return Object.fromEntries(named.map(({ name, fallback }) => [name, serverValue(kind, link, name, fallback)]));
+}
+
+/** The servers for which an app has both a driver and variables, with those variables. PostgreSQL has its own way. */
+export function declaredServers(facts: Facts, { stores, postgres }: Pick<Proposal, 'stores' | 'postgres'>) {
+  const hasDatabase = postgres !== undefined || stores.some(({ kind }) => kind === 'sqlite');
+  const signs = serverSigns(facts).map(({ name }) => name);
+  const isOnlySql = !hasDatabase && signs.filter((name) => name.includes('SQL')).length === 1;
+  return (isOnlySql ? (['mysql', 'redis'] as const) : (['redis'] as const))
+    .filter((kind) => signs.includes(SERVERS[kind].title))
+    .map((kind) => ({ kind, variables: Object.keys(serverVariables(facts, kind, kind)) }))
+    .filter(({ variables }) => variables.length > 0);
+}

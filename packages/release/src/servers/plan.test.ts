@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseBinding } from '../binding/parse.ts';
+import { generate } from '../generated/generate.ts';
+import type { PinnedTool } from '../model/plan.ts';
+import { compilePlan } from '../plan/compile.ts';
+import { sourceOf } from '../plan/secrets.ts';
+import * as documents from '../testing/documents.ts';
+import { withServerLogins } from './logins.ts';
+import { checkServerUse, whyOtherMajor } from './plan.ts';
+
+const { binding, docsExample, fleetOf, hostFacts, refusalOf, valueOf } = documents;
+
+const serverText = (server: string, more = '') => `schema = "idunn.binding/v1"
+target = "db"
+part_of = "ghostlight"
+source = { server = "${server}" }
+state = { root = "/srv/almanac" }
+secret = { password = { stored = true } }
+endpoint = {}
+route = { protocol = "tcp", listen = { port = 7000 } }
+${more}`;
+const GRANT = 'credential = [{ capability = "db", secret = "password", targets = ["ghostlight"] }]';
+
+function compile(server: string, more = '', uid = 1_000) {
+  const own = binding(serverText(server, more));
+  const recipe = documents.recipe(valueOf(generate(own.binding)).recipe);
+  const [fleet, facts] = [fleetOf(own), documents.factsFor(recipe)];
+  return compilePlan({ fleet, machine: 'local', binding: own, recipe, facts, hostFacts: hostFacts({ uid }) });
+}
+
+test('a server is probed by its client, stopped first, never rehearsed, and cuts no idle connection', () => {
+  for (const server of ['postgres:17', 'mysql', 'redis', 'valkey:9']) {
+    const plan = valueOf(compile(server));
+    assert.partialDeepStrictEqual(plan, {
+      rehearsal: null,
+      rollout: { strategy: 'stop-then-start' },
+      health: { probe: { kind: 'command' } },
+      route: { idleMs: 0 },
+    });
+    assert.equal(plan.transition, undefined);
+  }
+});
+
+test('the operator’s own settings stay', () => {
+  const more = 'deadlines = { ready_ms = 5 }\nenvironment = { SERVER_OPTIONS = "--maxmemory 1gb" }';
+  const { deadlines, launch } = valueOf(compile('redis', more));
+  assert.partialDeepStrictEqual(deadlines, { readyMs: 5, warmingMs: 300_000 });
+  assert.deepEqual(launch.environment['SERVER_OPTIONS'], { literal: '--maxmemory 1gb' });
+});
+
+test('what a server cannot be is refused', () => {
+  assert.match(refusalOf(compile('postgres', '', 0)).reason, /never runs as root/);
+  assert.match(refusalOf(compile('mariadb')).remedy, /mariadb-server.*official image.*idunn add mysql/);
+  for (const text of [
+    serverText('redis').replace('port = 7000', 'host = "0.0.0.0", port = 7000'),
+    serverText('redis').replace('almanac"', 'almanac", backup_on_deploy = true'),
+    serverText('mongo'),
+  ]) {
+    assert.equal(parseBinding(text, 'db.toml').ok, false, text);
+  }
+});
+
+test('a secret has Idunn’s login only if the server’s binding gives the app its password', () => {
+  const app = binding(`${docsExample('binding')}\n[secret.postgres]\nserver = "db"\n`);
+  const beside = (text: string) => withServerLogins(fleetOf(app, binding(text)).bindings).get('ghostlight') ?? app;
+  const granted = beside(serverText('postgres', GRANT));
+  assert.deepEqual(sourceOf(granted.binding, 'postgres'), {
+    name: 'postgres',
+    storedFor: 'db',
+    storedAs: 'password',
+    within: { before: 'postgres://idunn:', after: '@127.0.0.1:7000/idunn' },
+  });
+  assert.deepEqual(checkServerUse(granted, hostFacts()), []);
+  for (const text of [serverText('postgres'), serverText('redis', GRANT)]) {
+    assert.equal(checkServerUse(beside(text), hostFacts())[0]?.code, 'not-admitted');
+  }
+});
+
+test('only another major version is refused', () => {
+  const why = (server: string, ...versions: readonly string[]) => {
+    const [old = [], next = []] = versions.map((version) => [{ version } as PinnedTool]);
+    return whyOtherMajor(binding(serverText(server)).binding, old, next);
+  };
+  assert.equal(why('postgres', '17.2', '17.10'), null);
+  assert.equal(why('mysql', '8.4.0', '8.4.2'), null);
+  assert.match(why('postgres', '17.10', '18.1')?.remedy ?? '', /idunn add postgres 18 --to ghostlight --replace/);
+  assert.notEqual(why('mysql', '8.0.33', '8.4.2'), null);
+});

@@ -1,0 +1,40 @@
+import { majorOfServer, otherMajor, parseServer, type Refusal, SERVERS } from '@idunn/kernel';
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { PinnedTool, Plan } from '../model/plan.ts';
+import type { HostFacts } from '../plan/host-facts.ts';
+import { READY_SLOT } from './source.ts';
+
+/** Checks that a server can run on this machine, and that each secret which names a server has found it. */
+export function checkServerUse({ binding, document }: BindingDocument, { uid }: HostFacts): readonly ConfigFault[] {
+  const faults = Object.entries(binding.secret).flatMap(([name, { server, within }]) => {
+    const needs = `a database server on this machine, with a [[credential]] that gives "${binding.target}" its password`;
+    const message = `secret.${name}.server: ${server} must be ${needs}`;
+    return server && !within ? faultAt(document, ['secret', name, 'server'], 'not-admitted', message) : [];
+  });
+  const { kind } = parseServer(binding.source.server) ?? {};
+  if (kind === undefined || SERVERS[kind].store === null || uid !== 0 || binding.workload.user) return faults;
+  const message = `${SERVERS[kind].title} never runs as root: name a user in [workload]`;
+  return [...faults, faultAt(document, ['source', 'server'], 'missing-field', message)];
+}
+
+/** A server is asked whether it accepts clients. It is not rehearsed: a copy of its live files would be torn. */
+export function asServerPlan(plan: Plan, { source }: Binding): Plan {
+  if (source.server === undefined || plan.health.kind !== 'attended') return plan;
+  const probe = { kind: 'command', argv: [{ slot: READY_SLOT }] } as const;
+  return { ...plan, rehearsal: null, health: { ...plan.health, probe } };
+}
+
+/** Refuses another major version while the old one still serves. The start script would refuse it after the stop. */
+export function whyOtherMajor(
+  { source, target, part_of: app = 'APP' }: Binding,
+  [served]: readonly PinnedTool[],
+  [next]: readonly PinnedTool[],
+): Refusal | null {
+  const { kind } = parseServer(source.server) ?? {};
+  if (kind === undefined || served === undefined || next === undefined) return null;
+  const [old, wanted] = [majorOfServer(kind, served.version), majorOfServer(kind, next.version)];
+  return old === wanted ? null : otherMajor({ app, target, kind, old, wanted });
+}

@@ -1,0 +1,92 @@
+// How each server is created, started and probed. The texts are parts of the start script in `source.ts`.
+
+import { SERVER_PASSWORD, type ServerKind } from '@idunn/kernel';
+
+/** Idunn's own login in a database server, and the database that it owns. */
+export const SERVER_LOGIN = 'idunn';
+
+export interface ServerProgram {
+  readonly program: string;
+  /** Fills the directory `new`. */
+  readonly create: string;
+  /** Ends in `serve`, with the files in `data`. It sets the password each time, so a new one needs only a restart. */
+  readonly start: string;
+  /** The signal on which it closes its connections and its files. */
+  readonly stop: 'TERM' | 'INT';
+  /** Succeeds once it accepts clients. An open port does not show that while it recovers or loads. */
+  readonly ready: string;
+  /** Lead its own client to it, for the probe and for `idunn exec`. */
+  readonly variables: Readonly<Record<string, string | { readonly secret: string }>>;
+}
+
+const [PORT, PASSWORD] = ['{endpoint-port}', { secret: SERVER_PASSWORD }];
+
+const postgres: ServerProgram = {
+  program: 'postgres',
+  // C.UTF-8 sorts alike after every update of a library, so no index goes stale.
+  create: `initdb -D new -U postgres -A scram-sha-256 -E UTF8 --locale=C.UTF-8 --data-checksums --no-sync \\
+  --pwfile=/dev/stdin > /dev/null << END
+$PASSWORD
+END
+postgres --single -D new -c exit_on_error=on postgres > /dev/null << END
+CREATE ROLE ${SERVER_LOGIN} LOGIN CREATEROLE CREATEDB IN ROLE pg_signal_backend
+CREATE DATABASE ${SERVER_LOGIN} OWNER ${SERVER_LOGIN} TEMPLATE template0
+REVOKE ALL ON DATABASE ${SERVER_LOGIN} FROM PUBLIC
+END`,
+  start: `# After a reboot, another process may have the id in the lock file.
+[ ! -e data/postmaster.pid ] || [ "/proc/$(head -n 1 data/postmaster.pid)/cwd" -ef data ] || rm data/postmaster.pid
+postgres --single -D data -c exit_on_error=on -c log_min_error_statement=panic postgres > /dev/null << END
+ALTER ROLE postgres PASSWORD '$PASSWORD'; ALTER ROLE ${SERVER_LOGIN} PASSWORD '$PASSWORD'
+END
+serve postgres -D data -h 127.0.0.1 -p "$PORT" -c unix_socket_directories= -c log_checkpoints=off`,
+  // On SIGTERM it would wait for its clients.
+  stop: 'INT',
+  ready: 'pg_isready',
+  variables: { PGHOST: '127.0.0.1', PGPORT: PORT, PGUSER: 'postgres', PGPASSWORD: PASSWORD },
+};
+
+const likeMysql = (program: string, admin: string, options: string): Omit<ServerProgram, 'create'> => ({
+  program,
+  start: `cat > logins.sql << END
+CREATE USER IF NOT EXISTS ${SERVER_LOGIN};
+ALTER USER ${SERVER_LOGIN} IDENTIFIED BY '$PASSWORD';
+GRANT ALL ON *.* TO ${SERVER_LOGIN} WITH GRANT OPTION;
+CREATE DATABASE IF NOT EXISTS ${SERVER_LOGIN};
+ALTER USER root@localhost ACCOUNT LOCK;
+END
+exec 4< logins.sql
+rm logins.sql
+serve ${program} --no-defaults --datadir="$PWD/data" --init-file=/dev/fd/4 --bind-address=127.0.0.1 --port="$PORT" \\
+  --socket=socket --pid-file=pid --skip-name-resolve --skip-log-bin --character-set-server=utf8mb4 \\
+  --performance-schema=OFF --innodb-buffer-pool-size=128M ${options}`,
+  stop: 'TERM',
+  ready: `${admin} --no-defaults --user=${SERVER_LOGIN} ping`,
+  variables: { MYSQL_HOST: '127.0.0.1', MYSQL_TCP_PORT: PORT, MYSQL_PWD: PASSWORD },
+});
+
+const likeRedis = (name: string): ServerProgram => ({
+  program: `${name}-server`,
+  create: 'mkdir new',
+  // A queue must lose no job: each write is on the disk before its answer, and a full server refuses writes.
+  start: `serve ${name}-server - --bind 127.0.0.1 --port "$PORT" --dir data --appendonly yes --appendfsync always \\
+  --save '' --maxmemory 256mb --maxmemory-policy noeviction << END
+requirepass $PASSWORD
+END`,
+  stop: 'TERM',
+  ready: `${name}-cli -e -p "$PORT" ping`,
+  variables: { REDISCLI_AUTH: PASSWORD },
+});
+
+export const SERVER_PROGRAMS: Readonly<Record<ServerKind, ServerProgram>> = {
+  postgres,
+  mysql: {
+    ...likeMysql('mysqld', 'mysqladmin', '--mysqlx=OFF'),
+    create: 'mysqld --no-defaults --initialize-insecure --datadir="$PWD/new"',
+  },
+  mariadb: {
+    ...likeMysql('mariadbd', 'mariadb-admin', '--key-buffer-size=8M --aria-pagecache-buffer-size=16M'),
+    create: 'mariadb-install-db --no-defaults --skip-test-db --skip-name-resolve --datadir=./new > /dev/null',
+  },
+  redis: likeRedis('redis'),
+  valkey: likeRedis('valkey'),
+};
