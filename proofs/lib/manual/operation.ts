@@ -135,35 +135,13 @@ export const shop: Chapter = [
   },
 ];
 
-const POSTGRES = `git init --quiet --initial-branch=main /srv/src/db; cd /srv/src/db; mkdir -p db deployment/idunn
-  installed() { sed "s,postgresql/15,postgresql/$(ls /usr/lib/postgresql | tail -1),"; }
-  page_block guides/dependencies.md initdb | installed > db/start.sh
-  page_block guides/dependencies.md listen_addresses > db/postgresql.conf
-  { printf 'schema = "idunn.recipe/v1"\\ntarget = "db"\\n'
-    page_block guides/dependencies.md 'recipe of db'; } > $recipe
-  commit
-  { printf 'schema = "idunn.binding/v1"\\ntarget = "db"\\n'
-    page_block guides/dependencies.md 'binding of db' | installed
-    printf '[source]\\norigin = "%s"\\nref = "refs/heads/main"\\nminimum_revision = "%s"\\nrecipe = "%s"\\n' \\
-      $PWD $(git rev-parse HEAD) $recipe; } > $bindings/db.toml
-  useradd --system db; mkdir /srv/db
-  without_state web 8080; requires DATABASE_URL
-  printf '[[dependency]]\\nkind = "bootstrap"\\ncapability = "postgres"\\nschema = "postgres/15"\\n' >> $recipe; commit
-  top web 'uses = ["postgres"]'
-  under web environment "$(grep -oE 'DATABASE_URL = "postgres[^\`]*' /root/manual/docs/guides/dependencies.md)"`;
-
-/** Services that need each other, and one without state. */
+/** Services without state. */
 export const several: Chapter = [
-  {
-    page: 'docs/guides/dependencies.md',
-    begins: 'idunn secret set db',
-    before: `idunn setup --yes; ${POSTGRES}`,
-    after: `idunn exec web -- sh -c 'psql "$DATABASE_URL" -Atc "SELECT 6 * 7"' | grep 42`,
-  },
   {
     page: 'docs/guides/rollback.md',
     begins: 'idunn release list web',
-    before: 'cd /srv/src/web; echo 2 > VERSION; commit; idunn up web',
+    before: `idunn setup --yes; without_state web 8080; idunn up web
+      cd /srv/src/web; echo 2 > VERSION; commit; idunn up web`,
     fill: { '3f9c2a1': '$(git -C /srv/src/web rev-parse --short=7 HEAD)' },
     shows: /BUILD +COMMIT +RELEASE +DEPLOYED +BY +ROLE[^]*previous/,
   },

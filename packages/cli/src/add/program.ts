@@ -36,6 +36,8 @@ export function addCommand(idunn: Command, environment: Environment, finish: Fin
       }
       const sent = environment.caller?.workTree?.recipe ?? null;
       const app = to ?? (await import('../init/again.ts')).targetIn(sent) ?? (await targetHere(environment, command));
-      finish(await (await import('./add.ts')).addServer(environment, app, { kind, version }, command.optsWithGlobals()));
+      finish(
+        await (await import('./add.ts')).addServer(environment, app, { kind, version }, command.optsWithGlobals()),
+      );
     });
 }
