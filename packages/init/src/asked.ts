@@ -119,6 +119,7 @@ export function withAskedVariables(
     const bare = name.replace(own, '');
     const isSecret = (inFile?.isSecret === true || purposeOf(name) === 'secret') && !isSetting(name, value);
     const local = OWN_ADDRESS.test(bare) ? LOCAL.exec(value || (inFile?.written ?? '')) : null;
+    const origin = value === '' ? inFile?.where : where;
     const set = (variable: Variable, what: string): void => {
       variables.set(name, variable);
       asked.delete(name);
@@ -143,8 +144,8 @@ export function withAskedVariables(
       set({ name, value: OFF[value] ?? '', why: `${where} would make it ${value}` }, `${name} is set to ${OFF[value]}`);
     } else if (local !== null && domain !== undefined) {
       const address = `${local[1] === undefined ? '' : 'https://'}${domain}${local[2]}`;
-      set({ name, value: address, why: `${where} would make it ${local[0]}`, isGuess: true }, `${name} is ${address}`);
-    } else if (local !== null) ask(`its public address; ${where} would make it ${local[0]}`);
+      set({ name, value: address, why: `${origin} has ${local[0]}`, isGuess: true }, `${name} is ${address}`);
+    } else if (local !== null) ask(`its public address; ${origin} has ${local[0]}`);
     else if (isSecret && value !== '' && loginPartOf(bare) === null && inCode?.need !== 'conditional' && !isShipped)
       ask(`its value in ${where} is public`);
     else if (

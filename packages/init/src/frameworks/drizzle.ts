@@ -33,8 +33,8 @@ export const drizzle: Framework = {
 };
 
 const elsewhere = (file: string, dialect = 'unknown'): Doubt => ({
-  what: `${file} shows no database that Idunn can keep and migrate (its dialect is ${dialect})`,
-  remedy: 'Run drizzle-kit migrate yourself, or before the server in scripts.start.',
+  what: `${file} does not show where its database is (its dialect is ${dialect})`,
+  remedy: 'Unless the recipe has a store and a release command for it, run drizzle-kit migrate in scripts.start.',
 });
 
 const noMigrations = (out: string): Doubt => ({

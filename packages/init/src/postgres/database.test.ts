@@ -58,7 +58,10 @@ test('a database that the user names, or that Idunn could give no login for, sta
     proposedFor(node('drizzle-kit @neondatabase/serverless', URL, DRIZZLE)),
   ]) {
     assert.deepEqual([proposal.postgres, loginsOf(proposal), releaseOf(proposal)], [undefined, '', undefined]);
-    assert.match(doubtsOf(proposal), /PostgreSQL server.*does not fence|neither keeps|shows no database/);
+    assert.match(
+      doubtsOf(proposal),
+      /PostgreSQL server.*does not fence|neither keeps|shows no database|not show where/,
+    );
   }
 });
 

@@ -35,7 +35,7 @@ export function pageFindings(start: TrialStart): readonly TrialFinding[] {
     findings.push({ id: 'home-answers', kind: 'seen', what: `${answerOf(home)}${linked}` });
   } else if (home?.status === 404) {
     const remedy =
-      'That is usual for an API. If the app has a front end, the recipe lacks the [[step]] that builds it.';
+      'That is usual for an API, or an app below another path. A front end may lack its [[step]], or a variable.';
     findings.push({ id: 'no-home', kind: 'question', what: answerOf(home), remedy });
   }
   return findings;

@@ -37,9 +37,9 @@ export const django: Framework = {
     isTracked(facts, 'manage.py') && djangoSettings(facts) !== null ? 'manage.py and its settings are there' : null,
   starts: (facts) =>
     served(facts).map((start) =>
-      // One worker would let one slow request stall all others.
+      // One worker would let one slow request stall all others. With --preload, no worker would have the app's threads.
       'argv' in start && start.argv[0] === 'gunicorn'
-        ? { ...start, argv: ['WEB_CONCURRENCY=2', 'gunicorn', '--preload', ...start.argv.slice(1)] }
+        ? { ...start, argv: ['WEB_CONCURRENCY=2', ...start.argv] }
         : start,
     ),
   settings(facts, wishes) {
