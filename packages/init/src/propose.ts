@@ -163,7 +163,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const migrates = !mayMigrate ? null : guessMigrations(facts, launch);
   if (migrates !== null) guesses.push(migrates.guess);
   const mayLoseData = isGuessed && used.length === 0 && postgres === null && sqliteSign(running) !== null;
-  const untried = isSuspected === true ? because : mayLoseData ? 'it keeps no data, although it uses SQLite' : null;
+  const untried = isSuspected === true ? because : mayLoseData ? 'it uses SQLite, at an undeclared place' : null;
   const proposal: Proposal = {
     ...launch,
     service: {

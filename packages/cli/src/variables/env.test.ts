@@ -63,3 +63,15 @@ test('env gives up in a fleet whose state keeps changing', async (t) => {
   assert.equal(code, 3);
   assert.match(said, /saved, but not deployed/);
 });
+
+test('env says that a value which looks like a placeholder stays text', async (t) => {
+  const said = async (value: string) => {
+    const changes = [{ name: 'A', change: 'created', before: null, after: { kind: 'text', value } }];
+    const routes = { 'POST /v1/targets/ghostlight/variables': inTurn([{ ...saved(null, 1), changes }]) };
+    const { environment, out } = await stage(t, routes);
+    await run(environment(['env', 'set', 'ghostlight', `A=${value}`]));
+    return out.join('');
+  };
+  assert.match(await said('{state-path:db}/a'), /plain text.*A = "\{state-path:db\}\/a" in ghostlight\.toml/);
+  assert.doesNotMatch(await said('{"state":1}'), /plain text/);
+});

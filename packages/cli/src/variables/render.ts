@@ -11,6 +11,7 @@ function shown(setting: VariableSetting | null): string {
   return /^[^\s"(\p{Cc}](?:\P{Cc}*[^\s\p{Cc}])?$/u.test(value) ? value : JSON.stringify(value);
 }
 
+const PLACEHOLDER = /\{(?:state|endpoint|dependency)-[\w:./-]+\}/;
 const SERVER_SLOT = /\{state-(?:url|host):/;
 const NOTES = { deployed: '', pending: 'not deployed yet', 'not-asked': 'not given: the recipe does not ask for it' };
 
@@ -29,10 +30,16 @@ const staysOn = (machine: string | undefined): string[] =>
     ? []
     : [`Until it is deployed, only ${machine} has this change: a move or failover leaves it behind.`];
 
-export function renderVariableChanges({ target, changes, ref, editedOn }: VariableChanges, deploys: boolean): string[] {
+export function renderVariableChanges(
+  { target, file, changes, ref, editedOn }: VariableChanges,
+  deploys: boolean,
+): string[] {
   const lines = changes.flatMap(({ name, change, before, after }) => {
     const line = `${name} of ${target}: ${before === null && after === null ? 'was not set' : change}`;
     if (after?.kind === 'secret') return `${line}, stored as a secret`;
+    if (after?.kind === 'text' && PLACEHOLDER.test(after.value)) {
+      return [line, `It is plain text. For a placeholder, write ${name} = ${JSON.stringify(after.value)} in ${file}.`];
+    }
     if (before?.kind !== 'secret') return line;
     return [line, `Its value is still stored. idunn secret remove ${target} ${before.value} deletes it.`];
   });
