@@ -147,6 +147,7 @@ export {
   parseServer,
   SERVER_KINDS,
   SERVER_PASSWORD,
+  SERVER_SNAPSHOT,
   SERVERS,
   type ServerKind,
 } from './servers.ts';

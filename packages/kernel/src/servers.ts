@@ -28,6 +28,9 @@ export const SERVER_KINDS = Object.keys(SERVERS) as readonly ServerKind[];
 /** The secret of a server's binding that holds its password. */
 export const SERVER_PASSWORD = 'password';
 
+/** The only file in the backup of a running Redis. A server that finds no files of its own starts from it. */
+export const SERVER_SNAPSHOT = 'snapshot.rdb';
+
 export interface NamedServer {
   readonly kind: ServerKind;
   readonly version?: string | undefined;

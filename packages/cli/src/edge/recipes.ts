@@ -5,6 +5,8 @@ import { exists } from '@idunn/install/system';
 import { isTargetName } from '../program/arguments.ts';
 
 const RECIPES = 'deployment/idunn';
+/** `init` gives this name to the recipe of an app's part, which a command on the app includes. */
+const OF_PART = /\/part-[^/]+$/;
 /** As deep as `services/shop/apps/web`. */
 const DEPTH_LIMIT = 4;
 const DIRECTORIES_LIMIT = 5_000;
@@ -36,7 +38,7 @@ export async function recipesHere(
   }
   const searches = [...upwards.map((one) => () => filesIn(one)), () => below(directory), () => below(repository)];
   for (const search of which === 'all' ? searches.slice(-1) : searches) {
-    const found = await targetsIn(await search());
+    const found = await targetsIn((await search()).filter((file) => which === 'all' || !OF_PART.test(file)));
     if (found.targets.length + found.unreadable.length > 0) return { repository, ...found };
   }
   return { repository, targets: [], unreadable: [] };

@@ -1,6 +1,6 @@
 // How each server is created, started and probed. The texts are parts of the start script in `source.ts`.
 
-import { SERVER_PASSWORD, type ServerKind } from '@idunn/kernel';
+import { SERVER_PASSWORD, SERVER_SNAPSHOT, type ServerKind } from '@idunn/kernel';
 
 /** Idunn's own login in a database server, and the database that it owns. */
 export const SERVER_LOGIN = 'idunn';
@@ -66,9 +66,11 @@ serve ${program} --no-defaults --datadir="$PWD/data" --init-file=/dev/fd/4 --bin
 
 const likeRedis = (name: string): ServerProgram => ({
   program: `${name}-server`,
-  create: 'mkdir new',
+  // With `appendonly` it ignores `dump.rdb`. It does load a snapshot under the name of a log, and goes on from there.
+  create: `mkdir new\n[ ! -e ${SERVER_SNAPSHOT} ] || ln ${SERVER_SNAPSHOT} new/appendonly.aof`,
   // A queue must lose no job: each write is on the disk before its answer, and a full server refuses writes.
-  start: `serve ${name}-server - --bind 127.0.0.1 --port "$PORT" --dir data --appendonly yes --appendfsync always \\
+  start: `rm -f ${SERVER_SNAPSHOT}
+serve ${name}-server - --bind 127.0.0.1 --port "$PORT" --dir data --appendonly yes --appendfsync always \\
   --save '' --maxmemory 256mb --maxmemory-policy noeviction << END
 requirepass $PASSWORD
 END`,

@@ -2,15 +2,10 @@
 import { mkdir, open } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { ok, SERVER_PASSWORD } from '@idunn/kernel';
+import { ok, SERVER_PASSWORD, SERVER_SNAPSHOT } from '@idunn/kernel';
 import { readSecret, type SecretSources } from '../../system/secrets/gather.ts';
 import type { StorePort } from '../store/port.ts';
 
-/**
- * A server with `appendonly` ignores `dump.rdb`. It does load a snapshot under this name, and makes it the base of a
- * new log. So the ordinary restore of files brings it back.
- */
-const LOADED_AT_START = 'appendonly.aof';
 /** The server sends a newline every second while it writes the snapshot. */
 const SILENCE_LIMIT_MS = 60_000;
 const HEAD_LIMIT_BYTES = 4_096;
@@ -26,7 +21,7 @@ export function redisSnapshot(
       if (!password.ok) return password;
       const directory = join(copy, state.stores[0]?.path ?? '');
       await mkdir(directory, { recursive: true, mode: 0o700 });
-      await using file = await open(join(directory, LOADED_AT_START), 'wx', 0o600);
+      await using file = await open(join(directory, SERVER_SNAPSHOT), 'wx', 0o600);
       const socket = connect({ ...address, signal, timeout: SILENCE_LIMIT_MS });
       socket.on('timeout', () => socket.destroy(new Error('the server stopped answering')));
       if (password.value !== null) socket.write(command('AUTH', password.value.toString().trim()));
