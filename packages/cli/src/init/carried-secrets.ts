@@ -23,7 +23,8 @@ export async function storeSecrets(
     const set =
       opened.ok && known.ok && secrets[0] ? await opened.value.client.setSecrets(proposal.target, { secrets }) : known;
     if (set.ok) continue;
-    const what = `${proposal.target} lacks the secrets ${secrets.map(({ name }) => name).join(', ')}: ${set.refusal.reason}`;
+    const names = secrets.map(({ name }) => name).join(', ');
+    const what = `${proposal.target} lacks the secrets ${names}: ${set.refusal.reason}`;
     doubts.push({ what, remedy: 'Repeat this command while the daemon runs. It then stores them.', isBlocking: true });
   }
   return doubts;

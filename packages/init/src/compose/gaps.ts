@@ -1,19 +1,20 @@
-// Names all that a translation leaves out. It goes by lists of what is carried, so a key that nobody thought of is named.
+// Names all that a translation leaves out. It lists what is carried, so a key that nobody thought of is named.
 import { SERVERS } from '@idunn/kernel';
 import { LOGS, TEMPORARY, TOOL_CACHE } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import type { Doubt } from '../model.ts';
 import { isWithin } from '../paths.ts';
-import { settled } from './interpolate.ts';
 import type { ComposeProject } from './load.ts';
-import { imageOf, isProxy, serverIn } from './roles.ts';
+import { imageOf, isProxy, mentionsOf, serverIn } from './roles.ts';
+import { HIDDEN, publicValue, wholeCommand } from './secrets.ts';
 import { type ComposeMount, type ComposeService, tableOf } from './service.ts';
 
 /** Carried over, or without a meaning once Idunn runs the service and keeps its log. */
 const CARRIED = new RegExp(
   '^(?:x-.*|image|command|entrypoint|environment|env_file|depends_on|ports|expose|volumes|restart|profiles|labels|' +
-    'container_name|hostname|networks|pull_policy|logging|init|develop|build(?:\\.(?:context|home|dockerfile|target|' +
-    'args))?|healthcheck(?:\\.(?:test|disable|(?:start_)?interval|timeout|retries))?|deploy(?:\\.restart_policy)?)$',
+    'container_name|hostname|networks|pull_policy|logging|init|tty|stdin_open|develop|' +
+    'build(?:\\.(?:context|home|dockerfile|target|args))?|' +
+    'healthcheck(?:\\.(?:test|disable|(?:start_)?interval|timeout|retries))?|deploy(?:\\.restart_policy)?)$',
 );
 const BY_HAND = 'Idunn has no such setting. See with idunn up whether it works without.';
 /** For other keys: whether a service that has one is unlikely to work, and what to do. */
@@ -36,6 +37,7 @@ const REMEDIES: readonly (readonly [keys: RegExp, isBlocking: boolean, remedy: s
 ];
 const OF_THE_SYSTEM = /^\/(?:$|(?:etc|dev|proc|sys|run|var\/run|var\/log|lib|usr|var\/lib\/docker)(?:\/|$))/;
 const FILE = /\w\.\w+$|\/\.(?:env|\w+rc|ht\w+)$|[a-z]file$/;
+const ARGS = 'Write each into image.args of its recipe, and a secret into the environment of [runner.dockerfile].';
 const MOUNT = 'If it needs that, add a [[workload.mount]] with that source and destination to the binding';
 
 export const gap = (what: string, remedy: string, isBlocking = false): Doubt => ({
@@ -62,11 +64,11 @@ export function keyGaps({ name, written, missingEnvFiles, build, ...words }: Com
   const left = [...Object.keys(written), ...inner].filter(
     (key) => !CARRIED.test(key) && written[key] !== 'false' && !(key === 'healthcheck.start_period' && startsSoon),
   );
-  const outside = Object.entries({
-    command: words.command,
-    entrypoint: words.entrypoint,
-    'build.args': [...(build?.args.values() ?? [])],
-  });
+  const outside = {
+    command: [...(words.entrypoint ?? []), ...(words.command ?? [])],
+    healthcheck: words.healthcheck ?? [],
+  };
+  const args = [...(build?.args ?? [])].flatMap(([key, value]) => (publicValue(key, value) === null ? key : []));
   return [
     ...[...Map.groupBy(left, (key) => REMEDIES.find(([keys]) => keys.test(key)))].map(([known, keys]) =>
       gap(`${name}: not carried over: ${keys.join(', ')}`, known?.[2] ?? BY_HAND, known?.[1]),
@@ -78,26 +80,28 @@ export function keyGaps({ name, written, missingEnvFiles, build, ...words }: Com
         true,
       ),
     ),
-    ...outside.flatMap(([key, values = []]) => {
-      const names = values.flatMap((one) => (settled(one) === null ? (one.shown.match(/\$\{\w+\}/g) ?? []) : []));
-      const what = `${name}: its ${key} lacks ${[...new Set(names)].join(', ')}, which no file in Git sets`;
-      return names.length === 0
-        ? []
-        : gap(what, 'Write the value into its recipe, unless it is a secret.', key !== 'build.args');
+    ...Object.entries(outside).flatMap(([key, values]) => {
+      const what = `${name}: its ${key} lacks a password, or a value that no file in Git sets`;
+      const remedy = `Complete it in its recipe, where \${NAME} or ${HIDDEN} may stand. Pass a secret in a variable.`;
+      const isWhole = values.length === 0 || wholeCommand(values).length > 0;
+      return isWhole ? [] : gap(what, remedy, key !== 'healthcheck');
     }),
+    ...(args.length === 0 ? [] : [gap(`${name}: its build lacks ${args.join(', ')}`, ARGS)]),
   ];
 }
 
-/** `kept` are the directories of its stores, in the container. */
+/** `kept` says whether a store takes a mount's place. */
 export const mountGaps = ({ name, mounts }: ComposeService, kept: (mount: ComposeMount) => boolean): readonly Doubt[] =>
   mounts.flatMap((mount) => {
     const { type, source, target } = mount;
     const what = `${name}: ${source.shown || type} at ${target}`;
     if (kept(mount)) {
-      const remedy = `Copy its files in: docs/guides/compose.md. If others use them too, use a [[workload.mount]] instead.`;
-      return type === 'bind' || source.unset ? gap(`${what} becomes a store, which starts empty`, remedy) : [];
+      const remedy = 'Copy its files in (docs/guides/compose.md), or write a [[workload.mount]] in place of the store.';
+      return type === 'bind' || source.unset
+        ? gap(`${what} becomes a store, which starts empty`, remedy, /^\/(?:etc|usr\/share)\/(?!.*data)/.test(target))
+        : [];
     }
-    if (source.text.endsWith('.sock') && type === 'bind')
+    if (`${source.text} ${target}`.includes('.sock'))
       return gap(
         `${what} is a socket of the machine, which init never grants`,
         'If it manages containers, leave it to Compose.',
@@ -105,16 +109,20 @@ export const mountGaps = ({ name, mounts }: ComposeService, kept: (mount: Compos
       );
     if (/^\/etc\/(?:localtime|timezone)$/.test(target))
       return gap(`${what} is not mounted`, 'Set TZ with idunn env set.');
-    const isPassing = type !== 'bind' || LOGS.test(target) || TEMPORARY.test(target);
+    const isPassing = type === 'tmpfs' || [LOGS, TEMPORARY, TOOL_CACHE].some((one) => one.test(target));
     if (source.shown === '' && isPassing) return [];
     return gap(`${what} is not mounted`, `${MOUNT}, or copy it into an image.`, !isPassing);
   });
 
 export function portGaps(
-  { name, ports }: ComposeService,
-  others: readonly number[],
+  service: ComposeService,
+  callers: readonly ComposeService[],
   served?: number,
 ): readonly Doubt[] {
+  const { name, ports } = service;
+  const others = callers
+    .flatMap(({ environment }) => mentionsOf(service, environment))
+    .flatMap(({ port }) => port ?? []);
   const lost = [
     ...others,
     ...ports.map(({ target, protocol }) => (protocol === 'tcp' ? target : `${target}/${protocol}`)),
@@ -138,8 +146,10 @@ export function serverGaps(service: ComposeService, target: string): readonly Do
     ...[...environment.keys()].filter(
       (key) => /^(?:POSTG|PG|MYSQL|MARIA|REDIS|VALKEY|TZ)/.test(key) && !login.test(key),
     ),
-    ...Object.keys(written).filter((key) => key === 'entrypoint' || (!CARRIED.test(key) && key !== 'secrets')),
-  ].filter((key) => !/^--(?:requirepass|appendonly)$/.test(key));
+    ...Object.keys(written).filter(
+      (key) => key === 'entrypoint' || (!CARRIED.test(key) && !/^(?:secrets|stop_grace_period|shm_size)$/.test(key)),
+    ),
+  ].filter((key) => !/^--(?:requirepass|appendonly|save)$/.test(key));
   const extension = /postgis|pgvect|timescale|vectorchord/.exec(imageOf(service))?.[0];
   return [
     ...mounts.flatMap(({ type, source, target: at }) => {

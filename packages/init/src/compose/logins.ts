@@ -1,6 +1,6 @@
 // Turns the variables that led to a database or Redis of a compose file into the slots of Idunn's server.
 import { SERVERS, type ServerKind } from '@idunn/kernel';
-import { type LoginPart, POSTGRES_STORE } from '../postgres/logins.ts';
+import { type LoginPart, loginSlot } from '../postgres/logins.ts';
 import { comparable, type HostMention, mentionsOf } from './roles.ts';
 import type { ComposeService } from './service.ts';
 
@@ -9,10 +9,8 @@ export interface ComposeLogin {
   readonly values: ReadonlyMap<string, string | null>;
   /** What the program learns through them. */
   readonly told: ReadonlySet<LoginPart>;
-  /** The database that it used, if its variables name one. */
-  readonly database: string | undefined;
-  /** The beginning that the name of its host's variable has. */
-  readonly prefix: string;
+  /** The databases that its variables named. */
+  readonly databases: ReadonlySet<string>;
 }
 
 const ENDINGS: Readonly<Record<LoginPart, string>> = {
@@ -28,45 +26,42 @@ const partAt = (ending: string): LoginPart | undefined =>
 /** A name as its beginning and the part of a login that it ends with. */
 const NAME = new RegExp(`^(.*?[_.]|PG|DB)?(${Object.values(ENDINGS).join('|')})(_+FILE)?$`, 'i');
 const FAMILY = { postgres: 'POSTGRES(?:QL)?|PG', mysql: 'MYSQL|MARIADB' };
-/** These programs have no variable for the port, and take it after the host. */
-const HOST_WITH_PORT = /^(?:(?:WORDPRESS|JOOMLA)_DB_HOST|MATOMO_DATABASE_HOST|DB_SERVER)$/;
+
+export const slotOf = (part: LoginPart, kind: ServerKind, link: string): string =>
+  SERVERS[kind].store === null ? `{dependency-${part === 'password' ? 'secret' : part}:${link}}` : loginSlot(part);
 
 /** With `isExpected`, a variable without a value also leads there, if its name says so. */
 export function loginAt(
   server: ComposeService,
   kind: ServerKind,
-  { environment, image }: Pick<ComposeService, 'environment' | 'image'>,
+  { environment, isContainer }: Pick<ComposeService, 'environment'> & { readonly isContainer: boolean },
   isExpected: boolean,
 ): ComposeLogin {
   const { store } = SERVERS[kind];
   const family = store === null ? 'REDIS|VALKEY' : `${FAMILY[store]}|DB|DATABASE|DATASOURCE|SQL`;
   const [values, told] = [new Map<string, string | null>(), new Set<LoginPart>()];
-  let database: string | undefined;
+  const databases = new Set<string>();
   const slot = (part: LoginPart, old = ''): string => {
     told.add(part);
-    if (part === 'database') database = old || database;
-    if (store !== null) return `{state-${part}:${POSTGRES_STORE}}`;
+    if (part === 'database' && old !== '' && store !== null) databases.add(old);
+    if (store !== null) return loginSlot(part);
     if (part === 'url') return `redis://:${slot('password')}@${slot('host')}:${slot('port')}`;
     if (part === 'user' || part === 'database') return part === 'user' ? old && 'default' : old;
-    return `{dependency-${part === 'password' ? 'secret' : part}:${server.name}}`;
+    return slotOf(part, kind, server.name);
   };
   const parameters = (text: string): string =>
     text.replaceAll(/(?<=^|[?&;\s])(\w+(?: id)?)=([^&;\s]*)/gi, (all, key: string, old: string) => {
       const part = partAt(key);
       return part === undefined || part === 'host' ? all : `${key}=${slot(part, old)}`;
     });
-  const rewritten = ({ variable, port, before, after }: HostMention): string => {
+  const rewritten = ({ port, before, after }: HostMention): string | undefined => {
     const place = (): string => `${slot('host')}:${slot('port')}`;
     const [, scheme = '', call] = /^([\w+:-]+:\/\/)?(?:.*@)?(tcp\()?$/s.exec(before) ?? [];
-    if (before + after === '')
-      return port || HOST_WITH_PORT.test(variable) || (store && /nextcloud/.test(image?.text ?? ''))
-        ? place()
-        : slot('host');
+    if (before + after === '') return port ? place() : slot('host');
     if (scheme === '' && call === undefined) {
-      const text = `${parameters(before)}${slot('host')}${parameters(after)}`;
-      return /\bport=/i.test(text)
-        ? text
-        : text.replace(/\{\w+-host:[^}]*\}/, `$&${text.includes(';') ? ';' : ' '}port=${slot('port')}`);
+      // Other than pairs of key and value, a text around the name is left as it is.
+      if (!/^(?:[\w :]+=[^;\s]*[;\s]+)*[\w :]+=$/.test(before)) return undefined;
+      return `${parameters(before)}${port ? place() : slot('host')}${parameters(after)}`;
     }
     const [, name, rest = ''] = /^\)?(?:\/([^?;]*))?(.*)/s.exec(after) ?? [];
     const user = store === null ? '' : scheme.startsWith('jdbc') ? null : slot('user');
@@ -76,7 +71,10 @@ export function loginAt(
     return rest === '' && /^(?:postgres|mysql):\/\/$/.test(scheme) ? slot('url') : url;
   };
   const mentions = mentionsOf(server, environment);
-  for (const one of mentions) values.set(one.variable, rewritten(one));
+  for (const one of mentions) {
+    const value = rewritten(one);
+    if (value !== undefined) values.set(one.variable, value);
+  }
   const prefixes = mentions.map(({ variable }) => NAME.exec(variable)?.[1]);
   const own = new Set(['root', 'postgres', ...[...server.environment.values()].map(comparable)]);
   const rest = mentions.length > 0 || isExpected ? [...environment].filter(([name]) => !values.has(name)) : [];
@@ -102,5 +100,8 @@ export function loginAt(
     if (part === 'host') prefixes.push(prefix);
   }
   if (told.has('url')) for (const part of ['host', 'port', 'user', 'password', 'database'] as const) told.add(part);
-  return { values, told, database, prefix: prefixes[0] ?? '' };
+  // Only under its link's name has the server its usual port.
+  for (const [name, value] of isContainer && !told.has('port') ? values : [])
+    values.set(name, value?.replace(loginSlot('host'), `{dependency-host:${server.name}}`) ?? null);
+  return { values, told, databases };
 }

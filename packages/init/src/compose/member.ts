@@ -1,7 +1,6 @@
 // One service of Idunn's from a service of a compose file and the tasks beside it, without its variables.
 
 import { dockerfilesOf } from '../declared/dockerfile.ts';
-import { isSetting, variable } from '../declared/documents.ts';
 import { pathOf } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { ANY_ANSWER } from '../guess/health.ts';
@@ -9,8 +8,9 @@ import { declaredFact, type Proposal, type ProposedHealth, type Wishes } from '.
 import { isWithin } from '../paths.ts';
 import { volumeStores } from '../write/image.ts';
 import { gap, holdsData } from './gaps.ts';
-import { type ComposeValue, settled } from './interpolate.ts';
+import type { ComposeValue } from './interpolate.ts';
 import { isPublic, portsOf, releaseAmong, runsOnce, speaksHttp } from './roles.ts';
+import { publicValue, publicWords, wholeCommand } from './secrets.ts';
 import type { ComposeService } from './service.ts';
 
 export type ComposeMember = Readonly<ReturnType<typeof memberOf>>;
@@ -33,9 +33,7 @@ export function memberOf(
   isApp: boolean,
 ) {
   const { build, name } = service;
-  const args = new Map(
-    [...(build?.args ?? [])].map(([key, value]) => [key, isSecretValue(key, value) ? null : settled(value)]),
-  );
+  const args = new Map([...(build?.args ?? [])].map(([key, value]) => [key, publicValue(key, value)]));
   const dockerfile =
     build &&
     dockerfilesOf(facts, { file: '', start: service.command?.[0]?.shown, build: { ...build, args } }).find(
@@ -61,31 +59,13 @@ export function memberOf(
   };
 }
 
-export const isSecretValue = (name: string, { text, isPrivate }: ComposeValue): boolean =>
-  isPrivate ||
-  variable(name, text).isSecret ||
-  /(?:password|pwd)=|:[^/]*@tcp\(/i.test(text) ||
-  (/(?:^|_)(?:PASS(?:PHRASE)?|PWD?|KEY|SALT|AUTH|DSN)$/i.test(name) && !isSetting(name, text));
+export const waitsFor = ({ service, tasks }: ComposeMember, { name }: ComposeService): boolean =>
+  [service, ...tasks].some(({ dependsOn }) => dependsOn.has(name));
 
 const isPlain = (name: string, value: ComposeValue, services: readonly ComposeService[]): boolean =>
-  settled(value) !== null &&
-  !isSecretValue(name, value) &&
+  publicValue(name, value) !== null &&
   !/DB|DATABASE|SQL|POSTGRES|REDIS/i.test(name) &&
   !services.some(({ hosts }) => hosts.some((host) => value.text.split(/[@/:]/).includes(host)));
-
-/** A word that holds a password, such as `--token=…` or the one after `--password`, goes into no recipe. */
-function wordsOf(values: readonly ComposeValue[] = []): readonly string[] {
-  const words = values.map(({ shown }, at) =>
-    /^-.*(?:pass(?:word)?|secret|token|key)$/i.test(values[at - 1]?.text ?? '') ? HIDDEN : shown,
-  );
-  return words.map((word) =>
-    word.replaceAll(
-      /(?<=(?:pass(?:word)?|secret|token|key)[= ]|:\/\/[^\s/:]*:(?=\S+@))(?![-/$]|true|false)[^\s@&]+/gi,
-      HIDDEN,
-    ),
-  );
-}
-const HIDDEN = 'PASSWORD_LEFT_OUT';
 
 /** `wishes` are given for the app. */
 export function proposalOf(member: ComposeMember, facts: Facts, file: string, wishes: Wishes | null): Proposal {
@@ -97,15 +77,10 @@ export function proposalOf(member: ComposeMember, facts: Facts, file: string, wi
   );
   const all = [...new Set([...mounted, ...(dockerfile?.image?.volumes ?? []).map(({ value }) => value)])];
   const volumes = all.filter((one) => !all.some((outer) => outer !== one && isWithin(one, outer)));
-  const [entrypoint, args] = [wordsOf(service.entrypoint), wordsOf(service.command)];
+  const [entrypoint, args] = [publicWords(service.entrypoint), publicWords(service.command)];
   const check = service.healthcheck ?? [];
-  const isUsable =
-    check.length > 0 && check.every((word) => settled(word) !== null) && !wordsOf(check).join().includes(HIDDEN);
-  const argv = isUsable
-    ? check.map(({ text }) => text)
-    : service.healthcheck === null
-      ? undefined
-      : dockerfile?.image?.healthcheck?.argv;
+  const whole = wholeCommand(check);
+  const argv = whole[0] || service.healthcheck === null ? whole : dockerfile?.image?.healthcheck?.argv;
   const path = route === 'http' ? (wishes?.health ?? pathOf(check.map(({ shown }) => shown).join(' '))) : undefined;
   const usual: ProposedHealth =
     route === 'http'
@@ -164,29 +139,17 @@ export function proposalOf(member: ComposeMember, facts: Facts, file: string, wi
       ),
       ...volumes.map((mount) => declaredFact(`all that ${target} writes to ${mount} is kept`, `${file} names it`)),
     ],
-    doubts: [
-      ...(dockerfile?.obstacle
-        ? [gap(`${service.name}: ${dockerfile.obstacle}`, 'Correct that before the first deployment.', true)]
-        : []),
-      ...(check.length > 0 && !isUsable
-        ? [
-            gap(
-              `${service.name}: its health check holds a secret or an unset variable, and is not carried over`,
-              'Write one that reads its own variables under [health] of its recipe.',
-            ),
-          ]
-        : []),
-    ],
+    doubts: dockerfile?.obstacle ? [gap(`${service.name}: ${dockerfile.obstacle}`, 'Correct that first.', true)] : [],
   };
 }
 
 /** Gives a container's workers and release command their words and their own variables, as Compose would. */
-export function withTasks(proposal: Proposal, member: ComposeMember, isOwn: boolean): Proposal {
+export function withTasks(proposal: Proposal, member: ComposeMember, isOwn: boolean, hasDatabase: boolean): Proposal {
   const { service, tasks, workers, release, environment, isContainer } = member;
   const doubts = [...proposal.doubts];
   const taskOf = (task: ComposeService) => {
     const differing = [...task.environment].filter(([name, value]) => environment.get(name)?.text !== value.text);
-    const words = [...wordsOf(task.entrypoint), ...wordsOf(task.command)];
+    const words = [...publicWords(task.entrypoint), ...publicWords(task.command)];
     // Nothing can stand before an entrypoint that only the image knows.
     const usesEntrypoint = task.entrypoint === undefined;
     const isProgram =
@@ -199,15 +162,9 @@ export function withTasks(proposal: Proposal, member: ComposeMember, isOwn: bool
     return { program: IN_IMAGE, args: [...lead, ...words], usesEntrypoint };
   };
   const processes = workers.map((task) => ({ id: idOf(task.name).replace(/^main$/, 'main-process'), ...taskOf(task) }));
-  const releaseCommand = release && taskOf(release);
-  if (JSON.stringify([proposal.args, proposal.image, processes, releaseCommand]).includes(HIDDEN))
-    doubts.push(
-      gap(
-        `${service.name}: a password in a command is left out, as ${HIDDEN}`,
-        'Pass it in a variable, with idunn env set --secret.',
-        true,
-      ),
-    );
+  // A release command is tried on a copy of the state, so it needs one.
+  const isReleased = isOwn || hasDatabase || proposal.stores.length > 0;
+  const releaseCommand = release && isReleased ? taskOf(release) : undefined;
   if (isOwn) {
     // The app's own proposal has decided which of them can run.
     const same = (id: string) => (isContainer ? processes.find((one) => one.id === id) : undefined);
@@ -219,15 +176,15 @@ export function withTasks(proposal: Proposal, member: ComposeMember, isOwn: bool
       ...(released && { releaseCommand: released }),
     };
   }
-  for (const { name } of tasks.filter((one) => one !== release && !workers.includes(one)))
+  for (const { name } of tasks.filter((one) => (one !== release || !isReleased) && !workers.includes(one)))
     doubts.push(
       gap(
         `${name} runs once, and is not translated`,
-        `Add it to [release_command] of ${member.target}, or run it with idunn exec.`,
+        'Put it into [release_command] or before the start, or use idunn exec.',
         true,
       ),
     );
-  const guesses = [...workers, release ?? []]
+  const guesses = [...workers, (isReleased && release) || []]
     .flat()
     .map((task) =>
       declaredFact(

@@ -1,8 +1,8 @@
-// One service of a compose file, whichever syntax each key has: https://docs.docker.com/reference/compose-file/services/.
+// One service of a compose file, whichever syntax each key has (chapter 5 of the specification).
 import { posix } from 'node:path';
 import { expandWords } from '@idunn/kernel/dockerfile';
 import { isTable } from '../write/sections.ts';
-import { type ComposeValue, unsetMark, valueOf } from './interpolate.ts';
+import { type ComposeValue, settled, unsetMark, valueOf } from './interpolate.ts';
 
 export type ComposeTable = Readonly<Record<string, unknown>>;
 type ComposeValues = ReadonlyMap<string, ComposeValue>;
@@ -110,6 +110,7 @@ export function serviceOf(name: string, service: ComposeTable) {
     name,
     /** The names by which the others reach it. */
     hosts: [...new Set([name, ...[container_name, hostname, ...aliases].map(textOf)])].filter((one) => one !== ''),
+    aliases: [container_name, ...aliases].flatMap((one) => (one ? (settled(valueOf(String(one))) ?? []) : [])),
     image: image === undefined ? undefined : valueOf(String(image)),
     build:
       build === undefined

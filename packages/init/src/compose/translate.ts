@@ -1,9 +1,8 @@
 // Translates a whole compose file, or Kamal's accessories, into one proposal for the app and one for each part of it.
 import { posix } from 'node:path';
-import { SERVERS } from '@idunn/kernel';
+import { SERVERS, type ServerKind } from '@idunn/kernel';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { deploymentOf, serverOf } from '../declared/index.ts';
-import { leftOut } from '../dockerfile/find.ts';
 import type { Facts } from '../facts.ts';
 import { readVariables } from '../guess/environment.ts';
 import {
@@ -14,14 +13,19 @@ import {
   type ProposedServer,
   type Wishes,
 } from '../model.ts';
+import { isWithin } from '../paths.ts';
 import { proposeAny, targetName } from '../propose.ts';
+import { type ComposeServer, clientsOf, type OwnApp } from './clients.ts';
 import { gap, holdsData, keyGaps, mountGaps, portGaps, projectGaps, serverGaps } from './gaps.ts';
 import { unsetMark, valueOf } from './interpolate.ts';
 import type { ComposeProject } from './load.ts';
 import { type ComposeMember, idOf, memberOf, proposalOf, withTasks } from './member.ts';
-import { imageOf, isProxy, isPublic, portsOf, rankOf, runsOnce, serverIn, tasksBeside } from './roles.ts';
-import { type ComposeService, serviceOf } from './service.ts';
-import { type ComposeServer, clientsOf, withVariables } from './wiring.ts';
+import { imageOf, isProxy, isPublic, rankOf, runsOnce, serverIn, tasksBeside } from './roles.ts';
+import { type ComposeMount, type ComposeService, serviceOf } from './service.ts';
+import { withVariables } from './variables.ts';
+
+const PUBLISH = 'For visitors, change [route] in its binding: docs/guides/routes.md.';
+const FPM = 'Take a variant of its image that has a web server.';
 
 /** The proposal of `proposeAny` with the rest of its deployment, or else that of a file of ready images. */
 export function proposeWithParts(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
@@ -39,19 +43,8 @@ export function proposeWithParts(facts: Facts, wishes: Wishes): Answer<AnyPropos
   return translated(facts, wishes, project, null);
 }
 
-/** The app, if the repository builds it. */
-interface OwnApp {
-  readonly service: ComposeService;
-  readonly proposal: Proposal;
-  /** Only the servers are taken from a laptop's file. */
-  readonly isLaptop: boolean;
-}
-
 function translated(facts: Facts, wishes: Wishes, project: ComposeProject, own: OwnApp | null): Answer<AnyProposal> {
-  const {
-    services,
-    files: [file = ''],
-  } = project;
+  const [file = ''] = project.files;
   const name = typeof project.top['name'] === 'string' ? valueOf(project.top['name']).shown : '';
   const target = own?.proposal.target ?? wishes.target ?? targetName(name.includes('$') ? '' : name, facts);
   const { members, servers, left } = sorted(facts, project, target, own);
@@ -61,73 +54,59 @@ function translated(facts: Facts, wishes: Wishes, project: ComposeProject, own: 
     const remedy = 'Run git init, commit the program on a branch, and run idunn init again.';
     return declined('init-repository-unusable', `${file} has no app, or builds one that is in no commit`, remedy);
   }
-  const wiring = { file, ...clientsOf(members, servers, facts, wishes, own?.proposal, own?.isLaptop) };
-  const used = wiring.clients.filter(({ member }) => member === members[0]).map(({ server }) => SERVERS[server.kind]);
-  // With a store on a server, it can have a release command.
-  const again = own && used.some(({ store }) => store) ? proposeAny(facts, { ...wishes, hasServer: true }) : null;
-  const base = again?.ok && again.value.kind !== 'static' ? again.value : own?.proposal;
-  const isSettled = (doubt: Doubt): boolean =>
-    used.some(({ title, store }) =>
-      doubt.what.startsWith(`it uses a ${store === 'mysql' ? 'MySQL' : store ? title : 'Redis'} server`),
-    ) ||
-    (own?.isLaptop === false && doubt.what.startsWith(`${file} mounts `)) ||
-    leftOut(deploymentOf(facts), base?.postgres !== undefined).some(
-      ({ what }) => what === doubt.what && what.includes(' also has '),
-    );
-  const [app, ...siblings] = wiring.members.map((member, at) => {
-    const isOwn = at === 0 && base !== undefined;
-    const first = isOwn
-      ? { ...base, doubts: base.doubts.filter((one) => !isSettled(one)) }
-      : proposalOf(member, facts, file, at === 0 ? wishes : null);
-    return withVariables(
-      isOwn && own?.isLaptop ? first : withTasks(first, member, isOwn),
-      member,
-      wiring,
-      facts,
-      isOwn ? own : null,
-    );
+  const clients = clientsOf(members, servers, wishes, own);
+  const used = servers.filter((server) => clients.some((one) => one.server === server));
+  const [app, ...siblings] = members.map((member) => {
+    const kinds = clients.filter((one) => one.member === member && one.isAdmitted).map(({ server }) => server.kind);
+    const ours = member.partOf === undefined ? own : null;
+    const first = ours
+      ? withServers(ours, kinds, facts, wishes)
+      : proposalOf(member, facts, file, member.partOf ? null : wishes);
+    const hasDatabase = kinds.some((kind) => SERVERS[kind].store !== null);
+    const whole = ours?.isLaptop ? first : withTasks(first, member, ours !== null, hasDatabase);
+    return withVariables(whole, member, { file, members, clients }, ours);
   }) as [Proposal, ...Proposal[]];
-  const running = wiring.servers.map((server): ProposedServer => {
-    const clients = wiring.clients.filter((one) => one.server === server).map(({ member }) => member.target);
-    return { kind: 'server', target: server.target, wanted: { ...server.wanted, clients } };
+  const all = [app, ...siblings];
+  const running = used.map(({ service, ...wanted }): ProposedServer => {
+    const callers = clients
+      .filter((one) => one.server.service === service && one.isAdmitted)
+      .map(({ member }) => member.target);
+    return { kind: 'server', target: wanted.target, wanted: { ...wanted, clients: callers } };
   });
-  const proxies = own?.isLaptop ? [] : left.filter(isProxy);
-  const unused = services
-    .filter((one) => servers.some((server) => server.service === one) || left.includes(one))
-    .filter(
-      (one) => !proxies.includes(one) && [...wiring.servers, ...wiring.members].every(({ service }) => service !== one),
-    );
-  const lacksEngine = facts.engine?.answers !== true && [app, ...siblings].some((one) => one.wiring?.ready);
+  const lacksEngine = facts.engine?.answers !== true && all.some((one) => one.wiring?.ready);
+  const unused = [...left, ...servers.filter((one) => !used.includes(one)).map(({ service }) => service)];
   const doubts = [
     ...(lacksEngine
       ? [gap('no container engine answers', 'Start Podman or Docker: docs/guides/containers.md.', true)]
       : []),
-    ...wiring.doubts,
-    ...app.doubts,
-    ...siblings.flatMap((one) => one.doubts),
-    ...unused.map((one) => unusedGap(one, project, own)),
-    ...wiring.servers.flatMap((server) => serverGaps(server.service, server.target)),
-    ...proxies.map(({ name: proxy }) =>
-      gap(
-        `${proxy} is replaced by Idunn’s route, without its host names and rules`,
-        'Give the name with --domain. For files that it served, paths and logins, see docs/guides/routes.md.',
-      ),
-    ),
-    ...(own?.isLaptop
-      ? []
-      : [...projectGaps(project, facts), ...memberGaps(wiring.members, [app, ...siblings], facts)]),
+    ...all.flatMap((one) => one.doubts),
+    ...unused.map((one) => unusedGap(one, project, members[0]?.service.name, own)),
+    ...used.flatMap((server) => serverGaps(server.service, server.target)),
+    ...(own?.isLaptop ? [] : [...projectGaps(project, facts), ...memberGaps(members, all, used, facts)]),
   ];
-  const guesses = [
-    ...app.guesses,
-    ...siblings.flatMap((one) => one.guesses),
-    ...wiring.servers.map(({ service, target: server, kind }) =>
-      declaredFact(
-        `${service.name} becomes ${server}, a new and empty ${SERVERS[kind].title} server`,
-        `${file} has it`,
-      ),
-    ),
+  const guesses = used.map(({ service, target: server, kind }) =>
+    declaredFact(`${service.name} becomes ${server}, a new and empty ${SERVERS[kind].title} server`, `${file} has it`),
+  );
+  const parts = [...running, ...siblings];
+  return answered({ ...app, guesses: [...all.flatMap((one) => one.guesses), ...guesses], doubts, parts });
+}
+
+/** The app's own proposal once it has these servers, without the doubts that the translation settles or repeats. */
+function withServers({ proposal, isLaptop }: OwnApp, kinds: readonly ServerKind[], facts: Facts, wishes: Wishes) {
+  const titles = kinds.map(
+    (kind) => ({ postgres: 'PostgreSQL', mysql: 'MySQL', none: 'Redis' })[SERVERS[kind].store ?? 'none'],
+  );
+  // With a store on a server, it can have a release command.
+  const again =
+    titles.some((one) => one !== 'Redis') && !proposal.postgres && proposeAny(facts, { ...wishes, hasServer: true });
+  const base = again && again.ok && again.value.kind !== 'static' ? again.value : proposal;
+  const { file } = deploymentOf(facts).platform ?? {};
+  const settled = [
+    `${file} also has `,
+    ...(isLaptop ? [] : [`${file} mounts `]),
+    ...titles.map((one) => `it uses a ${one} server`),
   ];
-  return answered({ ...app, guesses, doubts, parts: [...running, ...siblings] });
+  return { ...base, doubts: base.doubts.filter(({ what }) => !settled.some((one) => what.startsWith(one))) };
 }
 
 /** Sorts the services into Idunn's services with the app first, servers, and the rest. */
@@ -141,12 +120,7 @@ function sorted(facts: Facts, { services }: ComposeProject, target: string, own:
     const { kind, version } = serverIn(service) ?? { kind: isOwnStore ? ('postgres' as const) : undefined };
     if (kind === undefined) continue;
     const name = idOf(`${target}-${servers.some((one) => one.kind === kind) ? `${kind}-${service.name}` : kind}`);
-    servers.push({
-      service,
-      kind,
-      target: name,
-      wanted: { app: target, kind, version, target: name, link: service.name },
-    });
+    servers.push({ service, app: target, kind, version, target: name, link: service.name });
   }
   let rest = services.filter((one) => one !== own?.service && servers.every(({ service }) => service !== one));
   const mayRun = ({ build }: ComposeService): boolean =>
@@ -178,7 +152,19 @@ function withKnown(member: ComposeMember, { image, asked = [], open }: Proposal,
   return { ...member, environment, port: image?.port ?? member.port, isContainer: image !== undefined };
 }
 
-function unusedGap(service: ComposeService, { services, files }: ComposeProject, own: OwnApp | null): Doubt {
+function unusedGap(
+  service: ComposeService,
+  { services, files }: ComposeProject,
+  app: string | undefined,
+  own: OwnApp | null,
+): Doubt {
+  if (isProxy(service)) {
+    const what = `${service.name} is replaced by Idunn’s route, which leads only to ${app}`;
+    return gap(
+      what,
+      'Give the host name with --domain. For its other hosts, paths, files and logins: docs/guides/routes.md.',
+    );
+  }
   const what = `${service.name} (${service.image?.shown ?? `built from ${service.build?.context}`}) is not translated`;
   const isNeeded = services.some(({ dependsOn }) => dependsOn.has(service.name));
   if (own?.isLaptop) return gap(what, `If the server runs ${files[0]} as it is, add --compose ${files[0]}.`);
@@ -191,46 +177,42 @@ function unusedGap(service: ComposeService, { services, files }: ComposeProject,
   return gap(what, remedy, isNeeded);
 }
 
-function memberGaps(members: readonly ComposeMember[], proposals: readonly Proposal[], facts: Facts): readonly Doubt[] {
-  const all = members.flatMap(({ service, tasks }) => [service, ...tasks]);
-  const data = members.flatMap((member) =>
-    [member.service, ...member.tasks].flatMap(({ mounts }) =>
-      mounts.filter(({ source }) => source.shown).map((mount) => ({ member, mount })),
-    ),
+function memberGaps(
+  members: readonly ComposeMember[],
+  proposals: readonly Proposal[],
+  servers: readonly ComposeServer[],
+  facts: Facts,
+): readonly Doubt[] {
+  const groups = members.map(({ service, tasks }) => [service, ...tasks]);
+  const mounts = [...groups, ...servers.map(({ service }) => [service])].flatMap((group) =>
+    group.flatMap((one) => one.mounts).map((mount) => ({ name: group[0]?.name, mount })),
   );
-  const shared = [...Map.groupBy(data, ({ mount }) => posix.join(mount.source.shown, '.'))].flatMap(
-    ([source, same]) => {
-      const names = [...new Set(same.map(({ member }) => member.service.name))];
-      if (names.length < 2 || !same.some(({ mount }) => holdsData(mount, facts))) return [];
-      const remedy =
-        'If they exchange files, give each a writable [[workload.mount]] of one directory in place of its store.';
-      return gap(`${names.join(' and ')} share ${source}, but each gets a store of its own`, remedy, true);
-    },
-  );
+  const shared = mounts.flatMap(({ name, mount }) => {
+    const within = ({ source }: ComposeMount): boolean =>
+      source.text !== '.' && isWithin(posix.join(mount.source.shown, '.'), posix.join(source.shown, '.'));
+    const names = new Set([name, ...mounts.filter((one) => within(one.mount)).map((one) => one.name)].toSorted());
+    const isData = mount.source.shown !== '' && (mount.type === 'volume' || holdsData(mount, facts));
+    return isData && names.size > 1
+      ? `${[...names].join(' and ')} share ${mount.source.shown}, but a store belongs to one`
+      : [];
+  });
+  const remedy =
+    'If they exchange files, give each a writable [[workload.mount]] of one directory in place of its store.';
   return [
-    ...shared,
-    ...members.flatMap(({ service, tasks, port, target, isContainer }, at) => {
-      const { stores = [], service: { scratch = [] } = {} } = proposals[at] ?? {};
-      const places = [...scratch, ...stores.map(({ mount = '' }) => mount)];
+    ...[...new Set(shared)].map((what) => gap(what, remedy, true)),
+    ...members.flatMap(({ service, tasks, port, isContainer, partOf }, at) => {
+      const places = proposals[at]?.stores.map(({ mount }) => mount) ?? [];
+      const isKept = (mount: ComposeMount): boolean =>
+        places.includes(mount.target) ||
+        (holdsData(mount, facts) && (!isContainer || places.some((place) => isWithin(mount.target, place))));
       return [service, ...tasks].flatMap((one) => [
-        ...keyGaps(one).filter(({ what }) => isContainer || !what.includes('working_dir')),
-        ...mountGaps(one, (mount) =>
-          isContainer ? places.some((place) => `${mount.target}/`.startsWith(`${place}/`)) : holdsData(mount, facts),
-        ),
-        ...(one === service
-          ? portGaps(one, portsOf({ ...one, ports: [], labels: new Map(), image: undefined }, all), port)
-          : portGaps(one, [])),
-        ...(at > 0 && one === service && isPublic(one)
-          ? [
-              gap(
-                `${one.name} was public, and ${target} listens only on loopback`,
-                'For visitors, change [route] in its binding: docs/guides/routes.md.',
-              ),
-            ]
+        ...keyGaps(one),
+        ...mountGaps(one, isKept),
+        ...portGaps(one, groups.flat(), one === service ? port : undefined),
+        ...(partOf && one === service && isPublic(one)
+          ? [gap(`${one.name} was public, and now listens only on loopback`, PUBLISH)]
           : []),
-        ...(/[-:]fpm/.test(imageOf(one)) && at === 0
-          ? [gap(`${one.name} speaks FastCGI, not HTTP`, 'Take a variant of its image with a web server.', true)]
-          : []),
+        ...(!partOf && /[-:]fpm/.test(imageOf(one)) ? [gap(`${one.name} speaks FastCGI, not HTTP`, FPM, true)] : []),
       ]);
     }),
   ];

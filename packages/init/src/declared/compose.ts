@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { composeReader, projectAt } from '../compose/files.ts';
 import { type ComposeValue, settled } from '../compose/interpolate.ts';
 import { imageOf, portsOf, releaseAmong, runsOnce, tasksBeside } from '../compose/roles.ts';
+import { publicValue, publicWords, wholeCommand } from '../compose/secrets.ts';
 import type { ComposeMount, ComposeService } from '../compose/service.ts';
 import { CODE, type Facts, textOf } from '../facts.ts';
 import { isWithin } from '../paths.ts';
@@ -75,7 +76,7 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
       (NO_DATA.test(one.target) && !isUploads(one)) ||
       held(one).some((path) => (DATA.test(one.target) ? isCode(path) : !/\.(?:git)?(?:keep|ignore)$/.test(path))),
   );
-  const modes = [...app.environment].filter(([name, value]) => selectsDevelopment(name, settled(value)));
+  const modes = [...app.environment].filter(([name, value]) => selectsDevelopment(name, value.text));
   const setting = modes.map(([name, value]) => `${name}=${value.shown}`).join(', ');
   const isRequired = (name: string, value: ComposeValue): boolean =>
     value.unset === 'required' ||
@@ -99,18 +100,17 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
     laptop: isChosen ? undefined : signs.find((sign) => sign !== false),
     build: build && {
       ...build,
-      args: new Map([...build.args].map(([name, value]) => [name, settled(value)])),
+      args: new Map([...build.args].map(([name, value]) => [name, publicValue(name, value)])),
     },
     image: build === undefined ? app.image?.shown : undefined,
-    entrypoint: app.entrypoint?.map(({ shown }) => shown),
+    entrypoint: app.entrypoint && publicWords(app.entrypoint),
     start: commandOf({ command: app.command, entrypoint: undefined }),
     releaseCommand: release?.[1],
     processes: further.filter(([name]) => !endsSoon(name)),
     ports: portsOf(app, app.ports.length > 0 ? [] : services),
     healthcheck: healthcheck && {
-      value: healthcheck.map(({ shown }) => shown).join(' '),
-      // A command with a value from outside the repository cannot be taken over.
-      argv: healthcheck.some((word) => settled(word) === null) ? [] : healthcheck.map(({ text: word }) => word),
+      value: publicWords(healthcheck).join(' '),
+      argv: wholeCommand(healthcheck),
     },
     volumes: mounts.filter((one) => !lost.includes(one)).map(({ target }) => target),
     variables: [...app.environment]
@@ -135,9 +135,7 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
 }
 
 function commandOf({ entrypoint, command }: Pick<ComposeService, 'entrypoint' | 'command'>): string | undefined {
-  const words = [...(entrypoint ?? []), ...(command ?? [])].map(({ text, shown, isPrivate }) =>
-    isPrivate ? shown : text,
-  );
+  const words = publicWords([...(entrypoint ?? []), ...(command ?? [])]);
   const line = words.length === 3 && words[1] === '-c' ? (words[2] ?? '') : lineOf(words);
   return line.trim().replace(WAITS, '') || undefined;
 }

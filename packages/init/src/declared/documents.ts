@@ -35,6 +35,8 @@ export const several = <T>(item: z.ZodType<T>) =>
 export const lineOf = (words: readonly string[]): string =>
   words.map((one) => (/^[\w@%+=:,./-]+$/.test(one) ? one : `'${one.replaceAll("'", `'"'"'`)}'`)).join(' ');
 
+export const EXAMPLE_VALUE = /(?<!@)\bexample\.(?:com|org|net)\b|\byour[-_.]|change[-_]?me/i;
+
 /**
  * A variable that a server's file sets. A secret in a repository is public and an example is no real value, so the
  * operator must replace either.
@@ -45,7 +47,7 @@ export function variable(name: string, value: string | null, isRequired = false)
   if (held !== name && value?.startsWith('/run/secrets/') === true)
     return { ...variable(held, null, purposeOf(held) === 'secret'), isSecret: true };
   const isSecret = (purposeOf(name) === 'secret' && !isSetting(name, value)) || /:\/\/[^/]*:[^/]*@/.test(value ?? '');
-  const isOpen = isSecret || /(?<!@)\bexample\.(?:com|org|net)\b|\byour[-_.]|change[-_]?me/i.test(value ?? '');
+  const isOpen = isSecret || EXAMPLE_VALUE.test(value ?? '');
   return {
     name,
     value: isOpen ? null : value || null,

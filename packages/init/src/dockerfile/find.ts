@@ -48,5 +48,6 @@ export function leftOut({ platform, files }: ExistingDeployment, hasPostgres: bo
   });
   if (!isLaptop || platform.volumes === undefined) return services;
   const what = `${platform.file} is for development (${platform.laptop}), so its commands and variables are not used`;
-  return [{ what, remedy: 'Give the variables that production needs with idunn env set.' }, ...services];
+  const remedy = 'Give what production needs with idunn env set. If the server runs that file, name it with --compose.';
+  return [{ what, remedy }, ...services];
 }

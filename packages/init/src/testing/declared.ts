@@ -6,7 +6,7 @@ import { proposeAny } from '../propose.ts';
 import { readSources } from '../read-sources.ts';
 import { doubtsOf, type Files } from './proposed.ts';
 
-const WISHES: Wishes = { target: 'shop', health: null, tcp: false, stores: [], embedded: false, start: [] };
+export const WISHES: Wishes = { target: 'shop', health: null, tcp: false, stores: [], embedded: false, start: [] };
 export const NODE: Files = {
   'package.json': '{"scripts":{"start":"node server.js"}}',
   'server.js': 'app.listen(3000)',
@@ -14,9 +14,10 @@ export const NODE: Files = {
 export const STACK = { builder: 'stack' } as const;
 export const IMAGE = 'FROM node\nWORKDIR /srv\nCOPY . .\nEXPOSE 3000\nCMD ["node", "/srv/server.js"]\n';
 
-async function factsOf(files: Files): Promise<Facts> {
-  const tracked = Object.keys(files);
+export async function factsOf(all: Files, untracked: Files = {}, chosen: readonly string[] = []): Promise<Facts> {
+  const [tracked, files] = [Object.keys(all), { ...all, ...untracked }];
   const read = (path: string, limitBytes: number) => {
+    if (!(path in files)) return Promise.resolve(null);
     const bytes = Buffer.from(files[path] ?? '');
     return Promise.resolve(bytes.length > limitBytes ? null : bytes);
   };
@@ -32,7 +33,14 @@ async function factsOf(files: Files): Promise<Facts> {
     programs: {},
     network: [],
     controlGroups: true,
-    ...(await readSources({ prefix: '', tracked, executable, everything: () => Promise.resolve(tracked), read })),
+    ...(await readSources({
+      prefix: '',
+      tracked,
+      executable,
+      everything: () => Promise.resolve(tracked),
+      read,
+      compose: { chosen },
+    })),
     engine: { socket: '/run/engine.sock', answers: true },
   };
 }

@@ -1,0 +1,47 @@
+// How the services of a compose file find each other by their names.
+import type { Doubt, ProposedLink } from '../model.ts';
+import { gap } from './gaps.ts';
+import { type ComposeMember, waitsFor } from './member.ts';
+import { mentionsOf } from './roles.ts';
+import { isSecretValue } from './secrets.ts';
+
+/** A member's links, and the new value of each variable that cannot keep a sibling's name and port. */
+export function linksOf(member: ComposeMember, members: readonly ComposeMember[]) {
+  const [links, values, doubts] = [{} as Record<string, ProposedLink>, new Map<string, string>(), [] as Doubt[]];
+  const { service, isContainer, environment } = member;
+  const open = new Map([...environment].filter(([name, value]) => !isSecretValue(name, value)));
+  const lost: string[] = [];
+  let isBlocked = false;
+  for (const other of members) {
+    const { name, networks, aliases } = other.service;
+    const mentions = mentionsOf(other.service, environment);
+    const isSelf = other === member;
+    const isNeeded = !isSelf && (mentions.length > 0 || waitsFor(member, other.service));
+    // Its code or a file of settings may name any service of its networks.
+    const isNear = isSelf
+      ? member.tasks.length + mentions.length > 0
+      : networks.some((one) => service.networks.includes(one));
+    if (other.port === undefined) {
+      const what = `${isSelf ? 'no service can' : `${service.name} cannot`} reach ${name}: nothing names its port`;
+      const remedy = 'If it has one, add it under expose, and run idunn init --overwrite.';
+      if (isNeeded || (isSelf && member.partOf)) doubts.push(gap(what, remedy, mentions.length > 0));
+      continue;
+    }
+    if (!isNeeded && !(isNear && isContainer)) continue;
+    // A container cannot have a link on its own port, and a process gets the route's address.
+    const isMoved = !isContainer || (!isSelf && other.port === member.port);
+    const port = isContainer && isMoved ? (other.port % 50_000) + 10_000 : other.port;
+    const wait = !isSelf && waitsFor(member, other.service) && !waitsFor(other, service);
+    for (const host of [name, ...(isMoved ? [] : [...aliases, ...mentions.map((one) => one.host)])])
+      links[host] = { service: other.target, port, ...(!wait && { wait }) };
+    if (!isMoved) continue;
+    const moved = mentionsOf(other.service, open).filter((one) => one.port !== undefined);
+    for (const { variable, before, after } of moved)
+      values.set(variable, `${before}{dependency-host:${name}}:{dependency-port:${name}}${after}`);
+    if (moved.length === 0 || moved.length < mentions.length) lost.push(`${name}:${other.port}`);
+    isBlocked ||= moved.length < mentions.length;
+  }
+  const remedy = 'For one that it calls, give it {dependency-host:NAME} and {dependency-port:NAME} in its binding.';
+  if (lost.length > 0) doubts.push(gap(`${service.name} does not find ${lost.join(', ')} there`, remedy, isBlocked));
+  return { links, values, doubts };
+}

@@ -1,0 +1,189 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parse } from 'smol-toml';
+import type { Wishes } from '../model.ts';
+import { factsOf, IMAGE, NODE, WISHES } from '../testing/declared.ts';
+import { doubtsOf, type Files } from '../testing/proposed.ts';
+import { filesOf } from '../write/files.ts';
+import { proposeWithParts } from './translate.ts';
+
+async function translated(files: Files, untracked: Files = {}, wishes: Partial<Wishes> = {}) {
+  const facts = await factsOf(files, untracked);
+  const answer = proposeWithParts(facts, { ...WISHES, ...wishes });
+  assert.ok(answer.ok && answer.value.kind !== 'static', JSON.stringify(answer));
+  const app = answer.value;
+  const all = [app, ...(app.parts ?? [])].map(
+    (one) => [one.target, filesOf(one, facts, { stateRoot: '/s', port: 1 })] as const,
+  );
+  const parsed = all.map(([name, { recipe, binding }]) => {
+    const tables = parse(binding) as { source: { fallback?: { recipe: string } } };
+    return [name, { ...tables, recipe: parse(tables.source.fallback?.recipe ?? recipe) }];
+  });
+  return {
+    app,
+    services: JSON.parse(JSON.stringify(Object.fromEntries(parsed))),
+    said: JSON.stringify([all, app.doubts, app.guesses, app.asked]),
+    doubts: doubtsOf(app),
+    blocking: doubtsOf({ doubts: app.doubts.filter(({ isBlocking }) => isBlocking) }),
+  };
+}
+const compose = (...lines: string[]): Files => ({ 'compose.yml': `services:\n  ${lines.join('\n  ')}\n` });
+const BUILT = { ...NODE, Dockerfile: IMAGE };
+
+test('web, worker, release command, PostgreSQL, Redis, an image and a second build become one app', async () => {
+  const variables = 'environment: [DATABASE_URL=postgres://a:b@db/c, QUEUE=redis://kv:6379/2, API=http://api:3000/v1';
+  const { services, blocking } = await translated({
+    ...BUILT,
+    'api/Dockerfile': IMAGE,
+    ...compose(
+      `web: { build: ., ports: ["80:3000"], depends_on: [search], ${variables}] }`,
+      `jobs: { build: ., command: node jobs.js, ${variables}, ROLE=jobs] }`,
+      'setup: { build: ., command: node setup.js, restart: "no" }',
+      'db: { image: "pgvector/pgvector:pg16" }',
+      'kv: { image: "valkey/valkey:8.1-alpine" }',
+      'search: { image: getmeili/meilisearch, volumes: ["./index:/meili_data"] }',
+      'api: { build: api }',
+      'edge: { image: "traefik:3", volumes: ["/var/run/docker.sock:/var/run/docker.sock"] }',
+    ),
+  });
+  assert.deepEqual(Object.keys(services).toSorted(), [
+    'shop',
+    'shop-api',
+    'shop-postgres',
+    'shop-search',
+    'shop-valkey',
+  ]);
+  assert.partialDeepStrictEqual(services, {
+    shop: {
+      environment: {
+        DATABASE_URL: '{state-url:db}',
+        QUEUE: 'redis://:{dependency-secret:kv}@{dependency-host:kv}:{dependency-port:kv}/2',
+        API: 'http://{dependency-host:api}:{dependency-port:api}/v1',
+      },
+      link: { search: { service: 'shop-search', port: 7_700 }, api: { port: 13_000, wait: false } },
+      secret: { postgres: { server: 'shop-postgres' } },
+      recipe: {
+        process: [{ args: ['env', 'ROLE=jobs', 'node', 'jobs.js'], use_entrypoint: true }],
+        release_command: { args: ['node', 'setup.js'] },
+      },
+    },
+    'shop-postgres': { source: { server: 'postgres:16' } },
+    'shop-search': {
+      part_of: 'shop',
+      route: { protocol: 'tcp' },
+      recipe: { state: { store: [{ mount: '/meili_data' }] } },
+    },
+    'shop-api': { part_of: 'shop', source: { recipe: 'deployment/idunn/part-api.toml' } },
+  });
+  assert.deepEqual([blocking, services.shop.link.search.wait], ['', undefined]);
+});
+
+test('each form of a login becomes slots, and what only looks like one stays', async () => {
+  const login = '{user}:{password}@';
+  for (const [given, expected] of [
+    [
+      'X_DB_HOST=db X_DB_USER=a X_DB_PASS=b X_DB_NAME=c DB_TYPE=db',
+      '{dependency-host} {user} {password} {database} db',
+    ],
+    ['H=db:3306 MYSQL_USER=u DB_PASSWORD_FILE=/run/secrets/a ADMIN_USER=u', '{host}:{port} {user} {password} u'],
+    ['U=mysql2://a:b@db/c?x=1', `mysql2://${login}{host}:{port}/{database}?x=1`],
+    ['U=a:b@tcp(db:3306)/c', `${login}tcp({host}:{port})/{database}`],
+    ['U=jdbc:mysql://db/c?user=a&password=b', 'jdbc:mysql://{host}:{port}/{database}?user={user}&password={password}'],
+    [
+      'U=Server=db;Port=1;Database=c;Uid=a;Pwd=b',
+      'Server={host};Port={port};Database={database};Uid={user};Pwd={password}',
+    ],
+    ['U=mysql://${A}:${B}@db:${P}/${C}', '{url}'],
+  ] as const) {
+    const app = `app: { image: a/b, environment: ${JSON.stringify(given.split(' '))} }`;
+    const { services } = await translated(compose(app, 'db: { image: mariadb, environment: [MYSQL_USER=u] }'));
+    assert.equal(
+      Object.values(services.shop.environment)
+        .join(' ')
+        .replaceAll(/state-|:db/g, ''),
+      expected,
+    );
+    assert.partialDeepStrictEqual(services.shop.recipe.state, { store: [{ kind: 'mysql' }] });
+  }
+});
+
+test('no password, and no value from outside Git, is in a file or a message', async () => {
+  const keys = (source: string) =>
+    `app: { ${source}, env_file: .env, environment: [API_KEY=hush1, "M=mongodb://a:hush2@m", "U=x$A"], ` +
+    'command: "run --token=hush3 --password hush4 $A", volumes: ["${A}:/data"], healthcheck: { test: "a $A" } }';
+  for (const [files, source] of [
+    [{}, 'image: a/b'],
+    [BUILT, 'build: { context: ., args: [NPM_TOKEN=hush5, B=$A] }'],
+  ] as const) {
+    const all = { ...files, ...compose(keys(source), 'm: { image: mongo }') };
+    const { app, said, blocking } = await translated(all, { '.env': 'A=hush0' });
+    assert.doesNotMatch(said, /hush|[\uE000-\uE003]/);
+    assert.partialDeepStrictEqual(app.wiring?.secrets, { A: 'hush0', U: 'xhush0', M: 'mongodb://a:hush2@m' });
+    assert.match(blocking, /its command lacks a password/);
+  }
+});
+
+test('I11: nothing of the machine is granted, and every gap is named', async () => {
+  const database = 'environment: [URL=postgres://a:b@db/c]';
+  const { said, blocking, doubts } = await translated(
+    compose(
+      `app: { image: a/b, ports: [80, 81, 53/udp], privileged: true, devices: [/dev/a], network_mode: host, ${database},`,
+      '  invented: 1, volumes: ["/:/host", "/run/docker.sock:/d.sock", "./a.yml:/a.yml", "files:/files"] }',
+      `other: { image: a/c, volumes: ["files:/files"], ${database} }`,
+      'db: { image: "postgres:12", command: -c fsync=off, volumes: ["./sql:/docker-entrypoint-initdb.d"] }',
+      'once: { image: a/d, restart: "no" }',
+      'tool: { image: a/e, profiles: [tools] }',
+    ),
+  );
+  assert.doesNotMatch(said, /\\n(?:\[\[workload.mount|devices|network = \\"host)/);
+  for (const word of [
+    'privileged',
+    'devices',
+    'network_mode',
+    '/ at /host',
+    'docker.sock',
+    'a.yml',
+    'share files',
+    'shares db',
+    'init scripts',
+  ])
+    assert.ok(blocking.includes(word), word);
+  for (const word of ['invented', '81, 53/udp', 'fsync', 'PostgreSQL 12', 'once (a/d)', 'tool is left out'])
+    assert.ok(doubts.includes(word), word);
+  const mute = await translated(
+    compose('app: { image: a/b, environment: [DB_HOST=db, DB_USER=a, DB_PASS=b] }', 'db: { image: mysql }'),
+  );
+  assert.match(mute.blocking, /no variable tells it the database/);
+});
+
+test("a laptop's file and a build by the stack still get their servers", async () => {
+  const web = 'web: { build: ., volumes: [".:/srv"], environment: [DATABASE_URL=mysql://a:b@db/c, R=redis://kv, A=b] }';
+  const files = {
+    ...BUILT,
+    ...compose(web, 'db: { image: "mysql:8.4" }', 'kv: { image: redis }', 'mail: { image: a/b }'),
+  };
+  const { services, doubts } = await translated(files, {}, { builder: 'stack' });
+  assert.deepEqual(Object.keys(services), ['shop', 'shop-mysql', 'shop-redis']);
+  assert.deepEqual(
+    [services.shop.environment.DATABASE_URL, services.shop.environment.A],
+    ['{state-url:db}', undefined],
+  );
+  assert.match(doubts, /mail \(a\/b\) is not translated/);
+});
+
+test("Kamal's accessories translate in the same way", async () => {
+  const { services, blocking } = await translated({
+    ...BUILT,
+    'config/deploy.yml': `service: shop
+env: { clear: { DB_HOST: shop-db, DB_USER: a, DB_NAME: b, SEARCH_URL: "http://shop-search:7700" }, secret: [DB_PASSWORD] }
+accessories:
+  db: { image: "mysql:8.0", host: 192.0.2.1, files: ["db/a.sql:/docker-entrypoint-initdb.d/a.sql"] }
+  search: { image: a/search, directories: ["data:/data"], options: { cap-add: A } }`,
+  });
+  assert.partialDeepStrictEqual(services, {
+    shop: { environment: { DB_PASSWORD: '{state-password:db}' }, link: { 'shop-search': { port: 7_700 } } },
+    'shop-mysql': { source: { server: 'mysql:8' } },
+    'shop-search': { recipe: { state: { store: [{ mount: '/data' }] } } },
+  });
+  assert.match(blocking, /init scripts[^]*cap_add/);
+});
