@@ -12,7 +12,7 @@ import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.m
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
 import { rerunFromOpenPlace } from './lib/open-clone.mjs';
-import { installMoto, installNomad, installPostgres, installRegionTools } from './lib/preparation.mjs';
+import { installCompose, installMoto, installNomad, installPostgres, installRegionTools } from './lib/preparation.mjs';
 import { prepareClone } from './lib/prepare-clone.mjs';
 import { openProgress } from './lib/progress.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
@@ -108,6 +108,7 @@ async function verify() {
     missing = await installDebianPackages(DEBIAN_PACKAGES);
     installRegionTools();
     if (all || ci || suites.length > 0) {
+      installCompose();
       installMoto();
       installNomad();
       installPostgres();

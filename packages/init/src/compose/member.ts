@@ -9,7 +9,7 @@ import { isWithin } from '../paths.ts';
 import { volumeStores } from '../write/image.ts';
 import { gap, holdsData } from './gaps.ts';
 import type { ComposeValue } from './interpolate.ts';
-import { isPublic, portsOf, releaseAmong, runsOnce, speaksHttp } from './roles.ts';
+import { isPublic, mentionsOf, portsOf, releaseAmong, runsOnce, speaksHttp } from './roles.ts';
 import { publicValue, publicWords, wholeCommand } from './secrets.ts';
 import type { ComposeService } from './service.ts';
 
@@ -65,7 +65,7 @@ export const waitsFor = ({ service, tasks }: ComposeMember, { name }: ComposeSer
 const isPlain = (name: string, value: ComposeValue, services: readonly ComposeService[]): boolean =>
   publicValue(name, value) !== null &&
   !/DB|DATABASE|SQL|POSTGRES|REDIS/i.test(name) &&
-  !services.some(({ hosts }) => hosts.some((host) => value.text.split(/[@/:]/).includes(host)));
+  !services.some((one) => mentionsOf(one, new Map([[name, value]])).length > 0);
 
 /** `wishes` are given for the app. */
 export function proposalOf(member: ComposeMember, facts: Facts, file: string, wishes: Wishes | null): Proposal {
@@ -165,6 +165,9 @@ export function withTasks(proposal: Proposal, member: ComposeMember, isOwn: bool
   // A release command is tried on a copy of the state, so it needs one.
   const isReleased = isOwn || hasDatabase || proposal.stores.length > 0;
   const releaseCommand = release && isReleased ? taskOf(release) : undefined;
+  const lent = [...new Set(tasks.flatMap((task) => [...task.environment.keys()]))].filter((name) => !service.environment.has(name) && environment.get(name)?.text);
+  const what = `${service.name} also gets ${lent.join(', ')}, which only its workers had`;
+  if (lent.length > 0) doubts.push(gap(what, 'They share their variables. See that this does no harm.'));
   if (isOwn) {
     // The app's own proposal has decided which of them can run.
     const same = (id: string) => (isContainer ? processes.find((one) => one.id === id) : undefined);

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile, symlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { idunn, scratch, writeAll } from '../testing/repository.ts';
+import type { InitReport } from './render.ts';
+
+const COMPOSE = `services:
+  db: { image: "postgres:16" }
+  wiki:
+    image: acme/wiki:\${TAG}
+    ports: ["8080:80"]
+    env_file: [.env, link.env, ../outside.env]
+    environment: [DATABASE_URL=postgres://a:hush@db/wiki]
+  search: { image: acme/search, expose: [7700] }
+`;
+
+test('a folder with only a compose file is translated, and nothing outside it is read', async (t) => {
+  const root = await scratch(t);
+  const [folder, fleet] = [join(root, 'wiki'), join(root, 'fleet')];
+  await writeAll(root, { 'wiki/compose.yml': COMPOSE, 'wiki/.env': 'TAG=hush4', 'outside.env': 'OUTSIDE=1' });
+  await symlink('../outside.env', join(folder, 'link.env'));
+  const variable = (name: string) => (name === 'XDG_RUNTIME_DIR' ? root : undefined);
+  await writeAll(fleet, { 'fleet.toml': `schema = "idunn.fleet/v1"\nid = "a"\n[containers]\nsocket = "${root}/none"\n` });
+  const init = (...words: string[]) => idunn(folder, ['init', '--fleet', fleet, ...words], { variable });
+  const binding = (name: string) => readFile(join(fleet, `bindings/${name}.toml`), 'utf8');
+
+  const printed = await init('--print');
+  assert.match(printed.out, /unlikely to work[^]*link\.env is missing[^]*outside\.env is missing[^]*Guessed/);
+  assert.doesNotMatch(printed.out, /hush|OUTSIDE/);
+  assert.deepEqual(await readdir(fleet), ['fleet.toml']);
+
+  const report = JSON.parse((await init('--json')).out) as InitReport;
+  assert.deepEqual([report.parts, report.faults], [['wiki-postgres', 'wiki-search'], []]);
+  assert.match(report.doubts[0]?.what ?? '', /wiki lacks the secrets TAG/);
+  assert.match(await binding('wiki'), /image = "acme\/wiki:hush4"/);
+  assert.equal((await init()).code, 0);
+
+  await writeAll(folder, { 'compose.yml': COMPOSE.replace('acme/search', 'acme/find') });
+  assert.match((await init()).err, /wiki-search\.toml already exists/);
+  assert.equal((await init('--overwrite')).code, 0);
+  assert.match(await binding('wiki-search'), /acme\/find/);
+});
