@@ -27,7 +27,8 @@ export function productionChecks(
   incidents: readonly Readonly<Record<'code' | 'subject' | 'detail' | 'remedy', string>>[],
 ): DoctorCheck[] {
   const bindings = [...fleet.bindings.values()].map(({ binding }) => binding);
-  const stateful = bindings.filter(({ state }) => state !== undefined);
+  // A server's data is in the backups of its app.
+  const stateful = bindings.filter(({ state, source }) => state !== undefined && source.server === undefined);
   const fileOf = (target: string): string => `${fleet.root}/bindings/${target}.toml`;
   /** A setting counts only while no incident says that it does not work. */
   const unlessFailing = (check: string, prefix: string, detail: string): DoctorCheck => {

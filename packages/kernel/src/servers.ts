@@ -53,8 +53,8 @@ export function otherMajor({ app, target, kind, old, wanted }: MajorChange): Ref
   const add = `idunn add ${kind} ${wanted} --to ${app} --replace`;
   const way =
     store === null
-      ? `Let its queues run empty. ${add} then starts an empty server beside it, and idunn up ${app} moves over.`
-      : `Run idunn down ${app}, idunn backup ${app}, ${add}, and idunn restore ${app} --latest.`;
+      ? `Let its queues run empty. Then run idunn down ${app}, ${add} and idunn up ${app}.`
+      : `Run idunn down ${app}, idunn backup ${app}, ${add}, idunn restore ${app} --latest and idunn up ${app}.`;
   const reason = `${target} has the files of ${title} ${old}, on which version ${wanted} must not start.`;
-  return refusal('provider-incompatible', reason, { remedy: `${way} ${target} stays until you remove it.` });
+  return refusal('provider-incompatible', reason, { remedy: `${way} The old files stay until you delete them.` });
 }

@@ -49,6 +49,8 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const tree = opened.ok && opened.value && targetIn(opened.value.recipe) === app ? opened.value : null;
   const secrets = await client.secrets(app);
   if (!secrets.ok) return secrets;
+  const status = await client.status(app);
+  const { admitted, down } = (status.ok && status.value.targets.find(({ target }) => target === app)) || {};
   const bindings = new Map<string, string>();
   for (const one of (await boundTargets(located.directory)) ?? []) bindings.set(one, (await textAt(fileOf(one))) ?? '');
   const programs = tree && (await readPrograms((name) => environment.variable(name)));
@@ -60,10 +62,11 @@ async function add(context: Context, app: string, named: NamedServer, options: A
     secrets: secrets.value.secrets.flatMap(({ name, version }) => (version ? name : [])),
     variables: options.variable ?? [],
     replace: options.replace === true,
+    isRunning: Boolean(admitted),
   };
   const chosen = chooseServer(order);
   if (!chosen.ok) return chosen;
-  const { target, link, text } = chosen.value;
+  const { target, link, text, moved } = chosen.value;
   const { title, port: usual, packaged } = SERVERS[named.kind];
   if (packaged !== null && (named.version !== undefined || !(await exists(packaged.path)))) {
     const reason = `${title} comes from the machine’s package, in its version, as ${packaged.path}`;
@@ -82,21 +85,22 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const { stateRoot } = own.value;
   const files = addition(order, { ...named, app, target, link, stateRoot, port, user }, theirs.value.stateRoot);
   if (!files.ok) return files;
-  const { server, binding, recipe, variables, notes } = files.value;
+  const { server, binding, recipe, variables, isNewDatabase } = files.value;
 
   const written: string[] = [];
   const write = async (name: string, next: string, root: string): Promise<void> => {
     const before = bindings.get(name);
     if (next === before) return;
-    if (next.includes(root) && before?.includes(root) !== true) await makeOwnDirectory(root);
+    if (next.includes(`"${root}"`) && before?.includes(`"${root}"`) !== true) await makeOwnDirectory(root);
     await (before === undefined ? writeOnce(fileOf(name), next) : replaceFile(fileOf(name), next, true));
     written.push(fileOf(name));
   };
-  await write(target, text ?? server, stateRoot);
+  await write(target, text ?? server, moved?.to ?? stateRoot);
   const created = environment.root ? await createUsers(environment, located.directory, target) : answered(null);
   if (!created.ok) return created;
   // With --json, the output is one document, and the progress goes to standard error.
-  const exit = await up(json ? { ...environment, out: environment.err } : environment, target, options);
+  const shown = json ? { ...environment, out: environment.err } : environment;
+  const exit = await up(shown, target, { ...options, ...(moved && { newState: true }) });
   if (exit !== EXIT.done) {
     const before = bindings.get(target);
     // A version that cannot start must not stay in the binding.
@@ -113,9 +117,19 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const flag = located.by === '--fleet' ? ` --fleet ${shellQuoted(located.directory)}` : '';
   const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const pushes = !environment.caller && /^push = true/m.test(binding) ? ' --from .' : '';
+  // An app that has served starts on an empty database only at its operator's word.
+  const startsEmpty = isNewDatabase && Boolean(admitted ?? down?.revision);
+  const notes = [
+    ...files.value.notes,
+    ...(startsEmpty ? [`The database is empty. idunn restore ${app} --from FILE loads a dump after the next up.`] : []),
+    ...(moved ? [`It is empty. The old files are in ${moved.from}, until you delete them.`] : []),
+  ];
   const next = [
+    ...(moved && SERVERS[named.kind].store ? [`${idunn} restore ${app} --latest`] : []),
     ...(isEdited ? [`git add ${RECIPE}`, `git commit -m "Keep the data of ${app} in ${title}"`] : []),
-    ...(isEdited || written.includes(fileOf(app)) ? [`${idunn} up ${app}${pushes}`] : []),
+    ...(isEdited || moved || written.includes(fileOf(app))
+      ? [`${idunn} up ${app}${pushes}${startsEmpty ? ' --new-state' : ''}`]
+      : []),
   ];
   const yes = style.good(signsOf(style).yes);
   if (json)

@@ -7,8 +7,8 @@ import { type Finish, plain, reason, verbose } from '../program/options.ts';
 
 const EXAMPLES = `
 The server is a service named SERVICE-KIND, on loopback, with a generated password.
-A second run changes nothing but the version. A new major version needs a new server:
-stop and back up the service, add the server with --replace, and restore the backup.
+A second run changes nothing but the version. A new major version starts empty:
+stop and back up the service, add that version with --replace, and restore the backup.
 
 Examples:
   idunn add redis

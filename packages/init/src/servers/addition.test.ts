@@ -17,7 +17,7 @@ const factsOf = (files: Readonly<Record<string, string>>): Facts => ({
 /** Adds a server as the command does, and returns the order that a second run would get. */
 function add(more: Partial<AdditionOrder>) {
   const order: AdditionOrder = {
-    ...{ app: 'shop', kind: 'redis', secrets: [], variables: [], replace: false },
+    ...{ app: 'shop', kind: 'redis', secrets: [], variables: [], replace: false, isRunning: false },
     bindings: new Map([['shop', BINDING]]),
     tree: { recipe: RECIPE, facts: factsOf({}) },
     ...more,
@@ -65,13 +65,13 @@ test('an app keeps the server that it has, unless it is replaced', () => {
   assert.match(add({ bindings, replace: true }).binding, /REDIS_URL = "redis:/);
 });
 
-test('a minor version changes the server, and a major one needs another server', () => {
+test('a minor version changes the server, and a major one needs another directory', () => {
   const { again } = add({ kind: 'postgres', version: '17' });
   assert.match(add({ ...again, version: '17.10' }).again.bindings.get('shop-postgres') ?? '', /"postgres:17.10"/);
   assert.throws(() => add({ ...again, version: '18' }), /must not start.*--replace/);
-  const moved = add({ ...again, version: '18', replace: true });
-  assert.match(moved.binding, /server = "shop-postgres-18"/);
-  assert.equal(moved.again.bindings.get('shop-postgres'), again.bindings.get('shop-postgres'));
+  assert.throws(() => add({ ...again, version: '18', replace: true, isRunning: true }), /still runs.*idunn down shop/);
+  const { bindings } = add({ ...again, version: '18', replace: true }).again;
+  assert.match(bindings.get('shop-postgres') ?? '', /"postgres:18"[^]*root = "\/srv\/shop-postgres-18"/);
 });
 
 test('a server is proposed for a driver together with a variable', () => {

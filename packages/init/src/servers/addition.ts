@@ -20,6 +20,7 @@ export interface AdditionOrder extends NamedServer {
   readonly variables: readonly string[];
   /** Leave the server that the app has now. */
   readonly replace: boolean;
+  readonly isRunning: boolean;
 }
 
 export interface ChosenServer {
@@ -27,13 +28,16 @@ export interface ChosenServer {
   readonly link: string;
   /** Its binding, in the version that was asked for. `null` for a new server. */
   readonly text: string | null;
+  /** Another major version starts in an empty directory. */
+  readonly moved?: { readonly from: string; readonly to: string };
 }
 
 const at = (text: string | undefined, ...path: readonly string[]): unknown => valueAt(parse(text ?? ''), path);
 const entriesAt = (text: string, key: string): [string, unknown][] => Object.entries(Object(at(text, key)));
 
 /** The server that the app links to already, or the name of a new one. Throws for a binding that is no TOML. */
-export function chooseServer({ app, kind, version, bindings, replace }: AdditionOrder): Answer<ChosenServer> {
+export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
+  const { app, kind, version, bindings, replace, isRunning } = order;
   const binding = bindings.get(app);
   if (binding === undefined) return declined('target-unknown', `no binding has ${app}`, 'Run idunn init first.');
   const isElsewhere = (at(binding, 'node') ?? 'local') !== 'local' || at(binding, 'region') !== undefined;
@@ -45,26 +49,25 @@ export function chooseServer({ app, kind, version, bindings, replace }: Addition
   const links = entriesAt(binding, 'link').map(([link, to]) => ({ link, target: String(valueAt(to, ['service'])) }));
   const linked = links.find(({ target }) => serverOf(target)?.kind === kind);
   const { link, target } = linked ?? { link: kind, target: `${app}-${kind}` };
-  const named = (name: string): Answer<ChosenServer> => {
-    const text = bindings.get(name);
-    if (text === undefined) return answered({ target: name, link, text: null });
-    const { kind: own, version: old = SERVERS[kind].version } = serverOf(name) ?? {};
-    if (own !== kind || (!linked && at(text, 'part_of') !== app)) {
-      return declined('init-exists', `${name} is another service already`, `Rename it, or run idunn remove ${name}.`);
-    }
-    if (version === undefined || old === null) return answered({ target: name, link, text });
-    const [from, wanted] = [majorOfServer(kind, old), majorOfServer(kind, version)];
-    // For MySQL, "8" is any of its major versions. Planning then compares the installed ones.
-    if (`${from}.`.startsWith(`${wanted}.`) || wanted.startsWith(`${from}.`)) {
-      const changed = withKey(sectionsOf(text), 'source', 'server', `${kind}:${version}`, '');
-      return answered({ target: name, link, text: textOfSections(changed) });
-    }
-    const beside = `${app}-${kind}-${wanted.replace('.', '-')}`;
-    if (replace && name !== beside) return named(beside);
-    const { code, reason, remedy } = otherMajor({ app, target: name, kind, old: from, wanted });
-    return { ok: false, refusal: { code, reason, remedy } };
-  };
-  return named(target);
+  const text = bindings.get(target) ?? null;
+  const { kind: own, version: old = SERVERS[kind].version } = serverOf(target) ?? {};
+  if (text !== null && (own !== kind || (!linked && at(text, 'part_of') !== app))) {
+    return declined('init-exists', `${target} is another service already`, `Rename it, or run idunn remove ${target}.`);
+  }
+  if (text === null || version === undefined || old === null) return answered({ target, link, text });
+  const changed = withKey(sectionsOf(text), 'source', 'server', `${kind}:${version}`, '');
+  const [from, wanted] = [majorOfServer(kind, old), majorOfServer(kind, version)];
+  // For MySQL, "8" is any of its major versions. Planning then compares the installed ones.
+  const isSame = `${from}.`.startsWith(`${wanted}.`) || wanted.startsWith(`${from}.`);
+  if (isSame) return answered({ target, link, text: textOfSections(changed) });
+  if (!replace || isRunning) {
+    const { code, reason, remedy } = otherMajor({ app, target, kind, old: from, wanted });
+    return declined(code, replace ? `${app} still runs on ${target}` : reason, remedy);
+  }
+  // Its name, port and password stay, because a restore uses the login that the app's last plan had.
+  const root = String(at(text, 'state', 'root'));
+  const moved = { from: root, to: `${root.replace(new RegExp(`-${from}$`), '')}-${wanted}` };
+  return answered({ target, link, text: textOfSections(withKey(changed, 'state', 'root', moved.to, '')), moved });
 }
 
 export interface Addition {
@@ -77,6 +80,8 @@ export interface Addition {
   readonly variables: readonly string[];
   /** What the user must still do to the recipe. */
   readonly notes: readonly string[];
+  /** The app has had no database in this server so far. */
+  readonly isNewDatabase: boolean;
 }
 
 /** The files with the server in them. Refused if the app would lose sight of data. Throws if a file cannot be edited. */
@@ -136,6 +141,14 @@ export function addition(order: AdditionOrder, wanted: WantedServer, stateRoot: 
           ...(recipe === undefined ? [`The recipe needs ${lines}. In its repository, this command adds them.`] : []),
           ...(migrates ? [] : ['If a command creates its tables, name it in the recipe: docs/guides/migrations.md.']),
         ];
+  const isNewDatabase = store !== null && valueAt(table, ['server']) !== target;
   const all = [...new Set([...known, ...names])];
-  return answered({ server: server.text, binding, recipe: tree && (edited ?? null), variables: all, notes });
+  return answered({
+    server: server.text,
+    binding,
+    recipe: tree && (edited ?? null),
+    variables: all,
+    notes,
+    isNewDatabase,
+  });
 }

@@ -80,7 +80,7 @@ test('a secret has Idunn’s login only if the server’s binding gives the app 
 test('only another major version is refused', () => {
   const why = (server: string, ...versions: readonly string[]) => {
     const [old = [], next = []] = versions.map((version) => [{ version } as PinnedTool]);
-    return whyOtherMajor(binding(serverText(server)).binding, old, next);
+    return whyOtherMajor(binding(serverText(server)).binding, { tools: old, state: { root: '/srv/almanac' } }, next);
   };
   assert.equal(why('postgres', '17.2', '17.10'), null);
   assert.equal(why('mysql', '8.4.0', '8.4.2'), null);

@@ -29,11 +29,12 @@ export function asServerPlan(plan: Plan, { source }: Binding): Plan {
 
 /** Refuses another major version while the old one still serves. The start script would refuse it after the stop. */
 export function whyOtherMajor(
-  { source, target, part_of: app = 'APP' }: Binding,
-  [served]: readonly PinnedTool[],
+  { source, state, target, part_of: app = 'APP' }: Binding,
+  last: Partial<Pick<Plan, 'tools'>> & { readonly state?: { readonly root: string } | null },
   [next]: readonly PinnedTool[],
 ): Refusal | null {
   const { kind } = parseServer(source.server) ?? {};
+  const served = last.state?.root === state?.root ? last.tools?.[0] : undefined;
   if (kind === undefined || served === undefined || next === undefined) return null;
   const [old, wanted] = [majorOfServer(kind, served.version), majorOfServer(kind, next.version)];
   return old === wanted ? null : otherMajor({ app, target, kind, old, wanted });

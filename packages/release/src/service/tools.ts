@@ -37,11 +37,12 @@ export async function compileWithTools(
   const checked = compileAnyPlan(assumingTools(inputs));
   const asked = toolsAsked(inputs.recipe.recipe, inputs.binding.binding);
   if (!checked.ok || asked.length === 0) return checked;
-  const known = (await ports.served(target))?.plan.tools ?? [];
+  const last = (await ports.served(target))?.plan;
+  const known = last?.tools ?? [];
   const [pins, network] = [choices?.updateTools ? 'newest' : 'kept', networkOf(inputs.binding.binding)] as const;
   const tools = await ports.tools.provide({ target, asked, known, pins, network, progress, onInstall }, signal);
   if (!tools.ok) return tools;
-  const incompatible = whyOtherMajor(inputs.binding.binding, known, tools.value);
+  const incompatible = whyOtherMajor(inputs.binding.binding, last ?? {}, tools.value);
   if (incompatible !== null) return refused(incompatible);
   const binding = withToolPrograms(inputs.binding, tools.value);
   const { interpreters, programs } = await ports.host.look(hostQuestions(inputs.fleet, binding));
