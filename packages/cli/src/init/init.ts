@@ -257,7 +257,7 @@ export async function writeProposal(
       drafts,
       fleet,
       unstored.length > 0,
-      serversToAdd(drafts[0].proposal, place.facts, drafts[0].binding.text),
+      serversToAdd(proposal, place.facts, drafts[0].binding.text),
     )),
   };
   return answered(withoutPrivate(report, drafts));
