@@ -19,8 +19,8 @@ async function deployedBy(t: TestContext, words: readonly string[], running: rea
   const targets = views.map((one) => ({ ...one, admitted: running.includes(one.target) ? {} : null, static: null }));
   const { environment, asked } = await stage(t, {
     'GET /v1/fleet': { schema: 'idunn.fleet-view/v1', profiles: { shop: views.map(({ target }) => target) } },
-    'GET /v1/status': { schema: 'idunn.status/v1', targets },
-    'GET /v1/status?target=shop': { schema: 'idunn.status/v1', targets: targets.slice(0, 1) },
+    'GET /v1/status': { schema: 'idunn.status/v1', faults: [], targets },
+    'GET /v1/status?target=shop': { schema: 'idunn.status/v1', faults: [], targets: targets.slice(0, 1) },
   });
   await run(environment(words));
   const body = asked.find(({ what }) => what.startsWith('POST'))?.body as BatchRequest & BatchRequest['targets'][0];

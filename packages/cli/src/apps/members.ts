@@ -21,10 +21,16 @@ export function partsAmong(fleet: readonly Known[], apps: readonly string[]): Ap
 }
 
 /** A tenant and a deploy-only key act on one service at a time, so for them no app has parts. */
-export async function readParts({ client, isTenant }: Context, apps: readonly string[]): Promise<AppPart[]> {
+export async function readParts(
+  { client, isTenant, environment }: Context,
+  apps: readonly string[],
+): Promise<AppPart[]> {
   if (isTenant) return [];
   const first = await client.status(apps.length === 1 ? apps[0] : undefined);
   if (!first.ok || first.value.targets.every(({ parts }) => parts === undefined)) return [];
+  for (const file of new Set(first.value.faults.map((fault) => fault.file))) {
+    environment.err.write(`warning: ${file} has a fault. If it binds a part of the app, that part is left out.\n`);
+  }
   const whole = apps.length === 1 ? await client.status() : first;
   return whole.ok ? partsAmong(whole.value.targets, apps) : [];
 }

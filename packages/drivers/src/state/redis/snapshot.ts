@@ -1,4 +1,5 @@
 // A consistent snapshot of a running Redis or Valkey, taken as `redis-cli --rdb` takes it: by the command SYNC.
+import { once } from 'node:events';
 import { mkdir, open } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
@@ -17,14 +18,17 @@ export function redisSnapshot(
   return {
     async snapshot({ state, launch, copy }, { signal }) {
       const grant = launch.secrets.find(({ name }) => name === SERVER_PASSWORD);
-      const password = grant === undefined ? ok(null) : await readSecret(grant, secrets);
+      if (grant === undefined) throw new TypeError('a server has a password');
+      const password = await readSecret(grant, secrets);
       if (!password.ok) return password;
       const directory = join(copy, state.stores[0]?.path ?? '');
       await mkdir(directory, { recursive: true, mode: 0o700 });
       await using file = await open(join(directory, SERVER_SNAPSHOT), 'wx', 0o600);
       const socket = connect({ ...address, signal, timeout: SILENCE_LIMIT_MS });
       socket.on('timeout', () => socket.destroy(new Error('the server stopped answering')));
-      if (password.value !== null) socket.write(command('AUTH', password.value.toString().trim()));
+      socket.write(command('AUTH', password.value.toString().trim()));
+      // The server refuses SYNC while it still owes an answer.
+      await once(socket, 'readable');
       socket.write(command('SYNC'));
       // However the loop ends, it closes the socket.
       for await (const chunk of payloadOf(socket)) await file.appendFile(chunk);
