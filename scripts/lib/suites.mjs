@@ -209,7 +209,10 @@ export const SUITES = [
       { folder: INIT, job: 'one-process', built: true },
       ...inEach(BUILT_IN_ONE, { job: 'one-process', built: true, except: [INIT] }),
       { folder: 'packages', job: 'directory', except: [...BUILT, ...BUILT_IN_ONE, ...ONE_PROCESS, SIMULATOR] },
-      ...inEach(ONE_PROCESS, { job: 'one-process', except: ['packages/release/src/tools/installer.test.ts', 'packages/init/src/compose/oracle.test.ts'] }),
+      ...inEach(ONE_PROCESS, {
+        job: 'one-process',
+        except: ['packages/release/src/tools/installer.test.ts', 'packages/init/src/compose/oracle.test.ts'],
+      }),
       { folder: 'packages/init', job: 'file', only: ['src/compose/oracle'], tier: 'all' },
       ...inEach(['examples', 'proofs', 'bench', 'scripts'], { job: 'directory' }),
     ],

@@ -34,6 +34,8 @@ export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
 /** Blocks that no test runs. Keep them few. */
 export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
   { page: 'docs/guides/dependencies.md', begins: 'idunn add', because: 'it downloads its servers' },
+  { page: 'docs/guides/compose.md', begins: 'idunn init', because: 'tests/e2e/compose.test.ts does the same' },
+  { page: 'docs/guides/compose.md', begins: 'docker compose', because: 'it needs a running Compose project' },
   { page: 'docs/guides/aws.md', begins: 'idunn setup', because: 'it needs AWS' },
   { page: 'docs/guides/aws.md', begins: 'address=', because: 'it needs AWS' },
   { page: 'docs/contributing/testing.md', begins: 'npm run cluster', because: 'it runs until it is interrupted' },

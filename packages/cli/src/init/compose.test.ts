@@ -21,7 +21,9 @@ test('a folder with only a compose file is translated, and nothing outside it is
   await writeAll(root, { 'wiki/compose.yml': COMPOSE, 'wiki/.env': 'TAG=hush4', 'outside.env': 'OUTSIDE=1' });
   await symlink('../outside.env', join(folder, 'link.env'));
   const variable = (name: string) => (name === 'XDG_RUNTIME_DIR' ? root : undefined);
-  await writeAll(fleet, { 'fleet.toml': `schema = "idunn.fleet/v1"\nid = "a"\n[containers]\nsocket = "${root}/none"\n` });
+  await writeAll(fleet, {
+    'fleet.toml': `schema = "idunn.fleet/v1"\nid = "a"\n[containers]\nsocket = "${root}/none"\n`,
+  });
   const init = (...words: string[]) => idunn(folder, ['init', '--fleet', fleet, ...words], { variable });
   const binding = (name: string) => readFile(join(fleet, `bindings/${name}.toml`), 'utf8');
 

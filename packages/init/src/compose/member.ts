@@ -165,7 +165,9 @@ export function withTasks(proposal: Proposal, member: ComposeMember, isOwn: bool
   // A release command is tried on a copy of the state, so it needs one.
   const isReleased = isOwn || hasDatabase || proposal.stores.length > 0;
   const releaseCommand = release && isReleased ? taskOf(release) : undefined;
-  const lent = [...new Set(tasks.flatMap((task) => [...task.environment.keys()]))].filter((name) => !service.environment.has(name) && environment.get(name)?.text);
+  const lent = [...new Set(tasks.flatMap((task) => [...task.environment.keys()]))].filter(
+    (name) => !service.environment.has(name) && environment.get(name)?.text,
+  );
   const what = `${service.name} also gets ${lent.join(', ')}, which only its workers had`;
   if (lent.length > 0) doubts.push(gap(what, 'They share their variables. See that this does no harm.'));
   if (isOwn) {
