@@ -12,7 +12,14 @@ import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.m
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
 import { rerunFromOpenPlace } from './lib/open-clone.mjs';
-import { installCompose, installMoto, installNomad, installPostgres, installRegionTools } from './lib/preparation.mjs';
+import {
+  installCompose,
+  installMoto,
+  installMysql,
+  installNomad,
+  installPostgres,
+  installRegionTools,
+} from './lib/preparation.mjs';
 import { prepareClone } from './lib/prepare-clone.mjs';
 import { openProgress } from './lib/progress.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
@@ -112,6 +119,7 @@ async function verify() {
       installMoto();
       installNomad();
       installPostgres();
+      installMysql();
     }
   }
   process.env['IDUNN_E2E_COMMAND'] = TESTED_COMMAND;

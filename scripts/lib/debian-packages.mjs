@@ -44,6 +44,7 @@ export const DEBIAN_PACKAGES = [
     neededBy: /data\/postgres|proofs\/bundles/,
     unit: 'postgresql',
   },
+  { package: 'mariadb-server', program: '/usr/sbin/mariadbd', because: 'it is a store', unit: 'mariadb' },
   { package: 'pgbouncer', program: '/usr/sbin/pgbouncer', because: 'a fence must hold behind it', unit: 'pgbouncer' },
   { package: 'systemd-container', program: 'systemd-nspawn', because: 'restarts are compared with a booted systemd' },
   {

@@ -12,6 +12,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   'static releases': 'Static releases',
   migrations: 'Migrations',
   postgres: 'PostgreSQL',
+  mysql: 'MySQL and MariaDB',
   graph: 'Dependencies',
   batches: 'Batches and scheduled deployments',
   replicas: 'Replicas',

@@ -98,6 +98,15 @@ export function installPostgres() {
   }
 }
 
+/** Debian has only MariaDB. The place is chosen as for PostgreSQL. */
+export function installMysql() {
+  const own = process.getuid?.() === 0 ? '/var/cache/idunn-tests/mysql' : join(ROOT, 'node_modules/.cache/mysql');
+  for (const version of ['8', '9']) {
+    if (existsSync(join(process.env.IDUNN_TEST_MYSQL ?? own, version, 'bin/mysqld'))) continue;
+    createEnvironment(join(own, version), [`mysql-server=${version}`, `mysql-client=${version}`], [`MySQL ${version}`]);
+  }
+}
+
 /**
  * Installs programs, each named with its conda-forge package, where they are missing and micromamba is at hand. Without
  * them their tests skip.

@@ -58,12 +58,14 @@ const BUILT_IN_ONE = ['packages/cli', 'packages/daemon', 'packages/install'];
 /** A job of its own, since it is among `EXCLUSIVE`. */
 const INIT = 'packages/cli/src/init';
 const DRIVERS = 'packages/drivers';
-/** These start a PostgreSQL server or a sandbox for each case. */
+/** These start a database server or a sandbox for each case. */
 const DATABASE_COPIES = [
   'migration/rehearse-database',
   'migration/live-database',
   'postgres/rehearsal/temporary-server',
   'store/contract',
+  'mysql/contract',
+  'mysql/store',
 ].map((name) => `src/state/${name}`);
 const SIMULATOR = 'packages/simulator';
 /** These try every state or every pair of fault and point, and take more than half of the simulator's time. */

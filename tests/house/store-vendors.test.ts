@@ -33,12 +33,12 @@ function asking({ files }: Repository): readonly string[] {
 /** The files that may stay, by their reason. This list only shrinks: ask `traitsOf`, or call the `StorePort`. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'turns the vendor into traits or a port': [
-    'host/open-host.ts',
+    'host/stores.ts',
     'release/plan/features.ts',
     'release/plan/server-store.ts',
     'schemas/plan/traits.ts',
   ],
-  'runs psql': ['daemon/exec/service.ts', 'drivers/runtime/process/exec/psql.ts'],
+  'runs a server’s client': ['daemon/exec/service.ts', 'drivers/runtime/process/exec/psql.ts'],
   'does on the page what `init` does, or rewrites what it wrote': [
     'daemon/new-service/examine.ts',
     'daemon/variables/own-database.ts',

@@ -9,7 +9,13 @@ import { readReleases } from './lib/surface/releases.ts';
 const STORED_FROM = /^packages\/(?:authority|drivers|host|machine|release)\//;
 
 /** Later codes that leave the way back open, each with the reason: the new setting that it needs, for example. */
-const NOT_STORED_BY_DEFAULT: Readonly<Record<string, string>> = {};
+const NOT_STORED_BY_DEFAULT: Readonly<Record<string, string>> = {
+  'mysql-busy': 'needs state.mysql',
+  'mysql-copy-failed': 'needs state.mysql',
+  'mysql-programs-missing': 'needs state.mysql',
+  'mysql-unavailable': 'needs state.mysql',
+  'mysql-unfit': 'needs state.mysql',
+};
 
 test('no record gains by default a code that 5ad3813b cannot read', () => {
   const known = Object.keys(readReleases()['5ad3813b']?.codes ?? assert.fail());

@@ -182,7 +182,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     const binding = fleet.last.fleet.bindings.get(target)?.binding;
     if (binding === undefined || binding.region !== undefined) return why;
     const asked = boundSecrets(binding).filter(({ name }) => binding.secret[name]?.generate !== true);
-    return alsoRefused(why, await whyUnset(target, asked, secrets, serverStoreOf(binding.state)?.secret));
+    return alsoRefused(why, await whyUnset(target, asked, secrets, serverStoreOf(binding.state)));
   }
   // Reloads the bindings first, so that the plan uses the files as they are now.
   const checkedPlan: typeof local.planAny = async (request, signal) => {

@@ -17,6 +17,7 @@ export type * from './runtime/supervisor/port.ts';
 export * from './state/adopt/index.ts';
 export * from './state/backups/index.ts';
 export * from './state/migration/index.ts';
+export * from './state/mysql/index.ts';
 export * from './state/postgres/index.ts';
 export * from './state/redis/index.ts';
 export * from './state/sqlite-lease/index.ts';

@@ -3,7 +3,6 @@ import { attendantBuild, attendantProgram } from '@idunn/attendant';
 import {
   attendWatched,
   connectPrograms,
-  createSqliteLease,
   findServersIn,
   loginsOf,
   logReader,
@@ -11,7 +10,6 @@ import {
   programPorts,
   removeFleetGroups,
   type WorkloadDriverOptions,
-  withPostgres,
 } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import {
@@ -26,18 +24,17 @@ import { createAdoption } from './adopt/adoption.ts';
 import { openBackground } from './background.ts';
 import { openBackups } from './backups/backups.ts';
 import { createDoctor } from './doctor/checks.ts';
-import { checkPostgres } from './doctor/postgres.ts';
 import type { LocalHost, PortableHost } from './host.ts';
 import { createKeys } from './keys/keys.ts';
 import { openMigration } from './migration/migration.ts';
 import { buildTrier } from './migration/try-build.ts';
 import type { HostOptions } from './options.ts';
-import { openPostgresStore } from './postgres/store.ts';
 import { createRegionHost } from './region/region.ts';
 import { createReleases } from './release/release.ts';
 import { openRoutes } from './routes/open-routes.ts';
 import type { LinuxRuntime } from './runtime/linux.ts';
 import type { Runtime, RuntimeContext } from './runtime/port.ts';
+import { openStores } from './stores.ts';
 import { createUpkeep, removeTargetBuilds } from './upkeep/upkeep.ts';
 
 type Open<R> = (context: RuntimeContext) => Promise<R>;
@@ -46,11 +43,10 @@ type Open<R> = (context: RuntimeContext) => Promise<R>;
 export function openHost(options: HostOptions, openRuntime: Open<LinuxRuntime>): Promise<LocalHost>;
 export function openHost(options: HostOptions, openRuntime: Open<Runtime>): Promise<PortableHost>;
 export async function openHost(options: HostOptions, openRuntime: Open<Runtime>): Promise<PortableHost> {
-  const { fleet, machine, name, directories, key, keyring, secrets, hidden, log, clock, timers, ids } = options;
+  const { fleet, machine, name, directories, key, keyring, hidden, log, clock, timers, ids } = options;
   const digests = createDigestMemo(clock);
   findServersIn(toolsDirectory(directories.releases));
-  const { lease, postgres } = withPostgres(createSqliteLease(), { fleet, key: key.signingKey, secrets, clock });
-  const servers = { postgres: openPostgresStore(options, postgres) };
+  const { lease, servers, checks } = openStores(options);
   const logins = loginsOf(servers);
   const runtime = await openRuntime({
     host: options,
@@ -124,7 +120,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     logs: logReader(directories.logs, workload, options.whoseLog),
     upkeep: {
       ...createUpkeep(options, { ...drivers, servers }),
-      ...(linux && { checkPostgres: (target, state) => checkPostgres(postgres, target, state) }),
+      ...(linux && checks),
     },
     clearExec: async (run, activation) => runtime.linux?.workload.clearExec(run, activation),
     router: { ...traffic.router.driver, start: traffic.router.start },

@@ -12,6 +12,8 @@ export const execRequest = z.strictObject({
   command: z.array(word),
   /** Runs the machine's psql on the target's PostgreSQL store. `command` then has its arguments. */
   psql: z.exactOptional(z.literal(true)),
+  /** The same with the client of MySQL or MariaDB. */
+  mysql: z.exactOptional(z.literal(true)),
   withLease: z.boolean(),
   /** `type` is the value of `TERM`. */
   terminal: z.strictObject({ ...windowSize, type: word.max(64) }).nullable(),

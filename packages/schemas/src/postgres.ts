@@ -1,10 +1,12 @@
 import { z } from 'zod';
 import { doctorCheck } from './daemon.ts';
 
-/** The PostgreSQL server of a binding, as the target's machine sees it now. */
+/** The database server of a binding, as the target's machine sees it now. */
 export const postgresCheck = z.object({
   schema: z.literal('idunn.postgres-check/v1'),
   target: z.string(),
+  /** Omitted for PostgreSQL. */
+  kind: z.exactOptional(z.literal('mysql')),
   machine: z.string(),
   /** The program's database, which the first deployment creates. */
   database: z.string(),
@@ -12,7 +14,7 @@ export const postgresCheck = z.object({
   secret: z.string(),
   /** `external`: the binding takes it from a file or a command. */
   url: z.enum(['missing', 'stored', 'external']),
-  /** Set if the URL is one that `idunn postgres setup` stores: the port of that server on loopback. */
+  /** Set if the URL is one that `setup` stores: the port of that server on loopback. */
   localPort: z.exactOptional(z.int()),
   checks: z.array(doctorCheck),
 });

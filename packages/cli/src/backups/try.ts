@@ -75,9 +75,10 @@ export async function openBackup(context: Context, target: string, given: string
     }
     const { directory, variables, takenAt, notes } = first.value;
     const psql = 'DATABASE_URL' in variables ? '; psql opens its database' : '';
+    const mysql = 'MYSQL_USER' in variables ? '; mysql -u $MYSQL_USER $MYSQL_DATABASE opens its database' : '';
     if (json) printJson(environment, first.value);
     else {
-      const where = `This shell is in a copy of ${target} as of ${dateTimeOf(takenAt)}${psql}.`;
+      const where = `This shell is in a copy of ${target} as of ${dateTimeOf(takenAt)}${psql}${mysql}.`;
       printLines(environment.err, [...notes.map(printable), `${where} Leaving the shell deletes the copy.`]);
     }
     const gone = (): void => {

@@ -10,6 +10,7 @@ export interface ExecOptions extends CommonOptions {
   readonly withLease?: boolean;
   /** The command is psql, and `command` has its arguments. */
   readonly psql?: true;
+  readonly mysql?: true;
   readonly reason?: string;
 }
 
@@ -23,7 +24,7 @@ export async function execute(
   environment: Environment,
   target: string,
   command: string[],
-  { withLease = false, psql, reason, ...options }: ExecOptions,
+  { withLease = false, psql, mysql, reason, ...options }: ExecOptions,
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -36,6 +37,7 @@ export async function execute(
     withLease,
     terminal,
     ...(psql && { psql }),
+    ...(mysql && { mysql }),
     ...(reason === undefined ? {} : { reason }),
   });
   if (!events.ok) {
@@ -48,7 +50,7 @@ export async function execute(
       ? 'writable until the next deployment or restart'
       : 'read-only; --with-lease lets you write';
     const shell = `A shell beside ${target}; ${state}. It ends when that process does.\n`;
-    environment.err.write(psql ? `The database of ${target}, ${access}.\n` : shell);
+    environment.err.write(psql || mysql ? `The database of ${target}, ${access}.\n` : shell);
   }
   const ended = await relay(opened.value, events.value, terminal !== null);
   if (ended === null) {

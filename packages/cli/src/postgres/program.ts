@@ -33,8 +33,8 @@ export function postgresCommands(idunn: Command, environment: Environment, finis
     .addHelpText('after', SETUP_EXAMPLES)
     .action(async (named: string | undefined, _options, command: Command) => {
       const target = named ?? (await targetHere(environment, command));
-      const { setUpPostgres } = await import('./setup.ts');
-      finish(await setUpPostgres(environment, target, command.optsWithGlobals()));
+      const { setUpServer } = await import('./setup.ts');
+      finish(await setUpServer('postgres', environment, target, command.optsWithGlobals()));
     });
   postgres
     .command('shell')

@@ -2,11 +2,14 @@ import { resolve } from 'node:path';
 import { type Answer, answered, type DoctorCheck, declined, type PostgresCheck } from '@idunn/client';
 import { findServer, isForeignRole, newAdmin, runAsOwner } from '@idunn/install/postgres';
 import { sudoCaller } from '@idunn/install/system';
+import { catalogue } from '@idunn/kernel';
+import { SERVER_NAMES } from '@idunn/release/traits';
 import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import { renderDoctor } from '../doctor/render.ts';
 import type { Environment } from '../edge/environment.ts';
 import { repeatAs } from '../edge/repeat-as.ts';
 import { EXIT } from '../exit.ts';
+import { createMysqlAdmin } from '../mysql/admin.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { type ChangeOptions, why } from '../secrets/secret.ts';
@@ -14,6 +17,8 @@ import { type ChangeOptions, why } from '../secrets/secret.ts';
 export interface PostgresSetupOptions extends ChangeOptions {
   readonly port?: number;
   readonly socketDirectory?: string;
+  /** For MySQL. */
+  readonly socket?: string;
   readonly sql?: boolean;
   readonly replace?: boolean;
 }
@@ -29,9 +34,11 @@ interface SetupReport {
 }
 
 const DEFAULT_PORT = 5432;
+const SCHEMAS = { postgres: 'idunn.postgres-setup/v1', mysql: 'idunn.mysql-setup/v1' };
 
-/** `idunn postgres setup TARGET`: fails if the daemon cannot use the server afterwards. */
-export async function setUpPostgres(
+/** `idunn postgres setup` and `idunn mysql setup`: fails if the daemon cannot use the server afterwards. */
+export async function setUpServer(
+  kind: 'postgres' | 'mysql',
   environment: Environment,
   target: string,
   options: PostgresSetupOptions,
@@ -40,24 +47,38 @@ export async function setUpPostgres(
   // Root neither finds nor trusts the fleet of the user who typed sudo.
   if (!opened.ok) return caller ? repeatAs(caller) : refuse(environment, options.json ?? false, opened.refusal);
   const { json, style } = opened.value;
-  const report = await setUp(opened.value, target, options);
+  const report = await setUp(kind, opened.value, target, options);
   if (!report.ok) return refuse(environment, json, withSuggestion(report.refusal));
   const { sql, checks } = report.value;
   const works = checks.every(({ verdict }) => verdict === 'good' || verdict === 'note');
-  if (json) printJson(environment, { schema: 'idunn.postgres-setup/v1', ...report.value });
+  if (json) printJson(environment, { schema: SCHEMAS[kind], ...report.value });
   else if (sql === undefined) printLines(environment.out, render(report.value, works, style));
   else {
     environment.out.write(sql);
-    printLines(environment.err, [`Stored the URL. Once the SQL has run, idunn postgres setup ${target} checks it.`]);
+    printLines(environment.err, [`Stored the URL. Once the SQL has run, idunn ${kind} setup ${target} checks it.`]);
   }
   return works ? EXIT.done : EXIT.failed;
 }
 
-async function setUp(context: Context, target: string, options: PostgresSetupOptions): Promise<Answer<SetupReport>> {
+async function setUp(
+  kind: string,
+  context: Context,
+  target: string,
+  options: PostgresSetupOptions,
+): Promise<Answer<SetupReport>> {
   const { client } = context;
   const before = await client.postgres(target);
-  if (!before.ok) return before;
-  const { secret, url, checks } = before.value;
+  if (!before.ok)
+    return before.refusal.code === 'postgres-not-used' && kind === 'mysql'
+      ? declined('mysql-not-used', before.refusal.reason, catalogue['mysql-not-used'].remedy)
+      : before;
+  const { secret, url, checks, kind: bound = 'postgres' } = before.value;
+  if (bound !== kind)
+    return declined(
+      bound === 'mysql' ? 'postgres-not-used' : 'mysql-not-used',
+      `${target} has another kind of server.`,
+      `Run idunn ${bound} setup ${target}.`,
+    );
   // The URL may name another server, which has the service's data.
   if (url === 'external' || (url === 'stored' && options.replace !== true)) {
     if (options.sql !== true && options.replace !== true) return answered({ target, secret, role: null, checks });
@@ -78,11 +99,11 @@ export async function setUpAgain(
 ): Promise<Answer<unknown>> {
   const before = await context.client.postgres(target);
   if (!before.ok) return before;
-  const { localPort: port, secret } = before.value;
+  const { localPort: port, secret, kind = 'postgres' } = before.value;
   let problem = before.value.checks.find(({ verdict }) => verdict === 'bad');
   const isLoginBad = problem !== undefined && problem === before.value.checks[0];
   const otherServer =
-    `To use another server, run idunn postgres setup ${target} --replace, ` +
+    `To use another server, run idunn ${kind} setup ${target} --replace, ` +
     `or give its URL to idunn secret set ${target} ${secret}.`;
   if (isLoginBad && port !== undefined) {
     const made = await storeNewAdmin(context, before.value, { ...options, port });
@@ -90,11 +111,11 @@ export async function setUpAgain(
     const isForSetup = !made.ok && /--(?:port|replace)/.test(made.refusal.remedy);
     if (!made.ok) return isForSetup ? declined(made.refusal.code, made.refusal.reason, otherServer) : made;
     if (!context.json)
-      printLines(context.environment.err, [`Set up the PostgreSQL server on port ${port} for ${target}.`]);
+      printLines(context.environment.err, [`Set up the ${SERVER_NAMES[kind]} server on port ${port} for ${target}.`]);
     problem = made.value.checks.find(({ verdict }) => verdict === 'bad');
   }
   if (problem === undefined) return answered(null);
-  return declined('postgres-unavailable', problem.detail, `${problem.remedy ?? ''} ${otherServer}`);
+  return declined(`${kind}-unavailable`, problem.detail, `${problem.remedy ?? ''} ${otherServer}`);
 }
 
 async function storeNewAdmin(
@@ -117,16 +138,19 @@ async function storeNewAdmin(
 
 async function createAdmin(
   { environment, client }: Context,
-  { target, secret, database, machine }: PostgresCheck,
-  { sql, replace = false, port, socketDirectory }: PostgresSetupOptions,
+  { target, secret, database, machine, kind }: PostgresCheck,
+  options: PostgresSetupOptions,
 ): Promise<Answer<ReturnType<typeof newAdmin>>> {
+  const { sql, replace = false, port, socketDirectory } = options;
   const daemon = await client.version();
   if (!daemon.ok) return daemon;
   const order = { stateId: database, fleet: `fleet ${daemon.value.fleet} in ${daemon.value.directory}`, replace };
+  const elsewhere = machine === daemon.value.machine ? null : machine;
+  if (kind === 'mysql') return createMysqlAdmin(environment, { ...order, target, secret, elsewhere }, options);
   if (sql === true) return answered(newAdmin({ ...order, port: port ?? DEFAULT_PORT }));
   const hosted = `For a hosted server, give its URL to idunn secret set ${target} ${secret}.`;
   const printing = `idunn postgres setup ${target} --sql${replace ? ' --replace' : ''}`;
-  if (machine !== daemon.value.machine) {
+  if (elsewhere !== null) {
     const line = `${printing} | ssh ${machine} sudo -u postgres psql`;
     const remedy = `${hosted} Otherwise install PostgreSQL there, and run here: ${line}`;
     return declined('postgres-not-set-up', `${target} runs on ${machine}, and needs its server there.`, remedy);

@@ -23,6 +23,7 @@ export const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
     'certificate',
     'add',
     'postgres',
+    'mysql',
     'backup',
     'restore',
     'offsite',

@@ -15,8 +15,9 @@ const OWN: readonly (readonly [words: RegExp, own: string])[] = [
   [/^(?:domains(?::add|:set)?|letsencrypt:enable)$/, 'idunn init --domain NAME'],
   [/^(?:postgres:(?:create|link)|accessory)$/, 'idunn postgres setup SERVICE'],
   [/^(?:postgres:connect|pg:psql|psql|dbc)$/, 'idunn postgres shell SERVICE'],
-  [/^postgres:import$/, 'idunn restore SERVICE --from FILE'],
-  [/^postgres:export$/, 'idunn backup SERVICE'],
+  [/^(?:mysql|mariadb):connect$/, 'idunn mysql shell SERVICE'],
+  [/^(?:postgres|mysql|mariadb):import$/, 'idunn restore SERVICE --from FILE'],
+  [/^(?:postgres|mysql|mariadb):export$/, 'idunn backup SERVICE'],
   [/^app$/, 'idunn logs, idunn exec or idunn restart'],
   [/^--tail$/, 'idunn logs --follow or --lines N'],
 ];

@@ -14,6 +14,7 @@ import { jobCommands } from '../jobs/program.ts';
 import { authorizeCommand, keyCommands } from '../keys/program.ts';
 import { ladderCommands } from '../ladder/program.ts';
 import { machineCommands } from '../machines/program.ts';
+import { mysqlCommands } from '../mysql/program.ts';
 import { notifyCommands } from '../notify/program.ts';
 import { offsiteCommands } from '../offsite/program.ts';
 import { pageCommands } from '../page/program.ts';
@@ -321,6 +322,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   secretCommands(idunn, environment, finish);
   addCommand(idunn, environment, finish);
   postgresCommands(idunn, environment, finish);
+  mysqlCommands(idunn, environment, finish);
   accessCommands(idunn, environment, finish);
   ladderCommands(idunn, environment, finish);
   completionCommands(idunn, environment, finish);

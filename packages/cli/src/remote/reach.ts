@@ -10,7 +10,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup', 'restore'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
     ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off'],
-    ['scale', 'open', 'session list', 'session end', 'graph', 'postgres shell'],
+    ['scale', 'open', 'session list', 'session end', 'graph', 'postgres shell', 'mysql shell'],
     ['status', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
     ['release show', 'release revoke', 'release retire', 'release admit', 'release push', 'release pull'],
     ['certificate list', 'certificate renew', 'machine add', 'machine list', 'machine remove'],
@@ -24,7 +24,8 @@ const REMOTE: ReadonlySet<string> = new Set(
 /** Commands that work on the server's files, and so run there. */
 const ON_SERVER: ReadonlySet<string> = new Set(
   [
-    ['init', 'try', 'add', 'setup', 'upgrade', 'doctor', 'postgres setup', 'access list', 'access remove'],
+    ['init', 'try', 'add', 'setup', 'upgrade', 'doctor', 'access list', 'access remove'],
+    ['postgres setup', 'mysql setup'],
     ['engage', 'clear', 'status'].flatMap((verb) => [`freeze ${verb}`, `hold ${verb}`]),
   ].flat(),
 );

@@ -44,7 +44,7 @@ export function createExecService(deps: ExecDeps): ExecService {
   let running = 0;
 
   async function begin(request: ExecRequest, by: Requester): Promise<Outcome<ExecSession>> {
-    const { target, command, psql, withLease, terminal } = request;
+    const { target, command, psql, mysql, withLease, terminal } = request;
     if (target === OBSERVER_TARGET) {
       const remedy = 'Run idunn status observer, or idunn logs observer.';
       return refused(refusal('exec-not-serving', 'The observer is a part of Idunn and takes no command.', { remedy }));
@@ -63,11 +63,14 @@ export function createExecService(deps: ExecDeps): ExecService {
     if (psql && state?.postgres === undefined) {
       return refused(refusal('postgres-not-used', `The live release of ${target} has no PostgreSQL store.`));
     }
+    if (mysql && state?.mysql === undefined) {
+      return refused(refusal('mysql-not-used', `The live release of ${target} has no MySQL store.`));
+    }
     const { exec, upkeep } = hosts.on(machine);
     if (exec === undefined) return refused(refusal('agent-too-old', `The agent of ${machine} cannot run commands.`));
     const run = ids.fresh('exec');
     const redact = (text: string): Promise<string> => upkeep.redact(target, activation, text);
-    const line = psql ? ['psql', ...command] : command;
+    const line = psql || mysql ? [psql ? 'psql' : 'mysql', ...command] : command;
     // Redact all arguments as one text, so that the secrets are read once. No argument contains a zero byte.
     const words = line.length === 0 ? [] : (await redact(line.join('\0'))).split('\0');
     const who = by.reason === undefined ? by : { ...by, reason: await redact(by.reason) };
@@ -76,7 +79,7 @@ export function createExecService(deps: ExecDeps): ExecService {
     const requires = permitted === undefined ? [] : [permitted.value];
     await registry.begin({ run, subject: target, activation }, who, { command: words, withLease }, requires);
     const asked = { run, target, activation: document, release, launch, state, command, withLease, terminal };
-    const started = await exec.start({ ...asked, ...(psql && { psql }) }).catch((fault: unknown) => {
+    const started = await exec.start({ ...asked, ...((psql || mysql) && { psql: true }) }).catch((fault: unknown) => {
       onFault(fault);
       return refused(refusal('exec-not-started', fault instanceof Error ? fault.message : String(fault)));
     });

@@ -85,8 +85,9 @@ export interface HostUpkeep {
   audit(target: string, asked: HostAuditRequest, signal: AbortSignal): Promise<ReleaseFindings>;
   /** Checks that a process manager is there and usable. Absent on Windows, and on an agent that loads no managers. */
   readonly tryDriver?: (driver: MachineManager) => Promise<DriverTrial>;
-  /** The lines of `idunn doctor` about a state's PostgreSQL server. Absent on Windows, and on an older agent. */
+  /** The lines of `idunn doctor` about a state's server. Absent on Windows, and on an older agent. */
   readonly checkPostgres?: (target: string, state: StateContract) => Promise<readonly HostCheck[]>;
+  readonly checkMysql?: (target: string, state: StateContract) => Promise<readonly HostCheck[]>;
   /** The router's counters, and what these activations use. Absent on Windows, and on an older agent. */
   readonly usage?: (activations: readonly string[]) => Promise<MachineUsage>;
   /** The size of all stores of a state; `null` if one cannot be measured. Absent on an older agent. */

@@ -19,6 +19,7 @@ import { lifeErrors } from './life.ts';
 import { machinesErrors } from './machines.ts';
 import { migrationRunsErrors } from './migration-runs.ts';
 import { migrationsErrors } from './migrations.ts';
+import { mysqlErrors } from './mysql.ts';
 import { newServiceErrors } from './new-service.ts';
 import { offsiteErrors } from './offsite.ts';
 import { operatingErrors } from './operating.ts';
@@ -61,6 +62,7 @@ export const catalogueByRoom = {
   'static releases': { ...sitePlansErrors, ...sitesErrors, ...siteFlipErrors, ...siteServerErrors },
   migrations: { ...migrationsErrors, ...migrationRunsErrors },
   postgres: postgresErrors,
+  mysql: mysqlErrors,
   graph: graphErrors,
   batches: batchesErrors,
   replicas: replicasErrors,
@@ -106,6 +108,7 @@ const parts = {
   ...migrationsErrors,
   ...migrationRunsErrors,
   ...postgresErrors,
+  ...mysqlErrors,
   ...graphErrors,
   ...batchesErrors,
   ...replicasErrors,

@@ -85,6 +85,12 @@ export const upkeep: CallRows<UpkeepPort> = {
     about: (target, of) => ({ target, state: of }),
     optional: true,
   },
+  checkMysql: {
+    args: z.tuple([name, state]),
+    answer: list(hostCheck),
+    about: (target, of) => ({ target, state: of }),
+    optional: true,
+  },
   usage: {
     args: z.tuple([list(name)]),
     answer: object({

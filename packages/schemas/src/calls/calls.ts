@@ -51,7 +51,7 @@ const deployments = {
   cancelBatch: post('/v1/batches/:id/cancel', 'Cancel a batch', 'batchCancelRequest', 'batchAnswer'),
   draftService: post('/v1/services/draft', 'Draft the files of a new service', 'serviceWishes', 'serviceDraft'),
   addService: post('/v1/services', 'Write the binding of a draft', 'addServiceRequest', 'serviceDraft'),
-  checkPostgres: get('/v1/targets/:target/postgres', 'Check the PostgreSQL server of the binding', 'postgresCheck'),
+  checkPostgres: get('/v1/targets/:target/postgres', 'Check the database server of the binding', 'postgresCheck'),
   listVariables: get('/v1/targets/:target/variables', 'The variables of the binding', 'variableList'),
   changeVariables: post(
     '/v1/targets/:target/variables',

@@ -3,7 +3,7 @@ import { podContractOf } from '@idunn/release';
 import { activationFiles } from '../../runtime/activations/activation-directory.ts';
 import { keptValues } from '../../runtime/activations/secrets.ts';
 import type { StartRequest } from '../../runtime/supervisor/start-request.ts';
-import { readRootCertificates } from '../../state/postgres/certificates.ts';
+import { readRootCertificates } from '../../state/server/certificates.ts';
 import type { Cluster } from '../connection/cluster.ts';
 import { labelsOf, objectName, type PodOwner } from '../names.ts';
 import type { KubeLabels, KubeSet } from '../objects.ts';

@@ -61,6 +61,17 @@ export async function withHolderLogin(
   return login.ok ? ok(withLogin(request, login.value)) : login;
 }
 
+/**
+ * Gives a plain `exec` a login that can only read. If the server is away, the command runs without. A server that
+ * fences by login gives none, since opening one there changes the privileges of every table.
+ */
+export async function withReaderLogin(request: StartRequest, options: WorkloadDriverOptions): Promise<StartRequest> {
+  const { state } = request;
+  if (!state || !traitsOf(state).hasServer || traitsOf(state).isFencedByLogin) return request;
+  const url = await options.logins?.urlOf(state, { kind: 'reader' });
+  return url?.ok ? withLogin(request, { url: url.value }) : request;
+}
+
 /** The lease's login, which the activation's logs hide from now on. There is none without a server. */
 export async function holderLogin(
   request: Omit<LaunchRequest, 'start'>,

@@ -13,7 +13,7 @@ export interface ExecOrders extends Omit<LaunchRequest, 'requestId' | 'start'> {
   readonly run: string;
   /** Empty for a shell. */
   readonly command: readonly string[];
-  /** Runs the machine's psql on the PostgreSQL store. `command` then has its arguments. */
+  /** Runs the machine's client of the state's server, such as psql. `command` then has its arguments. */
   readonly psql?: true;
   /** If true, the command joins the activation and may write. Otherwise the state is read-only. */
   readonly withLease: boolean;

@@ -5,7 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import type { MigrationGrant } from '@idunn/authority';
 import { codeOf, must, RELEASE } from '../../runtime/process/testing/bench.ts';
 import { connect, inSession } from '../postgres/connection.ts';
-import { LiveDatabase } from '../postgres/live-database.ts';
+import { liveDatabaseOf } from '../postgres/live-database.ts';
 import { noPostgres, startPostgres, type TestPostgres } from '../postgres/testing/server.ts';
 import { GrantStore } from './grant-store.ts';
 import { databaseBench, NO_SANDBOX, signal } from './testing/database-bench.ts';
@@ -14,8 +14,8 @@ const SCHEMA = "CREATE TABLE orders (note text); INSERT INTO orders VALUES ('a')
 const ADDS = 'ALTER TABLE orders ADD coupon text';
 
 type Site = Awaited<ReturnType<typeof databaseBench>>;
-const liveOf = ({ databases, bench }: Site, grant: MigrationGrant): LiveDatabase =>
-  new LiveDatabase(databases.servers, grant, join(bench.root, 'migrations'));
+const liveOf = ({ databases, bench }: Site, grant: MigrationGrant) =>
+  liveDatabaseOf(databases.servers, grant, join(bench.root, 'migrations'));
 const assertLockedOut = async (site: Site, grant: MigrationGrant): Promise<void> =>
   assert.rejects(connect(must(await liveOf(site, grant).url())), /not permitted to log in|authentication failed/);
 
@@ -70,7 +70,7 @@ describe('a migration of the live database', { skip: noPostgres() || NO_SANDBOX 
     await inSession(url, async (report) => {
       await report.query('BEGIN; TABLE orders');
       const { detail } = must(await port.run(grantOf({ migrate: [ADDS] }), signal));
-      assert.match(detail, /held a lock.*schema unchanged/s);
+      assert.match(detail, /schema unchanged.*held a lock/s);
     });
   });
 

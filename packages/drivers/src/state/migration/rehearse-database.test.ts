@@ -8,8 +8,9 @@ import { codeOf, must } from '../../runtime/process/testing/bench.ts';
 import { sqlAt } from '../backups/testing/postgres.ts';
 import { inSession } from '../postgres/connection.ts';
 import { readCatalog } from '../postgres/rehearsal/catalog.ts';
-import { CATALOG_LIMIT, rememberCatalog } from '../postgres/rehearsal/release-catalogs.ts';
+import { rememberCatalog } from '../postgres/rehearsal/release-catalogs.ts';
 import { noPostgres, startPostgres, type TestPostgres } from '../postgres/testing/server.ts';
+import { CATALOG_LIMIT } from '../server/catalog.ts';
 import { databaseBench, demand, NO_SANDBOX, signal } from './testing/database-bench.ts';
 
 const SMALL = `CREATE TABLE migrations (name text); INSERT INTO migrations VALUES ('first');

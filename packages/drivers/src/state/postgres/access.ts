@@ -1,13 +1,24 @@
-import { createHmac } from 'node:crypto';
-import { type Clock, type Outcome, type Refusal, refused, type SigningKey, type Timers, Turns } from '@idunn/kernel';
+import {
+  type Clock,
+  type Outcome,
+  ok,
+  type Refusal,
+  refusal,
+  refused,
+  type SigningKey,
+  type Timers,
+  Turns,
+} from '@idunn/kernel';
 import type { PostgresStore, StateContract } from '@idunn/release';
 import type { SecretSources } from '../../system/secrets/gather.ts';
-import { AdminUrls } from './admin-urls.ts';
+import { AdminUrls } from '../server/admin-urls.ts';
+import { derivedPassword } from '../server/passwords.ts';
+import { SharedSessions } from '../server/shared-sessions.ts';
 import { hasSqlState, lacksTls, NO_PRIVILEGE, orRefusal } from './connection.ts';
 import { databaseOf } from './names.ts';
 import type { Session } from './port.ts';
-import { SharedSessions } from './shared-sessions.ts';
-import { addressOf, type ConnectionSettings, formatUrl, sslModeOf, withUserSuffix } from './url.ts';
+import { openShared } from './shared-sessions.ts';
+import { addressOf, type ConnectionSettings, formatUrl, parseUrl, sslModeOf, withUserSuffix } from './url.ts';
 
 export interface ServerAccessOptions {
   readonly fleet: string;
@@ -39,7 +50,7 @@ type Explain = (db: StateDatabase) => Promise<Refusal | null>;
 export class ServerAccess {
   readonly #options: ServerAccessOptions;
   readonly #explain: Explain;
-  readonly #urls: AdminUrls;
+  readonly #urls: AdminUrls<ConnectionSettings>;
   readonly #sessions: SharedSessions;
   readonly #turns = new Turns();
   /** By the state's root, so that a URL needs no query. */
@@ -51,8 +62,8 @@ export class ServerAccess {
   constructor(options: ServerAccessOptions, explain: Explain) {
     this.#explain = explain;
     this.#options = options;
-    this.#urls = new AdminUrls(options.secrets, options.clock);
-    this.#sessions = new SharedSessions(options.secrets.timers);
+    this.#urls = new AdminUrls(options.secrets, options.clock, { kind: 'postgres', parse });
+    this.#sessions = new SharedSessions(options.secrets.timers, openShared);
   }
 
   async use<T>(state: StateContract, work: Work<T>): Promise<Outcome<T>> {
@@ -114,13 +125,16 @@ export class ServerAccess {
       name: databaseOf(state),
       session: intercept?.(session) ?? session,
       timers: secrets.timers,
-      passwordOf(role) {
-        const hostKey = key.privateKey.export({ format: 'der', type: 'pkcs8' });
-        const derived = createHmac('sha256', hostKey).update('idunn.postgres-passwords/v1').digest();
-        return createHmac('sha256', derived).update(role).digest('hex');
-      },
+      passwordOf: (role) => derivedPassword(key, 'postgres', role),
     };
   }
+}
+
+function parse(text: string, secret: string): Outcome<ConnectionSettings> {
+  const settings = parseUrl(text);
+  if (settings !== null) return ok(settings);
+  const form = 'postgresql://USER:PASSWORD@HOST:PORT/DATABASE';
+  return refused(refusal('postgres-unfit', `The secret ${secret} is not a URL of the form ${form}.`));
 }
 
 function storeOf({ postgres, stateId }: StateContract): PostgresStore {

@@ -1,5 +1,6 @@
 import { messageOf, type Outcome, refusal, refused } from '@idunn/kernel';
 import type { Client, QueryResult } from 'pg';
+import type { ClosableSession } from '../server/session.ts';
 import type { Session } from './port.ts';
 import { requireChannelBinding, tlsAttempts } from './tls.ts';
 import { addressOf, type ConnectionSettings, parseUrl } from './url.ts';
@@ -49,10 +50,7 @@ export async function orRefusal<T>(work: () => Promise<Outcome<T>>): Promise<Out
   }
 }
 
-export interface ClosableSession extends Session {
-  isOpen(): boolean;
-  close(): Promise<void>;
-}
+export type { ClosableSession };
 
 interface SessionOptions {
   /** A statement without an answer for so long fails and closes the connection. The default is no limit. */

@@ -1,8 +1,8 @@
 import { type Outcome, ok } from '@idunn/kernel';
+import { removeMarker } from '../server/marker.ts';
 import type { StateDatabase } from './access.ts';
 import { hasSqlState, identifier, literal, orRefusal } from './connection.ts';
 import { lockOutAll } from './fence.ts';
-import { removeMarker } from './marker.ts';
 import { inOwnSession, runInDatabase } from './provision.ts';
 import { readRow, underRow } from './row.ts';
 import { dropSide, sideDatabases, signalSessions } from './side-databases.ts';

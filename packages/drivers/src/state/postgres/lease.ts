@@ -1,6 +1,8 @@
 import type { LeasePort, StateSight } from '@idunn/authority';
-import { absent, catalogue, type Evidence, type Outcome, ok, type Refusal, seen } from '@idunn/kernel';
+import { absent, type Evidence, type Outcome, ok, seen } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
+import { unknownAfter } from '../server/evidence.ts';
+import { isEarlierCopy, lackOf, readMarker } from '../server/marker.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { ServerAccess, type ServerAccessOptions, type StateDatabase } from './access.ts';
 import { whyUnadministered } from './administration.ts';
@@ -8,11 +10,10 @@ import { claimServer, readClaim } from './claim.ts';
 import { literal } from './connection.ts';
 import { dropOldRoles } from './drop.ts';
 import { lockOut } from './fence.ts';
-import { isEarlierCopy, lackOf, readMarker } from './marker.ts';
 import type { PostgresServers } from './port.ts';
 import { acceptDatabase, adopt, prepare } from './prepare.ts';
 import { openRole, serviceRole, writersOf } from './roles.ts';
-import { readRow, refusalOf, underRow } from './row.ts';
+import { describe, readRow, refusalOf, underRow } from './row.ts';
 import { createServers } from './servers.ts';
 import { readRows, swap } from './swap.ts';
 
@@ -112,7 +113,7 @@ async function look(files: SqliteLease, access: ServerAccess, state: StateContra
   if (marker === null) return sight;
   return observe(access, state, async (db) => {
     const row = await readRow(db);
-    const lack = lackOf(db, marker, row);
+    const lack = lackOf(state, describe(db), marker, row);
     if (lack === null) return sight;
     const earlier = row !== null && isEarlierCopy(marker, row) && { earlierCopy: { release: row.lease.release } };
     return seen({ ...sight.value, lacks: [...sight.value.lacks, lack], lacksDatabase: true, ...earlier });
@@ -127,9 +128,3 @@ async function observe<T>(
   const answer: Outcome<Evidence<T>> = await access.use(state, (db) => read(db).then(ok));
   return answer.ok ? answer.value : unknownAfter(answer.refusal);
 }
-
-/** Evidence has no remedy of its own, so the text carries one that says more than the catalogue's. */
-const unknownAfter = ({ code, reason, remedy }: Refusal): { readonly kind: 'unknown'; readonly because: string } => ({
-  kind: 'unknown',
-  because: (remedy === catalogue[code].remedy ? reason : `${reason} ${remedy}`).replace(/\.$/, ''),
-});

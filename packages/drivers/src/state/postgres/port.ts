@@ -1,11 +1,9 @@
 import type { Outcome } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
+import type { Session } from '../server/session.ts';
 import { type DatabaseLogins } from '../store/port.ts';
 
-/** One connection. A failed statement throws. */
-export interface Session {
-  query<Row>(text: string, values?: readonly unknown[]): Promise<readonly Row[]>;
-}
+export type { Session };
 
 /** What backups, rehearsals and migrations need of a state's server. */
 export interface PostgresServers extends DatabaseLogins {

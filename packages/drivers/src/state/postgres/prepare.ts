@@ -1,11 +1,11 @@
 import type { LeasePort, LeaseRows } from '@idunn/authority';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { isEarlierCopy, lackOf, readMarker, writeMarker } from '../server/marker.ts';
 import type { StateDatabase } from './access.ts';
 import { disown } from './fence.ts';
 import { tryLogin } from './fitness.ts';
-import { isEarlierCopy, lackOf, readMarker, writeMarker } from './marker.ts';
 import { provision } from './provision.ts';
-import { isForeign, readRow, stopIf, underRow } from './row.ts';
+import { describe, isForeign, readRow, stopIf, underRow } from './row.ts';
 import { requireRows, setRow } from './swap.ts';
 import { addressOf } from './url.ts';
 
@@ -15,7 +15,7 @@ export async function prepare(db: StateDatabase, files: LeasePort): Promise<Outc
   if (!inFile.ok) return inFile;
   const marker = await readMarker(db.state);
   if (!marker.ok) return marker;
-  const lack = marker.value && lackOf(db, marker.value, await readRow(db));
+  const lack = marker.value && lackOf(db.state, describe(db), marker.value, await readRow(db));
   if (lack !== null) return refused(refusal('store-missing', `The store ${db.store.id} is gone: ${lack}.`));
   const address = db.store.pooler ?? addressOf(db.admin);
   if (marker.value?.tried !== address) {

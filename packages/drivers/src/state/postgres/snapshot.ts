@@ -1,9 +1,7 @@
-import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { makeDirectory } from '../../system/files.ts';
 import { dumpNameOf } from '../backups/stores.ts';
-import { RESERVE_BYTES } from '../copy/stores.ts';
+import { whyNoRoomForDump } from '../server/room.ts';
 import type { SnapshotOrder, StoreSnapshot } from '../store/port.ts';
 import { identifier, inSession } from './connection.ts';
 import { countedDump } from './count-rows.ts';
@@ -46,13 +44,8 @@ export async function dumpState(
   if (hidden !== null) return refused(hidden);
   const programs = await findPrograms(major, 'client');
   if (!programs.ok) return programs;
-  await makeDirectory(directory);
-  // The server may share this disk, and stops when it is full.
-  const { bavail, bsize } = await statfs(directory);
-  if (bytes + RESERVE_BYTES > bavail * bsize) {
-    const reason = `The tables have ${bytes} bytes, more than is free for their dump in ${directory}.`;
-    return refused(refusal('backup-no-space', reason));
-  }
+  const cramped = await whyNoRoomForDump(directory, bytes);
+  if (cramped !== null) return refused(cramped);
   const file = join(directory, dumpNameOf('postgres'));
   const rows = await countedDump(url.value, { state, isPaused, signal }, (argv) =>
     dumpDatabase(programs.value, url.value, { file, signal, argv: [`--lock-wait-timeout=${LOCK_WAIT_MS}`, ...argv] }),

@@ -1,13 +1,10 @@
-import { join } from 'node:path';
-import type { VerifiedBackup } from '@idunn/authority';
-import { type Outcome, ok } from '@idunn/kernel';
-import { unlinkIfThere } from '../../system/files.ts';
-import { dumpNameOf, restoresOnly, restoringOnly, stateOf } from '../backups/stores.ts';
-import type { LoadOrder } from '../store/port.ts';
+import { stateOf } from '../backups/stores.ts';
+import { readBareDump } from '../server/bare-dump.ts';
+import { loadBackup } from '../server/load-backup.ts';
 import type { ServerStorePort } from '../store/server-port.ts';
-import { readBareDump } from './bare-dump.ts';
 import { remedyForExtension, whyExtensionLost } from './extensions.ts';
-import { LiveDatabase } from './live-database.ts';
+import { liveDatabaseOf } from './live-database.ts';
+import { openDumpFile } from './loading/formats.ts';
 import { withEmptyDatabase } from './rehearsal/empty-database.ts';
 import { withLoadedDump } from './rehearsal/from-backup.ts';
 import type { DatabaseDeps } from './rehearsal/source.ts';
@@ -25,10 +22,11 @@ export function createPostgresStore(deps: DatabaseDeps): ServerStorePort {
     check: (state) => whyExtensionLost(servers, state),
     snapshot: (order, { signal }) => dumpState(servers, order, signal),
     load: (order, backup, { signal }) =>
-      load(new DatabaseRestore(servers, stateOf(order.plan), order.id), order, backup, signal),
+      loadBackup('postgres', new DatabaseRestore(servers, stateOf(order.plan), order.id), order, backup, signal),
     drop: (state) => servers.drop(state),
     urlOf: (state, login) => servers.urlOf(state, login),
-    readDump: readBareDump,
+    readDump: (file, state) =>
+      readBareDump(file, state, { command: 'pg_dump -Fc -f app.dump DATABASE_URL', open: openDumpFile }),
     restoreOf: (state, id) => new DatabaseRestore(servers, state, id),
     sweep: (state) => dropIncoming(servers, state),
     lockOutAll: (state) => servers.lockOutAll(state),
@@ -39,31 +37,7 @@ export function createPostgresStore(deps: DatabaseDeps): ServerStorePort {
     onLoadedDump: (order, signal, work) => withLoadedDump(deps, order, signal, work),
     onEmptyDatabase: (...asked) => withEmptyDatabase(deps, ...asked),
     remedyFor: remedyForExtension,
-    migrationOf: (grant, directory) => new LiveDatabase(servers, grant, directory),
+    migrationOf: (grant, directory) => liveDatabaseOf(servers, grant, directory),
     undoOf: (state) => new DatabaseUndo(deps, state),
   };
-}
-
-async function load(
-  database: DatabaseRestore,
-  order: LoadOrder,
-  backup: VerifiedBackup,
-  signal: AbortSignal,
-): Promise<Outcome<VerifiedBackup>> {
-  const isBare = restoresOnly('database', backup);
-  const surviving = order.keepsDatabase === true && !isBare ? await database.survivingSchema() : ok(null);
-  if (!surviving.ok) return surviving;
-  if (surviving.value !== null) {
-    const warnings = [...(backup.warnings ?? []), 'The server still has the database, so Idunn kept it.'];
-    return ok({ ...backup, digest: restoringOnly('files', backup.digest), stateSchema: surviving.value, warnings });
-  }
-  const sessions = await database.checkSessions();
-  if (!sessions.ok) return sessions;
-  const unpacked = join(order.unpacked, dumpNameOf('postgres'));
-  const hasDump = order.manifest?.stores.some(({ kind }) => kind === 'postgres');
-  const loaded = await database.load(isBare ? order.file : hasDump ? unpacked : null, signal);
-  await unlinkIfThere(unpacked);
-  if (!loaded.ok) return loaded;
-  const warnings = [...(backup.warnings ?? []), ...loaded.value];
-  return ok({ ...backup, ...(warnings.length > 0 && { warnings }) });
 }

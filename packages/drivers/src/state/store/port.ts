@@ -62,7 +62,7 @@ export type DatabaseLogin =
   | { readonly kind: 'holder'; readonly activation: string }
   /** One run of a migration. */
   | { readonly kind: 'migration'; readonly grant: string }
-  /** A role that cannot write, for `idunn postgres shell`. */
+  /** A role that cannot write, for a console. */
   | { readonly kind: 'reader' };
 
 /** Gives programs their URLs. */

@@ -1,5 +1,12 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type SecretGrant, type StateContract, serverStoreOf, withCommandSecrets } from '@idunn/release';
+import {
+  SERVER_NAMES,
+  type SecretGrant,
+  type ServerKind,
+  type StateContract,
+  serverStoreOf,
+  withCommandSecrets,
+} from '@idunn/release';
 import { gatherSecrets, type SecretSources } from './gather.ts';
 import { notSet } from './store.ts';
 
@@ -10,27 +17,29 @@ export async function checkReadable(
   sources: SecretSources,
   state?: StateContract | null,
 ): Promise<Outcome<'readable'>> {
-  const unset = await whyUnset(target, secrets, sources, serverStoreOf(state)?.secret.name);
+  const server = serverStoreOf(state);
+  const unset = await whyUnset(target, secrets, sources, server && { ...server, secret: server.secret.name });
   if (unset !== null) return unset;
   const gathered = await gatherSecrets(secrets, sources);
   return gathered.ok ? ok('readable') : gathered;
 }
 
-/** Names every stored secret that has no value. `server` is the one with the PostgreSQL server's URL. */
+/** Names every stored secret that has no value. `server` names the one with a database server's URL. */
 export async function whyUnset(
   target: string,
   secrets: readonly SecretGrant[],
   sources: SecretSources,
-  server?: string,
+  server?: { readonly kind: ServerKind; readonly secret: string },
 ) {
   const asked = withCommandSecrets(secrets).flatMap((secret) =>
     'storedFor' in secret && secret.storedFor === target ? [secret.name] : [],
   );
   const stored = asked.length === 0 ? [] : ((await sources.secretStore?.list(target)) ?? []);
   const missing = [...new Set(asked)].filter((name) => !stored.some((one) => one.name === name));
-  const others = missing.filter((name) => name !== server);
+  const others = missing.filter((name) => name !== server?.secret);
   const values = others.length === 0 ? null : notSet(target, others);
-  return server !== undefined && missing.includes(server) ? alsoRefused(noServer(target, server), values) : values;
+  if (server === undefined || !missing.includes(server.secret)) return values;
+  return alsoRefused(noServer(target, server.secret, server.kind), values);
 }
 
 /** One refusal for two causes, under the code of the first. */
@@ -40,11 +49,16 @@ export function alsoRefused<T>(first: Outcome<T>, second: Outcome<never> | null)
   return refused({ ...one, reason: `${one.reason}\n${other.reason}`, remedy: `${one.remedy}\n${other.remedy}` });
 }
 
-/** The secret with Idunn's URL of a PostgreSQL server is not set. */
-export function noServer(target: string, name: string): Outcome<never> {
+const TO_DECLINE = {
+  postgres: 'run idunn init --no-postgres --overwrite',
+  mysql: 'write own_database = true in place of mysql in [state] of the binding',
+};
+
+/** The secret with Idunn's URL of a database server is not set. */
+export function noServer(target: string, name: string, kind: ServerKind): Outcome<never> {
   const remedy =
-    `Run idunn postgres setup ${target}, or without a server on this machine idunn add postgres --to ${target}. ` +
+    `Run idunn ${kind} setup ${target}, or without a server on this machine idunn add ${kind} --to ${target}. ` +
     `For a hosted server, store its URL with idunn secret set ${target} ${name}. ` +
-    'To keep a database of your own, run idunn init --no-postgres --overwrite.';
-  return refused(refusal('secret-not-set', `${target} has no PostgreSQL server yet.`, { remedy }));
+    `To keep a database of your own, ${TO_DECLINE[kind]}.`;
+  return refused(refusal('secret-not-set', `${target} has no ${SERVER_NAMES[kind]} server yet.`, { remedy }));
 }

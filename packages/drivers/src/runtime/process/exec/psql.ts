@@ -3,9 +3,10 @@ import { chmod, lstat, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { readRootCertificates } from '../../../state/postgres/certificates.ts';
+import { mysqlClientOf } from '../../../state/mysql/client.ts';
 import { libpqVariables } from '../../../state/postgres/dump.ts';
 import { installedPrograms } from '../../../state/postgres/programs.ts';
+import { readRootCertificates } from '../../../state/server/certificates.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { LaunchWords } from '../../activations/launch-command.ts';
@@ -26,7 +27,7 @@ export interface PsqlStart {
 }
 
 /**
- * The start of the machine's psql, since few images have one. It can run programs and read files, and whoever may
+ * The start of the machine's client of a server, since few images have one. It can run programs and read files, and whoever may
  * `exec` in a container must not get the machine by that. So it sees only the system's programs, and is never root.
  */
 export async function preparePsql(
@@ -35,23 +36,22 @@ export async function preparePsql(
   { logins, bubblewrap: configured = findBubblewrap }: ProcessDriverOptions,
   undo: (() => unknown)[],
 ): Promise<Outcome<PsqlStart>> {
-  if (state?.postgres === undefined || logins === undefined) throw new TypeError('psql needs a PostgreSQL store');
-  const [bubblewrap, programs] = [pathOf(configured), (await installedPrograms('client')).at(-1)];
-  if (bubblewrap === null || programs === undefined) {
-    const missing = bubblewrap === null ? 'bubblewrap' : 'postgresql-client';
-    const remedy = `Run sudo apt install ${missing} there.`;
-    return refused(refusal('exec-not-started', `The service’s machine lacks ${missing}.`, { remedy }));
-  }
+  if (!state || logins === undefined) throw new TypeError('a client needs a store in a server');
+  const bubblewrap = pathOf(configured);
+  if (bubblewrap === null) return lacking('bubblewrap');
   const url = await logins.urlOf(state, withLease ? { kind: 'holder', activation } : { kind: 'reader' });
   if (!url.ok) return url;
-  const login = libpqVariables(url.value);
-  const installation = ['bin', 'lib', 'share'].map((name) => join(programs.directory, '..', name));
-  // The URL may name any path, so psql gets only a socket and a copy of certificates.
-  const { PGHOST: host, PGPORT: port, PGSSLROOTCERT: authority = '' } = login;
-  const socket = `${host}/.s.PGSQL.${port}`;
-  const isSocket = (await lstat(socket).catch(() => null))?.isSocket();
-  const certificates = isAbsolute(authority) ? await copyCertificates(authority, undo) : '';
-  const shown = [...SYSTEM, ...installation, isSocket ? socket : '', certificates];
+  // The URL may name any path, so the client gets only a socket and a copy of certificates.
+  const shown = [...SYSTEM];
+  async function copy(file: string): Promise<string> {
+    const made = await copyCertificates(file, undo);
+    shown.push(made);
+    return made;
+  }
+  const client: Outcome<Client> = await (state.mysql ? mysqlClientOf : psqlOf)(url.value, copy);
+  if (!client.ok) return client;
+  const { argv, variables, socket = '' } = client.value;
+  shown.push(...['bin', 'lib', 'share'].map((name) => join(argv[0], '../..', name)), socket);
   const runs = process.getuid?.() === 0 && !serviceRuns?.uid ? NOBODY : serviceRuns;
   const sandbox = [
     [bubblewrap, '--unshare-pid', '--unshare-ipc', '--die-with-parent', '--proc', '/proc', '--dev', '/dev'],
@@ -63,17 +63,39 @@ export async function preparePsql(
     ['--chdir', '/tmp', '--'],
   ].flat();
   const environment = {
-    ...login,
-    ...(certificates !== '' && { PGSSLROOTCERT: certificates }),
+    ...variables,
     ...(terminal && { TERM: terminal.type }),
     PATH: '/usr/bin:/bin',
     HOME: '/tmp',
     LANG: 'C.UTF-8',
     IDUNN_ACTIVATION: run,
   };
-  // By default, psql goes on after an error in a script, and then exits with 0.
-  const argv = [join(programs.directory, 'psql'), '--no-password', '--set=ON_ERROR_STOP=1', ...command] as const;
-  return ok({ words: { argv, environment, entry: null, cwd: '/' }, sandbox, runs });
+  return ok({ words: { argv: [...argv, ...command], environment, entry: null, cwd: '/' }, sandbox, runs });
+}
+
+interface Client {
+  readonly argv: readonly [string, ...string[]];
+  readonly variables: Readonly<Record<string, string>>;
+  readonly socket?: string;
+}
+
+function lacking(missing: string): Outcome<never> {
+  const remedy = `Run sudo apt install ${missing} there.`;
+  return refused(refusal('exec-not-started', `The service’s machine lacks ${missing}.`, { remedy }));
+}
+
+async function psqlOf(url: string, copy: (file: string) => Promise<string>): Promise<Outcome<Client>> {
+  const programs = (await installedPrograms('client')).at(-1);
+  if (programs === undefined) return lacking('postgresql-client');
+  const login = libpqVariables(url);
+  const { PGHOST: host, PGPORT: port, PGSSLROOTCERT: authority = '' } = login;
+  const socket = `${host}/.s.PGSQL.${port}`;
+  return ok({
+    // By default, psql goes on after an error in a script, and then exits with 0.
+    argv: [join(programs.directory, 'psql'), '--no-password', '--set=ON_ERROR_STOP=1'],
+    variables: { ...login, ...(isAbsolute(authority) && { PGSSLROOTCERT: await copy(authority) }) },
+    ...((await lstat(socket).catch(() => null))?.isSocket() && { socket }),
+  });
 }
 
 async function copyCertificates(file: string, undo: (() => unknown)[]): Promise<string> {

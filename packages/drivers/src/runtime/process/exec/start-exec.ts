@@ -7,7 +7,7 @@ import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import { prepareStart } from '../../activations/driver.ts';
 import { logPathIn } from '../../activations/log-names.ts';
-import { withHolderLogin } from '../../activations/logins.ts';
+import { withHolderLogin, withReaderLogin } from '../../activations/logins.ts';
 import { withDynamicUsers } from '../../activations/users.ts';
 import type { ExecOrders } from '../../supervisor/executing.ts';
 import type { Joining, JoinStart, Pipes } from '../../supervisor/joining.ts';
@@ -150,7 +150,10 @@ async function prepareCommand(request: ExecOrders, context: ExecContext): Promis
   if (!named.ok) return named;
   const log = logPathIn(options.roots.logs, request.target, request.activation.activation);
   const filled = await prepareStart(options, { ...named.value, requestId: request.run, start: 'overlapping' }, log);
-  const prepared = filled.ok && request.withLease ? await withHolderLogin(filled.value, options) : filled;
+  if (!filled.ok) return filled;
+  const prepared = request.withLease
+    ? await withHolderLogin(filled.value, options)
+    : ok(await withReaderLogin(filled.value, options));
   if (!prepared.ok) return prepared;
   const { launch, command } = prepared.value;
   if (launch.program.kind === 'image') {

@@ -1,11 +1,6 @@
-import { spawn } from 'node:child_process';
-import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { createGunzip, createZstdDecompress } from 'node:zlib';
+import { type Bytes, filtered, layersOf } from '../../server/packings.ts';
 import type { Programs } from '../programs.ts';
-
-type Bytes = AsyncIterable<Buffer>;
 
 /** A file that holds what `pg_dump` or `pg_dumpall` wrote, or other SQL. */
 export interface DumpFile {
@@ -15,39 +10,14 @@ export interface DumpFile {
   open(): Bytes;
 }
 
-const HEAD_BYTES = 4_096;
-const STDERR_LIMIT = 2_000;
-const LAYER_LIMIT = 3;
-
 const ARCHIVE = /^(?:PGDMP|toc\.dat\0)/;
 const SQL = /^(?:\xef\xbb\xbf)?\s*(?:--|\/\*|\\[a-z]|(?:SET|CREATE|BEGIN|START|DROP|SELECT|INSERT|ALTER|COPY|DO)\b)/i;
-/** How each kind of packing begins, and how to undo it. */
-const PACKINGS: readonly (readonly [string, (bytes: Bytes) => Bytes])[] = [
-  ['\x1f\x8b', (bytes) => through(createGunzip(), bytes)],
-  ['\x28\xb5\x2f\xfd', (bytes) => through(createZstdDecompress(), bytes)],
-  ['\xfd7zXZ', (bytes) => filtered(bytes, 'xz', ['-dc'])],
-  ['BZh', (bytes) => filtered(bytes, 'bzip2', ['-dc'])],
-  // What `dokku postgres:backup` uploads.
-  ['backup/', (bytes) => filtered(bytes, 'tar', ['-xOf', '-', 'backup/export'])],
-];
-
 /** Tells the format by the content. Returns `null` for any other file, and throws if it cannot be unpacked. */
 export async function openDumpFile(file: string): Promise<DumpFile | null> {
-  let open = (): Bytes => createReadStream(file);
-  for (let layers = 0; layers <= LAYER_LIMIT; layers++) {
-    let head = '';
-    for await (const chunk of open()) {
-      head += chunk.toString('latin1');
-      if (head.length >= HEAD_BYTES) break;
-    }
+  for await (const { head, open } of layersOf(file)) {
     if (/^-- (?:MySQL|MariaDB) dump/m.test(head))
       throw new Error('it is a dump of MySQL, which PostgreSQL cannot read');
-    if (/^(?:\xff\xfe|\xfe\xff)/.test(head))
-      throw new Error('it is in UTF-16, as PowerShell’s > writes it; iconv -f UTF-16 -t UTF-8 converts plain SQL');
     if (ARCHIVE.test(head) || SQL.test(head)) return { isArchive: ARCHIVE.test(head), open };
-    const [packed, unpack] = [open, PACKINGS.find(([start]) => head.startsWith(start))?.[1]];
-    if (unpack === undefined) break;
-    open = () => unpack(packed());
   }
   return null;
 }
@@ -55,29 +25,3 @@ export async function openDumpFile(file: string): Promise<DumpFile | null> {
 /** The SQL of an archive, with the statements that create its database. `pg_restore` gets no login. */
 export const sqlOf = (dump: DumpFile, { directory }: Programs, ...argv: readonly string[]): Bytes =>
   filtered(dump.open(), join(directory, 'pg_restore'), ['--create', '--file=-', ...argv]);
-
-function through(stream: NodeJS.ReadWriteStream, bytes: Bytes): Bytes {
-  // The reader of the stream gets the error.
-  pipeline(bytes, stream).catch(() => {});
-  return stream as Bytes;
-}
-
-/** The output of a program that reads `bytes`. Throws with its error output if it fails. */
-async function* filtered(bytes: Bytes, program: string, argv: readonly string[]): AsyncGenerator<Buffer> {
-  const child = spawn(program, argv, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C.UTF-8' } });
-  let [output, unread] = ['', ''];
-  child.stderr.on('data', (chunk: Buffer) => (output = `${output}${chunk.toString()}`.slice(0, STDERR_LIMIT)));
-  child.on('error', () => (output = `the program ${program} is not installed`));
-  const closed = new Promise((resolve) => child.once('close', resolve));
-  // A program may well end before its input does.
-  const fed = pipeline(bytes, child.stdin).catch(({ code = '', message }: NodeJS.ErrnoException) => {
-    if (!/^(?:EPIPE|ERR_STREAM_)/.test(code)) unread = message;
-  });
-  try {
-    yield* child.stdout;
-    const [code] = await Promise.all([closed, fed]);
-    if (code !== 0 || unread !== '') throw new Error(unread || output.trim() || `${program} was ended`);
-  } finally {
-    child.kill();
-  }
-}

@@ -2,20 +2,21 @@ import { join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import { unlinkIfThere } from '../../../system/files.ts';
+import type { Selection } from '../../server/selection.ts';
 import { inSession } from '../connection.ts';
 import { dumpDatabase } from '../dump.ts';
 import { openDump } from '../load.ts';
 import { openByteSession } from '../loading/byte-session.ts';
 import { fillDatabase } from '../loading/fill.ts';
 import { copySettings, createDatabase, type EmptyDatabase, lackingExtension } from './empty-database.ts';
-import type { Selection } from './selection.ts';
 import type { DatabaseDeps, SourceDatabase } from './source.ts';
+import type { ForeignKey, SizedTable } from './survey.ts';
 import { LARGE_OBJECTS } from './survey.ts';
 
 /** A copy of a database on a temporary server. */
 export interface DatabaseCopy extends EmptyDatabase {
   readonly source: SourceDatabase;
-  readonly selection: Selection;
+  readonly selection: Selection<SizedTable, ForeignKey>;
   /** For the programs. */
   readonly access: DatabaseAccess;
   readonly superuserUrl: string;

@@ -1,10 +1,7 @@
 import type { Digest } from '@idunn/kernel';
+import { CATALOG_LIMIT, type Catalog, catalogSchema } from '../../server/catalog.ts';
 import type { Session } from '../port.ts';
 import { createTables } from '../provision.ts';
-import { type Catalog, catalogSchema } from './catalog.ts';
-
-/** How many catalogs a state keeps: those of the releases that were rehearsed last. */
-export const CATALOG_LIMIT = 100;
 
 const REMEMBER = `INSERT INTO idunn.catalog VALUES ($1, $2, $3, clock_timestamp())
   ON CONFLICT (state_id, release) DO UPDATE SET used_at = excluded.used_at RETURNING catalog`;

@@ -1,16 +1,16 @@
 import type { Digest, Timers } from '@idunn/kernel';
+import { compareCatalogs } from '../../server/compare.ts';
+import { bytesOf } from '../../server/selection.ts';
+import { leftOutOf } from '../../server/stages.ts';
 import type { TrialDatabase } from '../../store/server-port.ts';
 import { inSession } from '../connection.ts';
 import { endCopySessions, watchActivity } from './activity.ts';
 import { readCatalog } from './catalog.ts';
-import { compareCatalogs } from './compare.ts';
 import type { DatabaseCopy } from './copy.ts';
 import { silentDifferences } from './differences.ts';
 import { watchForeignTransactions } from './foreign-transactions.ts';
 import { rememberCatalog } from './release-catalogs.ts';
-import { bytesOf } from './selection.ts';
 import { LIVE_SESSION } from './source.ts';
-import { leftOutOf } from './stages.ts';
 
 const TABLES = `SELECT oid::regclass::text AS name,
     query_to_xml(format('SELECT 1 FROM %s LIMIT 1', oid::regclass), false, true, '')::text <> '' AS "hasRows"

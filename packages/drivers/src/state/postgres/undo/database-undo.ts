@@ -1,6 +1,7 @@
 import type { UndoOutlook } from '@idunn/authority';
 import { messageOf, type Outcome, ok, pause, type Timers } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
+import { noRoom } from '../../server/room.ts';
 import type { DatabaseFingerprint } from '../../store/fingerprint.ts';
 import { hasSqlState, identifier, inSession, orRefusal } from '../connection.ts';
 import { lostByDump } from '../dump-losses.ts';
@@ -10,7 +11,7 @@ import type { PostgresServers, Session } from '../port.ts';
 import { majorOf } from '../programs.ts';
 import { copySettings, createLike, dropSide, dropSides, sideDatabaseOf, signalSessions } from '../side-databases.ts';
 import { fingerprintDatabase } from './fingerprint.ts';
-import { noRoom, surveyUndo } from './outlook.ts';
+import { surveyUndo } from './outlook.ts';
 
 /** From this size on, two checkpoints cost less than writing the clone to the WAL as well. */
 const FILE_COPY_BYTES = 64 * 1024 * 1024;

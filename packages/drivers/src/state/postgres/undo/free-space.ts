@@ -1,10 +1,9 @@
-import { readFile, statfs } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
+import { freeIn } from '../../server/room.ts';
 import type { Session } from '../port.ts';
 
 const WHERE = `SELECT pg_backend_pid() AS pid, current_database() AS database,
   pg_relation_filepath('pg_catalog.pg_class') AS path`;
-
-const freeIn = (path: string): Promise<number> => statfs(path).then(({ bavail, bsize }) => bavail * bsize);
 
 /**
  * The free bytes on the disk of the session's database. PostgreSQL has no query for that, so Idunn looks at the

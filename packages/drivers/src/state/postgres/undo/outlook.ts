@@ -1,6 +1,7 @@
 import type { UndoOutlook } from '@idunn/authority';
 import { pause, type Refusal, refusal, type Timers } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
+import { noRoom } from '../../server/room.ts';
 import { identifier } from '../connection.ts';
 import { databaseOf } from '../names.ts';
 import type { Session } from '../port.ts';
@@ -54,9 +55,6 @@ export async function surveyUndo(session: Session, state: StateContract, timers:
     mayClone: !isEmpty && obstacles.length === 0 && (free !== null || bytes <= UNSEEN_LIMIT_BYTES),
   };
 }
-
-export const noRoom = (reason: string): Refusal =>
-  refusal('backup-no-space', reason, { remedy: 'Make room on the disk of the database server.' });
 
 async function lastingSessions(session: Session, database: string, timers: Timers): Promise<readonly Refusal[]> {
   const first = await foreignRolesIn(session, database);

@@ -1,25 +1,40 @@
-import type { DatabaseContents, ForeignKey, SizedTable } from './survey.ts';
-
-/** Which rows a copy gets. Every table is either whole or empty. */
-export interface Selection {
-  readonly copiedBytes: number;
-  /** Largest first. */
-  readonly leftOut: readonly SizedTable[];
-  /** The keys from copied rows to tables that are left out. The copy has them as `NOT VALID`. */
-  readonly dangling: readonly ForeignKey[];
+export interface TableSize {
+  readonly name: string;
+  readonly bytes: number;
+  readonly isReadable: boolean;
 }
 
-export const bytesOf = (tables: readonly SizedTable[]): number => tables.reduce((sum, { bytes }) => sum + bytes, 0);
+export interface TableLink {
+  readonly from: string;
+  readonly to: string;
+  readonly mustBeValid: boolean;
+}
+
+export interface Selectable<Table, Key> {
+  readonly tables: readonly Table[];
+  readonly foreignKeys: readonly Key[];
+}
+
+/** Which rows a copy gets. Every table is either whole or empty. */
+export interface Selection<Table = TableSize, Key = TableLink> {
+  readonly copiedBytes: number;
+  /** Largest first. */
+  readonly leftOut: readonly Table[];
+  /** The keys from copied rows to tables that are left out. The copy has them as `NOT VALID`. */
+  readonly dangling: readonly Key[];
+}
+
+export const bytesOf = (tables: readonly TableSize[]): number => tables.reduce((sum, { bytes }) => sum + bytes, 0);
 
 /**
  * Takes the smallest tables that fit into the limit, which keeps a framework's list of migrations. A table is also left
  * out if one of its keys would dangle and `mustBeValid`.
  */
-export function selectTables(
-  { tables, foreignKeys }: Pick<DatabaseContents, 'tables' | 'foreignKeys'>,
+export function selectTables<Table extends TableSize, Key extends TableLink>(
+  { tables, foreignKeys }: Selectable<Table, Key>,
   limitBytes: number,
-  mustBeValid = (key: ForeignKey): boolean => key.mustBeValid,
-): Selection {
+  mustBeValid = (key: Key): boolean => key.mustBeValid,
+): Selection<Table, Key> {
   const empty = new Set<string>();
   let freeBytes = limitBytes;
   for (const { name, bytes, isReadable } of tables.toSorted((a, b) => a.bytes - b.bytes)) {

@@ -1,15 +1,20 @@
-import { type Clock, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { SecretGrant } from '@idunn/release';
+import type { Clock, Outcome } from '@idunn/kernel';
+import type { SecretGrant, ServerKind } from '@idunn/release';
 import { noServer } from '../../system/secrets/check.ts';
 import { hurried, readSecret, type SecretSources } from '../../system/secrets/gather.ts';
-import { type ConnectionSettings, parseUrl } from './url.ts';
 
 /** After a failure, a secret's command runs again at most this often. */
 const RETRY_MS = 30_000;
 const REMEMBERED_COMMANDS = 10_000;
 
-interface CommandRun {
-  readonly answer: Promise<Outcome<ConnectionSettings>>;
+/** What a URL means to one kind of server. `secret` is its name, for the refusal. */
+interface UrlForm<Settings> {
+  readonly kind: ServerKind;
+  parse(text: string, secret: string): Outcome<Settings>;
+}
+
+interface CommandRun<Settings> {
+  readonly answer: Promise<Outcome<Settings>>;
   readonly atMs: number;
 }
 
@@ -17,22 +22,24 @@ interface CommandRun {
  * Reads Idunn's URLs from their secrets. A file or a stored secret is read at each use. A command may be slow or cost
  * money, so it runs again only for a deployment, or after its URL has failed.
  */
-export class AdminUrls {
+export class AdminUrls<Settings> {
   readonly #sources: SecretSources;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
-  readonly #runs = new Map<string, CommandRun>();
+  readonly #form: UrlForm<Settings>;
+  readonly #runs = new Map<string, CommandRun<Settings>>();
 
-  constructor(sources: SecretSources, clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(sources: SecretSources, clock: Pick<Clock, 'monotonicMs'>, form: UrlForm<Settings>) {
+    this.#form = form;
     this.#sources = sources;
     this.#clock = clock;
   }
 
-  read(secret: SecretGrant): Promise<Outcome<ConnectionSettings>> {
+  read(secret: SecretGrant): Promise<Outcome<Settings>> {
     return this.#runs.get(JSON.stringify(secret))?.answer ?? this.refresh(secret);
   }
 
-  refresh(secret: SecretGrant): Promise<Outcome<ConnectionSettings>> {
-    if (!('command' in secret)) return readUrl(secret, this.#sources);
+  refresh(secret: SecretGrant): Promise<Outcome<Settings>> {
+    if (!('command' in secret)) return readUrl(secret, this.#sources, this.#form);
     const key = JSON.stringify(secret);
     const answer = this.#run(secret, this.#runs.get(key));
     if (this.#runs.size >= REMEMBERED_COMMANDS) this.#runs.clear();
@@ -46,21 +53,22 @@ export class AdminUrls {
   }
 
   /** The last URL outlives a failure of the command, so that a vault's outage blocks no restart (I9). */
-  async #run(secret: SecretGrant, last: CommandRun | undefined): Promise<Outcome<ConnectionSettings>> {
+  async #run(secret: SecretGrant, last: CommandRun<Settings> | undefined): Promise<Outcome<Settings>> {
     const known = await last?.answer;
-    const read = await readUrl(known?.ok ? hurried(secret) : secret, this.#sources);
+    const read = await readUrl(known?.ok ? hurried(secret) : secret, this.#sources, this.#form);
     return read.ok || !known?.ok ? read : known;
   }
 }
 
-async function readUrl(secret: SecretGrant, sources: SecretSources): Promise<Outcome<ConnectionSettings>> {
+async function readUrl<Settings>(
+  secret: SecretGrant,
+  sources: SecretSources,
+  form: UrlForm<Settings>,
+): Promise<Outcome<Settings>> {
   const read = await readSecret(secret, sources);
   if (!read.ok) {
     if (read.refusal.code !== 'secret-not-set' || !('storedFor' in secret)) return read;
-    return noServer(secret.storedFor, secret.name);
+    return noServer(secret.storedFor, secret.name, form.kind);
   }
-  const settings = parseUrl(read.value.toString());
-  if (settings !== null) return ok(settings);
-  const form = 'postgresql://USER:PASSWORD@HOST:PORT/DATABASE';
-  return refused(refusal('postgres-unfit', `The secret ${secret.name} is not a URL of the form ${form}.`));
+  return form.parse(read.value.toString(), secret.name);
 }

@@ -1,6 +1,6 @@
-const INTEGERS = ['smallint', 'integer', 'bigint'];
+const INTEGERS = ['tinyint', 'smallint', 'mediumint', 'integer', 'bigint'];
 
-/** Splits a type as `format_type` prints it, such as `numeric(10,2)`. */
+/** Splits a type as PostgreSQL prints it, such as `numeric(10,2)`. */
 function parse(type: string): { readonly base: string; readonly size: number; readonly scale: number } {
   const [modifier = '', size = 'Infinity', scale = '0'] = /\((\d+)(?:,(-?\d+))?\)/.exec(type) ?? [];
   const base = type === 'text' ? 'character varying' : type.replace(modifier, '');
@@ -16,6 +16,6 @@ export function widens(from: string, to: string): boolean {
   if (old.base !== next.base) return false;
   // Six digits are the most that a time has, and the default.
   if (/^(?:time|timestamp|interval)\b/.test(old.base)) return next.size >= Math.min(old.size, 6);
-  if (!['character varying', 'bit varying', 'numeric'].includes(old.base)) return false;
+  if (!['character varying', 'bit varying', 'numeric', 'varchar', 'decimal'].includes(old.base)) return false;
   return next.size === Infinity || (next.scale >= old.scale && next.size - next.scale >= old.size - old.scale);
 }

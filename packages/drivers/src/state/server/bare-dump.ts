@@ -5,18 +5,21 @@ import type { VerifiedBackup } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { restoringOnly } from '../backups/stores.ts';
-import { openDumpFile } from './loading/formats.ts';
 
 /** Describes a database's dump that Idunn did not write. Returns `null` for any other file. */
-export async function readBareDump(file: string, state: StateContract): Promise<Outcome<VerifiedBackup> | null> {
+export async function readBareDump(
+  file: string,
+  state: StateContract,
+  format: { readonly command: string; readonly open: (file: string) => Promise<object | null> },
+): Promise<Outcome<VerifiedBackup> | null> {
   const status = await stat(file).catch(() => null);
   if (status?.isFile() !== true) return null;
   try {
-    if ((await openDumpFile(file)) === null) return null;
+    if ((await format.open(file)) === null) return null;
   } catch (error) {
     // What the system or zlib cannot read may be a backup, and is explained when that is verified.
     if (error instanceof Error && 'code' in error) return null;
-    const remedy = 'Restore what pg_dump -Fc -f app.dump DATABASE_URL writes, or unpack or convert the file first.';
+    const remedy = `Restore what ${format.command} writes, or unpack or convert the file first.`;
     return refused(refusal('backup-not-accepted', `${file} cannot be read: ${messageOf(error)}.`, { remedy }));
   }
   const hash = createHash('sha256');

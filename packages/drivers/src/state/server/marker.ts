@@ -1,18 +1,17 @@
 import { randomUUID } from 'node:crypto';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { OwnerClaim } from '@idunn/authority';
 import { messageOf, type Outcome, ok, readPlainFile, refusal, refused, syncToDisk } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
+import { type StateContract, serverStoreOf } from '@idunn/release';
 import { z } from 'zod';
-import type { StateDatabase } from './access.ts';
-import { describe, type ServerRow } from './row.ts';
 
 const LARGEST_MARKER_BYTES = 4_096;
 
 /** Records in the state root which database the state has, since an empty server cannot say what it lacks (I15). */
 const markerSchema = z.object({
-  schema: z.literal('idunn.postgres-marker/v1'),
+  schema: z.enum(['idunn.postgres-marker/v1', 'idunn.mysql-marker/v1']),
   /** Of the server's row. */
   identity: z.string(),
   /** The highest epoch of the server's claim. */
@@ -22,7 +21,20 @@ const markerSchema = z.object({
 });
 export type DatabaseMarker = z.infer<typeof markerSchema>;
 
-const fileOf = ({ root }: StateContract): string => join(root, `${OWN_FILES}postgres.json`);
+/** What a server knows of a state. */
+export interface KnownState {
+  readonly identity: string;
+  readonly claim: OwnerClaim | null;
+  readonly database: 'present' | 'replaced' | 'missing';
+}
+
+function storeOf(state: StateContract) {
+  const store = serverStoreOf(state);
+  if (store === undefined) throw new TypeError(`the state ${state.stateId} has no server`);
+  return store;
+}
+
+const fileOf = (state: StateContract): string => join(state.root, `${OWN_FILES}${storeOf(state).kind}.json`);
 
 const unusable = (state: StateContract, why: string): Outcome<never> =>
   refused(refusal('store-unusable', `${fileOf(state)} cannot be used: ${why}.`));
@@ -39,11 +51,11 @@ export async function readMarker(state: StateContract): Promise<Outcome<Database
 /** Replaces the marker atomically and durably. `replaceFile` would follow a link that the program has planted. */
 export async function writeMarker(
   state: StateContract,
-  { identity, claim }: Pick<ServerRow, 'identity' | 'claim'>,
+  { identity, claim }: Pick<KnownState, 'identity' | 'claim'>,
   tried: string | null,
 ): Promise<Outcome<'written'>> {
   const marker: DatabaseMarker = {
-    schema: 'idunn.postgres-marker/v1',
+    schema: `idunn.${storeOf(state).kind}-marker/v1`,
     identity,
     epoch: claim?.highestEpoch ?? 0,
     tried,
@@ -63,11 +75,16 @@ export async function writeMarker(
 export const removeMarker = (state: StateContract): Promise<void> => rm(fileOf(state), { force: true });
 
 /** What has happened to the marker's database, or `null` if the server still has it. */
-export function lackOf(db: StateDatabase, marker: DatabaseMarker, row: ServerRow | null): string | null {
-  const database = `the ${describe(db)}`;
+export function lackOf(
+  state: StateContract,
+  name: string,
+  marker: DatabaseMarker,
+  row: KnownState | null,
+): string | null {
+  const database = `the ${name}`;
   if (row?.identity !== marker.identity) {
     const what = row === null ? 'is unknown there' : 'is another one';
-    return `${database} ${what} (does the secret ${db.store.secret.name} name the right server?)`;
+    return `${database} ${what} (does the secret ${storeOf(state).secret.name} name the right server?)`;
   }
   if (row.database === 'missing') return `${database} was dropped`;
   if (row.database === 'replaced') return `${database} was replaced by one that Idunn did not create`;
@@ -75,5 +92,5 @@ export function lackOf(db: StateDatabase, marker: DatabaseMarker, row: ServerRow
 }
 
 /** Whether the server has gone back in time, as after a point-in-time recovery. */
-export const isEarlierCopy = (marker: DatabaseMarker, row: ServerRow): boolean =>
+export const isEarlierCopy = (marker: DatabaseMarker, row: KnownState): boolean =>
   row.identity === marker.identity && row.database === 'present' && (row.claim?.highestEpoch ?? 0) < marker.epoch;

@@ -1,0 +1,155 @@
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { DatabaseAccess } from '@idunn/authority';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Bytes } from '../server/packings.ts';
+import type { ServerPlaces } from '../server/temporary.ts';
+import type { LoadedDump } from '../store/server-port.ts';
+import type { MysqlDatabase } from './access.ts';
+import { hasErrno, openSession, quote, withSession } from './connection.ts';
+import { runDump, tablesOf } from './dump.ts';
+import { remedyFor } from './faults.ts';
+import { loadBeside } from './load.ts';
+import { openLogin } from './logins.ts';
+import { placeLoaded } from './place.ts';
+import { findMysqlProgram, type MysqlProgram, type MysqlVersion, versionOf } from './programs.ts';
+import { sidesOf } from './restore.ts';
+import { collationOf, createDatabase } from './row.ts';
+import { statementsOf } from './statements.ts';
+import { type MysqlSettings, startTemporary } from './temporary-server.ts';
+import { programUrl } from './url.ts';
+
+/** What decides whether a statement is accepted, and what it makes. */
+const STRICTNESS = `sql_mode character_set_server collation_server lower_case_table_names innodb_strict_mode old_mode
+  explicit_defaults_for_timestamp sql_require_primary_key sql_generate_invisible_primary_key max_allowed_packet
+  default_storage_engine innodb_default_row_format innodb_force_primary_key transaction_isolation group_concat_max_len
+  character_set_collations restrict_fk_on_non_standard_key enforce_gtid_consistency`.split(/\s+/);
+const ZONE_TABLES = ['', '_name', '_transition', '_transition_type'].map((end) => `time_zone${end}`);
+/** Rows take about the room of their dump, and indexes as much again. */
+const DISK_FACTOR = 2;
+/** The disk or the memory is full. */
+const NO_ROOM = [3, 1021, 1037, 1041, 1114];
+
+export interface CopyDeps {
+  readonly places: ServerPlaces;
+  /** The `PATH` on which to look for the server's programs. */
+  readonly path: string | undefined;
+}
+
+/** What a temporary server takes over from a live one. */
+export interface Likeness {
+  readonly version: MysqlVersion;
+  readonly server: MysqlProgram;
+  readonly settings: MysqlSettings;
+  readonly collation: string;
+  /** Set for a live server. With `hasZones`, it knows time zones by name. */
+  readonly live?: { readonly dump: MysqlProgram; readonly zone: string; readonly hasZones: boolean };
+}
+
+export async function likenessOf(db: MysqlDatabase, path: string | undefined): Promise<Outcome<Required<Likeness>>> {
+  const version = await versionOf(db.session);
+  if (!version.ok) return version;
+  const server = await findMysqlProgram('server', version.value, path);
+  if (!server.ok) return server;
+  const dump = await findMysqlProgram('dump', version.value, path);
+  if (!dump.ok) return dump;
+  const rows = await db.session.query<{ Variable_name: string; Value: string }>('SHOW GLOBAL VARIABLES');
+  const all = new Map(rows.map((row) => [row.Variable_name, row.Value]));
+  const settings = Object.fromEntries([...all].filter(([name]) => STRICTNESS.includes(name)));
+  // Only then does the binary log make the server refuse anything.
+  if (all.get('log_bin') === 'ON' && all.get('log_bin_trust_function_creators') === 'OFF') settings['log_bin'] = 'ON';
+  const zones = await db.session.query('SELECT 1 FROM mysql.time_zone_name LIMIT 1').catch(() => []);
+  const live = { dump: dump.value, zone: all.get('time_zone') ?? 'SYSTEM', hasZones: zones.length > 0 };
+  return ok({ version: version.value, server: server.value, settings, collation: await collationOf(db), live });
+}
+
+/** A temporary server with the state's database, which is still empty. `undo` ends it. */
+export async function emptyCopy(
+  source: MysqlDatabase,
+  { server, settings, collation, live }: Likeness,
+  context: Parameters<typeof startTemporary>[0],
+) {
+  const { undo, signal } = context;
+  const { admin, scratch } = await startTemporary(context, server, settings);
+  const session = undo.adopt(await openSession(admin, { signal }), (open) => open.close());
+  const db: MysqlDatabase = { ...source, admin, session };
+  await createDatabase(db, db.name, collation);
+  if (live?.hasZones) {
+    const file = join(scratch, 'zones');
+    const words = ['--compact', '--no-create-info', '--skip-lock-tables', '--skip-triggers', 'mysql', ...ZONE_TABLES];
+    await runDump(source, live.dump, { file, words, signal });
+    await withSession({ ...admin, database: 'mysql' }, async (own) => {
+      for await (const { text } of statementsOf(createReadStream(file))) await own.query(text);
+    });
+  }
+  if (live) await session.query('SET GLOBAL time_zone = ?', [live.zone]).catch(() => {});
+  return {
+    db,
+    scratch,
+    /** Takes the way of a restore, with its privileges. So a dump that loads here would serve as an undo. */
+    async fill(scripts: readonly Bytes[]): Promise<DatabaseAccess> {
+      const { incoming, replaced } = sidesOf(db.name, 'copy');
+      if (scripts.length > 0)
+        await loadBeside(db, incoming, scripts, signal).then(() => placeLoaded(db, incoming, replaced));
+      return { url: programUrl(await openLogin(db, 'app')), socket: admin.socket };
+    },
+  };
+}
+
+/** `ServerStorePort.onLoadedDump`, once the live server has answered. */
+export async function withLoadedDump<T>(
+  { places }: CopyDeps,
+  { source, likeness, file }: Readonly<{ source: MysqlDatabase; likeness: Likeness; file: string | null }>,
+  signal: AbortSignal,
+  work: (loaded: LoadedDump) => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
+  const [neededBytes, freeBytes] = [file ? (await stat(file)).size * DISK_FACTOR : 0, await places.freeBytes()];
+  if (neededBytes > freeBytes)
+    return refused(refusal('backup-no-space', `Its database needs about ${neededBytes} bytes; ${freeBytes} are free.`));
+  await using undo = new AsyncDisposableStack();
+  const { db, fill } = await emptyCopy(source, likeness, { places, undo, signal });
+  const access = await fill(file === null ? [] : [createReadStream(file)]).then(ok, (error: unknown) => {
+    const code = hasErrno(error, ...NO_ROOM) ? 'backup-no-space' : 'backup-damaged';
+    return refused(refusal(code, `Its database does not load: ${messageOf(error)}.`));
+  });
+  if (!access.ok) return access;
+  const rows: Record<string, number> = {};
+  for (const { name } of await tablesOf(db)) {
+    const [row] = await db.session.query<{ n: number }>(`SELECT COUNT(*) AS n FROM ${quote(db.name)}.${quote(name)}`);
+    rows[`${db.storeId}/${name}`] = row?.n ?? 0;
+  }
+  const { username, password } = new URL(access.value.url);
+  const login = { MYSQL_UNIX_PORT: db.admin.socket ?? '', MYSQL_USER: username, MYSQL_PWD: password };
+  return await work({
+    access: access.value,
+    rows,
+    warnings: [],
+    open: async () => ({ ...login, MYSQL_DATABASE: db.name }),
+  });
+}
+
+/** `ServerStorePort.onEmptyDatabase`. No live server is asked, so this is the newest that the machine has. */
+export async function withEmptyDatabase<T>(
+  { places, path }: CopyDeps,
+  source: MysqlDatabase,
+  signal: AbortSignal,
+  work: (access: DatabaseAccess) => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
+  const newest = (product: MysqlVersion['product']) =>
+    findMysqlProgram('server', { product, major: 99, minor: 0 }, path);
+  const server = await newest('MySQL').then((found) => (found.ok ? found : newest('MariaDB')));
+  if (!server.ok) return refused({ ...server.refusal, reason: 'This machine has no server of MySQL or MariaDB.' });
+  await using undo = new AsyncDisposableStack();
+  const likeness = { version: server.value, server: server.value, settings: {}, collation: 'utf8mb4_unicode_ci' };
+  const access = await emptyCopy(source, likeness, { places, undo, signal })
+    .then(({ fill }) => fill([]))
+    .then(ok, (error: unknown) => copyFailed(error, signal));
+  return access.ok ? await work(access.value) : access;
+}
+
+export function copyFailed(error: unknown, signal: AbortSignal): Outcome<never> {
+  const because = signal.aborted ? 'it was withdrawn' : messageOf(error);
+  const [reason, remedy] = [`The rehearsal on a copy of the database stopped: ${because}.`, remedyFor(because)];
+  return refused(refusal('mysql-copy-failed', reason, remedy === null ? {} : { remedy }));
+}

@@ -1,0 +1,16 @@
+export const TRUST_CREATORS =
+  'With its binary log on, the server lets only administrators create triggers and functions. As one, run ' +
+  'SET PERSIST log_bin_trust_function_creators = 1, or set that in the server’s configuration.';
+
+const KNOWN: readonly (readonly [RegExp, string])[] = [
+  [/log_bin_trust_function_creators/, TRUST_CREATORS],
+  [
+    /need \(at least one of\) the SUPER/,
+    'The service’s login owns only its database. Leave DEFINER and SET GLOBAL out.',
+  ],
+  [/Unknown collation/, 'MySQL and MariaDB have different collations. Use the server that the data was made for.'],
+  [/max_allowed_packet/, 'Raise max_allowed_packet on the server.'],
+];
+
+/** The remedy for the output of a migration or a load that shows a known fault, or `null`. */
+export const remedyFor = (output: string): string | null => KNOWN.find(([sign]) => sign.test(output))?.[1] ?? null;

@@ -1,0 +1,149 @@
+import type { LeasePort, LeaseRows, OwnerClaim, SwapAnswer, SwapRequest } from '@idunn/authority';
+import { absent, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { claimOfBoth, noteClaim } from '../server/claims.ts';
+import { unknownAfter } from '../server/evidence.ts';
+import { lackOf, readMarker, writeMarker } from '../server/marker.ts';
+import type { SqliteLease } from '../sqlite-lease/driver.ts';
+import { describeDatabase, MysqlAccess, type MysqlDatabase, type MysqlOptions } from './access.ts';
+import { lockOut, openLogin } from './logins.ts';
+import { claimRow, createDatabase, ensureRow, ownRow, readRow, setRow } from './row.ts';
+
+/** Adds MySQL to a lease on files. The lease stays in its file, and the server's login follows it. */
+export function withMysql(
+  files: SqliteLease,
+  options: MysqlOptions,
+): { readonly lease: SqliteLease; readonly mysql: MysqlAccess } {
+  const access = new MysqlAccess(options);
+  const server = serverLease(files, access);
+  const of = (state: StateContract): ServerLease => (state.mysql === undefined ? files : server);
+  const lease: SqliteLease = {
+    prepare: (state) => of(state).prepare(state),
+    read: (state) => of(state).read(state),
+    swap: (state, request) => of(state).swap(state, request),
+    adopt: (state, epoch) => of(state).adopt(state, epoch),
+    look: (state) => of(state).look(state),
+    mark: (state, marking) => of(state).mark(state, marking),
+    readClaim: (state) => of(state).readClaim(state),
+    writeClaim: (state, claim, over) => of(state).writeClaim(state, claim, over),
+    exchange: (state, request) => of(state).exchange(state, request),
+    writeNonce: (state, nonce) => files.writeNonce(state, nonce),
+    sync: (state) => files.sync(state),
+    finishExchange: (state, request) => files.finishExchange(state, request),
+    release: (state) => files.release(state),
+    close: () => access.close().then(() => files.close()),
+  };
+  return { lease, mysql: access };
+}
+
+type ServerLease = Omit<SqliteLease, 'writeNonce' | 'sync' | 'finishExchange' | 'release' | 'close'>;
+
+const serverLease = (files: SqliteLease, access: MysqlAccess): ServerLease => ({
+  prepare: (state) => access.inTurn(state, (db) => prepare(db, files)),
+  async read(state) {
+    // The lease file may be older than the database. Its epochs must not make a new one pass for one that has served.
+    const marker = await readMarker(state);
+    return marker.ok && marker.value === null ? absent : files.read(state);
+  },
+  async swap(state, request) {
+    const answer = await access.inTurn(state, (db) => swap(db, files, request));
+    if (answer.ok) return answer.value;
+    if (answer.refusal.code === 'fence-not-proven') return { kind: 'busy', store: state.mysql?.id ?? '' };
+    // A service can be stopped without its server. The next grant ends what is left.
+    return request.to.activation === null ? files.swap(state, request) : unknownAfter(answer.refusal);
+  },
+  adopt: (state, epoch) =>
+    access.inTurn(state, async (db) => {
+      const rows = await files.adopt(state, epoch);
+      const row = rows.ok ? await ensureRow(db) : rows;
+      const accepted = row.ok ? await setRow(db, { claim: null }).then(() => accept(db)) : row;
+      return accepted.ok ? rows : accepted;
+    }),
+  async look(state) {
+    const sight = await files.look(state);
+    if (sight.kind !== 'seen') return sight;
+    const lack = await access.use(state, whatLacks);
+    if (!lack.ok) return unknownAfter(lack.refusal);
+    if (lack.value === null) return sight;
+    return seen({ ...sight.value, lacks: [...sight.value.lacks, lack.value], lacksDatabase: true });
+  },
+  async mark(state, marking) {
+    const id = await files.mark(state, marking);
+    const accepted = id.ok && (marking === 'accept' || marking === 'anew') ? await access.inTurn(state, accept) : id;
+    return accepted.ok ? id : accepted;
+  },
+  async readClaim(state) {
+    const both = await access.use(state, async (db) =>
+      ok(claimOfBoth(db.fleet, (await readRow(db))?.claim ?? null, await files.readClaim(state))),
+    );
+    return both.ok ? both.value : unknownAfter(both.refusal);
+  },
+  writeClaim: (state, claim, read) =>
+    access.inTurn(state, async (db) => {
+      const over = await claimServer(db, files, claim, read);
+      return over.ok ? files.writeClaim(state, claim, over.value) : over;
+    }),
+  exchange: (state, request) =>
+    access.inTurn(state, async (db) => {
+      const over = await claimServer(db, files, request.claim, request.over);
+      if (!over.ok) return over;
+      const accepted = await accept(db);
+      return accepted.ok ? files.exchange(state, { ...request, over: over.value }) : accepted;
+    }),
+});
+
+async function claimServer(db: MysqlDatabase, files: LeasePort, claim: OwnerClaim, over: OwnerClaim | null) {
+  const claimed = await claimRow(db, claim, over);
+  return claimed.ok ? ok(await noteClaim(db.state, files, claim, over)) : claimed;
+}
+
+/** What has happened to the database that the state had (I15), or `null`. */
+async function whatLacks(db: MysqlDatabase): Promise<Outcome<string | null>> {
+  // The marker is written after the row, so it is read before it.
+  const marker = await readMarker(db.state);
+  if (!marker.ok) return marker;
+  return ok(marker.value && lackOf(db.state, describeDatabase(db), marker.value, await readRow(db)));
+}
+
+/** Whatever the server holds now becomes the state's database. A missing one is created empty. */
+async function accept(db: MysqlDatabase): Promise<Outcome<unknown>> {
+  const row = await ensureRow(db);
+  if (!row.ok) return row;
+  if (row.value.database === 'missing') await createDatabase(db);
+  return writeMarker(db.state, row.value, null);
+}
+
+async function prepare(db: MysqlDatabase, files: LeasePort): Promise<Outcome<LeaseRows>> {
+  const rows = await files.prepare(db.state);
+  const marker = rows.ok ? await readMarker(db.state) : rows;
+  if (!marker.ok) return marker;
+  const lack =
+    marker.value === null ? await accept(db).then((done) => (done.ok ? ok(null) : done)) : await whatLacks(db);
+  if (!lack.ok) return lack;
+  return lack.value === null
+    ? rows
+    : refused(refusal('store-missing', `The store ${db.storeId} is gone: ${lack.value}.`));
+}
+
+/**
+ * The server finishes a statement even after its program is gone, so the old sessions end before the grant (I1). The
+ * file moves last: once it names the new holder, nobody calls this again.
+ */
+async function swap(db: MysqlDatabase, files: LeasePort, request: SwapRequest): Promise<Outcome<SwapAnswer>> {
+  const { from, to, deadlineMs } = request;
+  const rows = await files.read(db.state);
+  if (rows.kind === 'unknown') return ok(rows);
+  const [held] = rows.kind === 'seen' ? Object.values(rows.value) : [];
+  if (held?.epoch === from.epoch && held.activation === from.activation) {
+    const row = await ownRow(db);
+    if (row.ok && row.value?.isPlacing)
+      return refused(refusal('restore-unfinished', `A restore of the ${describeDatabase(db)} is half done.`));
+    const locked = row.ok ? await lockOut(db, 'app', deadlineMs) : row;
+    if (!locked.ok) return locked;
+    if (to.activation !== null) {
+      await setRow(db, { state_schema: to.stateSchema });
+      await openLogin(db, 'app', db.passwordOf(to.activation));
+    }
+  }
+  return ok(await files.swap(db.state, request));
+}

@@ -1,0 +1,97 @@
+import type { Session } from '../server/session.ts';
+import type { MysqlDatabase } from './access.ts';
+import { quote, withSession } from './connection.ts';
+import { openLogin } from './logins.ts';
+import { createDatabase } from './row.ts';
+
+/** A statement that makes a view or a stored program, after the `SET` that it needs. */
+export interface StoredStatement {
+  readonly settings: string;
+  readonly statement: Buffer;
+}
+
+/** The table of those statements. It moves in the rename of the tables, so its place shows whether that has happened. */
+export const PROGRAMS = 'idunn$programs';
+
+/** Events come first, so that none runs on half of the rest. A package takes its body with it. */
+const OBJECTS = [
+  "SELECT 'EVENT' AS kind, EVENT_NAME AS name FROM information_schema.EVENTS WHERE EVENT_SCHEMA = ?",
+  "SELECT 'TRIGGER' AS kind, TRIGGER_NAME AS name FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = ?",
+  "SELECT 'VIEW' AS kind, TABLE_NAME AS name FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ?",
+  'SELECT ROUTINE_TYPE AS kind, ROUTINE_NAME AS name FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = ?',
+];
+
+const inside = (database: string, name: string): string => `${quote(database)}.${quote(name)}`;
+
+export async function dropPrograms(session: Session, database: string): Promise<void> {
+  for (const query of OBJECTS) {
+    for (const { kind, name } of await session.query<{ kind: string; name: string }>(query, [database])) {
+      const mode = kind.startsWith('PACKAGE') ? 'SET STATEMENT sql_mode = ORACLE FOR ' : '';
+      await session.query(`${mode}DROP ${kind} IF EXISTS ${inside(database, name)}`);
+    }
+  }
+}
+
+export async function keepPrograms(session: Session, database: string, programs: readonly StoredStatement[]) {
+  const table = inside(database, PROGRAMS);
+  await session.query(`CREATE TABLE ${table} (n int PRIMARY KEY, settings text, statement longblob) ENGINE = InnoDB`);
+  for (const [n, { settings, statement }] of programs.entries())
+    await session.query(`INSERT INTO ${table} VALUES (?, ?, ?)`, [n, settings, statement]);
+}
+
+export async function tablesIn(session: Session, database: string): Promise<readonly string[]> {
+  const query =
+    "SELECT TABLE_NAME AS name FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND TABLE_TYPE <> 'VIEW'";
+  return (await session.query<{ name: string }>(query, [database])).map(({ name }) => name);
+}
+
+/**
+ * Makes what `loadBeside` has loaded the content of the state's database, and moves the old tables to `replaced`. MySQL
+ * cannot rename a database, so one statement renames all tables. A repeat finishes an interrupted call.
+ */
+export async function placeLoaded(db: MysqlDatabase, incoming: string, replaced: string): Promise<void> {
+  const { session, name } = db;
+  for (const database of [name, replaced]) await createDatabase(db, database);
+  await dropPrograms(session, name);
+  const loaded = await tablesIn(session, incoming);
+  if (loaded.includes(PROGRAMS)) {
+    const move = (table: string, from: string, to: string) => `${inside(from, table)} TO ${inside(to, table)}`;
+    const out = (await tablesIn(session, name)).map((table) => move(table, name, replaced));
+    const into = loaded.map((table) => move(table, incoming, table === PROGRAMS ? replaced : name));
+    await session.query(`RENAME TABLE ${[...out, ...into].join(', ')}`);
+  }
+  await mendSequences(db, incoming);
+  const programs = await session.query<StoredStatement>(`SELECT * FROM ${inside(replaced, PROGRAMS)} ORDER BY n`);
+  // As the service's login, which so becomes the definer. The statements are a dump's, and get no more than that.
+  await withSession(await openLogin(db, 'app'), (own) => replay(own, programs), { sendsBytes: true });
+}
+
+/** In MariaDB, a column's default keeps naming the database in which its sequence was made. */
+async function mendSequences(db: MysqlDatabase, incoming: string): Promise<void> {
+  const { session, name } = db;
+  const query = `SELECT TABLE_NAME AS \`table\`, COLUMN_NAME AS \`column\`, COLUMN_DEFAULT AS value
+    FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ? AND COLUMN_DEFAULT LIKE ?`;
+  const found = await session.query<Record<'table' | 'column' | 'value', string>>(query, [name, `%\`${incoming}\`.%`]);
+  if (found.length === 0) return;
+  await withSession(await openLogin(db, 'app'), async (own) => {
+    for (const { table, column, value } of found) {
+      const mended = value.replaceAll(`${quote(incoming)}.`, '');
+      await own.query(`ALTER TABLE ${quote(table)} ALTER ${quote(column)} SET DEFAULT (${mended})`);
+    }
+  });
+}
+
+/** An old dump stands a table in for each view at first. Here a view waits for the one that it reads instead. */
+async function replay(session: Session, programs: readonly StoredStatement[]): Promise<void> {
+  const failed: { readonly program: StoredStatement; readonly error: unknown }[] = [];
+  for (const program of programs) {
+    await session.query(program.settings);
+    await session.query(program.statement.toString('latin1')).catch((error) => failed.push({ program, error }));
+  }
+  if (failed.length === 0) return;
+  if (failed.length === programs.length) throw failed[0]?.error;
+  await replay(
+    session,
+    failed.map(({ program }) => program),
+  );
+}

@@ -1,0 +1,82 @@
+import { realpath } from 'node:fs/promises';
+import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { runProgram } from '@idunn/kernel/postgres';
+import type { Session } from '../server/session.ts';
+import { mysqlDirectories } from './directories.ts';
+import { type MysqlAddress, tlsModeOf } from './url.ts';
+
+/** A product and its series, such as 10.11. */
+export interface MysqlVersion {
+  readonly product: 'MySQL' | 'MariaDB';
+  readonly major: number;
+  readonly minor: number;
+}
+
+export interface MysqlProgram extends MysqlVersion {
+  readonly file: string;
+}
+
+const NAMES = {
+  MySQL: { server: 'mysqld', dump: 'mysqldump', client: 'mysql' },
+  MariaDB: { server: 'mariadbd', dump: 'mariadb-dump', client: 'mariadb' },
+} as const;
+/** From these on, `RENAME TABLE` is atomic even in a crash, which a restore relies on. */
+const OLDEST = { MySQL: { major: 8, minor: 0 }, MariaDB: { major: 10, minor: 6 } } as const;
+/** MariaDB's clients print a version of their own before the product's. */
+const VERSION = /(\d+)\.(\d+)\.\d+(?:-\d+)?-MariaDB|^(?!.*MariaDB).*?\b(\d+)\.(\d+)\.\d+/;
+
+const rank = ({ major, minor }: Pick<MysqlVersion, 'major' | 'minor'>): number => major * 1_000 + minor;
+export const titleOf = ({ product, major, minor }: MysqlVersion): string => `${product} ${major}.${minor}`;
+
+function parseVersion(text: string): MysqlVersion | null {
+  const [all, maria, mariaMinor, major, minor] = VERSION.exec(text) ?? [];
+  if (all === undefined) return null;
+  return { product: maria ? 'MariaDB' : 'MySQL', major: Number(maria ?? major), minor: Number(mariaMinor ?? minor) };
+}
+
+export async function versionOf(session: Session): Promise<Outcome<MysqlVersion>> {
+  const [row] = await session.query<{ version: string }>('SELECT VERSION() AS version');
+  const version = parseVersion(row?.version ?? '');
+  if (version !== null && rank(version) >= rank(OLDEST[version.product])) return ok(version);
+  return refused(refusal('mysql-unfit', `The server has version ${row?.version}, which is too old.`));
+}
+
+/** The program of the server's product and series, or else the next newer one, or else the newest. */
+export async function findMysqlProgram(
+  role: 'server' | 'dump' | 'client',
+  wanted: MysqlVersion,
+  path: string | undefined,
+): Promise<Outcome<MysqlProgram>> {
+  const name = NAMES[wanted.product][role];
+  const links = (await mysqlDirectories(path)).flatMap((directory) => findProgram(name, directory) ?? []);
+  const others: MysqlProgram[] = [];
+  for (const file of new Set(await Promise.all(links.map((link) => realpath(link))))) {
+    const output = await runProgram(file, ['--no-defaults', '--version'], { deadlineMs: 30_000 }).catch(() => '');
+    const version = parseVersion(output.replace(file, ''));
+    if (version?.product !== wanted.product) continue;
+    if (rank(version) === rank(wanted)) return ok({ ...version, file });
+    others.push({ ...version, file });
+  }
+  others.sort((a, b) => rank(a) - rank(b));
+  const nearest = others.find((one) => rank(one) > rank(wanted)) ?? others.at(-1);
+  if (nearest !== undefined) return ok(nearest);
+  const lacking = `${wanted.product.toLowerCase()}-${role === 'server' ? 'server' : 'client'}`;
+  const remedy = `Install the package ${lacking}, or put the directory of ${name} on the daemon’s PATH.`;
+  return refused(refusal('mysql-programs-missing', `This machine lacks ${name} of ${titleOf(wanted)}.`, { remedy }));
+}
+
+/** How a client program reaches a server. The password is in its environment, and never in an argument. */
+export function clientWords({ product }: MysqlVersion, address: MysqlAddress) {
+  const { host, port, user, password, authority } = address;
+  const mode = tlsModeOf(address);
+  // MariaDB's clients can demand TLS only by verifying the certificate.
+  const verifies = mode.startsWith('VERIFY') ? '' : 'skip-';
+  const ofMariadb = mode === 'DISABLED' ? ['--skip-ssl'] : ['--ssl', `--${verifies}ssl-verify-server-cert`];
+  const argv = [
+    ...['--no-defaults', '--protocol=tcp', `--host=${host}`, `--port=${port}`, `--user=${user}`],
+    ...(product === 'MariaDB' ? ofMariadb : [`--ssl-mode=${mode}`, '--get-server-public-key']),
+    ...(authority && verifies === '' ? [`--ssl-ca=${authority}`] : []),
+    '--default-character-set=utf8mb4',
+  ];
+  return { argv, variables: { MYSQL_PWD: password } };
+}

@@ -1,0 +1,123 @@
+import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import type { ServerRestore } from '../store/server-port.ts';
+import { describeDatabase, type MysqlAccess, type MysqlDatabase } from './access.ts';
+import { quote } from './connection.ts';
+import { remedyFor } from './faults.ts';
+import { loadBeside, openMysqlDump } from './load.ts';
+import { dropLogin, ROLES, shortDigest, userOf } from './logins.ts';
+import { PROGRAMS, placeLoaded, tablesIn } from './place.ts';
+import { dropSides, ensureRow, ownRow, readRow, setRow } from './row.ts';
+
+/** A transaction that has rested or run for so long will probably outlast a wait for its tables. */
+const LONG_SECONDS = 5;
+/** How long to wait for the statement of a daemon that has died. */
+const TURN_SECONDS = 60;
+
+export const sidesOf = (name: string, id: string) =>
+  ({ incoming: `${name}_incoming_${shortDigest(id)}`, replaced: `${name}_replaced_${shortDigest(id)}` }) as const;
+
+/** Refuses while somebody else's transaction would block a change of the tables. Without `PROCESS`, Idunn sees none. */
+export async function whyBusy(db: MysqlDatabase): Promise<Refusal | null> {
+  const query = `SELECT ID AS id, USER AS user FROM information_schema.INNODB_TRX
+    JOIN information_schema.PROCESSLIST ON ID = trx_mysql_thread_id WHERE DB = ? AND USER NOT IN (?) AND TIME >= ?`;
+  const own = [db.admin.user, ...ROLES.map((role) => userOf(db, role))];
+  const [other] = await db.session
+    .query<{ id: number; user: string }>(query, [db.name, own, LONG_SECONDS])
+    .catch(() => []);
+  if (other === undefined) return null;
+  const remedy = `Let it end, or run KILL ${other.id} as an administrator.`;
+  return refusal('mysql-busy', `${other.user} has a transaction open in the ${describeDatabase(db)}.`, { remedy });
+}
+
+/** Drops what was loaded for restores that never committed. */
+export async function dropIncoming(db: MysqlDatabase): Promise<Outcome<unknown>> {
+  const row = await readRow(db);
+  if (row === null || row.isPlacing) return ok(null);
+  await dropSides(db, ['incoming']);
+  return ok(await dropLogin(db, 'load'));
+}
+
+/** The steps of a restore before its service stops. They leave the state's database alone. */
+export const loadingOf = (access: MysqlAccess, state: StateContract, id: string) => ({
+  survivingSchema: () =>
+    access.use(state, async (db) => {
+      const row = await readRow(db);
+      return ok(row?.claim && row.database === 'present' && !row.isPlacing ? row.stateSchema : null);
+    }),
+  checkSessions: () => access.use(state, (db) => whyBusy(db).then((why) => (why === null ? ok(null) : refused(why)))),
+  load: (file: string | null, signal: AbortSignal) =>
+    access.apart(state, async (db): Promise<Outcome<readonly string[]>> => {
+      const row = await ensureRow(db);
+      if (!row.ok) return row;
+      await dropSides(db, ['incoming']);
+      try {
+        const open = file === null ? null : await openMysqlDump(file);
+        if (file !== null && open === null) throw new Error('it is no dump of MySQL or MariaDB');
+        await loadBeside(db, sidesOf(db.name, id).incoming, open ? [open()] : [], signal);
+        return ok([]);
+      } catch (error) {
+        const remedy = remedyFor(messageOf(error));
+        const reason = `The dump could not be loaded: ${messageOf(error)}.`;
+        return refused(refusal('restore-failed', reason, remedy === null ? {} : { remedy }));
+      }
+    }),
+});
+
+/** The commit of a restore is one change of Idunn's row. Whoever then asks `isSwapped` finishes it. */
+export function restoreOf(access: MysqlAccess, state: StateContract, id: string): ServerRestore {
+  const { incoming, replaced } = sidesOf(state.stateId, id);
+  const inTurn = <T>(work: (db: MysqlDatabase) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
+    access.apart(state, async (db) => {
+      const lock = 'SELECT GET_LOCK(?, ?) AS isHeld';
+      const [turn] = await db.session.query<{ isHeld: number }>(lock, [`idunn ${db.name}`, TURN_SECONDS]);
+      if (turn?.isHeld === 1) return work(db);
+      return refused(refusal('mysql-busy', `An earlier restore still works on the ${describeDatabase(db)}.`));
+    });
+  async function finishPlacing(db: MysqlDatabase): Promise<Outcome<boolean>> {
+    const row = await readRow(db);
+    if (row?.restored === id && row.isPlacing) {
+      await placeLoaded(db, incoming, replaced);
+      await setRow(db, { is_placing: false });
+    }
+    return ok(row?.restored === id);
+  }
+  const commit = (stateSchema: string, isPlacing: boolean) =>
+    inTurn(async (db) => {
+      const row = await ownRow(db);
+      if (!row.ok) return row;
+      if (row.value?.restored === id) return finishPlacing(db);
+      if (isPlacing && !(await tablesIn(db.session, incoming)).includes(PROGRAMS))
+        return refused(refusal('restore-failed', `The loaded database ${incoming} is gone.`));
+      await setRow(db, { restored: id, is_placing: isPlacing, state_schema: stateSchema });
+      return finishPlacing(db);
+    });
+  return {
+    async checkSessions() {
+      const checked = await loadingOf(access, state, id).checkSessions();
+      // The service has stopped by now. On this code the engine waits, and tries again.
+      return checked.ok ? checked : refused({ ...checked.refusal, code: 'restore-unfinished' });
+    },
+    hasClone: async () => ok(false),
+    swap: ({ stateSchema }) => commit(stateSchema, true),
+    keep: ({ stateSchema }) => commit(stateSchema, false),
+    isSwapped: () => inTurn(finishPlacing),
+    finish: (keepsOld) =>
+      inTurn(async ({ session }) => {
+        await session.query(`DROP DATABASE IF EXISTS ${quote(incoming)}`);
+        const isKept = keepsOld && (await tablesIn(session, replaced)).some((table) => table !== PROGRAMS);
+        const dropped = isKept
+          ? `TABLE IF EXISTS ${quote(replaced)}.${quote(PROGRAMS)}`
+          : `DATABASE IF EXISTS ${quote(replaced)}`;
+        await session.query(`DROP ${dropped}`);
+        return ok(isKept ? [`the database ${replaced}`] : []);
+      }),
+    discard: () =>
+      inTurn(async (db) => {
+        const row = await readRow(db);
+        if (row?.restored === id && row.isPlacing) return ok(null);
+        await db.session.query(`DROP DATABASE IF EXISTS ${quote(incoming)}`);
+        return ok(await dropLogin(db, 'load'));
+      }),
+  };
+}

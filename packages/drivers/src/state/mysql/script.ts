@@ -1,0 +1,65 @@
+/** What the loader does with a statement of a dump. */
+export type LoadStep =
+  | { readonly kind: 'skip' }
+  /** What follows belongs to this database. `options` makes the new database like it. */
+  | { readonly kind: 'database'; readonly name: string; readonly options?: string }
+  | { readonly kind: 'run'; readonly text: string }
+  /** It makes what no rename can move, so it runs again in the live database. `trial` runs beside that. */
+  | { readonly kind: 'program'; readonly text: string; readonly trial: string };
+
+/** Everything that is changed lies before a statement's body. */
+const HEAD_BYTES = 2_048;
+const NAME = String.raw`(?:\x60(?:[^\x60]|\x60\x60)*\x60|'[^']*'|"[^"]*"|[\w$%\x80-\xff]+)`;
+const pattern = (source: string): RegExp =>
+  new RegExp(String.raw`^\s*${source.replaceAll(' ', String.raw`\s+`)}`, 'di');
+
+const SERVER_WIDE = pattern(
+  String.raw`(?:SET (?:@@GLOBAL\.|GLOBAL\b|(?:@@)?(?:SESSION\.)?SQL_LOG_BIN\b)|DROP (?:DATABASE|SCHEMA)\b` +
+    String.raw`|CHANGE (?:MASTER|REPLICATION)\b|(?:START|STOP) (?:SLAVE|REPLICA)\b|FLUSH\b)`,
+);
+const USE = pattern(`USE (${NAME})`);
+const DATABASE = pattern(`(CREATE|ALTER) (?:DATABASE|SCHEMA) (?:IF NOT EXISTS )?(${NAME})`);
+const CHARACTERS = /\b(?:CHARACTER\s+SET|CHARSET|COLLATE)[\s=]+\w+/gi;
+const PROGRAM = pattern(
+  String.raw`(?:CREATE|ALTER|DROP) (?:OR REPLACE )?(?:ALGORITHM\s*=\s*\w+ )?` +
+    String.raw`(DEFINER\s*=\s*${NAME}(?:@(?:${NAME}|[\w.]+)|\(\))? )?(?:SQL SECURITY \w+ )?(?:AGGREGATE )?` +
+    String.raw`(?:TRIGGER (?:IF NOT EXISTS )?(${NAME}\.)?${NAME} \w+ \w+ ON (${NAME}\.)?` +
+    String.raw`|EVENT [^]*? PRESERVE (ENABLE)\b|(?:VIEW|TRIGGER|EVENT|FUNCTION|PROCEDURE|PACKAGE)\b)`,
+);
+/** MariaDB may name the database of a sequence in a column's default. */
+const SEQUENCE = /^( {2}`.* DEFAULT \(?nextval\()`[^`]+`\./gm;
+
+const unquoted = (name: string): string => name.replace(/^[`'"]|[`'"]$/g, '');
+
+/**
+ * A definer is left out, so that the service's own login becomes it. So is the database's name in the head of a trigger.
+ * No byte of a body or of a row is changed.
+ */
+export function stepOf(text: string): LoadStep {
+  if (text.startsWith('INSERT ')) return { kind: 'run', text };
+  // A comment that begins with `!` is code. Spaces in place of its marks keep every position.
+  const head = text.slice(0, HEAD_BYTES).replace(/\/\*M?!\d*|\*\//g, (mark) => ' '.repeat(mark.length));
+  if (SERVER_WIDE.test(head)) return { kind: 'skip' };
+  const [, used] = USE.exec(head) ?? [];
+  if (used !== undefined) return { kind: 'database', name: unquoted(used) };
+  const [start, verb, name] = DATABASE.exec(head) ?? [];
+  if (start !== undefined && name !== undefined) {
+    const characters = head.slice(start.length).match(CHARACTERS);
+    const options = characters && `ALTER DATABASE ${characters.join(' ')}`;
+    if (verb?.toUpperCase() === 'CREATE')
+      return { kind: 'database', name: unquoted(name), ...(options && { options }) };
+    return options ? { kind: 'program', text: options, trial: options } : { kind: 'skip' };
+  }
+  const [whole, definer, ofTrigger, ofTable, enable] = PROGRAM.exec(head)?.indices ?? [];
+  if (whole === undefined)
+    return { kind: 'run', text: text.startsWith('CREATE TABLE ') ? text.replace(SEQUENCE, '$1') : text };
+  const cut = (from: string): string =>
+    [ofTable, ofTrigger, definer].reduce((all, at) => {
+      // The marks of comments stay.
+      const kept = at && (all.slice(...at).match(/\s*\*\/[^]*$|\s+$/)?.[0] ?? '');
+      return at ? all.slice(0, at[0]) + kept + all.slice(at[1]) : all;
+    }, from);
+  // An event must not change the rows while they wait to be put in place.
+  const trial = enable ? `${text.slice(0, enable[0])}DISABLE${text.slice(enable[1])}` : text;
+  return { kind: 'program', text: cut(text), trial: cut(trial) };
+}

@@ -1,0 +1,146 @@
+import type { LeasePort, UndoOutlook } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isLoopback, type StateContract } from '@idunn/release';
+import { stateOf } from '../backups/stores.ts';
+import { readBareDump } from '../server/bare-dump.ts';
+import { liveMigrationOf } from '../server/live-migration.ts';
+import { loadBackup } from '../server/load-backup.ts';
+import { freeIn, noRoom } from '../server/room.ts';
+import { onGrowingCopies } from '../server/stages.ts';
+import type { DatabaseLogin } from '../store/port.ts';
+import type { ServerStorePort } from '../store/server-port.ts';
+import type { MysqlAccess, MysqlDatabase } from './access.ts';
+import { readMysqlCatalog } from './catalog.ts';
+import { type CopyDeps, copyFailed, likenessOf, withEmptyDatabase, withLoadedDump } from './copies.ts';
+import { dumpDatabase, lostByDump, tablesOf } from './dump.ts';
+import { remedyFor } from './faults.ts';
+import { checkFit } from './fitness.ts';
+import { openMysqlDump } from './load.ts';
+import { lockOut, loginOf, openLogin } from './logins.ts';
+import { dropIncoming, loadingOf, restoreOf, whyBusy } from './restore.ts';
+import { dropAll, ensureRow, ownRow } from './row.ts';
+import { withTrialCopy } from './trial.ts';
+import { programUrl } from './url.ts';
+
+const MIB = 1_048_576;
+const SPARE_BYTES = 64 * MIB;
+
+export interface MysqlStoreDeps extends CopyDeps {
+  readonly access: MysqlAccess;
+  readonly lease: Pick<LeasePort, 'read'>;
+}
+
+export function createMysqlStore(deps: MysqlStoreDeps): ServerStorePort {
+  const { access, path } = deps;
+  const lockOutAll = (state: StateContract) => access.inTurn(state, lockOutBoth);
+  return {
+    exists: () => true,
+    bytes: (state) => access.apart(state, (db) => sizeOf(db).then(ok)).then((size) => (size.ok ? size.value : null)),
+    check: async () => null,
+    snapshot: (order, { signal }) => access.apart(order.state, (db) => dumpDatabase(db, order, path, signal)),
+    load: (order, backup, { signal }) =>
+      loadBackup('mysql', loadingOf(access, stateOf(order.plan), order.id), order, backup, signal),
+    drop: (state) =>
+      access.apart<unknown>(state, async (db) => {
+        const row = await ownRow(db);
+        const locked = row.ok && row.value !== null ? await lockOutAll(state) : null;
+        return locked?.ok ? ok(await dropAll(db)) : (locked ?? row);
+      }),
+    urlOf: (state, login) => access.use(state, (db) => urlOf(db, login, deps.lease)),
+    readDump: (file, state) => readBareDump(file, state, { command: 'mysqldump -R -E DATABASE', open: openMysqlDump }),
+    restoreOf: (state, id) => restoreOf(access, state, id),
+    sweep: (state) => access.apart(state, async (db) => ((await ownRow(db)).ok ? dropIncoming(db) : ok(null))),
+    lockOutAll,
+    async onTrialCopy({ state, rehearsal }, signal, attempt) {
+      await access.refresh(state);
+      const fit = await access.inTurn(state, checkFit);
+      if (!fit.ok) return fit;
+      return access.use(state, async (source) => {
+        const [row, likeness] = [await ensureRow(source), await likenessOf(source, path)];
+        if (!row.ok) return row;
+        if (!likeness.ok) return likeness;
+        const order = { source, likeness: likeness.value, exists: row.value.database === 'present' };
+        const room = { limitBytes: rehearsal.copyLimitBytes, freeBytes: await deps.places.freeBytes() };
+        return onGrowingCopies(
+          { tables: await tablesOf(source), foreignKeys: [] },
+          room,
+          signal,
+          (selection, hasLarger) =>
+            withTrialCopy(deps, { ...order, selection }, signal, (copy) => attempt(copy, hasLarger)),
+        ).catch((error: unknown) => copyFailed(error, signal));
+      });
+    },
+    onLoadedDump: ({ state, file }, signal, work) =>
+      access.use(state, async (source) => {
+        const likeness = await likenessOf(source, path);
+        return likeness.ok ? withLoadedDump(deps, { source, likeness: likeness.value, file }, signal, work) : likeness;
+      }),
+    onEmptyDatabase: (state, signal, work) => withEmptyDatabase(deps, access.withoutServer(state), signal, work),
+    remedyFor,
+    migrationOf(grant, directory) {
+      const state = stateOf(grant.plan);
+      return liveMigrationOf(grant, directory, {
+        url: () => access.use(state, (db) => urlOf(db, { kind: 'migration', grant: grant.id }, deps.lease)),
+        open: () =>
+          access.inTurn(state, async (db) => {
+            const locked = await lockOutBoth(db);
+            return locked.ok ? openLogin(db, 'app', db.passwordOf(grant.id)).then(() => ok('open' as const)) : locked;
+          }),
+        // A later holder has the same login, and its grant has ended this one's sessions.
+        lockOut: async () => ((await holderOf(deps.lease, state)) === null ? lockOutAll(state) : ok('locked-out')),
+        catalog: () => access.apart(state, (db) => readMysqlCatalog(db).then(ok)),
+      });
+    },
+    undoOf: (state) => ({
+      outlook: () => access.apart(state, async (db) => ok({ ...(await undoOutlook(db)), prepareMs: 0 })),
+      prepare: () => access.apart(state, (db) => undoOutlook(db).then(ok)),
+      fingerprint: async () => refused(refusal('mysql-unavailable', 'MySQL cannot prove that nothing was committed.')),
+      discard: async () => ok(null),
+    }),
+  };
+}
+
+const sizeOf = async (db: MysqlDatabase): Promise<number> =>
+  (await tablesOf(db)).reduce((sum, { bytes, indexBytes }) => sum + bytes + indexBytes, 0);
+
+/** A reader's transaction would block a change of the tables, so it ends too. */
+async function lockOutBoth(db: MysqlDatabase): Promise<Outcome<'locked-out'>> {
+  const row = await ownRow(db);
+  if (!row.ok || row.value === null) return row.ok ? ok('locked-out') : row;
+  const locked = await lockOut(db, 'app');
+  return locked.ok ? lockOut(db, 'read') : locked;
+}
+
+async function holderOf(lease: MysqlStoreDeps['lease'], state: StateContract): Promise<string | null> {
+  const rows = await lease.read(state);
+  return rows.kind === 'seen' ? (Object.values(rows.value)[0]?.activation ?? null) : null;
+}
+
+async function urlOf(
+  db: MysqlDatabase,
+  login: DatabaseLogin,
+  lease: MysqlStoreDeps['lease'],
+): Promise<Outcome<string>> {
+  if (login.kind === 'reader') {
+    const row = await ownRow(db);
+    return row.ok ? ok(programUrl(await openLogin(db, 'read', db.passwordOf('reader')))) : row;
+  }
+  if (login.kind === 'holder' && (await holderOf(lease, db.state)) !== login.activation)
+    return refused(refusal('lease-row-unexpected', `${login.activation} does not hold the lease of ${db.name}.`));
+  const secret = db.passwordOf(login.kind === 'migration' ? login.grant : login.activation);
+  return ok(programUrl({ ...loginOf(db, 'app', secret), database: db.name }));
+}
+
+/** The undo loads the backup beside the live database, so the server needs room for both. */
+async function undoOutlook(db: MysqlDatabase): Promise<UndoOutlook> {
+  const neededBytes = (await sizeOf(db)) + SPARE_BYTES;
+  const [server] = await db.session.query<{ path: string }>('SELECT @@datadir AS path');
+  const freeBytes = isLoopback(db.admin.host) ? await freeIn(server?.path ?? '').catch(() => null) : null;
+  const needs = `${Math.ceil(neededBytes / MIB)} MiB free on the server, for a second copy of ${db.name}`;
+  const cramped = freeBytes !== null && freeBytes < neededBytes ? noRoom(`An undo needs ${needs}.`) : null;
+  return {
+    obstacles: [cramped, await whyBusy(db)].filter((why) => why !== null),
+    losses: await lostByDump(db),
+    ...(freeBytes === null && neededBytes > 2 * SPARE_BYTES && { unchecked: needs }),
+  };
+}

@@ -1,0 +1,91 @@
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { existsSync, mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { must } from '@idunn/authority/testing';
+import { ok, systemClock, systemTimers } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import type { StateContract } from '@idunn/release';
+import { freePort } from '../../../runtime/process/database-relay/addresses.ts';
+import { ServerPlaces } from '../../server/temporary.ts';
+import { createSqliteLease } from '../../sqlite-lease/driver.ts';
+import { withSession } from '../connection.ts';
+import { withMysql } from '../lease.ts';
+import { findMysqlProgram, type MysqlVersion } from '../programs.ts';
+import { createMysqlStore } from '../store.ts';
+import { type MysqlSettings, startTemporary } from '../temporary-server.ts';
+import { parseAdminUrl } from '../url.ts';
+
+const CACHE =
+  process.env['IDUNN_TEST_MYSQL'] ??
+  (process.getuid?.() === 0
+    ? '/var/cache/idunn-tests/mysql'
+    : join(import.meta.dirname, '../../../../../../node_modules/.cache/mysql'));
+
+export interface TestedMysql extends MysqlVersion {
+  readonly bin: string;
+  readonly skip: string | false;
+}
+
+const tested = (product: MysqlVersion['product'], major: number, bin: string, program: string): TestedMysql => ({
+  ...{ product, major, minor: 0, bin },
+  skip: !existsSync(join(bin, program)) && `${product} ${major} is not installed`,
+});
+
+/** Debian's MariaDB, and conda-forge's MySQL, which `npm run verify -- --all` installs. */
+export const TESTED_MYSQL: readonly TestedMysql[] = [
+  tested('MariaDB', 10, '/usr/sbin', 'mariadbd'),
+  ...[8, 9].map((major) => tested('MySQL', major, join(CACHE, `${major}/bin`), 'mysqld')),
+];
+
+type Ends = { after(end: () => Promise<unknown>): void };
+
+/** Runs statements in one session, and returns the first column of the last one. */
+export function mysqlAt(url: string, ...statements: readonly string[]): Promise<unknown[]> {
+  const [plain = '', socket] = url.split('#');
+  const address = { ...must(parseAdminUrl(plain, 'url')), database: new URL(plain).pathname.slice(1) };
+  return withSession({ ...address, ...(socket && { socket }) }, async (session) => {
+    let rows: readonly object[] = [];
+    for (const statement of statements) rows = await session.query<object>(statement);
+    return rows.map((row) => Object.values(row)[0]);
+  });
+}
+
+/** A server on a loopback port. `url` has no more privileges than the administrator of a hosted server. */
+export async function startMysql(t: Ends, version: TestedMysql, settings: MysqlSettings = {}) {
+  const top = join(tmpdir(), `idunn-my-${randomBytes(4).toString('hex')}`);
+  const [undo, places] = [new AsyncDisposableStack(), new ServerPlaces({ data: `${top}.data`, sockets: `${top}.my` })];
+  for (const end of ['.data', '.my']) undo.defer(() => removeTree(top + end));
+  t.after(() => undo.disposeAsync());
+  const [program, port] = [must(await findMysqlProgram('server', version, version.bin)), await freePort()];
+  const listening = { skip_networking: '0', bind_address: '127.0.0.1', port: String(port), event_scheduler: '1' };
+  const signal = new AbortController().signal;
+  const { admin } = await startTemporary({ places, undo, signal }, program, { ...listening, ...settings });
+  const root = `mysql://root:${admin.password}@127.0.0.1:${port}/#${admin.socket}`;
+  await mysqlAt(
+    root,
+    "CREATE USER boss@'%' IDENTIFIED BY 'p@ss'",
+    `GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES, LOCK TABLES,
+      EXECUTE, CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE, EVENT, TRIGGER, CREATE USER, PROCESS
+      ON *.* TO boss@'%' WITH GRANT OPTION`,
+  );
+  return { places, root, bin: version.bin, url: `mysql://boss:p%40ss@127.0.0.1:${port}` };
+}
+
+/** A host of a fleet, and a state that is not prepared yet. */
+export function mysqlSite(
+  t: Ends,
+  { url, places, bin }: Awaited<ReturnType<typeof startMysql>>,
+  { fleet = 'f', stateId = `shop-${randomBytes(4).toString('hex')}` } = {},
+) {
+  const root = mkdtempSync(join(tmpdir(), 'idunn-state-'));
+  const secretStore = { read: async () => ok(Buffer.from(url)), list: async () => [] };
+  const secrets = { secretStore, timers: systemTimers };
+  const options = { fleet, key: generateKeyPairSync('ed25519'), secrets, clock: systemClock() };
+  const { lease, mysql: access } = withMysql(createSqliteLease(), options);
+  t.after(() => lease.close().then(() => removeTree(root)));
+  const mysql = { id: 'db', secret: { name: 'mysql', storedFor: 'shop' }, variables: {} };
+  const about = { schema: 'v1', accepts: ['v1'], stores: [], lease: 'file', fence: 'tree-empty' } as const;
+  const state: StateContract = { ...about, stateId, root, mysql };
+  return { state, lease, access, servers: { mysql: createMysqlStore({ access, lease, places, path: bin }) } };
+}

@@ -1,0 +1,106 @@
+import { createReadStream } from 'node:fs';
+import { join } from 'node:path';
+import type { Outcome } from '@idunn/kernel';
+import { compareCatalogs } from '../server/compare.ts';
+import { bytesOf, type Selection } from '../server/selection.ts';
+import { leftOutOf } from '../server/stages.ts';
+import type { TrialDatabase } from '../store/server-port.ts';
+import type { MysqlDatabase } from './access.ts';
+import { readMysqlCatalog, rememberCatalog } from './catalog.ts';
+import { quote } from './connection.ts';
+import { type CopyDeps, emptyCopy, type Likeness } from './copies.ts';
+import { runDump, tablesOf, WHOLE } from './dump.ts';
+import { lockOut, openLogin } from './logins.ts';
+import { titleOf } from './programs.ts';
+import { whyBusy } from './restore.ts';
+
+interface CopyOrder {
+  readonly source: MysqlDatabase;
+  readonly likeness: Required<Likeness>;
+  readonly exists: boolean;
+  readonly selection: Selection;
+}
+
+/** Copies the schema and the selected rows to a temporary server. Throws if that fails. */
+export async function withTrialCopy<T>(
+  { places }: CopyDeps,
+  { source, likeness, exists, selection }: CopyOrder,
+  signal: AbortSignal,
+  attempt: (copy: TrialDatabase) => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
+  await using undo = new AsyncDisposableStack();
+  const [{ name, clock }, { version, server, live }] = [source, likeness];
+  const beganMs = clock.monotonicMs();
+  const { db, scratch, fill } = await emptyCopy(source, likeness, { places, undo, signal });
+  const leftOut = selection.leftOut.map((table) => table.name);
+  const dumps = [
+    ...(leftOut.length > 0 ? [['--no-data', '--', name, ...leftOut]] : []),
+    ...(exists ? [[...leftOut.map((table) => `--ignore-table=${name}.${table}`), ...WHOLE, name]] : []),
+  ].map((words, at) => ({ file: join(scratch, `${at}`), words: ['--single-transaction', ...words], signal }));
+  for (const dump of dumps) await runDump(source, live.dump, dump);
+  const access = await fill(dumps.map(({ file }) => read(file)));
+  const copyMs = Math.round(clock.monotonicMs() - beganMs);
+  const [before, filled] = [await readMysqlCatalog(db), await tablesWithRows(db)];
+  async function endSessions(): Promise<void> {
+    await lockOut(db, 'app');
+    await openLogin(db, 'app', new URL(access.url).password);
+  }
+  return await attempt({
+    access,
+    copyMs,
+    copiedBytes: selection.copiedBytes,
+    liveBytes: selection.copiedBytes + bytesOf(selection.leftOut),
+    leftOut: leftOutOf(selection),
+    warnings: [],
+    endSessions,
+    whyBusy: () => whyBusy(source),
+    differences: async () =>
+      titleOf(server) === titleOf(version)
+        ? []
+        : [`The rehearsal ran on ${titleOf(server)}, not on ${titleOf(version)}.`],
+    async emptiedTables() {
+      const [all, withRows] = [await tablesOf(db), await tablesWithRows(db)];
+      return all.map((table) => table.name).filter((table) => filled.includes(table) && !withRows.includes(table));
+    },
+    async watch(what) {
+      const content = await contentOf(db);
+      // From here on, a table is open only if a program has used it.
+      await db.session.query('FLUSH TABLES');
+      return async () => {
+        await endSessions();
+        const open = await db.session.query<{ Table: string }>(`SHOW OPEN TABLES FROM ${quote(name)}`);
+        const readsLeftOut = what !== 'writes' && open.some(({ Table }) => leftOut.includes(Table));
+        return readsLeftOut || content !== (await contentOf(db));
+      };
+    },
+    async compare() {
+      const catalog = await readMysqlCatalog(db);
+      const { changes, breaks } = compareCatalogs(before, catalog);
+      return {
+        changes,
+        breaksOld: breaks,
+        breaksSinceFirst: async (release) =>
+          compareCatalogs(await rememberCatalog(source, release, catalog), catalog).breaks,
+      };
+    },
+  });
+}
+
+/** Opens the file only once it is read, so that none stays open after a failure. */
+async function* read(file: string): AsyncGenerator<Buffer> {
+  yield* createReadStream(file);
+}
+
+/** Differs after any change of a row or of the schema. */
+async function contentOf(db: MysqlDatabase): Promise<string> {
+  const tables = (await tablesOf(db)).map(({ name }) => `${quote(db.name)}.${quote(name)}`);
+  const sums = tables.length === 0 ? [] : await db.session.query(`CHECKSUM TABLE ${tables.join(', ')}`);
+  return JSON.stringify([sums, await readMysqlCatalog(db)]);
+}
+
+async function tablesWithRows(db: MysqlDatabase): Promise<readonly string[]> {
+  const found: string[] = [];
+  for (const { name } of await tablesOf(db))
+    if ((await db.session.query(`SELECT 1 FROM ${quote(db.name)}.${quote(name)} LIMIT 1`)).length > 0) found.push(name);
+  return found;
+}

@@ -1,0 +1,41 @@
+import { join } from 'node:path';
+import type { VerifiedBackup } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { ServerKind } from '@idunn/release';
+import { unlinkIfThere } from '../../system/files.ts';
+import { dumpNameOf, restoresOnly, restoringOnly } from '../backups/stores.ts';
+import type { LoadOrder } from '../store/port.ts';
+
+interface Loading {
+  /** The schema of a database that the server still has from an earlier start, or else `null`. */
+  survivingSchema(): Promise<Outcome<string | null>>;
+  checkSessions(): Promise<Outcome<unknown>>;
+  /** Returns warnings. Without a file, the new database is empty. */
+  load(file: string | null, signal: AbortSignal): Promise<Outcome<readonly string[]>>;
+}
+
+/** `StorePort.load` for a server. */
+export async function loadBackup(
+  kind: ServerKind,
+  database: Loading,
+  order: LoadOrder,
+  backup: VerifiedBackup,
+  signal: AbortSignal,
+): Promise<Outcome<VerifiedBackup>> {
+  const isBare = restoresOnly('database', backup);
+  const surviving = order.keepsDatabase === true && !isBare ? await database.survivingSchema() : ok(null);
+  if (!surviving.ok) return surviving;
+  if (surviving.value !== null) {
+    const warnings = [...(backup.warnings ?? []), 'The server still has the database, so Idunn kept it.'];
+    return ok({ ...backup, digest: restoringOnly('files', backup.digest), stateSchema: surviving.value, warnings });
+  }
+  const sessions = await database.checkSessions();
+  if (!sessions.ok) return sessions;
+  const unpacked = join(order.unpacked, dumpNameOf(kind));
+  const hasDump = order.manifest?.stores.some((store) => store.kind === kind);
+  const loaded = await database.load(isBare ? order.file : hasDump ? unpacked : null, signal);
+  await unlinkIfThere(unpacked);
+  if (!loaded.ok) return loaded;
+  const warnings = [...(backup.warnings ?? []), ...loaded.value];
+  return ok({ ...backup, ...(warnings.length > 0 && { warnings }) });
+}

@@ -1,0 +1,1 @@
+export { newMysqlAdmin, runAsMysqlRoot } from './admin.ts';
