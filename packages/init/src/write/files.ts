@@ -30,7 +30,7 @@ export function filesOf(proposal: AnyProposal | ProposedServer, facts: Facts, pl
     links = {},
     servers = [],
   } = (proposal.kind === 'static' ? null : proposal.wiring) ?? {};
-  const written = servers.map((wanted) => serverBinding({ ...wanted, ...place }));
+  const written = servers.map((wanted) => serverBinding({ ...wanted, stateRoot: place.stateRoot, port: place.port }));
   const withStores = (recipe: string): string => written.reduce((text, one) => withServerStore(text, one, []), recipe);
   const recipePath = name === undefined ? RECIPE : RECIPE.replace('recipe', name);
   const { text, missing } =
