@@ -1,10 +1,16 @@
 import { homedir } from 'node:os';
-import { join } from 'node:path';
 import { checkReadable, type Keyring } from '@idunn/drivers';
 import { type HostOptions, type LinuxDrivers, openHost } from '@idunn/host';
 import { type KeyFile, type Outcome, ok, ownUser, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type AgentPorts, servePorts, type Welcome } from '@idunn/machine';
-import { type AnyPlan, isStaticPlan, localPackages, plannedSecrets, type ReleasePort } from '@idunn/release';
+import {
+  type AnyPlan,
+  dockerConfigOf,
+  isStaticPlan,
+  localPackages,
+  plannedSecrets,
+  type ReleasePort,
+} from '@idunn/release';
 import { authorizedHost, createAuthorizer } from './authorizer.ts';
 import { Grants, holds } from './grants.ts';
 import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';
@@ -68,7 +74,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   for (const { name, purpose } of (await keyring.list()).keys) {
     if (purpose === 'service-signer' && !name.includes('~')) await keyring.signer(name);
   }
-  const dockerConfig = join(environment['DOCKER_CONFIG'] || join(secrets.home, '.docker'), 'config.json');
+  const dockerConfig = dockerConfigOf({ environment, home: secrets.home });
   const source = await frozenSource(home, machine, secrets);
   const installed: ReleasePort['installed'] = (release) => host.release.installed(release);
   const transfers = createTransfers(home, { machine, key: key.signingKey, git: source, installed });
@@ -99,11 +105,12 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       }),
     },
     settings() {
-      const { containers, nomad, checker, haproxy, nginx } = config.read().granted;
+      const { containers, nomad, checker, haproxy, nginx, registry } = config.read().granted;
       return {
         ...(haproxy && { haproxy }),
         ...(nginx && { nginx }),
         ...(containers && { containers }),
+        ...(registry && { registry }),
         ...(nomad && { nomad }),
         ...(checker && { checkers: checker }),
       };

@@ -41,7 +41,7 @@ interface Asked extends PlanParts {
 /** Programs inside a release are not listed, because the target's grant covers them. */
 export function needsOf(asked: Asked): Required<AgentNeeds> {
   const { target, launch, state = null, health, route, site, runners = {} } = asked;
-  const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners, state })]);
+  const secrets = withCommandSecrets(plannedSecrets({ ...(launch && { launch }), runners, state }));
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
   const features = featuresOfPlan(asked);
   const runs = asked.migrates === true || features.includes('migration') ? migrationRuns(asked) : [];

@@ -118,7 +118,8 @@ async function look(): Promise<void> {
     health = judge(health, newest.good, { successes, failures: successes });
     if (health.verdict === 'good') return orders.replay ? replay(orders.replay) : accompany();
     if (!newest.good && newest.said !== before) writeResult(`${orders.result}.so-far`, false, newest, {});
-    await pause(pauseMs);
+    // Where only running is asked for, nothing but time tells.
+    await pause(endpoint === null && probe.kind === 'tcp' ? orders.intervalMs : pauseMs);
   }
 }
 

@@ -46,6 +46,8 @@ const servers = new WeakMap<Environment, SshTunnel>();
 /** Makes every later context of this command refer to the server's fleet. */
 export const useServer = (environment: Environment, server: SshTunnel): void => void servers.set(environment, server);
 
+export const serverOf = (environment: Environment): SshTunnel | undefined => servers.get(environment);
+
 export const leaveServer = (environment: Environment): void => servers.get(environment)?.close();
 
 const forwarded = new WeakSet<Environment>();

@@ -138,6 +138,7 @@ export function apiParts(
       return found;
     },
     appOf: (target) => appStatus(fleet.last.fleet, target),
+    isImage: (target) => fleet.last.fleet.bindings.get(target)?.binding.source.image !== undefined,
     subjectOf: (target, commit) => drivers.subjects.of(target, commit),
     async version() {
       return {

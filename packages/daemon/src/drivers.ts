@@ -52,6 +52,7 @@ import { MACHINE } from './machine.ts';
 import type { Agents } from './machines/agents.ts';
 import { createHosts, type Hosts } from './machines/hosts.ts';
 import { assembleObserver } from './observer/installed-program.ts';
+import { imagesOn } from './registry/images.ts';
 import { packagesOn } from './registry/packages.ts';
 import { revocationFile } from './revocations.ts';
 import { RouteSettingsKeeper } from './routes/settings.ts';
@@ -128,6 +129,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
   const packages = packagesOn(context);
   const planning: HostOptions['release'] = {
     packages,
+    images: imagesOn(context, secrets, subjects),
     fleet: () => fleet.last.fleet,
     source,
     authorizations,

@@ -14,7 +14,7 @@ import {
 } from '@idunn/authority';
 import type { DeepReadonly, Releases } from '@idunn/client';
 import { absent, type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isStaticPlan, type Plan, planChanges } from '@idunn/release';
+import { IMAGE_ORIGIN, isStaticPlan, type Plan, planChanges } from '@idunn/release';
 import type { ApiParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import type { Drivers } from './drivers.ts';
@@ -54,9 +54,11 @@ export function releaseParts(
     const { build, revision: commit, release, incarnation, transaction } = admission;
     const planned = await planOf(record, admission, signal).catch(asRefused);
     const asked = await readRecord(store, 'transaction', transaction);
+    const source = (await dossierOf(store, incarnation))?.plan.source;
     return {
       build,
       commit,
+      ...(source?.origin === IMAGE_ORIGIN && { image: source.ref }),
       release,
       incarnation,
       role: roleOf(record, admission),

@@ -3,7 +3,7 @@ import type { Clock, Ids, KeyFile, Timers } from '@idunn/kernel';
 import type { Directories, Fleet, LocalReleaseOptions } from '@idunn/release';
 
 /** The tables of fleet.toml or agent.toml that configure this machine's drivers. */
-export type HostSettings = Pick<Fleet, 'containers' | 'nomad' | 'checkers' | 'haproxy' | 'nginx'>;
+export type HostSettings = Pick<Fleet, 'containers' | 'registry' | 'nomad' | 'checkers' | 'haproxy' | 'nginx'>;
 
 /** What the daemon or the agent passes to `openHost`. */
 export interface HostOptions {

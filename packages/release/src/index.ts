@@ -65,8 +65,10 @@ export { type FleetDocument, parseFleet } from './fleet/parse.ts';
 export { readersOf } from './fleet/readers.ts';
 export { REGION_PORT, type RegionEnd, type RegionSettings, regionAddress, regionSettings } from './fleet/region.ts';
 export type { RegistrySettings } from './fleet/registry.ts';
+export { dockerConfigOf } from './fleet/registry.ts';
 export type { NotifierFile } from './fleet/schema.ts';
 export type { TenantSocket } from './fleet/tenants.ts';
+export { type ImageFacts, imageFactsOf } from './generated/image-facts.ts';
 export { companionLaunch, joinedNames, longestSettleMs } from './model/companion.ts';
 export type * from './model/drivers.ts';
 export { containerOf, PROTECTIONS } from './model/drivers.ts';
@@ -95,7 +97,7 @@ export {
   PACKAGE_LIMITS,
 } from './package/manifest.ts';
 export { packRelease } from './package/pack.ts';
-export { parsePackageName, REPOSITORY_FORM } from './package/reference.ts';
+export { IMAGE_FORM, parseImageName, parsePackageName, REPOSITORY_FORM } from './package/reference.ts';
 export type { OpenedPackage, PackageSource } from './package/source.ts';
 export { pushPackage, type TransferProgress } from './package/transfer.ts';
 export { awaitsCarriedBuild, whyIncomplete } from './plan/choices.ts';
@@ -113,7 +115,7 @@ export {
 } from './plan/host-facts.ts';
 export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
 export { compileRoute } from './plan/route.ts';
-export { boundSecrets, plannedSecrets, withCommandSecrets } from './plan/secrets.ts';
+export { boundSecrets, plannedSecrets, registryLogin, withCommandSecrets } from './plan/secrets.ts';
 export { boundPostgres, boundServerState, carriesLogin } from './plan/server-store.ts';
 export {
   explicitWaits,
@@ -131,6 +133,7 @@ export * from './policy/policy.ts';
 export { type ShareKind, shareOf } from './policy/share.ts';
 export type * from './ports/contract-port.ts';
 export type * from './ports/host-port.ts';
+export type * from './ports/image-port.ts';
 export type * from './ports/input-port.ts';
 export type * from './ports/registry-port.ts';
 export type * from './ports/release-port.ts';
@@ -171,6 +174,7 @@ export {
   FALLBACK_RECIPE,
   GENERATED_RECIPE,
   hostKeyOf,
+  IMAGE_ORIGIN,
   isSameServer,
   PUSHED_ORIGIN,
   PUSHED_REF,

@@ -10,6 +10,8 @@ export const releases = z.object({
     z.object({
       build: digest,
       commit: z.string(),
+      /** The name and tag of a ready-made image, whose digest is `commit`. */
+      image: z.exactOptional(z.string()),
       release: digest,
       /** For a static release, which has no incarnation, this is `TARGET@RELEASE`. */
       incarnation: incarnationKey,

@@ -152,6 +152,8 @@ export const targetStatus = z.object({
   url: z.exactOptional(z.string()),
   /** The subject line of the commit that is serving, or that served last. Omitted if unknown. */
   commitSubject: z.exactOptional(z.string()),
+  /** The source is an image: a revision is its digest, and `commitSubject` its name and tag. */
+  isImage: z.exactOptional(z.literal(true)),
   /** The app that it is a server or sibling of. */
   partOf: z.exactOptional(z.string()),
   /** An app's parts. `server` is the kind of a server. `sharesSource`: it is built from the app's own branch. */

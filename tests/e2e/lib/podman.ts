@@ -166,8 +166,12 @@ export async function serveImage(scope: Pick<Scope, 'after'>, options: ImageOpti
   return `${address}/served@${digests[0]}`;
 }
 
-/** A registry on loopback with images by `PATH:TAG`. `asked` lists the paths of its requests. */
-export async function serveImages(scope: Pick<Scope, 'after'>, images: Readonly<Record<string, ImageOptions>>) {
+/** A registry on loopback with images by `PATH:TAG`, behind `USER:PASSWORD` if given. `asked` lists the requests. */
+export async function serveImages(
+  scope: Pick<Scope, 'after'>,
+  images: Readonly<Record<string, ImageOptions>>,
+  login?: string,
+) {
   const blobs = new Map<string, Uint8Array>();
   const blob = (kind: string, bytes: Uint8Array) => {
     const digest = `sha256:${sha256(bytes)}`;
@@ -175,7 +179,23 @@ export async function serveImages(scope: Pick<Scope, 'after'>, images: Readonly<
     return { mediaType: `application/vnd.docker.${kind}`, size: bytes.length, digest };
   };
   const text = (json: string): Uint8Array => new TextEncoder().encode(json);
+  const pathOf = (name: string): string => `/v2/${name.replace(':', '/manifests/')}`;
+  const move = (name: string, to: string): void => void blobs.set(pathOf(name), blobs.get(pathOf(to)) ?? text(''));
   const mediaType = 'application/vnd.docker.distribution.manifest.v2+json';
+  const listType = mediaType.replace('manifest', 'manifest.list');
+  /** Makes a tag name an index, whose first entry is for another platform and missing. */
+  const forPlatforms = (name: string): void => {
+    const own = blob('distribution.manifest.v2+json', blobs.get(pathOf(name)) ?? text(''));
+    const manifests = [
+      { ...own, digest: `sha256:${'0'.repeat(64)}`, platform: { os: 'linux', architecture: 'mips' } },
+      { ...own, platform: { os: 'linux', architecture: process.arch === 'x64' ? 'amd64' : process.arch } },
+    ];
+    const index = text(JSON.stringify({ schemaVersion: 2, mediaType: listType, manifests }));
+    blobs.set(pathOf(name), index);
+    lists.add(index);
+    blob('', index);
+  };
+  const lists = new Set<Uint8Array | undefined>();
   const [digests, asked] = [[] as string[], [] as string[]];
   for (const [name, options] of Object.entries(images)) {
     await using work = await mkdtempDisposable('/tmp/ipod-');
@@ -184,16 +204,20 @@ export async function serveImages(scope: Pick<Scope, 'after'>, images: Readonly<
     const layers = [blob('image.rootfs.diff.tar.gzip', layer)];
     const manifest = text(JSON.stringify({ schemaVersion: 2, mediaType, config, layers }));
     digests.push(blob('', manifest).digest);
-    blobs.set(`/v2/${name.replace(':', '/manifests/')}`, manifest);
+    blobs.set(pathOf(name), manifest);
   }
-  const server = createServer(({ url = '' }, answer) => {
+  const server = createServer(({ url = '', headers }, answer) => {
     asked.push(url);
+    if (login !== undefined && headers.authorization !== `Basic ${Buffer.from(login).toString('base64')}`) {
+      return void answer.writeHead(401, { 'www-authenticate': 'Basic realm="test"' }).end();
+    }
     const bytes = blobs.get(url) ?? blobs.get(basename(url));
-    answer.writeHead(bytes === undefined && url !== '/v2/' ? 404 : 200, { 'content-type': mediaType }).end(bytes);
+    const type = lists.has(bytes) ? listType : mediaType;
+    answer.writeHead(bytes === undefined && url !== '/v2/' ? 404 : 200, { 'content-type': type }).end(bytes);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   scope.after(async () => server.close().closeAllConnections());
-  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, digests, asked };
+  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, digests, asked, move, forPlatforms };
 }
 
 /** Writes `layer.tar` and answers the image's configuration. */

@@ -5,7 +5,7 @@ import {
   messageOf,
   realMachine,
 } from '@idunn/workload/attending';
-import { bad, type ProbeResult } from '../model/reading.ts';
+import { bad, good, type ProbeResult } from '../model/reading.ts';
 import { askProbeServer } from './ask-server.ts';
 import { probeCommand } from './command.ts';
 import { probeHttp } from './http.ts';
@@ -34,7 +34,7 @@ export async function lookAt(
       const { good: listens } = await probeTcp({ ...endpoint, socket }, timeoutMs, machine);
       return listens ? result : bad(`${result.said}, but the program accepts no connection`);
     }
-    if (endpoint === null) return bad('the program has no endpoint to probe');
+    if (endpoint === null) return probe.kind === 'tcp' ? good('it runs') : bad('the program has no endpoint to probe');
     return await (probe.kind === 'http'
       ? probeHttp(probe, { ...endpoint, socket }, timeoutMs, machine)
       : probeTcp({ ...endpoint, socket }, timeoutMs, machine));

@@ -13,6 +13,7 @@ import { credentialOf, secretOf } from '../secrets/render.ts';
 
 /** The origin of a commit that was pushed with `--from`. */
 export const PUSHED = 'idunn:pushed';
+export const IMAGE = 'idunn:image';
 
 /** The human-readable plan: what would run, with which grants, and how it would be rolled out. */
 export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
@@ -20,7 +21,7 @@ export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
   const from = source.origin === PUSHED ? ', pushed from a clone' : ` of ${source.ref} from ${source.origin}`;
   const rows: [string, string][] = [
     ...placeRows(plan),
-    ['source', `${short(source.commit)}${from}`],
+    [source.origin === IMAGE ? 'image' : 'source', `${short(source.commit)}${source.files ? ` ${source.ref}` : from}`],
     ...(source.credentials ?? []).map((secret): [string, string] => ['read with', credentialOf(secret)]),
     ...(plan.package ? [['package', `${plan.package.digest}; no step runs here`] satisfies [string, string]] : []),
     ['recipe', `${source.recipePath} ${short(source.recipeDigest)}`],
@@ -158,12 +159,12 @@ export function startOf({ health, state }: PlanAnswer): string {
     : 'one at a time: it starts after the old process has exited';
 }
 
-function healthOf({ health }: PlanAnswer): string {
+function healthOf({ health, launch }: PlanAnswer): string {
   if (health.kind === 'idunn') return `its own signed heartbeat${health.path === null ? '' : `, and ${health.path}`}`;
   const { probe, intervalMs, timeoutMs, successes, failures } = health;
   const asked = {
     http: () => (probe.kind === 'http' ? `${probe.method} ${probe.path} answers ${probe.statuses.join(' or ')}` : ''),
-    tcp: () => 'a connection is accepted',
+    tcp: () => (launch.endpoint === null ? 'the program runs' : 'a connection is accepted'),
     command: () => 'a command exits with 0',
   }[probe.kind]();
   return (

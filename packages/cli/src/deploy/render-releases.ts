@@ -7,19 +7,21 @@ import { table } from '../render/table.ts';
 /** One line for each release, then the reason for each that a rollback would refuse. */
 export function renderReleases({ target, releases }: Releases, style: Style, isTerminal: boolean): string[] {
   if (releases.length === 0) return [`${target} has no release yet; idunn up ${target} deploys the first.`];
-  const rows = releases.map(({ directory, build, commit, release, admittedAt, actor, reason, role, refusal }) => [
-    ...(directory === undefined ? [] : [directory]),
-    short(build),
-    short(commit),
-    short(release),
-    dateTimeOf(admittedAt),
-    printable(actor ?? 'unknown'),
-    [
-      role === 'admitted' ? style.good(isTerminal ? 'live' : role) : role,
-      ...(refusal === null ? [] : [style.bad(refusal.code)]),
-    ].join(', '),
-    printable(reason ?? ''),
-  ]);
+  const rows = releases.map(
+    ({ directory, build, commit, image, release, admittedAt, actor, reason, role, refusal }) => [
+      ...(directory === undefined ? [] : [directory]),
+      short(build),
+      image === undefined ? short(commit) : `${short(commit)} ${image}`,
+      short(release),
+      dateTimeOf(admittedAt),
+      printable(actor ?? 'unknown'),
+      [
+        role === 'admitted' ? style.good(isTerminal ? 'live' : role) : role,
+        ...(refusal === null ? [] : [style.bad(refusal.code)]),
+      ].join(', '),
+      printable(reason ?? ''),
+    ],
+  );
   const reasons = releases.flatMap(({ directory, release, refusal }) =>
     refusal === null
       ? []
@@ -32,7 +34,7 @@ export function renderReleases({ target, releases }: Releases, style: Style, isT
   const heads = [
     ...first,
     'BUILD',
-    'COMMIT',
+    releases[0]?.image === undefined ? 'COMMIT' : 'IMAGE',
     'RELEASE',
     isTerminal ? 'DEPLOYED' : 'ADMITTED',
     'BY',

@@ -3,6 +3,7 @@ import type { Digest } from '@idunn/kernel';
 import { readParts, staysAsItIs } from '../apps/members.ts';
 import { type CommonOptions, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { reject, run } from '../follow/submit.ts';
@@ -24,13 +25,20 @@ export interface UpOptions extends CommonOptions, FollowOptions {
   readonly artifact?: readonly ArtifactWord[];
 }
 
+const hasImage = (options: UpOptions): options is UpOptions & { readonly image: string } => 'image' in options;
+
 /** `idunn up TARGET`. With `--from` it names the pushed commit, so that a concurrent push changes nothing. */
 export async function up(environment: Environment, target: string, options: UpOptions): Promise<number> {
+  const image = hasImage(options) ? { options, ...(await import('./image.ts')) } : null;
+  const bound = (await image?.writeBinding(environment, target, image.options)) ?? EXIT.done;
+  if (bound !== EXIT.done) return bound;
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
   const noDaemon = await offerDaemon(context, options);
   if (noDaemon !== null) return reject(context, target, noDaemon);
+  const given = await image?.giveValues(context, target, image.options);
+  if (given?.ok === false) return reject(context, target, given.refusal);
   const { artifact, operationId = environment.freshId('op') } = options;
   const ref = await refToDeploy(context, target, options);
   if (!ref.ok) return reject(context, target, ref.refusal);
@@ -76,7 +84,11 @@ export async function up(environment: Environment, target: string, options: UpOp
   };
   const others = isAlone ? {} : { 'providers-needed': withProviders };
   let code = '';
-  const watched: FollowOptions = { ...options, onOutcome: ({ refusal }) => void (code = refusal?.code ?? '') };
+  const watched: FollowOptions = {
+    ...(image && { reason: image.options.image }),
+    ...options,
+    onOutcome: ({ refusal }) => void (code = refusal?.code ?? ''),
+  };
   const first = () => import('../try/first-up.ts');
   const exit = await run(context, request, watched, {
     ...others,

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import type { Fault } from '@idunn/client';
+import type { Answer, Fault } from '@idunn/client';
 
 export interface CheckRequest {
   readonly fleet: { readonly directory: string; readonly text: string | null };
@@ -17,9 +17,25 @@ export interface CheckAnswer {
 }
 
 /** Checks files with the daemon's own parsers, in a separate process, so that the CLI never imports them. */
-export async function checkFiles(request: CheckRequest): Promise<CheckAnswer> {
+export const checkFiles = (request: CheckRequest): Promise<CheckAnswer> => ask(request);
+
+export interface ImageSummary {
+  readonly ports: readonly number[];
+  /** The one to serve, if anything tells. */
+  readonly port: number | null;
+  readonly volumes: readonly string[];
+}
+
+/** Reads an image in its registry, with the fleet's settings and this user's logins. */
+export const lookUpImage = ({
+  fleet: { directory, text: toml },
+  image,
+}: Pick<CheckRequest, 'fleet'> & { readonly image: string }): Promise<Answer<ImageSummary>> =>
+  ask({ fleet: { directory, text: toml }, image });
+
+async function ask<T>(request: object): Promise<T> {
   const program = fileURLToPath(import.meta.resolve('@idunn/daemon/check-files'));
   const child = spawn(process.execPath, [...process.execArgv, program], { stdio: ['pipe', 'pipe', 'inherit'] });
   child.stdin.end(JSON.stringify(request));
-  return JSON.parse(await text(child.stdout)) as CheckAnswer;
+  return JSON.parse(await text(child.stdout)) as T;
 }

@@ -1,5 +1,5 @@
 import type { DossierAnswer, PlanAnswer, SealedReleaseAnswer } from '@idunn/client';
-import { PUSHED, prebuiltRows, programOf, startOf, wordOf } from '../deploy/render-plan.ts';
+import { IMAGE, PUSHED, prebuiltRows, programOf, startOf, wordOf } from '../deploy/render-plan.ts';
 import { bytes, duration, plural } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
@@ -23,6 +23,7 @@ export const section = (name: string, rows: readonly Row[], style: Style): strin
   rows.length === 0 ? [] : ['', style.bold(name), ...table(rows.map(([key, text]) => [`  ${style.dim(key)}`, text]))];
 
 function sourceRows({ source, package: packaged }: PlanAnswer): Row[] {
+  if (source.origin === IMAGE) return [['image', `${source.ref}@sha256:${source.commit}`]];
   return [
     ['origin', source.origin === PUSHED ? `pushed from a clone (${source.selection})` : source.origin],
     ...(source.origin === PUSHED ? [] : [['ref', `${source.ref} (${source.selection})`] satisfies Row]),

@@ -18,6 +18,8 @@ const TABLE = [
   '# contact = "you@example.org"',
 ];
 
+export const namesAuthority = (fleet: string): boolean => /^\s*(?:\[\s*)?acme\s*[\].=]/m.test(fleet);
+
 /**
  * Adds Let's Encrypt to a fleet that has no authority, if the user agrees to its terms. Answers the text of fleet.toml
  * for a fleet that is yet to be written.
@@ -25,12 +27,12 @@ const TABLE = [
 export async function withAuthority(
   environment: Environment,
   { directory, text }: FleetPlacement,
-  { agreeToTerms, print, json }: { readonly agreeToTerms?: boolean; readonly print?: boolean; readonly json?: boolean },
+  { agreeToTerms, print, json, asks }: Partial<Record<'agreeToTerms' | 'print' | 'json' | 'asks', boolean>>,
 ): Promise<string | null> {
   const file = join(directory, 'fleet.toml');
   const before = text ?? (await readFile(file, 'utf8'));
-  if (/^\s*(?:\[\s*)?acme\s*[\].=]/m.test(before)) return text;
-  const mayAsk = environment.caller !== undefined && !print && !json;
+  if (namesAuthority(before)) return text;
+  const mayAsk = (asks ?? environment.caller !== undefined) && !print && !json;
   const question = `Get certificates from Let’s Encrypt? You then agree to its terms: ${TERMS}`;
   if (!agreeToTerms && !(mayAsk && (await agrees(environment, question)))) return text;
   const table = `\n${TABLE.join('\n')}\n`;

@@ -2,10 +2,11 @@ import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { hostNames, pathPrefixes, portNumber, stores, targetName, urlPath } from '../program/arguments.ts';
 import type { Finish } from '../program/options.ts';
+import { imageOptions } from './image-options.ts';
 
 /** The commands that lead from a repository to a recipe. */
 export function initCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  idunn
+  const initCommand = idunn
     .command('init')
     .description('write a recipe and a binding for a repository, and explain each guess')
     .argument('[command...]', 'after --: the command that starts the program; Idunn fills in {port} and {state}')
@@ -53,9 +54,14 @@ export function initCommands(idunn: Command, environment: Environment, finish: F
       ),
     )
     .action(async (words: string[], _options, command: Command) => {
+      if ('image' in command.opts()) {
+        return finish(await (await import('./image.ts')).initImage(environment, words, command.optsWithGlobals()));
+      }
       const { init } = await import('./init.ts');
       finish(await init(environment, words, command.optsWithGlobals()));
     });
+  const ofRepository = ['repository', 'state', 'postgres', 'builder', 'tests', 'embedded', 'push'];
+  imageOptions(initCommand, ofRepository, [new Option('--for-up').hideHelp()]);
   idunn
     .command('try')
     .description('build and start the app on throwaway data, and print one patch for what it needs')

@@ -9,6 +9,7 @@ import { artifactOption } from '../deploy/artifact-option.ts';
 import { downCommands } from '../down/program.ts';
 import type { Environment } from '../edge/environment.ts';
 import { graphCommand } from '../graph/program.ts';
+import { firstUpOptions, imageOptions } from '../init/image-options.ts';
 import { initCommands } from '../init/program.ts';
 import { jobCommands } from '../jobs/program.ts';
 import { authorizeCommand, keyCommands } from '../keys/program.ts';
@@ -73,7 +74,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
       const { daemon } = await import('../fleet/daemon.ts');
       finish(await daemon(environment, command.optsWithGlobals()));
     });
-  withCommandOptions(
+  const upCommand = withCommandOptions(
     idunn
       .command('up')
       .description('deploy the newest commit that the binding allows, for services or profiles')
@@ -112,13 +113,14 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     const first = named ?? (await targetHere(environment, command));
     const subjects = [first, ...others];
     if (isSeveral(subjects) || at !== undefined) {
-      onlyForOne(command, 'artifact', 'allowBreaking', 'newState', 'withoutUndo', 'watch', 'updateTools');
+      onlyForOne(command, 'artifact', 'allowBreaking', 'newState', 'withoutUndo', 'watch', 'updateTools', 'image');
       const { batchCommand } = await import('../batches/batch.ts');
       return finish(await batchCommand(environment, 'up', subjects, command.optsWithGlobals()));
     }
     const { up } = await import('../deploy/up.ts');
     finish(await up(environment, first, command.optsWithGlobals()));
   });
+  imageOptions(upCommand, ['ref', 'from', 'artifact'], firstUpOptions());
   idunn
     .command('plan')
     .description('print what up or rollback would do and how it differs from what runs; change nothing')

@@ -49,7 +49,7 @@ export async function valueOf(environment: Environment, name: string, options: V
   return value.length > SECRET_LIMIT_BYTES ? tooLarge(name) : ok(value);
 }
 
-async function store(
+export async function storeSecret(
   { environment, client }: Context,
   { target, name, existing }: { readonly target: string; readonly name: string; readonly existing: boolean },
   options: ValueOptions,
@@ -76,7 +76,7 @@ export const setSecret = (
   options: ValueOptions,
 ): Promise<number> =>
   inFleet(environment, options, (context) =>
-    show(context, store(context, { target, name, existing: false }, options), withNextSteps),
+    show(context, storeSecret(context, { target, name, existing: false }, options), withNextSteps),
   );
 
 /** `idunn secret keygen TARGET [NAME]`: the private half goes into the secrets, and is never shown. */
@@ -111,7 +111,7 @@ export const rotateSecret = (
   options: ValueOptions & OperationOptions,
 ): Promise<number> =>
   inFleet(environment, options, async (context) => {
-    const stored = await store(context, { target, name, existing: true }, options);
+    const stored = await storeSecret(context, { target, name, existing: true }, options);
     const restarts = stored.ok && stored.value.changes.some(({ inUse }) => inUse);
     const code = await show(context, Promise.resolve(stored), restarts ? renderChanges : withNextSteps);
     if (!restarts) return code;

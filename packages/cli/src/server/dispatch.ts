@@ -13,6 +13,7 @@ export async function onServer(
 ): Promise<Answer<number>> {
   switch (name) {
     case 'init':
+      if ('image' in command.opts()) return runOnServer(environment, destination);
       return (await import('./init.ts')).initOnServer(environment, destination, command.optsWithGlobals());
     case 'try':
       return (await import('./try.ts')).tryOnServer(environment, destination, command.optsWithGlobals());

@@ -126,7 +126,9 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
     ...(admitted === null
       ? siteHead(target.static, nowMs)
       : [
-          `revision ${short(admitted.revision)}`,
+          target.isImage
+            ? `image ${short(admitted.revision)} ${target.commitSubject ?? ''}`.trimEnd()
+            : `revision ${short(admitted.revision)}`,
           `admitted ${ago(admitted.admittedAt, nowMs)}`,
           ...admitted.processes.map(({ pid }) => `pid ${pid}`),
           ...(target.runsAs === undefined ? [] : [`user ${target.runsAs.uid}`]),

@@ -70,7 +70,7 @@ function deploy(
   return run(context, up, options, { 'state-changed': again });
 }
 
-async function requestOf(
+export async function requestOf(
   { environment, client }: Context,
   target: string,
   typed: Typed,

@@ -115,6 +115,7 @@ export interface ApiParts {
   batchSettings(): { readonly parallel?: number; readonly latenessMs?: number };
   /** By target: the user of its admitted process, unless that is the daemon's user. */
   runsAs(views: readonly TargetView[]): Promise<Readonly<Record<string, NonNullable<TargetStatus['runsAs']>>>>;
+  isImage?(target: string): boolean;
   /** The first line of a commit's message, if it is known. */
   subjectOf?(target: string, commit: string): string | undefined;
   /** From the last reading of the bindings. */

@@ -83,6 +83,7 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
         ...(adoption && { adoption }),
         ...(dependencies && { dependencies }),
         ...(commitSubject && { commitSubject }),
+        ...(parts.isImage?.(view.target) && { isImage: true as const }),
         ...parts.appOf?.(view.target),
       };
       const machine = parts.machines?.of(view.target);

@@ -37,7 +37,11 @@ export async function pollOnce(deps: PollDeps, binding: Binding, signal: AbortSi
       const intended = await keep(deps, target, { seen, intent: { commit, operationId } });
       if (!intended.ok) return intended;
     }
-    const by = { actor: 'poll', tenant: 'local', reason: `a new commit on ${source.ref}` };
+    const by = {
+      actor: 'poll',
+      tenant: 'local',
+      reason: source.image === undefined ? `a new commit on ${source.ref}` : `a new image for ${source.image}`,
+    };
     const asked = { kind: 'up', target, ref: commit, operationId, ifGeneration: standing.generation } as const;
     const taken = await deps.submit({ ...asked, ...by }, signal);
     if (!taken.ok && taken.refusal.code === 'intake-uncertain') return ok('busy');

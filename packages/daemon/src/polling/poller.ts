@@ -52,7 +52,13 @@ export class Poller {
     const source = this.#deps.known(target)?.source;
     const known = this.#watched.get(target);
     if (known === undefined && source?.poll !== undefined) {
-      const status = { ref: source.ref, everyMs: source.poll, state: 'starting', head: null, checkedAt: null } as const;
+      const status = {
+        ref: source.image ?? source.ref,
+        everyMs: source.poll,
+        state: 'starting',
+        head: null,
+        checkedAt: null,
+      } as const;
       this.#watched.set(target, { lane: `${this.#watched.size % LANES}`, status, failures: 0, withdraw: () => {} });
     }
     const watched = this.#watched.get(target);
@@ -99,11 +105,17 @@ export class Poller {
     if (!read.ok) return read;
     const binding = read.value;
     if (binding?.source.poll === undefined) return null;
-    watched.status = { ...watched.status, ref: binding.source.ref, everyMs: binding.source.poll };
+    watched.status = {
+      ...watched.status,
+      ref: binding.source.image ?? binding.source.ref,
+      everyMs: binding.source.poll,
+    };
     const late = new AbortController();
     const withdraw = this.#deps.timers.after(FETCH_LIMIT_MS, () => late.abort());
     const polled = await this.#deps.poll(binding, AbortSignal.any([late.signal, this.#stop.signal])).finally(withdraw);
     if (polled.ok || !late.signal.aborted) return polled;
-    return refused(refusal('source-unreachable', `${binding.source.origin} did not answer within a minute.`));
+    return refused(
+      refusal('source-unreachable', `${binding.source.image ?? binding.source.origin} did not answer within a minute.`),
+    );
   }
 }

@@ -1,10 +1,9 @@
-import { join } from 'node:path';
-import { localPackages, type PackageSource } from '@idunn/release';
+import { dockerConfigOf, localPackages, type PackageSource } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 
 /** Loads the registry driver on first use. Rereads its settings and logins for each transfer. */
 export function packagesOn({ machine: { account, clock, timers }, fleet, directories }: DaemonContext): PackageSource {
-  const dockerConfig = join(account.environment['DOCKER_CONFIG'] || join(account.home, '.docker'), 'config.json');
+  const dockerConfig = dockerConfigOf(account);
   return localPackages({ fleet: () => fleet.last.fleet, directories, clock }, async (repository, access, signal) => {
     const { openRegistry } = await import('@idunn/drivers/registry');
     return openRegistry(

@@ -182,7 +182,7 @@ export const ROLL_BACK =
 
 const GENERATED = '# The first plan stores a random value, unless idunn secret set stored one before.';
 
-const REPLAY = [
+export const REPLAY = [
   '# A new version first answers recent GET requests on a copy. A page that only it breaks stops the deployment.',
   '[rehearsal]',
   'replay = "stop"',

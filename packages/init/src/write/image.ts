@@ -1,6 +1,15 @@
 import { posix } from 'node:path';
 import type { AskedVariable, ProposedHealth, Store, Variable } from '../model.ts';
-import { type BindingResources, environmentText, RESTART_IF_HUNG, ROLL_BACK, routeText, stateText } from './binding.ts';
+import {
+  type BindingResources,
+  environmentText,
+  REPLAY,
+  RESTART_IF_HUNG,
+  ROLL_BACK,
+  routeText,
+  stateText,
+} from './binding.ts';
+import { sectionsOf, type TomlSection, textOfSections, valueIn, withSection } from './sections.ts';
 import { comment, listOf, paragraphs, quoted } from './toml.ts';
 
 /** What is known of a ready-made image. Each plan reads from the image what is left out here. */
@@ -23,13 +32,19 @@ export interface ImageService {
   readonly variables: readonly Variable[];
   /** A plan without a value for one of these is refused. */
   readonly asked?: readonly AskedVariable[];
+  /** The user at a private registry. Its token is the stored secret `registry`. */
+  readonly registryUser?: string | undefined;
   /** The app that it is a part of. */
   readonly partOf?: string | undefined;
 }
 
 /** Renders the binding of an image, with its recipe inside. Further tables, such as links, can be appended. */
-export function imageBindingText(service: ImageService, place: BindingResources): string {
-  const { target, image, protocol, partOf } = service;
+export const imageBindingText = (service: ImageService, place: BindingResources): string =>
+  bindingWith(recipeOf(service), service, place);
+
+function bindingWith(recipe: string, service: ImageService, place: BindingResources): string {
+  const { target, image, protocol, partOf, registryUser } = service;
+  const host = /^(localhost|[^/]*[.:][^/]*)\//.exec(image)?.[1] ?? 'docker.io';
   const [user] = place.users ?? [];
   return paragraphs([
     comment(`What ${target} is granted on this machine. All fields: docs/reference/binding.md.`),
@@ -42,23 +57,74 @@ export function imageBindingText(service: ImageService, place: BindingResources)
     lines(
       '# A recipe: docs/reference/recipe.md. The port, volumes and health check that it lacks come from the image.',
       '[source.fallback]',
-      // No quoted word may end the literal string.
-      `recipe = '''\n${recipeOf(service).replaceAll("'''", "''\\u0027")}'''`,
+      `recipe = ${recipe.includes("'''") ? quoted(recipe) : `'''\n${recipe}'''`}`,
     ),
+    registryUser === undefined
+      ? null
+      : lines(
+          '[registry]',
+          `host = ${quoted(host)}`,
+          `user = ${quoted(registryUser)}`,
+          'token = { secret = "registry" }',
+        ),
     service.isStateless === true ? null : stateText(place.stateRoot, BACK_UP_FIRST),
     ...environmentText(service.variables, []),
     lines(
       '[workload]',
       'driver = "container"',
+      'container_root = "mapped"',
       // Without a port, the default is the machine's own network.
       protocol === null && 'network = "bridge"',
       user && `user = ${quoted(user)}`,
     ),
     RESTART_IF_HUNG,
-    protocol === 'http' ? ROLL_BACK : null,
+    ...(protocol === 'http' ? [REPLAY, ROLL_BACK] : []),
     ...(protocol === null ? [] : ['[endpoint]', ...routeText(place, protocol === 'tcp')]),
   ]);
 }
+
+export function hasImage(binding: string): boolean {
+  try {
+    return valueIn(sectionsOf(binding), 'source', 'image') !== undefined;
+  } catch {
+    return false;
+  }
+}
+
+/** Changes in an image's binding what `service` names, and its route if `isRouted`. All other lines stay. */
+export function withImage(binding: string, service: ImageService, place: BindingResources, isRouted: boolean): string {
+  const sections = sectionsOf(binding);
+  const written = valueIn(sections, 'source.fallback', 'recipe');
+  const recipe = sectionsOf(typeof written === 'string' ? written : '');
+  const mountOf = (one: TomlSection): unknown => valueIn([one], one.name, 'mount');
+  const mounts = recipe.map(mountOf).filter((one) => typeof one === 'string');
+  const asked = sectionsOf(recipeOf({ ...service, volumes: [...new Set([...mounts, ...service.volumes])] }));
+  const changed = overlaid(
+    recipe.filter(({ name }) => name !== 'health' || service.health === undefined),
+    asked.filter((one) => !mounts.some((mount) => mount === mountOf(one))),
+  );
+  const fresh = sectionsOf(bindingWith(textOfSections(changed), service, place));
+  const isWanted = ({ name }: TomlSection): boolean =>
+    /^(?:source|registry)\b/.test(name) ||
+    (/^(?:route|endpoint)\b/.test(name) && isRouted) ||
+    (name === 'state' && !sections.some((one) => /^state\b/.test(one.name)));
+  const taken = fresh
+    .filter(isWanted)
+    .map((one) => ({ ...one, entries: one.entries.filter(({ key }) => key !== 'trusted_proxies') }));
+  return textOfSections(overlaid(sections, taken));
+}
+
+/** The sections with the keys of `fresh`, which keep their place and comment. */
+const overlaid = (sections: readonly TomlSection[], fresh: readonly TomlSection[]): readonly TomlSection[] =>
+  fresh.reduce((all, section) => {
+    const old = all.find(({ name }) => name === section.name);
+    if (old === undefined) return withSection(all, section, () => false);
+    const entries = [
+      ...old.entries.map((one) => ({ ...one, text: (section.entries.find(({ key }) => key === one.key) ?? one).text })),
+      ...section.entries.filter(({ key }) => !old.entries.some((one) => one.key === key)),
+    ];
+    return all.with(all.indexOf(old), { ...old, entries });
+  }, sections);
 
 const BACK_UP_FIRST = `
 # A new image is tried on a copy, and starts after a backup, which comes back if it fails.

@@ -25,6 +25,7 @@ import { span } from '../configuration/span.ts';
 import { tenantName } from '../fleet/tenants.ts';
 import { PROTECTIONS } from '../model/drivers.ts';
 import { OWN_NODE } from '../model/graph.ts';
+import { REGISTRY_HOST_PATTERN } from '../package/reference.ts';
 import { PUSHED_ORIGIN, PUSHED_REF } from '../source/origin.ts';
 import { accessShape, origin } from './access.ts';
 import { generatedShape } from './generated.ts';
@@ -355,6 +356,14 @@ export const bindingShape = {
   part_of: target.optional(),
   source,
   prebuilt: prebuiltTable.optional(),
+  /** The login for the service's image. It goes to no other registry than `host`, whatever a recipe names (I11). */
+  registry: z
+    .strictObject({
+      host: z.string().regex(REGISTRY_HOST_PATTERN, 'HOST or HOST:PORT'),
+      user: accessShape.token_user.unwrap(),
+      token: accessShape.token.unwrap(),
+    })
+    .optional(),
   /** What Idunn may install, in the version that the recipe asks for. */
   tools: z.array(z.enum(TOOL_NAMES)).max(LIST_LIMIT).optional(),
   runner: z.record(id, runner).default({}),

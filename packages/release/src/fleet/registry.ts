@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { z } from 'zod';
 import { absolutePath } from '../configuration/fields.ts';
 import { REGISTRY_HOST_PATTERN } from '../package/reference.ts';
@@ -18,3 +19,12 @@ export const registryTable = z.strictObject({
 });
 
 export type RegistrySettings = z.infer<typeof registryTable>;
+
+/** The file in which `docker login` keeps a user's logins. */
+export const dockerConfigOf = ({
+  environment,
+  home,
+}: {
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly home: string;
+}): string => join(environment['DOCKER_CONFIG'] || join(home, '.docker'), 'config.json');

@@ -1,4 +1,5 @@
 import type { Digest } from '@idunn/kernel';
+import type { SecretGrant } from '@idunn/schemas/plan-types';
 
 /** One argument or environment value: literal text, a slot that Idunn fills, or a concatenation of both. */
 export type LaunchValue = LaunchPart | { readonly parts: readonly LaunchPart[] };
@@ -35,6 +36,8 @@ export interface ImageProgram {
   readonly image: string | { readonly artifact: string };
   /** In place of the image's own entrypoint and command. Empty for a task, whose arguments are its whole command. */
   readonly entrypoint?: readonly string[];
+  /** For the pull. Without it, the machine's own logins apply. */
+  readonly login?: { readonly user: string; readonly secret: SecretGrant };
 }
 
 /** The sealed file that a program is started from; `null` for an image that is named by its digest. */

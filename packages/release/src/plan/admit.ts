@@ -67,6 +67,9 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
     const message = `the binding does not allow the capability "${name}": list it under capabilities`;
     not(['capability', index, 'name'], ['capabilities'], message);
   });
+  if (recipe.health?.kind === 'process' && binding.workload.driver !== 'container') {
+    not(['health', 'kind'], ['workload', 'driver'], 'the kind "process" needs the driver "container"');
+  }
   checkService(asked, bound, not);
   if (recipe.static_release === undefined) checkPlaces(asked, bound, not, faults);
   checkProtocol(asked, bound, not);

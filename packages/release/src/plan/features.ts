@@ -19,7 +19,7 @@ export const buildsInContainers = (runners: Readonly<Record<string, { readonly k
 export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
   const { launch, runners = {}, state = null, transition, route, contracts, source, prebuilt, site } = parts;
   const places = placesOfDrivers(launch?.manager?.driver, route?.proxy?.driver);
-  const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners, state })]);
+  const secrets = withCommandSecrets(plannedSecrets({ ...(launch && { launch }), runners, state }));
   const used: Partial<Record<Feature, boolean>> = {
     systemd: places.includes('systemd'),
     nomad: places.includes('nomad'),

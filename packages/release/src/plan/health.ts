@@ -35,6 +35,8 @@ function compileProbe(asked: Exclude<AskedHealth, { kind: 'idunn' }>, launch: La
         body: asked.body ?? null,
         ...asThroughRoute(asked.host, binding),
       };
+    // Without an endpoint there is nothing to connect to, and the probe passes while the program runs.
+    case 'process':
     case 'tcp':
       return { kind: 'tcp' };
     case 'command': {

@@ -6,7 +6,7 @@ import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue } from '../
 import { hasSocket, IMAGE_ARTIFACT, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileIdentity } from './identity.ts';
-import { compileSecrets, withoutSecrets } from './secrets.ts';
+import { compileSecrets, registryLogin, withoutSecrets } from './secrets.ts';
 import { carriesLogin } from './server-store.ts';
 import { compileWritable } from './writable.ts';
 
@@ -71,7 +71,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
   }));
   return {
     ...command(service),
-    ...(service.image === undefined ? {} : { program: imageProgram(service.image, service.entrypoint) }),
+    ...(service.image === undefined ? {} : { program: imageProgram(service.image, service.entrypoint, binding) }),
     ...(service.cwd === undefined ? {} : { cwd: { artifact: service.artifact, path: service.cwd } }),
     ...compileWritable(recipe),
     environment: Object.fromEntries(
@@ -113,9 +113,14 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
 const allowedCompiled = ({ compiled = [], service }: Recipe, { interpreter }: Binding) =>
   interpreter[service?.interpreter ?? '']?.compile === true ? compiled : [];
 
-function imageProgram(image: NonNullable<AskedService['image']>, entrypoint?: readonly string[]): LaunchProgram {
+function imageProgram(
+  image: NonNullable<AskedService['image']>,
+  entrypoint?: readonly string[],
+  binding?: Binding,
+): LaunchProgram {
+  const login = binding && typeof image === 'string' ? registryLogin(binding, image) : undefined;
   const sealed = typeof image === 'object' && 'dockerfile' in image ? { artifact: IMAGE_ARTIFACT } : image;
-  return { kind: 'image', image: sealed, ...(entrypoint === undefined ? {} : { entrypoint }) };
+  return { kind: 'image', image: sealed, ...(entrypoint === undefined ? {} : { entrypoint }), ...(login && { login }) };
 }
 
 type AskedService = NonNullable<Recipe['service']>;

@@ -2,8 +2,10 @@ import { digestJson, SERVER_PASSWORD } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isSecretReference, type SecretReference } from '../binding/secrets.ts';
 import type { Plan, SecretGrant } from '../model/plan.ts';
+import { type ImageProgram } from '../model/program.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { serverStoreOf, type WithServer } from '../model/traits.ts';
+import { parseImageName } from '../package/reference.ts';
 
 const COMMAND_TIMEOUT_MS = 15_000;
 
@@ -47,13 +49,24 @@ export function sourceOf(binding: Binding, name: string): SecretGrant {
   return { name, command, environment: withoutSecrets(environment), secrets, timeoutMs, ...carried };
 }
 
+/** The binding's login, if it is for the registry of this image. */
+export function registryLogin(binding: Binding, image: string): ImageProgram['login'] {
+  const { registry } = binding;
+  if (registry === undefined || !parseImageName(image)?.repository.startsWith(`${registry.host}/`)) return undefined;
+  return { user: registry.user, secret: sourceOf(binding, registry.token.secret) };
+}
+
 /** Every secret that a binding names anywhere. */
 export function boundSecrets(binding: Binding): readonly SecretGrant[] {
   const holders = [binding, ...Object.values(binding.runner), ...Object.values(binding.secret)];
   const referred = holders.flatMap(({ environment = {} }) => referredBy(environment).map(([, name]) => name));
   const origins = [binding.source, ...binding.source.submodule];
   const credentials = origins.flatMap(({ deploy_key: key, token }) => (key ?? token)?.secret ?? []);
-  const given = [...binding.external_capability, ...(binding.credential ?? [])].flatMap(({ secret }) => secret ?? []);
+  const given = [
+    ...binding.external_capability,
+    ...(binding.credential ?? []),
+    { secret: binding.registry?.token.secret },
+  ].flatMap(({ secret }) => secret ?? []);
   return compileSecrets(binding, {}, [
     ...new Set([...Object.keys(binding.secret), ...referred, ...credentials, ...given, ...serverSecret(binding.state)]),
   ]);
@@ -73,6 +86,7 @@ export const plannedSecrets = ({
   state,
 }: Pick<AnyPlan, 'launch' | 'runners'> & Partial<Pick<Plan, 'state'>>): readonly SecretGrant[] => [
   ...(launch?.secrets ?? []),
+  ...(launch?.program.kind === 'image' && launch.program.login ? [launch.program.login.secret] : []),
   ...serverSecret(state),
   ...Object.values(runners).flatMap(({ secrets = [] }) => secrets),
 ];

@@ -35,6 +35,7 @@ export interface ResolvedSource {
   readonly recipe: string;
   /** The time spent waiting for the network. 0 for a source on this machine. */
   readonly fetchMs: number;
+  readonly warnings?: readonly string[];
 }
 
 /** Reads a source and copies it out. It never writes to the origin and never makes a work tree of it. */

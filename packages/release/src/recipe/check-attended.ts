@@ -40,6 +40,11 @@ function checkEndpoint(
   service: NonNullable<Recipe['service']>,
 ): readonly ConfigFault[] {
   const faults: ConfigFault[] = [];
+  if (health.kind === 'process') {
+    // F23: whatever can be asked must be asked.
+    if (service.image !== undefined && service.protocol === undefined) return [];
+    return [faultAt(document, ['health', 'kind'], 'invalid-value', 'health.kind: only for an image without a port')];
+  }
   if (health.kind !== 'command' && service.protocol === undefined) {
     const message = `service.protocol is missing: a probe of the kind "${health.kind}" needs an endpoint`;
     faults.push(faultAt(document, ['service'], 'missing-field', message, document.place(['health', 'kind'])));

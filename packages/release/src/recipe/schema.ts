@@ -192,6 +192,13 @@ const health = z.discriminatedUnion('kind', [
     ...attended,
   }),
   z.strictObject({ kind: z.literal('tcp'), ...attended }),
+  // A program must stay for some seconds before it counts as running.
+  z.strictObject({
+    kind: z.literal('process'),
+    ...attended,
+    interval_ms: durationMs(HOUR_MS).default(2_000),
+    successes: positive(100).default(3),
+  }),
   z.strictObject({ kind: z.literal('command'), argv: z.array(launchWord).min(1).max(1_024), ...attended }),
 ]);
 

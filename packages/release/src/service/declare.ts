@@ -67,11 +67,15 @@ export async function declare(
 
 /** Resolves a package or a generated source. A ref that equals the serving commit selects the serving package, even if its tag has moved. */
 export async function resolveWithoutGit(
-  { packages, served }: ReleaseServicePorts,
+  { packages, images, served }: ReleaseServicePorts,
   bound: BindingDocument,
   ref: string | undefined,
   signal: AbortSignal,
 ): ReturnType<PackageSource['resolve']> {
+  if (bound.binding.source.image !== undefined && images !== undefined) {
+    const request = { binding: bound.binding, wanted: ref, served: (await served(bound.binding.target))?.plan.source };
+    return (await import('../generated/image.ts')).resolveImage(images, request, signal);
+  }
   if (bound.binding.source.package === undefined) return resolveGenerated(bound.binding, ref);
   const last = ref === undefined ? undefined : (await served(bound.binding.target))?.plan;
   const wanted = last !== undefined && last.source.commit === ref ? pinnedRef(last) : ref;

@@ -49,6 +49,7 @@ export interface LocalReleaseOptions {
   readonly otherMachine?: ReleaseServicePorts['otherMachine'];
   /** If omitted, no registry can be contacted. */
   readonly packages?: PackageSource;
+  readonly images?: ReleaseServicePorts['images'];
   readonly key: SigningKey;
   /** The enrolled service signer of a target. */
   readonly signer: (target: string) => Promise<Evidence<{ readonly keyId: string; readonly publicKey: string }>>;
@@ -136,6 +137,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
     }),
     prebuilt: createPrebuiltFiles({ directories, stages, clock, ca }),
     packages: options.packages ?? localPackages(options, NO_REGISTRY),
+    images: options.images,
     stepCache: createStepCache({ cache: directories.cache, stages, digests, clock, filesOf: keptStages.filesOf }),
     served: options.served ?? (() => Promise.resolve(null)),
     host: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),

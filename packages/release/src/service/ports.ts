@@ -10,6 +10,7 @@ import type { AnyPlan } from '../model/site.ts';
 import type { PackageSource } from '../package/source.ts';
 import type { PolicyDocument } from '../policy/policy.ts';
 import type { HostPort, OtherMachine } from '../ports/host-port.ts';
+import type { ImagePort } from '../ports/image-port.ts';
 import type { InputPort } from '../ports/input-port.ts';
 import type { PrebuiltPort } from '../ports/prebuilt-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
@@ -35,6 +36,8 @@ export interface ReleaseServicePorts {
   readonly tools: ToolPort;
   readonly prebuilt: PrebuiltPort;
   readonly packages: PackageSource;
+  /** If omitted, no binding may have an image as its source. */
+  readonly images?: ImagePort | undefined;
   readonly stepCache: StepCachePort;
   /** The plan and the release that serve a target, or served it last; `null` before its first admission. */
   readonly served: (target: string) => Promise<{ readonly plan: AnyPlan; readonly release: Digest } | null>;

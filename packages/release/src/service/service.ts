@@ -121,7 +121,11 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const trusted = isOwn ? judgeOwnBuild(policy.value.policy, chosen.value) : ok({});
     const explicit = explicitWaits(bound);
     const planned = { plan: chosen.value, fetchMs, ...(explicit.length > 0 && { explicitWaits: explicit }) };
-    const warnings = [...inputWarnings(bound.binding, chosen.value), ...toolWarnings(chosen.value.tools ?? [])];
+    const warnings = [
+      ...(resolved.value.warnings ?? []),
+      ...inputWarnings(bound.binding, chosen.value),
+      ...toolWarnings(chosen.value.tools ?? []),
+    ];
     return trusted.ok ? accepted(other, { ...planned, ...(warnings.length > 0 && { warnings }) }) : trusted;
   }
 
@@ -146,7 +150,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
       (how === undefined ? await lists.digestOf(stage) : null) ?? (await ports.stages.verified(stage, facts));
     let digest = before;
     if (digest === null) {
-      progress({ step: 'source', text: `copying ${facts.commit} from ${facts.origin}` });
+      if (facts.files === undefined) progress({ step: 'source', text: `copying ${facts.commit} from ${facts.origin}` });
       const copy = async (): Promise<Outcome<Digest>> => {
         await collector.endLeftBehind(target, stage);
         await ports.stages.begin(target, stage, collector.busyStages());
@@ -254,6 +258,10 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
 
     head: (binding, signal) =>
       orDiskRefusal(`Reading ${binding.target}`, async () => {
+        if (binding.source.image !== undefined && ports.images !== undefined) {
+          const found = await (await import('../generated/image.ts')).findImage(ports.images, { binding }, signal);
+          return found.ok ? ok(found.value[0]) : found;
+        }
         const resolved = await source.resolve(sourceRequest(binding, 'ref-head', null), signal);
         return resolved.ok ? ok(resolved.value.facts.commit) : resolved;
       }),

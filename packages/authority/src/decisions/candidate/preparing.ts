@@ -27,6 +27,7 @@ import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
 import { foreignRow } from '../migration/cut.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
 import { undoWarnings } from '../migration/undo-outlook.ts';
+import { suggestRestore } from '../migration/ways-back.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { whyNotBesideReplicas } from '../replicas/joining.ts';
 import { kindChanged } from '../site/flips.ts';
@@ -35,7 +36,7 @@ import { deadlineMs, isPast, nextLookMs, outOfTime, plannedUntilMs, unplanned } 
 import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, isGone, NOT_READ, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
+import { attempt, type Fallible, fail, failOn, outcomeOf, type Steps } from '../steps/steps.ts';
 import { drainAhead, pauseNote, pauseOf } from './pause.ts';
 import { replayRequests } from './replaying.ts';
 
@@ -289,7 +290,8 @@ function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable
   }
   const seconds = Math.round(plan.rehearsal.timeoutMs / 1_000);
   const what = `the rehearsal on a copy of the state; the build is refused unless it is healthy within ${seconds} s`;
-  return (yield* attempt(e, { kind: 'rehearse', subject, explicit }, { what, untilMs, failFast: true })).tookMs;
+  const passed = yield* outcomeOf(e, { kind: 'rehearse', subject, explicit }, { what, untilMs, failFast: true });
+  return passed.ok ? passed.value.tookMs : yield fail(suggestRestore(passed.refusal, e.target, subject));
 }
 
 function* awaitObserverUp(e: DeployEvidence): Steps {

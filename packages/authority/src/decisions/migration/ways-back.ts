@@ -58,16 +58,31 @@ export function brokenByDatabase(
   return refusal('contract-breaking', reason, { detail: { pair }, remedy });
 }
 
+/** An earlier release that fails on a copy of today's data has probably been left behind by a later one's migration. */
+export function suggestRestore(why: Refusal, record: TargetRecord, { revision }: Deployable): Refusal {
+  const [latest, ...earlier] = admissionsOf(record);
+  const isEarlier = revision !== latest?.revision && earlier.some((one) => one.revision === revision);
+  if (!isEarlier || !['rehearsal-failed', 'migration-rehearsal-failed'].includes(why.code)) return why;
+  const { target } = record;
+  const remedy =
+    'A later version may have changed the data. To go back to both the version and its data, and lose every write ' +
+    `since, choose a backup from before the change (idunn backup ${target} --list), and run: ` +
+    `${restoring(target, 'FILE')} --with-code`;
+  return { ...why, remedy };
+}
+
 /** Many release commands refuse a database that has newer migrations than their build. A rollback runs none. */
 export function suggestRollback(
   why: Refusal,
   record: TargetRecord,
-  { revision }: Deployable,
+  subject: Deployable,
   migration: Migration,
 ): Refusal {
+  const { revision } = subject;
   const [latest, ...earlier] = admissionsOf(record);
   const retained = earlier.find((one) => one.revision === revision && revision !== latest?.revision);
-  if (retained === undefined || why.code !== 'migration-failed' || migration.releaseCommand !== true) return why;
+  if (retained === undefined || why.code !== 'migration-failed' || migration.releaseCommand !== true)
+    return suggestRestore(why, record, subject);
   const command = rollingBack(record.target, retained);
   return { ...why, remedy: `${why.remedy} To go back to this commit without its release command: ${command}` };
 }

@@ -31,11 +31,14 @@ export class CommitSubjects {
   of(target: string, commit: string): string | undefined {
     const asked = this.#asked.get(target);
     if (asked?.commit === commit) return asked.subject;
-    const kept = this.#read(target);
-    const subject =
-      kept.get(commit) ?? (commit.length < 7 ? undefined : [...kept].find(([id]) => id.startsWith(commit))?.[1]);
+    const subject = commit.length < 7 ? undefined : this.find(target, commit)?.[1];
     this.#asked.set(target, { commit, subject });
     return subject;
+  }
+
+  /** The whole id that begins with these digits, and its subject. */
+  find(target: string, digits: string): readonly [string, string] | undefined {
+    return [...this.#read(target)].find(([id]) => id.startsWith(digits));
   }
 
   keep(target: string, commit: string, subject: string): void {

@@ -34,22 +34,28 @@ export function documentOf(json: unknown, name: string): ImageParts['document'] 
   return data;
 }
 
-/** Reads `NAME@sha256:…`. Of an index it takes the Linux image of this machine's architecture, or the first. */
+/** The manifest of `NAME@sha256:…`. Of an index, that of Linux on this machine's architecture, or the first. */
+export async function platformManifest(get: (digest: string) => Promise<Uint8Array>, reference: string) {
+  const named = jsonOf(await get(reference.slice(reference.indexOf('@') + 1)));
+  const entries = imageIndex.safeParse(named).data?.manifests.filter((one) => one.platform?.os === 'linux') ?? [];
+  const chosen = entries.find((one) => one.platform?.architecture === OWN_ARCHITECTURE) ?? entries[0];
+  const { data } = ociManifest.safeParse(chosen ? jsonOf(await get(chosen.digest)) : named);
+  if (data === undefined || data.config.size > PACKAGE_LIMITS.documentBytes) throw notForLinux(reference);
+  return { ...data, isMultiPlatform: entries.length > 1 };
+}
+
 export async function readBase(
   registry: RegistryPort,
   reference: string,
   file: string,
 ): Promise<ImageParts & { readonly isMultiPlatform: boolean }> {
-  const named = jsonOf(must(await registry.manifest(reference.slice(reference.indexOf('@') + 1))));
-  const entries = imageIndex.safeParse(named).data?.manifests.filter((one) => one.platform?.os === 'linux') ?? [];
-  const chosen = entries.find((one) => one.platform?.architecture === OWN_ARCHITECTURE) ?? entries[0];
-  const { data } = ociManifest.safeParse(chosen ? jsonOf(must(await registry.manifest(chosen.digest))) : named);
-  if (data === undefined || data.config.size > PACKAGE_LIMITS.documentBytes) throw notForLinux(reference);
-  must(await registry.download({ blob: data.config, file, at: () => {} }));
+  const get = async (digest: string): Promise<Uint8Array> => must(await registry.manifest(digest));
+  const { config, layers, isMultiPlatform } = await platformManifest(get, reference);
+  must(await registry.download({ blob: config, file, at: () => {} }));
   return {
     document: documentOf(jsonOf(await readFile(file)), reference),
-    layers: data.layers.map((layer) => ({ ...layer, mediaType: ociTypeOf(layer.mediaType) })),
-    isMultiPlatform: entries.length > 1,
+    layers: layers.map((layer) => ({ ...layer, mediaType: ociTypeOf(layer.mediaType) })),
+    isMultiPlatform,
   };
 }
 

@@ -31,6 +31,8 @@ export interface RegistryAccess {
   readonly access: 'pull' | 'push';
   readonly settings: RegistrySettings;
   readonly dockerConfig: string;
+  /** `USER:PASSWORD` from a binding, in place of the machine's logins. */
+  readonly pair?: string;
   readonly signal: AbortSignal;
 }
 
@@ -41,7 +43,7 @@ function unreadable(error: unknown): never {
 export type RegistryConnection = ReturnType<typeof connect>;
 
 /** Requests about one repository, with its login and its redirects. Only the registry's own origin gets the login. */
-export function connect({ repository, access, settings, dockerConfig, signal }: RegistryAccess) {
+export function connect({ repository, access, settings, dockerConfig, pair, signal }: RegistryAccess) {
   const [host, name] = [apiHost(repository), repository.slice(repository.indexOf('/') + 1)];
   const base = new URL(`https://${host}/v2/${name}/`);
   const mayBePlain = (url: URL): boolean => LOOPBACK.test(url.hostname) || !!settings.plain_http?.includes(url.host);
@@ -74,11 +76,10 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
 
   /** Answers an authentication challenge, with the login itself or with a token that the realm issues for it. */
   async function logIn(challenge: string, mountFrom: string | null): Promise<string | null> {
-    const login = await loginFor(
-      `${host}/${name}`,
-      settings.auth_file ?? dockerConfig,
-      settings.auth_file !== undefined,
-    );
+    const login =
+      pair !== undefined
+        ? { basic: `Basic ${Buffer.from(pair).toString('base64')}`, described: 'with the binding’s login' }
+        : await loginFor(`${host}/${name}`, settings.auth_file ?? dockerConfig, settings.auth_file !== undefined);
     described = login.described;
     if (!/^bearer /i.test(challenge)) return login.basic;
     const parameter = (key: string) =>

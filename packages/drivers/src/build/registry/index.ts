@@ -1,9 +1,11 @@
 import { type Outcome, ok, pause, refusal, refused, type Timers } from '@idunn/kernel';
-import type { BlobTransfer, RegistryPort } from '@idunn/release';
+import type { BlobTransfer, ImageRepository, RegistryPort } from '@idunn/release';
 import { download, holds, tryPush, upload } from './blobs.ts';
 import { connect, faultOf, type RegistryAccess } from './connection.ts';
 import { getManifest, listReferrers, putManifest } from './manifests.ts';
+import { configOfImage, digestOfTag } from './read-image.ts';
 
+export { apiHost, loginFor } from './credentials.ts';
 export { type ImageOrder, type PushedImage, pushImage } from './image.ts';
 export type { LayerFile } from './layer.ts';
 
@@ -11,7 +13,7 @@ export type { LayerFile } from './layer.ts';
 const WAITS_MS = [250, 500, 1_000, 2_000];
 
 /** A client of the OCI distribution specification 1.1, for one repository. */
-export function openRegistry(access: RegistryAccess, timers: Timers): RegistryPort {
+export function openRegistry(access: RegistryAccess, timers: Timers): RegistryPort & ImageRepository {
   const connection = connect(access);
   const { repository, signal } = access;
 
@@ -45,6 +47,8 @@ export function openRegistry(access: RegistryAccess, timers: Timers): RegistryPo
 
   return {
     manifest: (reference) => attempts(() => getManifest(connection, reference)),
+    digestOf: (tag) => attempts(() => digestOfTag(connection, tag)),
+    configOf: (digest) => attempts(() => configOfImage(connection, digest)),
     referrers: (subject) => attempts(() => listReferrers(connection, subject)),
     putManifest: (reference, bytes) => attempts(() => putManifest(connection, reference, bytes)),
     holds: (blob, from) => attempts(() => holds(connection, blob, from)),

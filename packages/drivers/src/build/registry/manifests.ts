@@ -8,7 +8,9 @@ import { RegistryFault } from './fault.ts';
 const OCI_INDEX = 'application/vnd.oci.image.index.v1+json';
 const DOCKER_MANIFEST = 'application/vnd.docker.distribution.manifest';
 /** Accepting Docker's types makes a registry return any image unchanged. */
-const accept = [OCI_MANIFEST, OCI_INDEX, `${DOCKER_MANIFEST}.v2+json`, `${DOCKER_MANIFEST}.list.v2+json`].join(', ');
+export const accept = [OCI_MANIFEST, OCI_INDEX, `${DOCKER_MANIFEST}.v2+json`, `${DOCKER_MANIFEST}.list.v2+json`].join(
+  ', ',
+);
 /** Keeps unknown fields, because other clients' entries are written back unchanged. */
 const index = z.looseObject({ manifests: z.array(z.looseObject({ digest: z.string() })).nullable() });
 

@@ -65,14 +65,21 @@ export class ContainerEngine {
     return this.#find(`/images/${reference}/json`, imageSchema);
   }
 
-  /** Like `image`, but pulls a missing image that is named by `NAME@sha256:…`. */
-  async ensureImage(reference: string, signal: AbortSignal): Promise<Outcome<ContainerImage>> {
+  /** Like `image`, but pulls a missing image that is named by `NAME@sha256:…`. `login` gives `USER:PASSWORD`. */
+  async ensureImage(
+    reference: string,
+    signal: AbortSignal,
+    login?: () => Promise<Outcome<string | null>>,
+  ): Promise<Outcome<ContainerImage>> {
     const had = await this.image(reference);
     if (!had.ok) return had;
     if (had.value !== null) return ok(had.value);
     if (!reference.includes('@')) return unavailable(reference, 'the engine does not have it');
     const query = { fromImage: reference };
-    return this.#fetch(reference, { method: 'POST', path: '/images/create', query, signal });
+    const pair = (await login?.()) ?? ok(null);
+    if (!pair.ok) return pair;
+    const headers = pair.value === null ? {} : { 'x-registry-auth': authHeader(pair.value) };
+    return this.#fetch(reference, { method: 'POST', path: '/images/create', query, headers, signal });
   }
 
   /** Pulls a fully qualified name even if the engine has it. Returns the reason for a failure, or `null`. */
@@ -221,6 +228,13 @@ export class ContainerEngine {
       answer.statusCode === 404 ? textOf(answer).then(() => null) : parse(answer, schema),
     );
   }
+}
+
+/** Both engines read the URL-safe alphabet, and only with its padding. */
+function authHeader(pair: string): string {
+  const [username, ...rest] = pair.split(':');
+  const json = JSON.stringify({ username, password: rest.join(':') });
+  return Buffer.from(json).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
 }
 
 /** I11: Podman joins paths and options into one text and splits it again, so `/a,source=/etc` would mount `/etc`. */

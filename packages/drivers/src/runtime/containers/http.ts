@@ -16,6 +16,7 @@ export interface Call {
   readonly method: 'GET' | 'POST' | 'DELETE';
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
   /** A stream is sent as a tar archive, all else as JSON. */
   readonly body?: object;
   /** With a signal, the call has no timeout. */
@@ -63,13 +64,13 @@ function versionRemedy(why: string): { readonly remedy?: string } {
 export const textOf = async (answer: IncomingMessage): Promise<string> =>
   Buffer.concat(await answer.toArray()).toString();
 
-function send(socketPath: string, { method, path, query, body, signal }: Call): Promise<IncomingMessage> {
+function send(socketPath: string, { method, path, query, headers, body, signal }: Call): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const asking = request({
       socketPath,
       method,
       path: `${path}?${new URLSearchParams(query).toString()}`,
-      headers: { 'content-type': body instanceof Readable ? 'application/x-tar' : 'application/json' },
+      headers: { ...headers, 'content-type': body instanceof Readable ? 'application/x-tar' : 'application/json' },
       agent: false,
       ...(signal === undefined ? { timeout: SILENCE_MS } : { signal }),
     });

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Digest, digestJson, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type ContainerContract, type LaunchContract, writeDurably } from '@idunn/release';
+import { type ContainerContract, type ImageProgram, type LaunchContract, writeDurably } from '@idunn/release';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 import { type ImageArchive, readImageArchive, renamed } from './archive.ts';
 import type { ContainerEngine } from './engine.ts';
@@ -19,6 +19,8 @@ export interface ImagesOptions {
   /** Holds a marker file for each release whose archive was loaded into the engine. */
   readonly directory: string;
   readonly releaseDirectory: (release: Digest) => string;
+  /** `USER:PASSWORD` for the pull of an image; `null` for none. */
+  readonly login?: (reference: string, own: ImageProgram['login']) => Promise<Outcome<string | null>>;
 }
 
 export interface SealedImage extends Pick<ContainerImage, 'Id' | 'Config'> {
@@ -46,7 +48,7 @@ export class ReleaseImages {
     if (program.kind !== 'image') throw new TypeError('a plan without an image');
     const { image } = program;
     const had = await (typeof image === 'string'
-      ? this.#pull(image, signal)
+      ? this.#pull(image, program.login, signal)
       : this.#load(release, image.artifact, signal));
     return (had.ok && whyUnfit(had.value.Config, launch)) || had;
   }
@@ -62,9 +64,14 @@ export class ReleaseImages {
     }
   }
 
-  async #pull(reference: string, signal: AbortSignal): Promise<Outcome<SealedImage>> {
+  async #pull(reference: string, own: ImageProgram['login'], signal: AbortSignal): Promise<Outcome<SealedImage>> {
+    const { engine, login } = this.#options;
     // A tag beside the digest is only a comment.
-    const had = await this.#options.engine.ensureImage(reference.replace(/:[^:/@]+@/, '@'), signal);
+    const had = await engine.ensureImage(
+      reference.replace(/:[^:/@]+@/, '@'),
+      signal,
+      login && (() => login(reference, own)),
+    );
     return had.ok ? ok({ ...had.value, digest: reference.split('@')[1] as Digest }) : had;
   }
 

@@ -1,0 +1,73 @@
+// What `idunn up --image` does before it deploys.
+import { type Answer, answered, declined } from '@idunn/client';
+import { type Context, isTenant, refuse, serverOf } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { type ImageOptions, initImage } from '../init/image.ts';
+import { runOnServer } from '../remote/run-on-server.ts';
+import { storeSecret } from '../secrets/secret.ts';
+import { requestOf } from '../variables/env.ts';
+
+export interface UpImageOptions extends ImageOptions {
+  /** `NAME=VALUE` */
+  readonly env?: readonly string[];
+  /** The names of variables whose values are asked for. */
+  readonly secret?: readonly string[];
+}
+
+/** The options of `up` that go into the binding, as `init` has them too. */
+const FOR_INIT = [
+  'image',
+  'domain',
+  'agreeToTerms',
+  'port',
+  'containerPort',
+  'health',
+  'tcp',
+  'volume',
+  'registryUser',
+  'json',
+] as const;
+
+/** Runs `init --image` where the fleet is. Answers its exit code. */
+export async function writeBinding(environment: Environment, target: string, options: UpImageOptions): Promise<number> {
+  const server = serverOf(environment);
+  if (server === undefined && !isTenant(environment))
+    return initImage(environment, [], { ...options, target, forUp: true });
+  const words = FOR_INIT.flatMap((name) => {
+    const flag = `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+    return [options[name] ?? []].flat().map((value) => (value === true ? flag : `${flag}=${value}`));
+  });
+  const argv = ['init', '--for-up', `--target=${target}`, ...words];
+  const code =
+    server === undefined
+      ? declined('operator-only', 'only the operator may write a binding', 'Leave --image out.')
+      : await runOnServer({ ...environment, argv }, server.destination);
+  return code.ok ? code.value : refuse(environment, options.json ?? false, code.refusal);
+}
+
+/** Stores the registry's token and the variables. A repeated command does not ask again for a secret that is stored. */
+export async function giveValues(context: Context, target: string, options: UpImageOptions): Promise<Answer<unknown>> {
+  const { env = [], secret = [], registryUser } = options;
+  const known = secret.length > 0 || registryUser ? await context.client.secrets(target) : answered({ secrets: [] });
+  if (!known.ok) return known;
+  const isUnset = (name: string): boolean =>
+    !known.value.secrets.some((one) => one.name === name && one.version !== null);
+  if (registryUser !== undefined && isUnset('registry')) {
+    const stored = await storeSecret(context, { target, name: 'registry', existing: false }, {});
+    if (!stored.ok) return stored;
+  }
+  const plain = env.map((word) => ({
+    name: word.slice(0, word.indexOf('=')),
+    value: word.slice(word.indexOf('=') + 1),
+  }));
+  for (const [typed, isSecret] of [
+    [plain, false],
+    [secret.filter(isUnset).map((name) => ({ name })), true],
+  ] as const) {
+    if (typed.length === 0) continue;
+    const request = await requestOf(context, target, typed, { restart: false, secret: isSecret });
+    const saved = request.ok ? await context.client.changeVariables(target, request.value) : request;
+    if (!saved.ok) return saved;
+  }
+  return answered(null);
+}

@@ -1,0 +1,37 @@
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { collect, hostNames, portNumber, urlPath } from '../program/arguments.ts';
+
+const absolutePaths = (text: string, before?: readonly string[]): readonly string[] => {
+  if (!/^(?:\/[^/:]+)+$/.test(text)) throw new InvalidArgumentError('Expected a path in the container, such as /data.');
+  return collect(text, before);
+};
+
+/** Adds `--image`, and the options that mean nothing without it. */
+export function imageOptions(command: Command, conflicts: string[], more: readonly Option[] = []): void {
+  const options = [
+    new Option('--container-port <port>', 'where it listens, if the image does not tell').argParser(portNumber),
+    new Option('--volume <path>', 'keep this directory of the container too; may be repeated').argParser(absolutePaths),
+    new Option('--registry-user <user>', 'log in to its registry; the token is the secret "registry"'),
+    ...more,
+  ];
+  command.addOption(new Option('--image <image>', 'run a ready-made image, without a repository').conflicts(conflicts));
+  for (const option of options) command.addOption(option.helpGroup('With --image:'));
+  command.hook('preAction', () => {
+    const idle = options.find((one) => one.attributeName() in command.opts());
+    if (idle !== undefined && !('image' in command.opts())) command.error(`error: ${idle.long} needs --image`);
+    // The word is not shown, because it may be a password (F30).
+    const { env = [] } = command.opts<{ env?: readonly string[] }>();
+    if (!env.every((word) => /^[A-Za-z_]\w*=/.test(word))) command.error('error: --env takes NAME=VALUE');
+  });
+}
+
+/** What `up --image` has of `init` and of `env set`. */
+export const firstUpOptions = (): readonly Option[] => [
+  new Option('--domain <name>', 'serve this host name on 443, with a certificate').argParser(hostNames),
+  new Option('--agree-to-terms', 'use Let’s Encrypt, and agree to its terms'),
+  new Option('--port <port>', 'the port that clients connect to').argParser(portNumber),
+  new Option('--health <path>', 'a path that answers 200 while it is healthy').argParser(urlPath),
+  new Option('--tcp', 'route raw TCP').conflicts(['domain', 'health']),
+  new Option('--env <name=value>', 'set a variable; may be repeated').argParser(collect),
+  new Option('--secret <name>', 'ask for a variable’s value, and store it encrypted').argParser(collect),
+];

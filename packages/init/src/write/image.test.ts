@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parse } from 'smol-toml';
+import { hasImage, type ImageService, imageBindingText, withImage } from './image.ts';
+import { sectionsOf, valueIn } from './sections.ts';
+
+const wiki: ImageService = { target: 'wiki', image: 'acme/wiki:4', protocol: 'http', volumes: [], variables: [] };
+const place = { stateRoot: '/var/lib/wiki', port: 8_080 };
+const recipeIn = (binding: string) => parse(String(valueIn(sectionsOf(binding), 'source.fallback', 'recipe')));
+
+test('a new tag changes one line, and keeps the operator’s own', () => {
+  const before = `${imageBindingText({ ...wiki, port: 81, volumes: ['/data'], args: ["'''"] }, place)}\n# Mine\n[limits]\n`;
+  const after = withImage(before, { ...wiki, image: 'acme/wiki:5' }, { stateRoot: '/other', port: 1 }, false);
+  assert.equal(after, before.replace('wiki:4', 'wiki:5'));
+  assert.deepEqual([after, '[source]\npush = true', '['].map(hasImage), [true, false, false]);
+});
+
+test('a later command adds a state, a domain, a page and a volume', () => {
+  const first = imageBindingText({ ...wiki, protocol: null, isStateless: true }, place);
+  const second = withImage(first, { ...wiki, volumes: ['/a/data'] }, place, false);
+  const asked = { ...wiki, volumes: ['/b/data', '/a/data'], health: { kind: 'http', path: '/up' } } as const;
+  const third = withImage(second, asked, { ...place, port: 443, domain: ['wiki.example.org'] }, true);
+  assert.partialDeepStrictEqual(parse(third), {
+    state: { root: '/var/lib/wiki', backup_on_deploy: true },
+    endpoint: {},
+    route: { names: ['wiki.example.org'], tls: { acme: true } },
+  });
+  const store = [
+    { path: 'data', mount: '/a/data' },
+    { path: 'data-2', mount: '/b/data' },
+  ];
+  assert.partialDeepStrictEqual(recipeIn(third), { health: { path: '/up' }, state: { store } });
+});

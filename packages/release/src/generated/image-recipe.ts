@@ -1,0 +1,122 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { parse, stringify } from 'smol-toml';
+import type { Binding } from '../binding/schema.ts';
+import { isFault, parseDocument } from '../configuration/document.ts';
+import { refusedFaults } from '../configuration/fault.ts';
+import { FALLBACK_RECIPE } from '../source/origin.ts';
+import type { ImageFacts } from './image-facts.ts';
+
+type Table = Readonly<Record<string, unknown>>;
+
+/** The recipe is checked only once it is complete, so here any value may be of any type. */
+const tableOf = (value: unknown): Table => Object(value) as Table;
+const itemsOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+const storesIn = (recipe: Table): readonly Table[] => itemsOf(tableOf(recipe['state'])['store']).map(tableOf);
+
+/** `/` may ask for a password, or be no page. */
+const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
+
+export interface ReadImage {
+  /** With its tag, for messages. */
+  readonly name: string;
+  /** `REPOSITORY@DIGEST` */
+  readonly pinned: string;
+  readonly facts: ImageFacts;
+}
+
+/**
+ * Completes the recipe in a binding with what its image declares. `notes` are the choices that nobody declared.
+ * `served` is the recipe that served last.
+ */
+export function imageRecipe(
+  binding: Binding,
+  { name, pinned, facts }: ReadImage,
+  served = '',
+): Outcome<{ readonly recipe: string; readonly notes: readonly string[] }> {
+  const { target, source, endpoint, route, environment, workload } = binding;
+  const document = parseDocument(source.fallback?.recipe ?? '', FALLBACK_RECIPE);
+  if (isFault(document)) return refusedFaults([document]);
+  const [written, service] = [document.value, tableOf(document.value['service'])];
+  const again = `idunn up ${target} --image ${source.image}`;
+  if ('image' in service) {
+    const remedy = 'Take service.image out of source.fallback.recipe.';
+    return refused(refusal('image-unusable', `The binding of ${target} names two images.`, { remedy }));
+  }
+  const listens = endpoint !== undefined && service['socket'] !== true && workload.network !== 'host';
+  const port = service['port'] ?? (listens ? facts.port : undefined);
+  if (port === null) return portUnknown(name, facts, again);
+
+  const mounted = workload.mount.map(({ destination }) => destination);
+  const isLoose = (path: string): boolean => ![...mounted, ...itemsOf(service['scratch'])].includes(path);
+  const volumes = facts.volumes.filter(isLoose);
+  if (binding.state === undefined && volumes.length > 0) {
+    const reason = `${name} keeps data in ${volumes.join(' and ')}, and the binding of ${target} has no [state].`;
+    return refused(refusal('image-volume-unplaced', reason, { remedy: `To give it one, run ${again}` }));
+  }
+  const store = storesFor(storesIn(written), storesIn(parse(served)), volumes);
+  const scratch = [...itemsOf(service['scratch']), ...facts.scratch.filter(isLoose)].filter(
+    (path) => path !== '/tmp' && store.every(({ mount }) => mount !== path),
+  );
+  const protocol = service['protocol'] ?? (endpoint && (route?.protocol ?? 'tcp'));
+  const [health, healthNote] = healthOf(facts, protocol);
+  const recipe = stringify({
+    schema: 'idunn.recipe/v1',
+    target,
+    ...written,
+    service: {
+      image: pinned,
+      port,
+      protocol,
+      routed: route !== undefined,
+      ...service,
+      ...(scratch.length > 0 && { scratch }),
+      required_environment: [...new Set([...itemsOf(service['required_environment']), ...Object.keys(environment)])],
+    },
+    health: written['health'] ?? { ...health, freshness_ms: 90_000 },
+    ...(binding.state && { state: { ...tableOf(written['state']), store } }),
+  });
+  const isChosen = listens && service['port'] === undefined && facts.ports.length > 1;
+  const notes = [
+    isChosen && `${name} has the ports ${facts.ports.join(', ')}, and only ${facts.port} is served. ${byPort(again)}`,
+    written['health'] === undefined &&
+      healthNote !== null &&
+      `${name} has no health check, so by default it is healthy while ${healthNote}.` +
+        (protocol === 'http' ? ` To name a page, run ${again} --health /PATH` : ''),
+  ];
+  return ok({ recipe, notes: notes.filter((note) => note !== false) });
+}
+
+const byPort = (again: string): string => `To name the port, run ${again} --container-port PORT`;
+
+function portUnknown(name: string, { ports }: ImageFacts, again: string): Outcome<never> {
+  const has = ports.length === 0 ? 'declares no port' : `has the ports ${ports.join(', ')}`;
+  const reason = `${name} ${has}, and nothing tells where visitors reach it.`;
+  return refused(refusal('image-unusable', reason, { remedy: byPort(again) }));
+}
+
+/** A store that has served stays, even if the image no longer declares it: the program may still write there. */
+function storesFor(listed: readonly Table[], served: readonly Table[], volumes: readonly string[]): readonly Table[] {
+  const declared = volumes.map((mount) => {
+    const id = (mount.toLowerCase().match(/[a-z0-9]+/g) ?? ['root']).join('-').slice(-60).replace(/^-/, '');
+    return { id, kind: 'files', path: id, mount };
+  });
+  const stores = [...listed];
+  const has = (key: string, value: unknown): boolean => value !== undefined && stores.some((one) => one[key] === value);
+  for (const one of served.filter(({ kind }) => kind === 'files')) {
+    if (!has('mount', one['mount']) && !has('path', one['path'])) stores.push(one);
+  }
+  for (const one of declared) {
+    const id = has('id', one.id) || has('path', one.id) ? `${one.id}-${stores.length + 1}` : one.id;
+    if (!has('mount', one.mount)) stores.push({ ...one, id, path: id });
+  }
+  // A state needs a store, and a binding may have got its state before anybody saw the image.
+  return stores.length > 0 ? stores : [{ id: 'unused', kind: 'files', path: 'unused' }];
+}
+
+/** The health check, and what passes it if it is a default. */
+function healthOf({ check }: ImageFacts, protocol: unknown): readonly [Table, string | null] {
+  if (check !== null) return [{ kind: 'command', argv: check.argv, timeout_ms: check.timeoutMs }, null];
+  if (protocol === undefined) return [{ kind: 'process' }, 'it runs'];
+  if (protocol !== 'http') return [{ kind: 'tcp' }, 'it accepts connections'];
+  return [{ kind: 'http', path: '/', status: ANY_ANSWER }, '/ answers, even with a redirect or 404'];
+}

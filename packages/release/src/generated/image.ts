@@ -1,0 +1,95 @@
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Binding } from '../binding/schema.ts';
+import type { SourceFacts } from '../model/source-facts.ts';
+import { parseImageName } from '../package/reference.ts';
+import type { ImagePort } from '../ports/image-port.ts';
+import type { ResolvedSource } from '../ports/source-port.ts';
+import { GENERATED_RECIPE, IMAGE_ORIGIN } from '../source/origin.ts';
+import { type ImageFacts, imageFactsOf } from './image-facts.ts';
+import { imageRecipe } from './image-recipe.ts';
+import { resolvedOf } from './source.ts';
+
+/** In the plan, so that a change of the binding needs no registry while the digest stays. */
+const FACTS_FILE = 'image.json';
+
+interface ImageRequest {
+  readonly binding: Binding;
+  /** The binding's tag, or a digest of its repository. Of one that was planned before, the first digits do. */
+  readonly wanted?: string | undefined;
+  /** The source that served last. */
+  readonly served?: SourceFacts | undefined;
+}
+
+/** Replaces Git for a binding that names an image. The digits of the image's digest stand in for the commit. */
+export async function resolveImage(
+  port: ImagePort,
+  request: ImageRequest,
+  signal: AbortSignal,
+): Promise<Outcome<ResolvedSource>> {
+  const { binding, served } = request;
+  const found = await findImage(port, request, signal);
+  if (!found.ok) return found;
+  const [commit, name] = found.value;
+  const [repository, digest] = [parseImageName(name)?.repository ?? '', `sha256:${commit}`] as const;
+  const read = async (): Promise<Outcome<ImageFacts>> => {
+    const kept = served?.commit === commit ? served.files?.[FACTS_FILE] : undefined;
+    if (kept !== undefined) return ok(JSON.parse(kept) as ImageFacts);
+    const opened = await port.open(binding, repository, signal);
+    const config = opened.ok ? await opened.value.configOf(digest) : opened;
+    return config.ok ? ok(imageFactsOf(config.value)) : config;
+  };
+  const facts = await read();
+  if (!facts.ok) return facts;
+  const image = { name, pinned: `${repository}@${digest}`, facts: facts.value };
+  const completed = imageRecipe(binding, image, served?.files?.[GENERATED_RECIPE]);
+  if (!completed.ok) return completed;
+  const { recipe, notes } = completed.value;
+  const resolved = resolvedOf({ name, recipe, files: { [FACTS_FILE]: JSON.stringify(facts.value) } });
+  return ok({
+    ...resolved,
+    facts: { ...resolved.facts, origin: IMAGE_ORIGIN, commit, minimumRevision: commit },
+    ...(served?.commit !== commit && { warnings: notes }),
+  });
+}
+
+/** The digits of the wanted digest, and its name with the tag. Asks the registry only for a tag. */
+export async function findImage(
+  port: ImagePort,
+  { binding, wanted, served }: ImageRequest,
+  signal: AbortSignal,
+): Promise<Outcome<readonly [digits: string, name: string]>> {
+  const { target, source } = binding;
+  const named = parseImageName(source.image ?? '');
+  if (named === null) throw new TypeError('an unchecked image');
+  const { repository, tag } = named;
+  const name = tag === null ? repository : `${repository}:${tag}`;
+  const isTag = wanted === undefined || wanted === tag;
+  const asked = /^(?:sha256:)?([0-9a-f]{7,64})$/.exec(isTag ? (named.digest ?? '') : wanted)?.[1];
+  // A digest keeps the tag that it serves under, so that a second tag for it deploys nothing.
+  const servedAs = (digits: string) =>
+    served?.origin === IMAGE_ORIGIN && served.commit.startsWith(digits) ? ([served.commit, served.ref] as const) : null;
+  const isOwn = (one: string): boolean => parseImageName(one)?.repository === repository;
+  const found = (digest: Digest) => {
+    const digits = digest.slice('sha256:'.length);
+    port.names.keep(target, digits, name);
+    const same = servedAs(digits);
+    return ok(same !== null && isOwn(same[1]) ? same : ([digits, name] as const));
+  };
+  if (isTag && named.digest !== null) return found(named.digest);
+  if (isTag) {
+    const opened = await port.open(binding, repository, signal);
+    const digest = opened.ok ? await opened.value.digestOf(tag ?? '') : opened;
+    return digest.ok ? found(digest.value) : digest;
+  }
+  const serving = asked === undefined ? null : servedAs(asked);
+  if (serving !== null) return ok(serving);
+  // A binding that pins a digest admits no other.
+  const known = asked === undefined ? undefined : port.names.find(target, asked);
+  const admits = (digits: string): boolean => named.digest === null || named.digest.endsWith(digits);
+  if (known !== undefined && isOwn(known[1]) && admits(known[0])) return ok(known);
+  if (asked?.length === 64 && admits(asked)) return ok([asked, repository]);
+  const admitted = named.digest ?? `${name} and the digests of its repository`;
+  const reason = `The binding of ${target} admits ${admitted}, not ${wanted.slice(0, 200)}.`;
+  const remedy = `Give the whole digest, or name another image: idunn up ${target} --image ${repository}:TAG`;
+  return refused(refusal('ref-not-admitted', reason, { remedy }));
+}
