@@ -8,6 +8,7 @@ import { messageOf, type NamedServer, SERVERS } from '@idunn/kernel';
 import { boundTargets } from '../bound.ts';
 import { type Context, openContext, refuse } from '../context.ts';
 import { type UpOptions, up } from '../deploy/up.ts';
+import { down as takeDown } from '../down/down.ts';
 import type { Environment } from '../edge/environment.ts';
 import { readPrograms } from '../edge/repository.ts';
 import { EXIT } from '../exit.ts';
@@ -100,12 +101,14 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   if (!created.ok) return created;
   // With --json, the output is one document, and the progress goes to standard error.
   const shown = json ? { ...environment, out: environment.err } : environment;
+  if (moved) await takeDown(shown, target, options);
   const exit = await up(shown, target, { ...options, ...(moved && { newState: true }) });
   if (exit !== EXIT.done) {
     const before = bindings.get(target);
     // A version that cannot start must not stay in the binding.
     if (before !== undefined && before !== text) await replaceFile(fileOf(target), before, false);
-    const way = `Run the command again${before === undefined ? `, or give up with idunn remove ${target}` : ''}.`;
+    const back = before === undefined ? `idunn remove ${target}` : `idunn up ${target}`;
+    const way = `Run the command again, or go back with ${back}.`;
     const why = { code: 'provider-missing', reason: `${target} did not start, so ${app} is as it was`, remedy: way };
     refuse(environment, json, why);
     return answered(exit);

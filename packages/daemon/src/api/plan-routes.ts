@@ -19,7 +19,10 @@ export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
     const prebuilt = artifacts.map((artifact) => ({ ...artifact, broughtBy }));
     const planned = await parts.plan(target, ref, signal, { prebuilt, ...(updateTools && { updateTools }) });
     if (!planned.ok) return planned;
-    const stateChange = await parts.stateChange(planned.value);
+    const change = await parts.stateChange(planned.value);
+    // The database may be in a server that the deployment starts first.
+    const isEarly = change?.refusal?.code === 'lease-row-unreadable' && 'graph' in planned.value;
+    const stateChange = isEarly && (await parts.graph.mayLackProviders(target)) ? null : change;
     const policy = await parts.policyOf?.(planned.value);
     const more = { ...(stateChange !== null && { stateChange }), ...(policy && { policy }) };
     return ok({ ...(await preview(planned.value)), ...more });

@@ -10,6 +10,7 @@ import { compileAnyPlan } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
+import { withServerLogins } from '../servers/logins.ts';
 import { assumingTools } from './tools.ts';
 
 /** The text of a configuration file, and the name that faults show. */
@@ -40,9 +41,10 @@ export async function checkDraft(
   if (!recipe.ok || !binding.ok) {
     return { faults: [recipe, binding].flatMap((one) => (one.ok ? [] : faultsOf(one.refusal))), start: null };
   }
-  const bound = placedIn(fleet.clusters, binding.value);
-  const { target, node } = bound.binding;
-  const around: Fleet = { ...fleet, bindings: new Map([...fleet.bindings, [target, bound]]) };
+  const placed = placedIn(fleet.clusters, binding.value);
+  const { target, node } = placed.binding;
+  const around: Fleet = { ...fleet, bindings: withServerLogins(new Map([...fleet.bindings, [target, placed]])) };
+  const bound = around.bindings.get(target) ?? placed;
   const others = [...fleet.bindings.values()].filter((other) => other.binding.target !== target);
   const { faults } = bindTogether([...others, bound]);
   if (faults.length > 0) return { faults, start: null };

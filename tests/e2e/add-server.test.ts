@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { makeFleet } from './lib/fleet.ts';
+
+// The other servers are downloaded. This one has the same script, route and probe.
+const skip = !existsSync('/usr/sbin/mariadbd') && 'it needs MariaDB';
+
+test('idunn add starts a server that keeps its data, and no other major version', { skip }, async (t) => {
+  const fleet = await makeFleet(t);
+  await fleet.daemon();
+  const said = async (code: number, ...words: readonly string[]): Promise<string> => {
+    const ran = await fleet.idunn(...words);
+    assert.equal(ran.code, code, ran.out + ran.err);
+    return code === 0 ? ran.out : ran.out + ran.err;
+  };
+  const server = 'ghostlight-mariadb';
+  const add = async () => JSON.parse(await said(0, 'add', 'mariadb', '--to', 'ghostlight', '--json'));
+  const sql = (text: string) => said(0, 'exec', server, '--', 'mariadb', '-u', 'idunn', '-N', '-e', text, 'idunn');
+
+  assert.partialDeepStrictEqual(await add(), { server, variables: ['DATABASE_URL'] });
+  assert.deepEqual((await add()).written, []);
+  await sql('CREATE TABLE kept AS SELECT 42');
+  const password = (await said(0, 'exec', server, '--', 'printenv', 'PASSWORD')).trim();
+  assert.ok(password !== '' && !execFileSync('ps', ['-eww', '-o', 'args'], { encoding: 'utf8' }).includes(password));
+
+  const binding = await readFile(join(fleet.directory, `bindings/${server}.toml`), 'utf8');
+  const client = connect(Number(/port = (\d+)/.exec(binding)?.[1]), '127.0.0.1').on('error', () => {});
+  t.after(() => void client.destroy());
+  await once(client, 'data');
+  await said(0, 'restart', server);
+  assert.match(await said(0, 'logs', server, '--previous'), /Shutdown complete/);
+  assert.match(await sql('SELECT * FROM kept'), /42/);
+
+  await said(0, 'down', server);
+  await writeFile(join(fleet.directory, 'data', server, 'server/data/idunn-version'), 'MariaDB 5.5\n');
+  assert.match(await said(1, 'up', server), /does not start on the files of MariaDB 5\.5/);
+});
