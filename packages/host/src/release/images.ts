@@ -1,5 +1,5 @@
 import { refused } from '@idunn/kernel';
-import { inLocalContainer, podContractOf, type ReleasePort } from '@idunn/release';
+import { containerOf, inLocalContainer, podContractOf, type ReleasePort } from '@idunn/release';
 import type { Containers } from '../runtime/containers.ts';
 
 const REHEARSED_HERE = 'Idunn rehearses a service with a database in a container on its own machine.';
@@ -15,6 +15,10 @@ export const withImages = <Port extends ReleasePort>(containers: Containers, por
     if (!sealed.ok || program.kind !== 'image') return sealed;
     progress({ step: 'image', text: typeof program.image === 'string' ? program.image : program.image.artifact });
     const had = await (await containers.images()).ensure(sealed.value.release, inLocalContainer(plan).launch, signal);
+    if (had.ok && containerOf(plan.launch)?.root !== undefined) {
+      const runs = await (await containers.open()).images?.identity(plan.target, plan.launch, sealed.value.release);
+      if (runs?.ok === false) return runs;
+    }
     if (had.ok) return sealed;
     return isInPods ? refused({ ...had.refusal, reason: `${REHEARSED_HERE} ${had.refusal.reason}` }) : had;
   },

@@ -52,7 +52,7 @@ export function createContainers(options: HostOptions): Containers {
     open: async () => (await loaded()).manager,
     trial: async () => (await loaded()).trial(),
     images: async () => (await loaded()).images,
-    // Only an image that Idunn built is writable, and it leaves that directory.
+    // Each writable image leaves that directory.
     writes: async (target) => (existsSync(directory) ? (await loaded()).manager.writes(target) : []),
     forget: async (target) => (existsSync(directory) ? (await loaded()).manager.forget(target) : undefined),
     async collectImages() {

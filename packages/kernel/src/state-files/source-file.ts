@@ -9,7 +9,7 @@ export interface SourceFile {
   /** Root is reading it for a less privileged program, so SQLite, which opens files by name, must not be used on it. */
   readonly isForeign: boolean;
   /** The service's users. A hard link to one of their files is safe, because they can read it anyway. */
-  readonly owners?: readonly number[];
+  readonly owners?: readonly number[] | 'all' | undefined;
 }
 
 /** A SQLite side file of this file. */
@@ -21,7 +21,9 @@ export const beside = (file: SourceFile, ending: string): SourceFile => ({ ...fi
  */
 export function pinSource({ name, isForeign, owners = [] }: SourceFile): SyncPinned | null {
   const file = pinFile(name);
-  if (file === null || !isForeign || file.status.nlink <= 1 || owners.includes(file.status.uid)) return file;
+  if (file === null || !isForeign || file.status.nlink <= 1) return file;
+  // A container can link only to files of its own mounts.
+  if (owners === 'all' || owners.includes(file.status.uid)) return file;
   using linked = file;
   throw new Error(`${readlinkSync(linked.path)} has ${linked.status.nlink} links`);
 }

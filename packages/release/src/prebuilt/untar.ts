@@ -1,5 +1,5 @@
 import { constants } from 'node:fs';
-import { chmod, copyFile, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, lchown, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Header } from 'tar-stream';
 import { isErrno } from '../adapters/files.ts';
@@ -19,14 +19,16 @@ const LINK_LIMIT_BYTES = 4_095;
 
 /**
  * Unpacks a tar archive into a new directory, and returns its entries by path. Only names, contents, links and the
- * executable bit are kept. Links are created last, so nothing is ever written through one.
+ * executable bit are kept, and on request owners and modes. Links are created last, so nothing is ever written through one.
  */
 export async function untar(
   content: AsyncIterable<Buffer>,
   top: string,
   limitBytes: number,
   signal: AbortSignal,
+  keepsOwners = false,
 ): Promise<ReadonlyMap<string, Unpacked>> {
+  const owned = new Map<string, Pick<Header, 'uid' | 'gid' | 'mode'>>();
   const made = new Map<string, Unpacked>();
   let bytes = 0;
   let count = 0;
@@ -46,6 +48,7 @@ export async function untar(
   const add = async (header: Header, chunks: AsyncIterable<Uint8Array>): Promise<void> => {
     const path = pathOf(header.name);
     if (path === null) return;
+    if (keepsOwners) owned.set(path, { uid: header.uid, gid: header.gid, mode: header.mode });
     if (header.type === 'directory') return directory(path);
     if (header.type === 'link' && pathOf(header.linkname) === path && made.has(path)) return;
     await directory(dirname(path));
@@ -73,6 +76,11 @@ export async function untar(
     throw new Unusable(`is a damaged tar archive: ${error.message}`);
   }
   for (const [path, entry] of made) if (entry.kind === 'link') await symlink(entry.target, join(top, path));
+  for (const [path, { uid, gid, mode }] of owned) {
+    const kind = made.get(path)?.kind;
+    await lchown(join(top, path), uid, gid);
+    if (kind !== 'link') await chmod(join(top, path), mode & (kind === 'directory' ? 0o3777 : 0o777));
+  }
   return made;
 }
 

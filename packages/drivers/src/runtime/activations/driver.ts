@@ -86,15 +86,15 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
 
   /** Resolves the dynamic users of a request, so that later code treats them as ordinary users. */
   async function withUsers<Asked extends Pick<LaunchRequest, 'launch' | 'state'>, T>(
-    target: string,
+    { target, release }: Pick<LaunchRequest, 'target' | 'release'>,
     asked: Asked,
     act: (asked: Asked) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
-    const named = await withDynamicUsers(supervisor, { target, launch: asked.launch, state: asked.state });
+    const named = await withDynamicUsers(supervisor, { target, launch: asked.launch, state: asked.state }, release);
     return named.ok ? act({ ...asked, launch: named.value.launch }) : named;
   }
 
-  const join = (request: JoinRequest) => withUsers(request.target, request, joinAs);
+  const join = (request: JoinRequest) => withUsers(request, request, joinAs);
 
   async function joinAs({ stdio, ...asked }: JoinRequest): Promise<Outcome<JoinedProcess>> {
     if (supervisor.startJoined === undefined) throw new TypeError('this supervisor runs one program in an activation');
@@ -167,12 +167,11 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   return {
     capabilities: supervisor.capabilities,
     ports: mint.ports,
-    mint: (request) => withUsers(request.expected.target, request, (named) => mint.mint(named)),
+    mint: (request) => withUsers(request.expected, request, (named) => mint.mint(named)),
     start(request) {
       const { activation } = request.activation;
       const started =
-        starting.get(activation) ??
-        withUsers(request.target, request, start).finally(() => starting.delete(activation));
+        starting.get(activation) ?? withUsers(request, request, start).finally(() => starting.delete(activation));
       starting.set(activation, started);
       return started;
     },
@@ -185,7 +184,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     async rehearse(request, ...rest) {
       const rehearse = supervisor.rehearse?.bind(supervisor);
       if (rehearse === undefined) throw new TypeError('this supervisor cannot rehearse');
-      return withUsers(request.target, request, (named) => rehearse(named, ...rest));
+      return withUsers(request, request, (named) => rehearse(named, ...rest));
     },
     find: (target, activation) => supervisor.find(target, activation),
     isParentGone: async (target, activation) => (await supervisor.isParentGone?.(target, activation)) ?? false,

@@ -1,20 +1,22 @@
 import type { LaunchRequest } from '@idunn/authority';
-import { type Outcome, ok } from '@idunn/kernel';
-import { hasDynamicUser, traitsOf } from '@idunn/release';
+import { type Digest, type Outcome, ok } from '@idunn/kernel';
+import { containerOf, hasDynamicUser, traitsOf } from '@idunn/release';
 import type { SeparateUsers } from '../supervisor/port.ts';
 
 /** Reserves the dynamic users of a launch, and returns the request with them as its identity. */
 export async function withDynamicUsers<Asked extends Pick<LaunchRequest, 'target' | 'launch' | 'state'>>(
   supervisor: Partial<Pick<SeparateUsers, 'reserveUsers'>>,
   asked: Asked,
+  release: Digest,
 ): Promise<Outcome<Asked>> {
-  if (!hasDynamicUser(asked.launch)) return ok(asked);
+  const runsAsImage = containerOf(asked.launch)?.root !== undefined && asked.launch.identity?.range === undefined;
+  if (!hasDynamicUser(asked.launch) && !runsAsImage) return ok(asked);
   if (supervisor.reserveUsers === undefined) throw new TypeError('this supervisor has no dynamic users');
-  const reserved = await supervisor.reserveUsers(asked.target, asked.launch);
-  if (!reserved.ok) return reserved;
-  const { users, group } = reserved.value;
+  const reserved = await supervisor.reserveUsers(asked.target, asked.launch, release);
+  if (!reserved.ok || reserved.value === undefined) return reserved.ok ? ok(asked) : reserved;
+  const { users } = reserved.value;
   // A gated program never runs beside its predecessor. It keeps one user, because it may own undeclared files.
   const isGated = asked.state?.lease === 'file' && !traitsOf(asked.state).mayOverlap;
-  const identity = isGated ? { users: [users[0]] as const, group } : reserved.value;
+  const identity = isGated ? { ...reserved.value, users: [users[0]] as const } : reserved.value;
   return ok({ ...asked, launch: { ...asked.launch, identity } });
 }

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { isMapped, RANGE_IDS } from '../../system/user/id-range.ts';
 import type { ContainerSpec } from './model.ts';
 
 export interface ContainerGrants {
@@ -41,6 +42,21 @@ export function confined({ network, mounts, devices, limits }: ContainerGrants):
     ...(cpuMillis === null
       ? {}
       : { CpuPeriod: CPU_PERIOD_MICROSECONDS, CpuQuota: (cpuMillis * CPU_PERIOD_MICROSECONDS) / 1_000 }),
+  };
+}
+
+/**
+ * What an image needs to start as root and drop to a user: setuid programs, and the engine's default capabilities.
+ * Those to forge packets, make devices and give files capabilities are left out.
+ */
+export function withRoot(granted: ContainerSpec['HostConfig'], firstId: number): ContainerSpec['HostConfig'] {
+  const ids = `0:${firstId}:${RANGE_IDS}`;
+  return {
+    ...granted,
+    CapDrop: ['NET_RAW', 'MKNOD', 'SETFCAP'],
+    SecurityOpt: granted.SecurityOpt.filter((option) => option !== 'no-new-privileges'),
+    // Docker's API has no field for a mapping. Podman's `auto` allocates nothing if the given one has the whole size.
+    ...(isMapped(firstId) && { UsernsMode: `auto:uidmapping=${ids},gidmapping=${ids},size=${RANGE_IDS}` }),
   };
 }
 

@@ -46,6 +46,18 @@ export class ContainerEngine {
     return this.#read({ method: 'GET', path: '/info' }, securitySchema);
   }
 
+  async knownSecurity(): Promise<Outcome<EngineSecurity>> {
+    const { socket } = this;
+    const known = this.#security.get(socket);
+    const security = known === undefined ? await this.security() : ok(known);
+    if (security.ok) this.#security.set(socket, security.value);
+    return security;
+  }
+
+  forgetSecurity(): void {
+    this.#security.clear();
+  }
+
   /** Where the engine keeps its images; `null` if it does not say. */
   async storeDirectory(): Promise<string | null> {
     const info = await this.#read({ method: 'GET', path: '/info' }, storeSchema);
@@ -124,16 +136,11 @@ export class ContainerEngine {
   async create(name: string, spec: ContainerSpec): Promise<Outcome<string>> {
     const path = misreadPath(spec);
     if (path !== undefined) return refused(refusal('container-path-unusable', `A container cannot be given ${path}.`));
-    const { socket } = this;
-    const known = this.#security.get(socket);
-    const security = known === undefined ? await this.security() : ok(known);
+    const security = await this.knownSecurity();
     if (!security.ok) return security;
-    this.#security.set(socket, security.value);
     // Of the two, `no-new-privileges` matters more: an image may have setuid programs.
-    const SecurityOpt = [
-      ...spec.HostConfig.SecurityOpt,
-      ...(stacksApparmor(security.value) ? ['apparmor=unconfined'] : []),
-    ];
+    const stacks = stacksApparmor(security.value) && spec.HostConfig.SecurityOpt.includes('no-new-privileges');
+    const SecurityOpt = [...spec.HostConfig.SecurityOpt, ...(stacks ? ['apparmor=unconfined'] : [])];
     const body = { ...spec, HostConfig: { ...spec.HostConfig, SecurityOpt, Tmpfs: ownedTmpfs(spec, security.value) } };
     const asked: Call = { method: 'POST', path: '/containers/create', query: { name }, body };
     const made = await this.#read(asked, z.object({ Id: z.string() }));
@@ -244,7 +251,7 @@ const misreadPath = ({ HostConfig: { Mounts, Tmpfs, Devices } }: ContainerSpec):
 
 /** Before 1.1.8, runc gives a tmpfs the mode of the image's directory below it. So the user must be its owner. */
 function ownedTmpfs({ User, HostConfig: { Tmpfs } }: ContainerSpec, { isPodman }: EngineSecurity) {
-  const owner = isPodman ? 'U' : `uid=${Number.parseInt(User, 10)}`;
+  const owner = isPodman ? 'U' : `uid=${Number.parseInt(User, 10) || 0}`;
   return Object.fromEntries(Object.entries(Tmpfs).map(([path, options]) => [path, `${options},${owner}`]));
 }
 

@@ -1,7 +1,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Digest, digestJson, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type ContainerContract, type ImageProgram, type LaunchContract, writeDurably } from '@idunn/release';
+import {
+  type ContainerContract,
+  containerOf,
+  type ImageProgram,
+  type LaunchContract,
+  writeDurably,
+} from '@idunn/release';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 import { type ImageArchive, readImageArchive, renamed } from './archive.ts';
 import type { ContainerEngine } from './engine.ts';
@@ -50,6 +56,7 @@ export class ReleaseImages {
     const had = await (typeof image === 'string'
       ? this.#pull(image, program.login, signal)
       : this.#load(release, image.artifact, signal));
+    if (containerOf(launch)?.writable === true) await makeDirectory(this.#options.directory);
     return (had.ok && whyUnfit(had.value.Config, launch)) || had;
   }
 

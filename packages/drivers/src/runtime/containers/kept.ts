@@ -3,9 +3,9 @@ import { lstatSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Outcome, ok, type Timers, Turns } from '@idunn/kernel';
 import { loadUntar } from '@idunn/release';
-import { confined } from './confined.ts';
 import type { ContainerEngine } from './engine.ts';
 import type { Container } from './model.ts';
+import { withUnstarted } from './unstarted.ts';
 import { placesOfData } from './written.ts';
 
 /** Ends the name of a container that has ended, and stays only for its files. */
@@ -70,10 +70,12 @@ export function keptContainers(
     }
   }
 
-  async function copyOut(container: string, path: string, draft: string): Promise<string | null> {
+  async function copyOut(container: string, path: string, draft: string, keepsOwners: boolean) {
     const [top, signal] = [join(draft, randomUUID()), AbortSignal.timeout(COPY_MS)];
     const untar = await loadUntar();
-    const copied = await engine.archive(container, path, signal, (tar) => untar(tar, top, Infinity, signal));
+    const copied = await engine.archive(container, path, signal, (tar) =>
+      untar(tar, top, Infinity, signal, keepsOwners),
+    );
     if (!copied.ok) throw new Error(copied.refusal.reason);
     const files = join(top, basename(path));
     return lstatSync(files, { throwIfNoEntry: false })?.isDirectory() === true ? files : null;
@@ -116,7 +118,13 @@ export function keptContainers(
     },
 
     /** Copies what the service's last container has at the path, or else what the image has. */
-    async copy(target: string, Image: string, path: string, draft: string): Promise<string | null> {
+    async copy(
+      target: string,
+      Image: string,
+      path: string,
+      draft: string,
+      keepsOwners = false,
+    ): Promise<string | null> {
       const all = await turns.take(target, () => containersOf(target));
       if (!all.ok) throw new Error(all.refusal.reason);
       const last = all.value.findLast(
@@ -125,23 +133,10 @@ export function keptContainers(
           !Config.Labels?.['idunn.activation']?.includes('.') &&
           !Mounts?.some(({ Destination }) => Destination === path),
       );
-      const own = last === undefined ? null : await copyOut(last.Id, path, draft);
+      const own = last === undefined ? null : await copyOut(last.Id, path, draft, keepsOwners);
       if (own !== null) return own;
-      const HostConfig = confined({ network: 'none', mounts: [], devices: [], limits: {} });
-      const unstarted = {
-        Entrypoint: ['never-started'],
-        Env: [],
-        User: '0:0',
-        Healthcheck: { Test: ['NONE'] },
-      } as const;
       const Labels = { ...ofFleet, 'idunn.daemon': daemon };
-      const made = await engine.create(`idunn-${randomUUID()}`, { ...unstarted, Image, Labels, HostConfig });
-      if (!made.ok) throw new Error(made.refusal.reason);
-      try {
-        return await copyOut(made.value, path, draft);
-      } finally {
-        await engine.remove(made.value);
-      }
+      return withUnstarted(engine, { Image, Labels }, (container) => copyOut(container, path, draft, keepsOwners));
     },
   };
 }

@@ -15,10 +15,12 @@ import {
   type Timers,
   unknown,
 } from '@idunn/kernel';
-import type { ContainerContract } from '@idunn/release';
+import { type ContainerContract, containerOf, type LaunchContract } from '@idunn/release';
 import { inspectRoot } from '../../state/sqlite-lease/store-file.ts';
 import { seedStore } from '../../state/store/seed.ts';
 import { readArgv } from '../../system/linux/proc.ts';
+import { activationFiles } from '../activations/activation-directory.ts';
+import { SECRETS_INSIDE } from '../process/gate/orders.ts';
 import { managedFiles } from '../process/join/joined-files.ts';
 import { notStartable } from '../process/program-file.ts';
 import type { ImagePrograms, ManagedStart, ManagedState, ProcessManager } from '../supervisor/manager.ts';
@@ -29,10 +31,12 @@ import { keptContainers, PASSING } from './kept.ts';
 import type { Container } from './model.ts';
 import { ownNode } from './own-node.ts';
 import { changeOf, LOG_INSIDE, STREAMS_INSIDE, specOf, variablesOf } from './spec.ts';
+import { imageUsers } from './users.ts';
 
 /** Polling for the container runtime to exec the launcher: the interval and the number of attempts. */
 const LOOK_MS = 5;
 const LOOKS = 2_000;
+const SIGRTMIN = 34;
 /** Defaults for an image that does not set these. */
 const USUAL = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/tmp' } as const;
 
@@ -59,6 +63,7 @@ export function createContainerManager(
   const ofFleet = { 'idunn.runtime': runtime };
   const daemon = randomUUID();
   const kept = keptContainers(engine, ofFleet, daemon, timers, options.warn);
+  const users = imageUsers(engine, { ...ofFleet, 'idunn.daemon': daemon });
 
   /**
    * Removes containers that a dead daemon requested. The engine may create one after the next daemon already found none
@@ -93,25 +98,38 @@ export function createContainerManager(
     return seen(hasEnded ? { kind: 'ended', exit: exitOf(State.ExitCode) } : { kind: 'starting' });
   }
 
-  async function seedStores({ contract, request, isolation }: Start, image: string): Promise<Outcome<unknown>> {
+  async function seedStores({ contract, request, isolation, runs }: Start, image: string): Promise<Outcome<unknown>> {
     if (request.state === null) return ok(null);
     const where = { root: request.state.root, copy: isolation?.copy };
     const owner = inspectRoot(where.copy ?? where.root);
     if (!owner.ok) return owner;
     for (const { path, mount } of contract.stores) {
-      const fill = (draft: string) => kept.copy(request.target, image, mount, draft);
-      const why = await seedStore(where, path, owner.value, fill).catch(messageOf);
+      const fill = (draft: string) => kept.copy(request.target, image, mount, draft, runs?.range !== undefined);
+      const why = await seedStore(where, path, runs?.range ? runs : owner.value, fill).catch(messageOf);
       if (why)
         return refused(refusal('store-unusable', `The files at ${mount} cannot be copied into their store: ${why}`));
     }
     return ok(null);
   }
 
+  /** Whether the image runs with its own users: in a range of ids, or under a rootless engine. */
+  async function hasRoot(launch: LaunchContract): Promise<boolean> {
+    if (containerOf(launch)?.root === undefined) return false;
+    const security = await engine.knownSecurity();
+    return launch.identity?.range !== undefined || (security.ok && security.value.isRootless);
+  }
+
+  const identity: ImagePrograms['identity'] = async (target, launch, release) => {
+    const image = await images.ensure(release, launch);
+    return image.ok ? users.identityOf(target, image.value, launch) : image;
+  };
+
   async function begin(start: Start): Promise<Outcome<string>> {
     const { name, request, runs } = start;
     const [image] = await Promise.all([images.ensure(request.release, request.launch), removeUnstarted()]);
     if (!image.ok) return image;
-    const user = await engine.userOf(runs ?? { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
+    const own = runs ?? { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+    const user = runs?.range ? ok(image.value.Config.User || '0:0') : await engine.userOf(own);
     if (!user.ok) return user;
     const seeded = await seedStores(start, image.value.Id);
     if (!seeded.ok) return seeded;
@@ -124,7 +142,13 @@ export function createContainerManager(
       ...passing,
     };
     const { output } = managedFiles(runtime, name);
-    const spec = await specOf(start, image.value, { labels, user: user.value, node, output });
+    const spec = await specOf(start, image.value, {
+      labels,
+      user: user.value,
+      hasRoot: await hasRoot(request.launch),
+      node,
+      output,
+    });
     const made = spec.ok ? await engine.create(unitOf(name), spec.value) : spec;
     const begun = made.ok ? await engine.start(made.value) : made;
     return begun.ok ? made : begun;
@@ -144,15 +168,22 @@ export function createContainerManager(
     const { launch, command } = request;
     const image = await images.ensure(request.release, launch);
     if (!image.ok) return image;
-    const { Entrypoint, Cmd, WorkingDir } = image.value.Config;
+    const { Entrypoint, Cmd, WorkingDir, StopSignal } = image.value.Config;
     const entrypoint = launch.program.kind === 'image' ? launch.program.entrypoint : undefined;
     const args = command.argv.length > 1 || entrypoint !== undefined ? command.argv.slice(1) : (Cmd ?? []);
-    const [first = '', ...rest] = [...(entrypoint ?? Entrypoint ?? []), ...args];
+    const user = (await hasRoot(launch)) ? await users.userOf(image.value) : null;
+    if (user?.ok === false) return user;
+    const { secrets } = activationFiles(runtime, request.activation.activation);
+    const inside = (word: string): string => (user ? word.replaceAll(`${secrets}/`, `${SECRETS_INSIDE}/`) : word);
+    const [first = '', ...rest] = [...(entrypoint ?? Entrypoint ?? []), ...args.map(inside)];
     const port = launch.manager?.driver === 'container' ? launch.manager.port : undefined;
     const told = port === undefined ? {} : { PORT: String(port) };
-    const environment = { ...USUAL, ...variablesOf(image.value), ...told, ...command.environment };
+    const given = Object.fromEntries(Object.entries(command.environment).map(([name, text]) => [name, inside(text)]));
+    const home = user?.value.home ? { HOME: user.value.home } : {};
+    const environment = { ...USUAL, ...home, ...variablesOf(image.value), ...told, ...given };
     const words = { argv: [first, ...rest] as const, environment, entry: null, cwd: WorkingDir || '/' };
-    return ok({ words, marks: { image: image.value.digest } });
+    const stop = containerOf(launch)?.root === undefined ? {} : { stopSignal: signalNumber(StopSignal ?? '') };
+    return ok({ words, marks: { image: image.value.digest, ...stop } });
   }
 
   return {
@@ -187,8 +218,16 @@ export function createContainerManager(
     // exits.
     subscribe() {},
     close() {},
-    images: { inside: { node: node.words, log: LOG_INSIDE, streams: STREAMS_INSIDE }, program },
+    images: { inside: { node: node.words, log: LOG_INSIDE, streams: STREAMS_INSIDE }, program, identity },
   };
+}
+
+/** Reads `STOPSIGNAL`, such as `SIGQUIT`, `WINCH`, `3` or systemd's `SIGRTMIN+3`. */
+export function signalNumber(written: string): number {
+  const name = written.toUpperCase().replace(/^SIG/, '');
+  const [, realTime] = /^RTMIN\+?(\d*)$/.exec(name) ?? [];
+  const named = (constants.signals as Readonly<Record<string, number>>)[`SIG${name}`];
+  return named ?? (realTime === undefined ? Number(name) || constants.signals.SIGTERM : SIGRTMIN + Number(realTime));
 }
 
 /** Engines report a signal as 128 plus its number, as a shell does. */

@@ -33,6 +33,7 @@ export const imageConfigSchema = z.object({
   Shell: words,
   OnBuild: words,
   User: z.string().nullish(),
+  StopSignal: z.string().nullish(),
   WorkingDir: z.string().nullish(),
   Volumes: z.record(z.string(), z.unknown()).nullish(),
 });
@@ -65,6 +66,12 @@ export const containerSchema = z.object({
 });
 export type Container = z.infer<typeof containerSchema>;
 
+/** With `userns-remap`, Docker keeps its files in a directory that is named after the ids of its containers' root. */
+function remapIn(directory: string): { readonly uid: number; readonly gid: number } | null {
+  const [, uid, gid] = /\/(\d+)\.(\d+)$/.exec(directory) ?? [];
+  return uid === undefined ? null : { uid: Number(uid), gid: Number(gid) };
+}
+
 /** Podman 4.3 reports rootless mode only in its own field. */
 export const securitySchema = z
   .object({
@@ -72,8 +79,10 @@ export const securitySchema = z
     Rootless: z.boolean().optional(),
     BuildahVersion: z.string().optional(),
     DefaultRuntime: z.string().optional(),
+    DockerRootDir: z.string().optional(),
   })
-  .transform(({ SecurityOptions, Rootless, BuildahVersion, DefaultRuntime = '' }) => ({
+  .transform(({ SecurityOptions, Rootless, BuildahVersion, DefaultRuntime = '', DockerRootDir = '' }) => ({
+    remap: SecurityOptions?.includes('name=userns') === true ? remapIn(DockerRootDir) : null,
     isRootless: Rootless === true || SecurityOptions?.includes('name=rootless') === true,
     hasSelinux: SecurityOptions?.includes('name=selinux') === true,
     hasApparmor: SecurityOptions?.includes('name=apparmor') === true,

@@ -6,8 +6,9 @@ import { type ContainerContract, hasOwnNetwork } from '@idunn/release';
 import { KILLED_FIRST } from '../../system/background/priority.ts';
 import { groupsOf } from '../../system/linux/devices.ts';
 import { linkHost } from '../process/database-relay/destinations.ts';
+import { SECRETS_INSIDE } from '../process/gate/orders.ts';
 import type { ManagedStart } from '../supervisor/manager.ts';
-import { type ContainerGrants, confined } from './confined.ts';
+import { type ContainerGrants, confined, withRoot } from './confined.ts';
 import { SCRATCH, type SealedImage } from './images.ts';
 import { type Container, type ContainerSpec, IMAGE_GROUP } from './model.ts';
 import { INSIDE, type OwnNode } from './own-node.ts';
@@ -28,6 +29,8 @@ const GIVEN = 'idunn.given';
 export interface SpecContext {
   readonly labels: Readonly<Record<string, string>>;
   readonly user: string;
+  /** The image may use the rights of its root. */
+  readonly hasRoot: boolean;
   readonly node: OwnNode;
   /** The fifo that takes the program's output. */
   readonly output: string;
@@ -37,7 +40,7 @@ export interface SpecContext {
 export async function specOf(
   start: ManagedStart<ContainerContract>,
   image: SealedImage,
-  { labels, user, node, output }: SpecContext,
+  { labels, user, hasRoot, node, output }: SpecContext,
 ): Promise<Outcome<ContainerSpec>> {
   const { contract, request, words, runs, paths, attached, isolation } = start;
   const copy = isolation?.copy ?? null;
@@ -62,10 +65,13 @@ export async function specOf(
     ...contract.mounts.map((mount) => ({ ...mount, writable: mount.writable && copy === null })),
   ];
   const network = isolation?.network === false ? 'none' : contract.network;
-  const granted = confined({ network, mounts, devices: contract.devices, limits: request.launch.limits });
+  const least = confined({ network, mounts, devices: contract.devices, limits: request.launch.limits });
+  const granted = hasRoot ? withRoot(least, runs?.range?.uid ?? 0) : least;
   // In a writable container, do not cover the image's /run and /var/tmp with a tmpfs.
   const usual = contract.writable === true ? SCRATCH.filter((path) => path === '/tmp') : SCRATCH;
-  const scratch = [...usual, ...contract.scratch].filter((path) => !mounts.some((one) => one.destination === path));
+  const scratch = [...usual, ...contract.scratch, ...(hasRoot ? [SECRETS_INSIDE] : [])].filter(
+    (path) => !mounts.some((one) => one.destination === path),
+  );
   const limits = ADJUSTABLE.flatMap((name) => (granted[name] === undefined ? [] : [[name, granted[name]]]));
   // Blank the image's variables for the launcher, which must not obey LD_PRELOAD or NODE_OPTIONS. The program still
   // gets them.
@@ -87,7 +93,7 @@ export async function specOf(
     HostConfig: {
       ...granted,
       Tmpfs: Object.fromEntries(scratch.map((path) => [path, 'rw,exec,nosuid,nodev,mode=1777'])),
-      GroupAdd: [...groups, ...(contract.writable === true ? [IMAGE_GROUP] : [])].map(String),
+      GroupAdd: [...groups, ...(contract.writable === true && !hasRoot ? [IMAGE_GROUP] : [])].map(String),
       ...(copy !== null && { OomScoreAdj: KILLED_FIRST }),
       ReadonlyRootfs: contract.writable !== true,
       // Many images listen on port 80. That is safe, because the container has its own network namespace.
@@ -115,7 +121,7 @@ async function storeMounts(
   const writable = attached?.isReadOnly !== true;
   for (const { path, mount } of contract.stores) {
     const source = join(shown, path);
-    const isNew = await mkdir(source, { mode: 0o700 }).then(
+    const isNew = await mkdir(source, { mode: runs?.range ? 0o755 : 0o700 }).then(
       () => true,
       () => false,
     );

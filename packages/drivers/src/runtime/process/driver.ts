@@ -98,8 +98,7 @@ export function createProcessSupervisor(
     joinedDeaths,
     killMs,
   );
-  const reserveUsers: SeparateUsers['reserveUsers'] = async (target, { manager }) =>
-    (await managed()).reserveUsers(target, manager);
+  const reserveUsers: SeparateUsers['reserveUsers'] = async (...asked) => (await managed()).reserveUsers(...asked);
   const execs = new Execs({ options, machine, joins, managed, reserveUsers, isStopping: (id) => stopping.has(id) });
   deaths.subscribe(({ activation }) => execs.endOf(activation, 'service-died'));
   const filesOf = (activation: string) => processFiles(roots.runtime, activation);
@@ -291,7 +290,7 @@ export function createProcessSupervisor(
     },
     async tryStart(request, signal) {
       if (rehearsals === null) throw new TypeError('this driver was made without a rehearser');
-      const plan = await withDynamicUsers({ reserveUsers }, request.plan);
+      const plan = await withDynamicUsers({ reserveUsers }, request.plan, request.release);
       return plan.ok ? rehearsals.tryStart({ ...request, plan: plan.value }, signal) : plan;
     },
     async strayDatabases(request, activation) {

@@ -208,7 +208,8 @@ export async function runsAs({ launch, state }: StartRequest, files: ProcessFile
   if (uid === null || !identity.users.some((user) => user.uid === uid)) {
     throw new Error(`${files.directory} belongs to user ${uid}, whom the plan does not name`);
   }
-  return { uid, gid: identity.group.gid, stateGid: state?.group?.gid ?? null };
+  const { group, range } = identity;
+  return { uid, gid: group.gid, stateGid: state?.group?.gid ?? null, ...(range && { range }) };
 }
 
 /** The handle of a process that was found again. */

@@ -37,11 +37,12 @@ export async function stopGroup(
   directory: string,
   graceMs: number,
   context: Pick<StopContext, 'from' | 'timers' | 'killMs'>,
+  ask = (): void => askMembers(directory, context.from),
 ): Promise<StopAnswer> {
   const living = populated(directory);
   if (living.kind === 'unknown') return living;
   if (living.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: false };
-  askMembers(directory, context.from);
+  ask();
   const asked = await whenEmpty(directory, graceMs, context.timers);
   if (asked.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: false };
   killGroup(directory);

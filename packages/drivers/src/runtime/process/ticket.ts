@@ -7,6 +7,8 @@ import type { ProcessFiles } from './process-files.ts';
 
 const digest = z.custom<Digest>((value) => typeof value === 'string' && DIGEST_PATTERN.test(value));
 
+const range = z.strictObject({ uid: z.int(), gid: z.int(), user: z.int().nullable() });
+
 /** The state that the program may write once granted. Stored only if it runs as a user other than the daemon's. */
 const stateSchema = z.custom<StateContract>(
   (value) => typeof value === 'object' && value !== null && 'stores' in value,
@@ -38,6 +40,8 @@ const ticketSchema = z.strictObject({
   entry: z.string().nullable(),
   /** For an image: its digest or its archive's. */
   image: z.exactOptional(digest),
+  /** The number of the signal that asks an image's first process to stop. It stops the others itself. */
+  stopSignal: z.exactOptional(z.int()),
   /** For a script: its digest and its interpreter's. */
   script: z.exactOptional(z.strictObject({ file: digest, runs: digest })),
   /**
@@ -48,7 +52,9 @@ const ticketSchema = z.strictObject({
     z.strictObject({ runs: digest, file: z.string().nullable(), module: z.exactOptional(z.string()) }),
   ),
   /** The user that the program runs as, if not the daemon's. */
-  runs: z.exactOptional(z.strictObject({ uid: z.int(), gid: z.int(), stateGid: z.int().nullable() })),
+  runs: z.exactOptional(
+    z.strictObject({ uid: z.int(), gid: z.int(), stateGid: z.int().nullable(), range: z.exactOptional(range) }),
+  ),
   state: z.exactOptional(stateSchema),
   /** No other activation of its target runs as this user at the same time. */
   alone: z.exactOptional(z.boolean()),

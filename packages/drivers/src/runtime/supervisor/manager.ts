@@ -1,6 +1,6 @@
 import type { Exit } from '@idunn/authority';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { ManagerContract, WorkloadIdentity } from '@idunn/release';
+import type { LaunchContract, ManagerContract, WorkloadIdentity } from '@idunn/release';
 import type { RunsAs } from '../../system/user/setpriv.ts';
 import type { LaunchWords } from '../activations/launch-command.ts';
 import type { Attached } from './joining.ts';
@@ -55,8 +55,15 @@ export interface ImagePrograms {
     readonly log: string;
     readonly streams: Attached['streams'];
   };
+  /** Who the image runs as on this machine. Refuses one that would be the machine's root without that grant. */
+  identity(target: string, launch: LaunchContract, release: Digest): Promise<Outcome<WorkloadIdentity | undefined>>;
   /** The image's command and environment, overridden by the request's, and the image's digest. */
-  program(request: StartRequest): Promise<Outcome<{ readonly words: LaunchWords; readonly marks: { image: Digest } }>>;
+  program(request: StartRequest): Promise<Outcome<{ readonly words: LaunchWords; readonly marks: ImageMarks }>>;
+}
+
+interface ImageMarks {
+  readonly image: Digest;
+  readonly stopSignal?: number;
 }
 
 /** The managers of a machine. */

@@ -1,5 +1,5 @@
 import type { DriverHandle, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
-import type { Evidence, Outcome } from '@idunn/kernel';
+import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { LaunchContract, WorkloadIdentity } from '@idunn/release';
 import type { MemberProcess } from '@idunn/router';
 import type { LogLimits } from '../activations/log-file.ts';
@@ -72,7 +72,7 @@ export interface SeparateUsers {
   /** The user that an activation runs as; `null` for the daemon's own. */
   runsAs(activation: string): Promise<Separation | null>;
   /** Reserves the two users of a launch whose manager allocates them. Their ids stay fixed until released. */
-  reserveUsers(target: string, launch: LaunchContract): Promise<Outcome<WorkloadIdentity>>;
+  reserveUsers(target: string, launch: LaunchContract, release: Digest): Promise<Outcome<WorkloadIdentity | undefined>>;
   /** Throws if the users cannot be released. */
   releaseUsers(target: string, launch: LaunchContract): Promise<void>;
 }

@@ -101,6 +101,9 @@ export interface EntryDetails {
   readonly mode: number;
   /** The file had holes, which the archive holds as zeros. */
   readonly isSparse: boolean;
+  /** The owner as its container has it. Both are 0 if the state has only one. */
+  readonly uid: number;
+  readonly gid: number;
 }
 
 /** The pax comment that marks a sparse file. Every tar silently ignores comments. */

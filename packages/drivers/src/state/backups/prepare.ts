@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { LaunchContract, StateContract } from '@idunn/release';
+import { restingRange } from '../../system/user/id-range.ts';
 import { makeCopy } from '../copy/make-copy.ts';
 import { listingIn, notCopied } from '../store/root-snapshot.ts';
 import { fileStores } from './parts/scan.ts';
@@ -28,7 +29,11 @@ export async function prepareParts(
   if (stores.length === 0) return ok(null);
   try {
     if (state.backupInParts !== true) return await removeTree(shared).then(() => ok(null));
-    const orders = { state, shared, work: await scratch.begin(id) };
+    const orders = {
+      state: { ...state, range: restingRange(launch, state.root) },
+      shared,
+      work: await scratch.begin(id),
+    };
     const context = scratch.contextOf(id, signal);
     const planned = await runArchiver({ kind: 'plan-part', ...orders }, context);
     if (!planned.ok || planned.value !== 'changed') return planned;

@@ -6,6 +6,7 @@ import { createGunzip } from 'node:zlib';
 import { tarEntries } from '@idunn/release/tar';
 import type { Header } from 'tar-stream';
 import type { z } from 'zod';
+import { RANGE_IDS } from '../../system/user/id-range.ts';
 import { keptMode } from '../copy/copy-file.ts';
 import {
   type ArchiveEntry,
@@ -93,13 +94,15 @@ function entryOf({ name, type, mode, size, linkname }: Header): ArchiveEntry {
 }
 
 /** The tar library does not apply the time of an extended header. */
-function detailsOf({ mtime, mode, type, pax }: Header): EntryDetails {
+function detailsOf({ mtime, mode, type, pax, uid, gid }: Header): EntryDetails {
   const extended = (pax ?? {}) as { readonly mtime?: string; readonly comment?: string };
   const exact = new Date(Math.round(Number(extended.mtime) * 1_000));
   return {
     mtime: Number.isNaN(exact.getTime()) ? mtime : exact,
     mode: keptMode(mode, type === 'directory'),
     isSparse: extended.comment === SPARSE,
+    uid: uid % RANGE_IDS,
+    gid: gid % RANGE_IDS,
   };
 }
 

@@ -5,6 +5,7 @@ import {
   fchmodSync,
   ftruncateSync,
   futimesSync,
+  lchownSync,
   lstatSync,
   lutimesSync,
   mkdirSync,
@@ -17,6 +18,7 @@ import { dirname, join } from 'node:path';
 import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { CopyFindings, isEncrypted } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
+import { RESTING } from '../../system/user/id-range.ts';
 import { leaseCarriers } from '../../system/user/lease-carriers.ts';
 import { openAnySchema } from '../copy/copy-database.ts';
 import { damageIn } from '../copy/copy-state.ts';
@@ -36,6 +38,7 @@ export async function unpack(
 ): Promise<Outcome<BackupManifest>> {
   const directories: (readonly [path: string, details: EntryDetails])[] = [];
   const found: { unfit: Refusal | null } = { unfit: null };
+  const keepsOwners = process.geteuid?.() === 0;
   mkdirSync(to, { mode: 0o700 });
   try {
     const manifest = await readArchive(file, {
@@ -46,6 +49,9 @@ export async function unpack(
       async entry(entry, details, chunks) {
         if (entry.type === 'directory') directories.push([entry.path, details]);
         await write(join(to, entry.path), entry, details, chunks);
+        // The next start moves these owners into the range that the service has here.
+        const { uid, gid } = details;
+        if (uid + gid > 0 && keepsOwners) lchownSync(join(to, entry.path), RESTING + uid, RESTING + gid);
       },
     });
     if (found.unfit !== null) return refused(found.unfit);

@@ -4,6 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { pinDirectory, pinSource } from '@idunn/kernel/state-files';
 import { type Pack, pack } from 'tar-stream';
+import { isMapped, RANGE_IDS } from '../../system/user/id-range.ts';
 import { keptMode } from '../copy/copy-file.ts';
 import { holesIn, isSparse } from '../copy/sparse.ts';
 import { walk } from '../copy/walk.ts';
@@ -73,7 +74,7 @@ async function feed(tar: Pack, copy: string, manifest: Facts): Promise<void> {
 }
 
 /** The tar library writes a time as whole seconds in 31 bits. Any other goes into an extended header. */
-function headerOf({ mtime, mode, isSparse: hasHoles }: EntryDetails): { mode: number; mtime: Date; pax?: object } {
+function headerOf({ mtime, mode, isSparse: hasHoles, uid, gid }: EntryDetails) {
   const seconds = mtime.getTime() / 1_000;
   const fits = seconds >= 0 && seconds < 2 ** 31;
   const pax = {
@@ -81,7 +82,7 @@ function headerOf({ mtime, mode, isSparse: hasHoles }: EntryDetails): { mode: nu
     ...(hasHoles ? { comment: SPARSE } : {}),
   };
   // The library replaces a mode of 0 with its default. The file-type bit prevents that, and is not written.
-  const plain = { mode: mode | constants.S_IFREG, mtime: fits ? mtime : new Date(0) };
+  const plain = { mode: mode | constants.S_IFREG, mtime: fits ? mtime : new Date(0), uid, gid };
   return Object.keys(pax).length === 0 ? plain : { ...plain, pax };
 }
 
@@ -110,7 +111,8 @@ function* sourcesIn(copy: string): Generator<Source> {
     if (type === 'file' && file === null) throw new Error(`${path} is not a regular file`);
     const mode = keptMode(status.mode, type === 'directory');
     const entry = { path, type, mode: mode & 0o777, size: file?.status.size ?? 0, linkname } as const;
-    const details = { mtime: status.mtime, mode, isSparse: type === 'file' && isSparse(status) };
+    const [uid = 0, gid = 0] = [status.uid, status.gid].map((id) => (isMapped(id) ? id % RANGE_IDS : 0));
+    const details = { mtime: status.mtime, mode, isSparse: type === 'file' && isSparse(status), uid, gid };
     yield { entry, details, file: file?.path ?? null };
   }
 }

@@ -32,7 +32,7 @@ export interface CopyOrders {
    */
   readonly as?: RunsAs | 'root';
   /** When copying as root: the program's users. Only their files may have hard links. */
-  readonly owners?: readonly number[];
+  readonly owners?: SourceFile['owners'];
   /** The copy is for a rehearsal, and may lack what is too large. */
   readonly trial?: TrialOrders;
 }
@@ -73,7 +73,7 @@ export type CopyAnswer =
   /** `denied`: the copier's user may not read all of the state. */
   | { readonly kind: 'failed' | 'denied'; readonly because: string };
 
-export const sourceAt = (name: string, { as, owners = [] }: CopyOrders): SourceFile => ({
+export const sourceAt = (name: string, { as, owners }: CopyOrders): SourceFile => ({
   name,
   isForeign: as === 'root',
   owners,

@@ -6,6 +6,7 @@ import { hasOwnUser, type LaunchContract, type StateContract } from '@idunn/rele
 import { makeDirectory } from '../../system/files.ts';
 import { chooseUser } from '../../system/user/choose.ts';
 import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
+import { RESTING, restingRange } from '../../system/user/id-range.ts';
 import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 import { runCopier } from './run-copier.ts';
 
@@ -29,6 +30,13 @@ export async function makeCopy(
   const above = dirname(to);
   await makeDirectory(above);
   if (!hasOwnUser(launch)) return runCopier(orders, context);
+  const range = restingRange(launch, state.root);
+  if (range !== undefined) {
+    // No single user can read the files of all the container's users.
+    const answer = await runCopier({ ...orders, as: 'root', owners: 'all' }, context);
+    if (answer.kind === 'copied' && how.isKept === true) await giveTo(to, { uid: RESTING, gid: RESTING, range });
+    return answer;
+  }
   const { uid, gid } = await stat(state.root).catch(() => ({ uid: 0, gid: 0 }));
   // The plan does not know a dynamic user's ids.
   const runs = chooseUser(launch, state, []) ?? { gid, stateGid: null };

@@ -147,7 +147,7 @@ export class Migrations implements MigrationPort {
     const { lease, backup, clock } = this.#deps;
     const { id, plan, epoch } = grant;
     const state = stateOf(plan);
-    const user = await this.#live.userOf(plan);
+    const user = await this.#live.userOf(grant);
     if (!user.ok) return user;
     const runs = user.value;
     const context = backup.scratch.contextOf(id, signal);
@@ -236,10 +236,10 @@ export class Migrations implements MigrationPort {
     return ok(end);
   }
 
-  async #closeFiles({ plan }: MigrationGrant): Promise<void> {
+  async #closeFiles({ plan, release }: MigrationGrant): Promise<void> {
     const { lease } = this.#deps;
     const state = stateOf(plan);
-    const user = await this.#live.userOf(plan);
+    const user = await this.#live.userOf({ plan, release });
     // Reopen the databases: a candidate with its own user can read one only while another process has it open.
     await lease.prepare(state);
     // If closing fails now, it happens before the next start.

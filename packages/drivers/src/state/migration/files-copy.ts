@@ -27,7 +27,7 @@ export async function onCopyOfFiles<T>(
 ): Promise<Outcome<T>> {
   const state = stateOf(change.plan);
   const plan = { ...change.plan, launch: withOwnerFirst(change.plan.launch, state) };
-  const runs = await programs.userOf(plan);
+  const runs = await programs.userOf({ ...change, plan });
   if (!runs.ok) return runs;
   const confinement = await programs.confinementOf(plan);
   const request = {

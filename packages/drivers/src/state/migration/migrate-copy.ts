@@ -64,7 +64,7 @@ export async function migrateCopy(
     const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, context);
     if (!rows.ok) return rows;
   }
-  const user = await programs.userOf(plan);
+  const user = await programs.userOf(change);
   if (!user.ok) return user;
   const runs = user.value;
   if (runs !== null) await giveTo(copy, runs);

@@ -113,7 +113,7 @@ interface Migrated {
 async function migrate({ deps, id, change, database, files, signal, spent }: Trial): Promise<Outcome<Migrated>> {
   if (programStepsOf(change).length === 0) return ok({ migrationMs: 0, changesDatabase: false, changesFiles: false });
   const wasActive = await database.watch('writes-or-reads-left-out');
-  const runs = await deps.programs.userOf(change.plan);
+  const runs = await deps.programs.userOf(change);
   if (!runs.ok) return runs;
   const how = { runs: runs.value, wasSound: false, isCopy: true };
   const context = deps.backup.scratch.contextOf(id, signal);

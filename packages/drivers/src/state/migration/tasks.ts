@@ -7,7 +7,7 @@ import type { ConfinedBy, OverlaidCopy } from '../trial/overlays.ts';
 /** How a migration runs programs. The runtime implements it. */
 export interface MigrationTasks {
   /** The user that runs the plan's migrations; `null` for the daemon's own. */
-  userOf(plan: Plan): Promise<Outcome<RunsAs | null>>;
+  userOf(change: Pick<StateChange, 'plan' | 'release'>): Promise<Outcome<RunsAs | null>>;
   /** What keeps them from the live state in a rehearsal. */
   confinementOf(plan: Plan): Promise<ConfinedBy>;
   /** The log of a migration on the real state. */

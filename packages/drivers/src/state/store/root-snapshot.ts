@@ -6,6 +6,7 @@ import type { CopyContext } from '@idunn/kernel/helper';
 import { CopyFindings, OMISSIONS, OWN_FILES, SIDE_FILE } from '@idunn/kernel/state-files';
 import type { StateContract } from '@idunn/release';
 import { namesIn } from '../../system/files.ts';
+import { restingRange } from '../../system/user/id-range.ts';
 import type { PartsOrders } from '../backups/parts/changes.ts';
 import { LISTING } from '../backups/parts/layout.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
@@ -35,10 +36,11 @@ export async function snapshotRoot(order: SnapshotOrder, context: CopyContext): 
 
 /** `null` if the whole state must be copied. That is also the answer to any failure of the comparison. */
 async function compareWithParts(
-  { state, work, shared, isRehearsed = false }: SnapshotOrder,
+  { state: own, launch, work, shared, isRehearsed = false }: SnapshotOrder,
   context: CopyContext,
 ): Promise<PartsOrders | null> {
-  if (shared === undefined || state.backupInParts !== true || !existsSync(shared)) return null;
+  if (shared === undefined || own.backupInParts !== true || !existsSync(shared)) return null;
+  const state = { ...own, range: restingRange(launch, own.root) };
   const found = await runArchiver({ kind: 'find-changes', state, shared, work }, context);
   return found.ok && found.value === 'changed' ? { state, shared, work, isRehearsed } : null;
 }

@@ -1,9 +1,11 @@
 import { mkdir, rename } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { Turns } from '@idunn/kernel';
-import { removeTree } from '@idunn/kernel/ownership';
+import { pinSync, removeTree } from '@idunn/kernel/ownership';
 import { isThere, OWN_FILES, pinDirectory } from '@idunn/kernel/state-files';
 import { giveTo } from '../../system/user/give.ts';
+import type { RunsAs } from '../../system/user/setpriv.ts';
+import { shiftOwners } from '../../system/user/shift.ts';
 import { syncRemaining } from '../migration/stores.ts';
 import { makeStoreDirectory, type Owner } from '../sqlite-lease/store-file.ts';
 
@@ -17,7 +19,7 @@ const turns = new Turns();
 export function seedStore(
   { root, copy }: { readonly root: string; readonly copy?: string | null | undefined },
   path: string,
-  owner: Owner,
+  owner: Owner & Pick<RunsAs, 'range'>,
   fill: (draft: string) => Promise<string | null>,
 ): Promise<void> {
   const top = copy ?? root;
@@ -31,7 +33,9 @@ export function seedStore(
       if (draft === null || draft.status.uid !== process.geteuid?.()) throw new Error(`${DRAFT} is not Idunn’s own`);
       const filled = await fill(draft.path);
       if (filled === null) return;
-      if (process.geteuid?.() === 0) await giveTo(filled, owner);
+      using store = pinSync(filled);
+      if (owner.range && store) await shiftOwners(store, { ...owner, range: owner.range });
+      else if (process.geteuid?.() === 0) await giveTo(filled, owner);
       if (top === root) await syncRemaining(['-f'], [top]);
       using above = makeStoreDirectory(top, dirname(path), owner);
       if (above !== null) await rename(filled, join(above.path, basename(path)));

@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { access, constants, lstat, readlink, realpath, statfs, symlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
@@ -105,7 +106,9 @@ function overlayFor({ state, confinement, overlayUse, runs }: TrialRequest): Pic
   const plain = state.stores.filter(({ kind, path }) => kind === 'files' && !mountsBelow(join(state.root, path))[0]);
   // A user namespace knows only its own user and group.
   const own = process.getuid?.() === 0 ? '' : `${process.getuid?.()}:${process.getgid?.()}:`;
-  return { overlay: { stores: plain.map(({ path }) => path), owner: runs === null ? own : `${runs.uid}:` } };
+  const isInRange = runs?.range !== undefined && statSync(state.root, { throwIfNoEntry: false })?.gid === runs.gid;
+  const owner = runs === null ? own : isInRange ? '' : `${runs.uid}:`;
+  return { overlay: { stores: plain.map(({ path }) => path), owner } };
 }
 
 /** Blocks are shared only within one file system. So the copy lies beside a state that has such a disk of its own. */

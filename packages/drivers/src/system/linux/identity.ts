@@ -56,7 +56,7 @@ function confirmAbsence(pid: number, startTime: string): Evidence<'alive'> {
 }
 
 /** Signals exactly this process, after checking its identity again. */
-export function signal(identity: ProcessIdentity, name: 'SIGTERM' | 'SIGKILL', from: Standpoint): void {
+export function signal(identity: ProcessIdentity, name: 'SIGTERM' | 'SIGKILL' | number, from: Standpoint): void {
   if (vital(identity, from).kind !== 'seen') return;
   try {
     process.kill(identity.pid, name);

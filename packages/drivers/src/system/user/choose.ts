@@ -15,7 +15,8 @@ export function chooseUser(
   const newest = (user: NamedUser): number => taken.lastIndexOf(user.uid);
   const [first, second = first] = identity.users;
   const { uid } = newest(first) <= newest(second) ? first : second;
-  return { uid, gid: identity.group.gid, stateGid: state?.group?.gid ?? null };
+  const { group, range } = identity;
+  return { uid, gid: group.gid, stateGid: state?.group?.gid ?? null, ...(range && { range }) };
 }
 
 /** Makes the state's owner the first of two users. A rehearsal runs as the first, who can then use the live files. */

@@ -2,14 +2,16 @@ import { chmod, lstat } from 'node:fs/promises';
 import { isErrno } from '@idunn/kernel';
 import { pin, takeDirectory } from '@idunn/kernel/ownership';
 import type { RunsAs } from './setpriv.ts';
+import { shiftOwners } from './shift.ts';
 import { giveEntries, setOwner } from './tree.ts';
 
 /** Hands a private directory, and everything in it, to the user it is for. */
-export async function giveTo(directory: string, owner: Pick<RunsAs, 'uid' | 'gid'>): Promise<void> {
+export async function giveTo(directory: string, owner: Pick<RunsAs, 'uid' | 'gid' | 'range'>): Promise<void> {
   await using top = await pin(directory);
   if (top?.status.isDirectory() !== true) throw new Error(`${directory} is not a directory`);
   await takeDirectory(top);
-  await giveEntries(top, owner);
+  if (owner.range === undefined) await giveEntries(top, owner);
+  else await shiftOwners(top, { ...owner, range: owner.range });
   await setOwner(top, owner, 0o700);
 }
 

@@ -1,3 +1,5 @@
+import type { IdRange } from '@idunn/release';
+
 /** From util-linux. It execs the next program, which keeps the pid, group and descriptors. */
 export const SETPRIV = '/usr/bin/setpriv';
 
@@ -7,6 +9,8 @@ export interface RunsAs {
   readonly gid: number;
   /** The declared state group, the only supplementary one. */
   readonly stateGid: number | null;
+  /** The program may become any user of this range, so its files keep their owners within it. */
+  readonly range?: IdRange;
 }
 
 /** The argv prefix that switches user, drops other groups and all capabilities, and forbids regaining them. */

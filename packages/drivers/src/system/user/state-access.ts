@@ -4,7 +4,9 @@ import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { entriesOf, type Pinned, pin } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
 import { limitAccess } from './access-list.ts';
+import { isMapped, type RangeOwner } from './id-range.ts';
 import type { RunsAs } from './setpriv.ts';
+import { isShifted, shiftOwner, shiftOwners } from './shift.ts';
 import { type StatePart, walkState } from './state-walk.ts';
 import { giveEntries, setOwner } from './tree.ts';
 
@@ -27,9 +29,11 @@ const SAMPLED_ENTRIES = 256;
  * that it already has open are fenced by the lease row. Safe to repeat after a crash, because the state root is taken
  * first and handed over last.
  */
-export function openState(state: StateContract, runs: RunsAs): Promise<Outcome<'open'>> {
+export function openState(whole: StateContract, runs: RunsAs): Promise<Outcome<'open'>> {
+  const state = fenced(whole, runs.range !== undefined);
   const owner = { uid: runs.uid, gid: groupFor(runs) };
   return attempt(state, async () => {
+    if (runs.range !== undefined) await shiftStores(whole, { ...runs, range: runs.range });
     // A repeated grant must not take access from its holder, even briefly (I7).
     if (await isOpenTo(state, runs)) return 'open' as const;
     await walkState(
@@ -44,15 +48,30 @@ export function openState(state: StateContract, runs: RunsAs): Promise<Outcome<'
   });
 }
 
+/** The stores of a container with a range of ids keep the owners and modes that it gives them. */
+const fenced = (state: StateContract, hasRange: boolean): StateContract =>
+  hasRange ? { ...state, stores: [] } : state;
+
+/** Brings into the range what was restored, copied in, or written before the service had that range. */
+async function shiftStores(state: StateContract, runs: RangeOwner): Promise<void> {
+  const shift = async (entry: Pinned, part: StatePart): Promise<void> => {
+    if (part === 'files' && !isShifted(entry, runs)) await shiftOwners(entry, runs);
+    else if (part !== 'lease-file' && entry.status.ino !== root.ino) shiftOwner(entry, runs);
+  };
+  const root = await stat(state.root);
+  await walkState(state, shift);
+}
+
 /**
  * Closes the state by making root the owner of its directories and of the databases that a candidate can reach. With
  * two alternating `users`, it stays closed to one while it is open to the other.
  */
 export function closeState(
-  state: StateContract,
+  whole: StateContract,
   runs: RunsAs,
   users: readonly number[] = [],
 ): Promise<Outcome<'closed'>> {
+  const state = fenced(whole, runs.range !== undefined);
   return attempt(state, async () => {
     await walkState(state, async (entry, part) => {
       if (part === 'database' && state.lease === 'file') return;
@@ -71,7 +90,7 @@ export function closeState(
 export function letRead(state: StateContract, runs: RunsAs): Promise<Outcome<'readable'>> {
   return attempt(state, async () => {
     const { uid: incumbent } = await stat(state.root);
-    await walkState(state, async (entry, part) => {
+    await walkState(fenced(state, runs.range !== undefined || isMapped(incumbent)), async (entry, part) => {
       // The incumbent can still plant files here, so change only those that it owns.
       if (incumbent === runs.uid || entry.status.uid !== incumbent) return;
       await setOwner(entry, { uid: -1, gid: groupFor(runs) }, modeOf(entry));

@@ -5,10 +5,10 @@ import { type Pinned, pinSync } from '@idunn/kernel/ownership';
 import type { FileOwner } from '../files.ts';
 
 /** Limits on a tree that is handed over: its entries, and its depth, because each level holds a descriptor. */
-const ENTRIES_LIMIT = 1_000_000;
-const DEPTH_LIMIT = 256;
+export const ENTRIES_LIMIT = 1_000_000;
+export const DEPTH_LIMIT = 256;
 /** How many entries are handed over before the daemon does other work. */
-const ENTRIES_PER_TURN = 256;
+export const ENTRIES_PER_TURN = 256;
 /** Every bit of a mode but those that let group and others write. */
 const OWNER_WRITES = 0o7755;
 

@@ -31,6 +31,10 @@ export const containersErrors = entries({
     reason: 'The release holds no image that could be run.',
     remedy: 'Make the artifact of one image, with podman save or docker save. Name its program in service.entrypoint.',
   }),
+  'container-root-unmapped': userFinal({
+    reason: 'The image starts as root, and the engine cannot map that to an ordinary user.',
+    remedy: 'Use Podman or Docker’s userns-remap. Or let it be the machine’s root, with idunn up SERVICE --allow-root.',
+  }),
   'image-volume-unplaced': userFinal({
     reason: 'The image declares a volume, and its data would be lost with each container.',
     remedy: 'Keep it with mount = "PATH" in a [[state.store]] of kind "files", or list it in service.scratch.',

@@ -27,6 +27,10 @@ export const containerPlanning: ManagerPlanning<ContainerContract> = {
       const message = 'workload.user is missing: Idunn is root, and an image never runs as root';
       return [faultAt(document, ['workload', 'driver'], 'container-needs-user', message)];
     }
+    if (binding.workload.container_root && (binding.workload.alternate_user ?? binding.state?.group) !== undefined) {
+      const message = 'workload.container_root: the image has its own users, so no alternate_user or state.group';
+      return [faultAt(document, ['workload', 'container_root'], 'invalid-value', message)];
+    }
     if (service.port !== undefined) {
       const message =
         'workload.network: in "host" two builds cannot both listen on service.port; leave one of them out';

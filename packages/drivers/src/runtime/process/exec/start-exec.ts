@@ -146,7 +146,7 @@ async function startPsql(
 /** The start of the activation's program, with the command in its place. */
 async function prepareCommand(request: ExecOrders, context: ExecContext): Promise<Outcome<StartRequest>> {
   const { options } = context;
-  const named = await withDynamicUsers(context, request);
+  const named = await withDynamicUsers(context, request, request.release);
   if (!named.ok) return named;
   const log = logPathIn(options.roots.logs, request.target, request.activation.activation);
   const filled = await prepareStart(options, { ...named.value, requestId: request.run, start: 'overlapping' }, log);

@@ -1,8 +1,19 @@
 import { spawn } from 'node:child_process';
-import { accessSync, closeSync, constants, openSync, statSync, writeSync } from 'node:fs';
+import {
+  accessSync,
+  chmodSync,
+  closeSync,
+  constants,
+  copyFileSync,
+  existsSync,
+  openSync,
+  readdirSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 import { resolve } from 'node:path';
 import { takeStreams } from './as-parent.ts';
-import type { GateOrders } from './orders.ts';
+import { type GateOrders, SECRETS_INSIDE } from './orders.ts';
 
 /** The exit code of a shell for "command not found". */
 const NOT_FOUND = 127;
@@ -19,12 +30,21 @@ export function enterContainer(
     // The first process of a container gets only the signals that it catches.
     process.on('SIGTERM', () => process.exit(opened === undefined ? ENDED_BY_SIGTERM : 0));
   } else takeStreams(streams);
+  shareSecrets(`${process.env['IDUNN_ACTIVATION_DIRECTORY']}/secrets`);
   if (portRelay) spawn(portRelay[0], portRelay.slice(1), { stdio: ['ignore', 'ignore', 'inherit'], env: {} });
   const places = name.includes('/') ? ['.'] : (environment['PATH'] ?? '').split(':');
   const found = places.map((place) => resolve(place, name)).find(isExecutable);
   if (found !== undefined) return found;
   writeSync(2, `idunn: the image has no program ${name} that user ${process.getuid?.()} may execute\n`);
   return process.exit(NOT_FOUND);
+}
+
+/** The entrypoint may drop to a user who cannot enter the activation's directory. */
+function shareSecrets(own: string): void {
+  for (const name of existsSync(SECRETS_INSIDE) && existsSync(own) ? readdirSync(own) : []) {
+    copyFileSync(`${own}/${name}`, `${SECRETS_INSIDE}/${name}`);
+    chmodSync(`${SECRETS_INSIDE}/${name}`, 0o444);
+  }
 }
 
 function takeLog(log: string): void {

@@ -46,5 +46,8 @@ export interface GateRefusal {
   readonly because: string;
 }
 
+/** Where a container with several users has a copy of its secrets' files, which each of them can read. */
+export const SECRETS_INSIDE = '/.idunn/secrets';
+
 /** Longest line on the socket, in bytes. */
 export const GATE_LINE_LIMIT_BYTES = 4_096;

@@ -2,7 +2,22 @@ import { readFileSync } from 'node:fs';
 import { members } from '../../../system/linux/control-group.ts';
 import { descendsFrom } from '../others.ts';
 
-const SIGTERM_BIT = 1n << 14n;
+const SIGTERM = 15;
+
+const handles = (status: string, signal: number, kinds: RegExp): boolean =>
+  [...status.matchAll(kinds)].some(([, mask]) => ((BigInt(`0x${mask}`) >> BigInt(signal - 1)) & 1n) === 1n);
+
+/** Whether a process catches a signal, or waits for it as tini does. Such a wait unblocks the signal. */
+export function hears(pid: number, signal: number): boolean {
+  try {
+    const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+    return handles(status, signal, /^Sig(?:Blk|Cgt):\s*(\w+)/gm) || waitsForSignals(pid);
+  } catch {
+    return false;
+  }
+}
+
+const waitsForSignals = (pid: number): boolean => readFileSync(`/proc/${pid}/wchan`, 'utf8').includes('sigtimedwait');
 
 const isOwnHelper = (pid: number): boolean =>
   /\/(?:port-relay|inner-relay|probe-server)\.[jt]s\b/.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'));
@@ -11,7 +26,7 @@ const isOwnHelper = (pid: number): boolean =>
  * Whether a container's first process does not handle SIGTERM. The kernel then drops the signal, so a grace period
  * would be wasted. Outside a container the same signal would kill it at once.
  */
-export function isDeaf(pid: number, group: string): boolean {
+export function isDeaf(pid: number, group: string, signal = SIGTERM): boolean {
   try {
     const status = readFileSync(`/proc/${pid}/status`, 'utf8');
     if (!/^NSpid:.*\s1$/m.test(status)) return false;
@@ -19,8 +34,7 @@ export function isDeaf(pid: number, group: string): boolean {
     const helpers = others.filter(isOwnHelper);
     // A probe command that happens to run needs no grace period either.
     if (!others.every((one) => helpers.some((helper) => descendsFrom(one, helper)))) return false;
-    const masks = status.matchAll(/^Sig(?:Blk|Ign|Cgt):\s*(\w+)/gm);
-    return [...masks].every(([, mask]) => (BigInt(`0x${mask}`) & SIGTERM_BIT) === 0n);
+    return [signal, SIGTERM].every((one) => !handles(status, one, /^Sig(?:Blk|Ign|Cgt):\s*(\w+)/gm));
   } catch {
     return false;
   }

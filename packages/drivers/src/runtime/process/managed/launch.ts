@@ -33,7 +33,7 @@ export interface LaunchOrder extends Pick<ManagedStart<ManagerContract>, 'attach
 export interface ManagedLaunch extends Disposable {
   /** The program's own argv and environment, and what its ticket keeps to recognise it. */
   readonly words: LaunchWords;
-  readonly marks: Pick<Ticket, 'script' | 'becomes' | 'image'>;
+  readonly marks: Pick<Ticket, 'script' | 'becomes' | 'image' | 'stopSignal'>;
   /** The launcher, if the ticket must tell it from the program. */
   readonly gated: LauncherBirth | null;
   readonly start: Omit<ManagedStart<ManagerContract>, 'name' | 'contract'>;

@@ -15,6 +15,7 @@ export interface ManagedName {
   readonly activation: string;
   readonly bootId: string;
   readonly contract: ManagerContract;
+  readonly stopSignal?: number | undefined;
 }
 
 /**

@@ -4,14 +4,14 @@ import { absent, type Evidence, type Outcome, ok, pause, refusal, refused, seen,
 import type { ProcessIdentity } from '@idunn/readiness';
 import type { ManagerContract } from '@idunn/release';
 import { populated, whenEmpty } from '../../../system/linux/control-group.ts';
-import { identify, vital } from '../../../system/linux/identity.ts';
+import { identify, signal, vital } from '../../../system/linux/identity.ts';
 import type { ManagedProcess, ManagedStart } from '../../supervisor/manager.ts';
 import type { FoundProcess } from '../find.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import { notStartable } from '../program-file.ts';
 import { stopGroup } from '../stop.ts';
 import { readProcess, recordProcess, type Ticket } from '../ticket.ts';
-import { isDeaf } from './deaf.ts';
+import { hears, isDeaf } from './deaf.ts';
 import { type IdentityContext, identifyManaged } from './identify.ts';
 import { type ManagedNames, unreachable } from './names.ts';
 
@@ -55,8 +55,8 @@ export class ManagedProcesses {
     try {
       const begun = await begin();
       if (!begun.ok) return begun;
-      const { target, activation, bootId } = ticket;
-      await this.names.add({ name, contract, target, activation, bootId });
+      const { target, activation, bootId, stopSignal } = ticket;
+      await this.names.add({ name, contract, target, activation, bootId, stopSignal });
       const started = await manager.value.start(start);
       const taken = started.ok ? await this.#take(one, started.value, start.request.command.argv[0]) : started;
       if (taken.ok) return taken;
@@ -155,8 +155,12 @@ export class ManagedProcesses {
     const directory = this.#directory(identity);
     if (directory === null) return NO_HIERARCHY;
     // If the daemon may not signal the processes, the removal below makes the manager stop them.
-    const waitMs = isDeaf(identity.pid, directory) ? 0 : graceMs;
-    const stopped = await stopGroup(directory, waitMs, this.#context).catch(() => null);
+    const stopSignal = this.names.read(name)?.stopSignal;
+    const waitMs = isDeaf(identity.pid, directory, stopSignal) ? 0 : graceMs;
+    // A shell that handles no signal passes none on, so then all its children are asked.
+    const isAskedAlone = stopSignal !== undefined && hears(identity.pid, stopSignal);
+    const ask = isAskedAlone ? () => signal(identity, stopSignal, from) : undefined;
+    const stopped = await stopGroup(directory, waitMs, this.#context, ask).catch(() => null);
     await beforeRemoval?.();
     const removed = await this.#remove(name);
     if (removed.kind !== 'gone') return removed;

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import type { Exit, ProcessHandle, StopAnswer } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
+import { absent, type Digest, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { ManagerContract, WorkloadIdentity } from '@idunn/release';
+import type { LaunchContract, ManagerContract } from '@idunn/release';
 import type { Joining } from '../../supervisor/joining.ts';
 import type { Managers } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
@@ -124,9 +124,11 @@ export class ManagedSupervisor {
     return manager.ok ? ok(manager.value.isolates === true) : manager;
   }
 
-  async reserveUsers(target: string, contract: ManagerContract | undefined): Promise<Outcome<WorkloadIdentity>> {
+  async reserveUsers(target: string, launch: LaunchContract, release: Digest) {
+    const contract = launch.manager;
     const manager = contract && (await this.#names.manager(contract.driver));
     if (manager?.ok === false) return manager;
+    if (manager?.value.images) return manager.value.images.identity(target, launch, release);
     if (manager?.value.reserveUsers === undefined) throw new TypeError('this launch has no dynamic users');
     return manager.value.reserveUsers(target);
   }

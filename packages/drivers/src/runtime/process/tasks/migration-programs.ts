@@ -1,5 +1,6 @@
 import { appendFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { StateChange } from '@idunn/authority';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { Plan, ReleasePort } from '@idunn/release';
@@ -75,8 +76,8 @@ export class MigrationPrograms implements MigrationTasks {
     this.#deps = deps;
   }
 
-  async userOf(plan: Plan): Promise<Outcome<RunsAs | null>> {
-    const named = await withDynamicUsers(this.#deps, plan);
+  async userOf({ plan, release }: Pick<StateChange, 'plan' | 'release'>): Promise<Outcome<RunsAs | null>> {
+    const named = await withDynamicUsers(this.#deps, plan, release);
     return named.ok ? ok(chooseUser(named.value.launch, plan.state, [])) : named;
   }
 
@@ -98,7 +99,7 @@ export class MigrationPrograms implements MigrationTasks {
   async #prepare({ id, change, log, copy, database }: TaskRun): Promise<Outcome<readonly Ready[]>> {
     if (programStepsOf(change).length === 0) return ok([]);
     const { options, machine, digests, directory } = this.#deps;
-    const plan = await withDynamicUsers(this.#deps, change.plan);
+    const plan = await withDynamicUsers(this.#deps, change.plan, change.release);
     if (!plan.ok) return plan;
     const steps = programStepsOf({ ...change, plan: plan.value });
     const { target, launch, transition } = plan.value;

@@ -18,7 +18,7 @@ import {
   looksAlike,
   type ScannedState,
   scan,
-  stampOf,
+  stampsOf,
 } from './scan.ts';
 import { type IndexEntry, keepOnly, readShared, type SharedPart, type Stamp, sealOf, writeIndex } from './shared.ts';
 
@@ -93,7 +93,7 @@ async function differingOf(state: ScannedState, doubted: readonly Held[]): Promi
   if (doubted.length === 0) return [];
   await settle(state, doubted);
   const differing = new Map(doubted.map((one) => [one.path, one]));
-  const { listing } = selectionOf(state, doubted);
+  const [{ listing }, stampOf] = [selectionOf(state, doubted), stampsOf(state)];
   for (const store of fileStores(state.stores)) {
     using top = pinDirectory(state.root, store.path);
     for (const { name, path } of top === null ? [] : walk(top, undefined, onlyIn(store.path, listing))) {
@@ -122,12 +122,12 @@ function selectionOf({ stores }: ScannedState, entries: readonly ScannedEntry[])
 }
 
 /** Packs and verifies the copy of what `planPart` chose, and then gives the part its index. */
-export async function packPart({ shared, work }: PartsOrders, copy: string, name: string): Promise<void> {
+export async function packPart({ state, shared, work }: PartsOrders, copy: string, name: string): Promise<void> {
   const chosen = JSON.parse(readFileSync(join(work, CHOSEN), 'utf8')) as {
     sequence: number;
     stamps: [string, Stamp][];
   };
-  const originals = new Map(chosen.stamps);
+  const [originals, stampOf] = [new Map(chosen.stamps), stampsOf(state)];
   const archive = join(shared, name);
   const { digest, holeBytes = 0 } = await writePart(copy, archive, new Date(clock.wallMs()).toISOString());
   const entries: IndexEntry[] = [];

@@ -3,7 +3,8 @@ import { lstatSync, readdirSync, type Stats, statfsSync } from 'node:fs';
 import { isErrno } from '@idunn/kernel';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
 import { pinDirectory, SIDE_FILE } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
+import type { IdRange, StateContract } from '@idunn/release';
+import { ownersInside, RANGE_IDS } from '../../../system/user/id-range.ts';
 import { outermost } from '../../copy/stores.ts';
 import { ENTRIES_LIMIT, type NameListing } from '../../copy/walk.ts';
 import type { Stamp } from './shared.ts';
@@ -15,7 +16,7 @@ import type { Stamp } from './shared.ts';
 const TRUSTED_TYPES = [0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0xca451a4e, 0x794c7630];
 const SPECIAL_BITS = 0o7000;
 
-export type ScannedState = Pick<StateContract, 'root' | 'stores'>;
+export type ScannedState = Pick<StateContract, 'root' | 'stores'> & { readonly range?: IdRange | undefined };
 
 export interface Visitor {
   /** An entry that a part may hold. `name` leads to it until the call returns. */
@@ -24,10 +25,17 @@ export interface Visitor {
   other(path: string): void;
 }
 
-export const stampOf = (status: Stats): Stamp =>
-  status.isDirectory()
-    ? [status.mode, 0, Math.round(status.mtimeMs), 0, 0]
-    : [status.mode, status.size, Math.round(status.mtimeMs), status.ino, status.ctimeMs];
+/** Where a backup keeps owners, they lie above the mode's sixteen bits. So a file with a new one is packed again. */
+export function stampsOf({ range }: ScannedState): (status: Stats) => Stamp {
+  const inside = range && ownersInside(range.user);
+  return (status) => {
+    const { uid = 0, gid = 0 } = inside?.(status) ?? {};
+    const mode = (uid * RANGE_IDS + gid) * 2 ** 16 + status.mode;
+    return status.isDirectory()
+      ? [mode, 0, Math.round(status.mtimeMs), 0, 0]
+      : [mode, status.size, Math.round(status.mtimeMs), status.ino, status.ctimeMs];
+  };
+}
 
 /** Whether the two would be restored alike, if their bytes are equal. */
 export const looksAlike = (a: Stamp, b: Stamp): boolean => a[0] === b[0] && a[1] === b[1] && a[2] === b[2];
@@ -40,7 +48,8 @@ export const isDirectory = ([mode]: Stamp): boolean => (mode & 0o170_000) === 0o
  * Visits the file stores with one `lstat` for each file, parents first, and follows no link. It changes the working
  * directory, because a short path is much quicker to resolve than one through `/proc`.
  */
-export function scan({ root, stores }: ScannedState, visitor: Visitor): void {
+export function scan(state: ScannedState, visitor: Visitor): void {
+  const [{ root, stores }, stampOf] = [state, stampsOf(state)];
   const declared = new Set(stores.map(({ path }) => path));
   let entries = 0;
   const below = (directory: SyncPinned, above: string, names: readonly string[]): void => {
