@@ -1,8 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { EventEmitter } from 'node:events';
 import { readFileSync, renameSync, statSync, writeFileSync, writeSync } from 'node:fs';
 // The machine's timers do not keep this process alive while its program is down.
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Listener, listenerOf, strayDatabases } from '@idunn/kernel/ownership';
+import { type Listener, listenerOf, runsBesideFirst, strayDatabases } from '@idunn/kernel/ownership';
 import { realMachine } from '@idunn/workload/attending';
 import { z } from 'zod';
 import { descendants } from './descendants.ts';
@@ -85,7 +86,7 @@ let pages: readonly PageResult[] | undefined;
 // The orders file was just written. Use its time, because a file's time compares exactly only with another file's.
 const begunMs = statSync(ordersFile).mtimeMs;
 const startedMs = machine.monotonicMs();
-let program = begin(orders);
+let program = runsBesideFirst(orders) ? Object.assign(new EventEmitter() as ChildProcess, { pid: 1 }) : begin(orders);
 const withdrawTimeout = machine.after(orders.timeoutMs, () =>
   end(false, {
     ...newest,
@@ -151,6 +152,7 @@ async function recover(): Promise<boolean> {
     (await lookAt({ ...orders, timeoutMs: orders.probeTimeoutMs }, machine)).good;
   // A blocked program still accepts connections, so only a request shows that it works.
   if (orders.probe.kind === 'http' && (await answers())) return true;
+  if (program.pid === 1) return false;
   for (const pid of descendants()) unlessRefused(() => process.kill(pid, 'SIGKILL'));
   const untilMs = machine.monotonicMs() + orders.timeoutMs;
   const runs = (): boolean => (program.exitCode ?? program.signalCode) === null && machine.monotonicMs() < untilMs;

@@ -1,5 +1,6 @@
 export { pipeNameOf } from '../system/pipe-names.ts';
 export { makePrivate, ownSid, sharedWith } from './access-list.ts';
+export { runsBesideFirst } from './first-process.ts';
 export { libc } from './libc.ts';
 export { type HeldSocket, isStillHeld, type Listener, listenerOf, listeningOn, socketAmong } from './listener.ts';
 export { type PeerCredentials, peerOf } from './peer.ts';

@@ -56,8 +56,8 @@ export async function listenerOf(program: ExpectedListener, port: number): Promi
   const first = await socketAmong(program.pid, sockets);
   if (first !== null) return { kind: 'own', held: first };
   const uid = await userOf(program.pid);
-  // Only root starts processes of other users.
-  const foreign = uid === 0 ? undefined : sockets.find((socket) => socket.uid !== uid);
+  // Only root starts processes of other users. The root of a container has an id above those of the machine's users.
+  const foreign = uid === 0 || (uid ?? 0) > 65_535 ? undefined : sockets.find((socket) => socket.uid !== uid);
   if (foreign !== undefined) return { kind: 'other', who: `a process of user ${foreign.uid}` };
   let other: number | null = null;
   const family = await familyOf(program.pid);

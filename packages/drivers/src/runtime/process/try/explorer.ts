@@ -3,7 +3,7 @@ import { closeSync, constants, existsSync, fchmodSync, openSync, readFileSync, w
 import { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { libc } from '@idunn/kernel/ownership';
+import { libc, runsBesideFirst } from '@idunn/kernel/ownership';
 import type { ObservedRun } from '@idunn/release';
 import { NO_REDIS } from '../rehearsal/empty-redis.ts';
 import { listeningSockets, openDecoys } from './network.ts';
@@ -22,6 +22,7 @@ const NO_NETWORK = 'Error: this release command has no network, so no Redis. Let
 const [, , ordersFile = ''] = process.argv;
 const orders = JSON.parse(readFileSync(ordersFile, 'utf8')) as ExplorerOrders;
 const { trial } = orders;
+const isBeside = runsBesideFirst(orders);
 const givenPort = trial.port ?? orders.endpoint?.port ?? null;
 const programs = orders.companions.map((one, index) => ({ ...one, ...trial.roles[index] }));
 const runs: ObservedRun[] = [];
@@ -63,6 +64,7 @@ function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof prog
   const run: ObservedRun = { kind, name, end: 'running', exitCode: null, signal: null, output: '' };
   // A fifo, as in a deployment: Node's own pipes are sockets, which a program cannot open as /dev/stdout.
   const fifo = join(dirname(orders.result), `output-${runs.push(run)}`);
+  if (kind === 'service' && isBeside) return { run, ended: null, pid: 1 };
   libc()?.mkfifo(fifo, 0o600);
   const reader = new Socket({ fd: openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK), writable: false });
   reader.setEncoding('utf8').on('data', (text: string) => {

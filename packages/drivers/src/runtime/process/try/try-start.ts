@@ -100,7 +100,7 @@ export async function tryStart(
   const ended = await staged.value.run(AbortSignal.any([signal, overdue.signal])).finally(cancel);
   if (!ended.ok) return ended;
   const redactor = await redactorFor(place.files.keptSecrets);
-  const result = ended.value?.code === 0 ? await readIfThere(staged.value.result) : null;
+  const result = ended.value?.code === 0 || container?.root ? await readIfThere(staged.value.result) : null;
   if (result === null) {
     await closeOutput(place.files, options.timers);
     const detail = { lastLines: [...(await tailOf(place.log, 20, redactor))] };
