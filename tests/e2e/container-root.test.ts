@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { appendFile, chown, lstat, mkdir, readFile } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { appendFile, chown, glob, lstat, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { NO_DOCKER, startDocker } from './lib/docker.ts';
 import { makeFleet } from './lib/fleet.ts';
-import { type ImageOptions, NO_PODMAN, startPodman, writeImageArchive } from './lib/podman.ts';
+import { type ImageOptions, makeImage, NO_PODMAN, startPodman, writeImageArchive } from './lib/podman.ts';
 import { until } from './lib/until.ts';
 
 /** `/NAME` creates that file in the store. Each answer tells who the app is. */
@@ -191,3 +192,43 @@ test('Docker with userns-remap needs no grant', { skip: NO_DOCKER }, async (t) =
   assert.equal(await ask('note'), '33 /root 1');
   assert.equal(await owner('note', 231_072), '33:33:644');
 });
+
+const DOCKERFILE = `FROM scratch
+ADD layer.tar /
+ENV PATH=/usr/bin:/bin
+COPY . /src
+RUN --mount=type=secret,id=token,required perl -e 'open(F, "/run/secrets/token"); print length <F>' >/length
+RUN --mount=type=secret,id=token,env=GIVEN echo \${#GIVEN} >>/length
+ENTRYPOINT ["/entrypoint"]
+CMD ["app"]
+`;
+
+for (const [engine, skip, start, grant] of [
+  ['Podman', NO_PODMAN, startPodman, []],
+  ['Docker', NO_DOCKER, startDocker, ['--allow-root']],
+] as const) {
+  test(`a build by ${engine} mounts a secret, which stays out of the image`, { skip }, async (t) => {
+    const { fleet, said, ask, up } = await serviceOn(t, () => start(t));
+    const token = 'not-for-any-layer';
+    await writeFile(join(fleet.work, 'token'), token, { mode: 0o600 });
+    await fleet.bind(
+      (text) => `${text}[secret.token]\nfile = "${fleet.work}/token"
+[runner.dockerfile]\nkind = "dockerfile"\nenvironment = { TOKEN = { secret = "token" } }\n`,
+    );
+    const context = join(fleet.repository, 'app');
+    await mkdir(context);
+    await makeImage(context, AS_ROOT);
+    await rm(join(context, 'root'), { recursive: true });
+    const image = 'image = { dockerfile = "app/Dockerfile", context = "app" }';
+    const recipe = RECIPE.replace(/\[\[artifact[^]*?(?=\[service)/, '').replace(/^image = .*/m, image);
+    await fleet.commit({ 'deployment/idunn/recipe.toml': recipe, 'app/Dockerfile': DOCKERFILE });
+    await up(...grant);
+    assert.equal(await ask(), '33 /root 1');
+    assert.equal(await said('exec', 'ghostlight', '--', 'perl', '-pe', '', '/length'), '1717\n');
+    const archives = await Array.fromAsync(glob(`${fleet.work}/releases/*/image{,/*,/.*}`));
+    const files = archives.filter((file) => statSync(file).isFile());
+    assert.notEqual(files.length, 0);
+    for (const file of files) assert.ok(!(await readFile(file)).includes(token), file);
+    assert.match((await fleet.idunn('doctor')).out, /✔.*(?:Podman|Docker) \d/);
+  });
+}

@@ -155,6 +155,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     postgres: call('checkPostgres'),
     variables: call('listVariables'),
     /** Edits `[environment]` of the binding, and deploys nothing. */
+    allowRoot: call('allowRoot'),
     changeVariables: call('changeVariables'),
     /** The secrets of one target, or of all; never a value. */
     secrets: (target?: string) => ask('listSecrets', { query: { target } }),

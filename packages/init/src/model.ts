@@ -188,6 +188,8 @@ export interface ProposedImage {
   readonly args: Readonly<Record<string, string>>;
   readonly entrypoint?: readonly string[];
   readonly port: number;
+  /** It must start as root, with which it then drops to a user. */
+  readonly needsRoot?: true;
   /** The registries of its base images. */
   readonly registries: readonly string[];
 }

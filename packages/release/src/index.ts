@@ -25,7 +25,7 @@ export {
   type Authorized,
   createAuthorizationStore,
 } from './authorization/store.ts';
-export { type WrittenVariable, withVariable } from './binding/edit-environment.ts';
+export { type WrittenVariable, withVariable, withWorkloadText } from './binding/edit-environment.ts';
 export { type BoundVariable, isAlwaysGiven, slotsOfVariable } from './binding/environment.ts';
 export { isFromGit } from './binding/generated.ts';
 export { addressOf } from './binding/graph.ts';

@@ -71,3 +71,12 @@ export const variableChanges = z.object({
   ...expectShape,
 });
 export type VariableChanges = z.infer<typeof variableChanges>;
+
+export const allowRootRequest = z.strictObject(reasonShape);
+
+export const rootAllowed = z.object({
+  schema: z.literal('idunn.root-allowed/v1'),
+  target: z.string(),
+  file: z.string(),
+});
+export type RootAllowed = z.infer<typeof rootAllowed>;

@@ -19,6 +19,7 @@ export interface UpOptions extends CommonOptions, FollowOptions {
   /** `false` with `--no-cache`. */
   readonly cache?: boolean;
   readonly updateTools?: true;
+  readonly allowRoot?: true;
   readonly newState?: true;
   readonly withoutUndo?: true;
   readonly allowBreaking?: Digest;
@@ -47,6 +48,12 @@ export async function up(environment: Environment, target: string, options: UpOp
     artifact === undefined ? null : await (await import('./artifacts.ts')).broughtArtifacts(context, artifact, target);
   if (brought?.ok === false) return reject(context, target, brought.refusal);
   const asked = { target, ref: ref.value, ...(brought && { artifacts: brought.value }) };
+  if (options.allowRoot) {
+    const allowed = await context.client.allowRoot(target, {});
+    if (!allowed.ok) return reject(context, target, allowed.refusal);
+    const undo = `To end that, write container_root = "mapped" in ${allowed.value.file}.`;
+    if (!context.json) environment.err.write(`The root of ${target}’s image may now be the machine’s root. ${undo}\n`);
+  }
   // This plan moves the pins. The deployment then finds them, as every later one does.
   if (options.updateTools) {
     if (options.json !== true) environment.err.write('Looking for newer tools…\n');

@@ -88,6 +88,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
       .addOption(artifactOption())
       .option('--no-cache', 'build anew, without earlier builds or caches')
       .addOption(new Option('--update-tools', 'take the newest patch of each language and tool').conflicts('at'))
+      .addOption(new Option('--allow-root', 'from now on, the image’s root may be the machine’s').conflicts('at'))
       .addOption(allowBreakingOption().conflicts('at'))
       .addOption(
         new Option(
@@ -113,7 +114,17 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     const first = named ?? (await targetHere(environment, command));
     const subjects = [first, ...others];
     if (isSeveral(subjects) || at !== undefined) {
-      onlyForOne(command, 'artifact', 'allowBreaking', 'newState', 'withoutUndo', 'watch', 'updateTools', 'image');
+      onlyForOne(
+        command,
+        'artifact',
+        'allowBreaking',
+        'newState',
+        'withoutUndo',
+        'watch',
+        'updateTools',
+        'image',
+        'allowRoot',
+      );
       const { batchCommand } = await import('../batches/batch.ts');
       return finish(await batchCommand(environment, 'up', subjects, command.optsWithGlobals()));
     }

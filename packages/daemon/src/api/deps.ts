@@ -28,6 +28,7 @@ import type {
   PlannedPolicy,
   PostgresCheck,
   Releases,
+  RootAllowed,
   SecretChanges,
   SecretKeyRotated,
   SecretList,
@@ -93,6 +94,7 @@ export interface SecretParts {
 export interface VariableParts {
   list(target: string): Promise<Outcome<VariableList>>;
   change(target: string, request: ChangeVariablesRequest, by: Requester): Promise<Outcome<VariableChanges>>;
+  allowRoot(target: string, by: Requester): Promise<Outcome<RootAllowed>>;
 }
 
 export interface RouteParts extends Pick<RouteSettingsKeeper, 'maintenanceOf' | 'setMaintenance'> {

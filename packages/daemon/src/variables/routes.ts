@@ -13,6 +13,7 @@ export function variablesRoutes(server: FastifyInstance, parts: ApiParts, knowsA
   const { variables } = parts;
   const serve = serving(server, parts);
   serve('listVariables', { knows: knowsAtHome }, ({ params }) => variables.list(params.target));
+  serve('allowRoot', { knows: knowsAtHome }, async ({ params, by }) => variables.allowRoot(params.target, await by()));
   serve('changeVariables', { knows: knowsAtHome, bodyLimit: BODY_LIMIT_BYTES }, async ({ params, body, by }) =>
     variables.change(params.target, body, await by()),
   );

@@ -13,6 +13,7 @@ import {
   pinnedRef,
   rewriteBinding,
   withVariable,
+  withWorkloadText,
 } from '@idunn/release';
 import type { ApiParts, VariableParts } from '../api/deps.ts';
 import type { DaemonContext } from '../context.ts';
@@ -20,7 +21,7 @@ import { readRecord, readServicePlan } from '../records.ts';
 import { withOwnDatabase } from './own-database.ts';
 import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
 
-/** Reads and edits `[environment]` of a binding. The file stays the only place where a setting is kept. */
+/** Reads and edits `[environment]` of a binding, and grants root. The file stays the only place where a setting is kept. */
 export function variableParts(
   context: DaemonContext,
   { secrets, compared }: Pick<ApiParts, 'secrets' | 'compared'>,
@@ -112,7 +113,27 @@ export function variableParts(
     return ok({ schema: 'idunn.variable-changes/v1', target, ...where, changes, ref, ...conditions });
   };
 
+  const allowRoot: VariableParts['allowRoot'] = async (target, by) => {
+    const bound = await bindingOf(target);
+    if (!bound.ok) return bound;
+    const { binding, document } = bound.value;
+    if (binding.workload.driver !== 'container') {
+      const remedy = 'Leave out --allow-root.';
+      return refused(refusal('driver-cannot-confine', `${target} runs in no container of a machine.`, { remedy }));
+    }
+    const named = withWorkloadText(document.text, 'root_allowed_for', target);
+    const text = withWorkloadText(named, 'container_root', 'unmapped');
+    if (text !== document.text) {
+      const written = await rewriteBinding(bound.value, text);
+      if (!written.ok) return written;
+      const entry = askedEntry(by, { kind: 'root.allowed', subject: target, atMs: machine.clock.wallMs(), body: {} });
+      await store.commit({ mutations: [], history: [entry] });
+    }
+    return ok({ schema: 'idunn.root-allowed/v1', target, file: document.file });
+  };
+
   return {
+    allowRoot: (target, by) => inTurn(target, () => allowRoot(target, by)),
     async list(target) {
       const bound = await bindingOf(target);
       if (!bound.ok) return bound;

@@ -25,6 +25,7 @@ export interface Described {
   readonly copies: readonly string[];
   readonly ports: readonly Stated<number>[];
   readonly volumes: readonly Stated<string>[];
+  readonly user?: string | undefined;
   readonly entrypoint: string | null;
   /** `ENTRYPOINT` and `CMD` as one shell line. */
   readonly command: Stated<string> | null;
@@ -93,6 +94,7 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
     copies,
     ports,
     volumes,
+    user: last.get('USER')?.value,
     entrypoint: last.get('ENTRYPOINT')?.value ?? null,
     command: first === undefined ? null : { ...first, value: start.map(({ value }) => value).join(' ') },
     healthcheck: check === undefined ? null : { ...check, value: expand(check.value, variables), argv },

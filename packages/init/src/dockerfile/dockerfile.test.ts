@@ -265,3 +265,14 @@ test('the PostgreSQL of a compose file becomes the store, and a server elsewhere
   assert.doesNotMatch(JSON.stringify(at('db').doubts), /postgres|DATABASE_URL|volume/i);
   assert.equal(at('db.example.com').postgres, undefined);
 });
+
+test('an image gets its root only if its start cannot do without', () => {
+  const needsRoot = (script: string, more = ''): boolean => {
+    const Dockerfile = `FROM a\nCOPY enter.sh /\nEXPOSE 80\n${more}ENTRYPOINT ["/enter.sh"]`;
+    return proposed({ Dockerfile, 'enter.sh': `#!/bin/sh\n${script}\n` }).image?.needsRoot === true;
+  };
+  assert.ok(needsRoot('chown -R app /data\nexec gosu app serve'));
+  assert.ok(!needsRoot('exec gosu app serve', 'USER app\n'));
+  assert.ok(!needsRoot('if [ "$(id -u)" = 0 ]; then exec gosu app serve; fi\nexec serve'));
+  assert.ok(!needsRoot('# no gosu here\nchown app /data || true\nexec serve'));
+});

@@ -14,6 +14,7 @@ import { storesOf } from '../stores.ts';
 import { databasesOf } from './databases.ts';
 import { type Findings, findingsOf, leftOut, unusedStart } from './find.ts';
 import { healthOf, portOf } from './port.ts';
+import { needOfRoot } from './root.ts';
 import { tasksOf, wordsInImage } from './tasks.ts';
 import { settledVariables, variablesOf } from './variables.ts';
 import { volumesOf } from './volumes.ts';
@@ -137,12 +138,14 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
         }
       : (image.command ?? { value: 'the command of its base image', where: `no CMD in ${dockerfile.path}` });
   const chosen = service?.build?.dockerfile === dockerfile.path ? `${service.file} names it` : 'Git tracks it';
+  const ofRoot = needOfRoot(facts, image, start.value);
   const guesses: Guess[] = [
     declaredFact(
       `it is built from ${stage === undefined ? '' : `the stage ${stage} of `}${dockerfile.path}`,
       `${chosen}; --builder stack builds without it`,
     ),
     declaredFact(`it is started by ${start.value}`, start.where ?? ''),
+    ...(ofRoot === null ? [] : [declaredFact('it starts as root, of its container only', `its start runs ${ofRoot}`)]),
   ];
   const hasServer = postgres !== null || wishes.hasServer === true;
   const hasState = stores.length > 0 || hasServer;
@@ -161,6 +164,7 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
       args: Object.fromEntries(args),
       ...(entrypoint?.length ? { entrypoint } : {}),
       port: port.value,
+      ...(ofRoot !== null && { needsRoot: true }),
       registries,
     },
     steps: [],

@@ -245,8 +245,9 @@ function workloadText(
 ): string | null {
   const lines = [
     ...(image === undefined ? [] : ['driver = "container"']),
+    ...(image?.needsRoot ? ['container_root = "mapped"'] : []),
     ...(user === undefined ? [] : ['# Whom the program runs as: docs/guides/isolation.md.', `user = ${quoted(user)}`]),
-    ...(alternate === undefined ? [] : [`alternate_user = ${quoted(alternate)}`]),
+    ...(alternate === undefined || image?.needsRoot ? [] : [`alternate_user = ${quoted(alternate)}`]),
     ...(singleProcess
       ? [
           '# Declares that the program never starts another process. This replaces a control group, which this',

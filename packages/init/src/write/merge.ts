@@ -89,6 +89,8 @@ function mergedEntries(keeps: Keeps, own: TomlSection, earlier?: TomlSection, ne
   const kept = own.entries.flatMap((entry) => {
     const [before, proposed] = [entryIn(earlier, entry.key)?.value, entryIn(next, entry.key)];
     const name = own.name === '' ? entry.key : `${own.name}.${entry.key}`;
+    // Only the operator gives this grant, and takes it back.
+    if (name === 'workload.container_root' && entry.value === 'unmapped') return entry;
     const items = COLLECTIONS.test(entry.key) && mergedItems(entry.value, before, proposed?.value, name, keeps);
     const value = items || chosen(entry.value, before, proposed?.value, () => keeps(name));
     if (isSame(value, entry.value) || isSame(before, proposed?.value)) return entry;

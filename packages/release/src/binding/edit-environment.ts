@@ -39,6 +39,18 @@ export function withVariable(text: string, name: string, value: WrittenVariable 
   return splice(text, [at, at], inline.body.length === 0 ? ` ${line} ` : `, ${line}`);
 }
 
+/** Returns the text of a binding with one more text under `[workload]`, or with a new value. It must name a driver. */
+export function withWorkloadText(text: string, key: string, value: string): string {
+  const { pairs } = partsOf(text);
+  const [own, driver] = [key, 'driver'].map((name) => pairs.find(({ path }) => path.join('.') === `workload.${name}`));
+  if (own !== undefined) return splice(text, own.node.value.range, quoted(value));
+  if (driver === undefined) return text;
+  const { parent, range, key: written } = driver.node;
+  const line = `${written.keys.length > 1 ? 'workload.' : ''}${key} = ${quoted(value)}`;
+  if (parent.type !== 'TOMLInlineTable') return afterLine(text, range[1], line);
+  return splice(text, [range[1], range[1]], `, ${line}`);
+}
+
 function partsOf(text: string): { pairs: Pair[]; tables: AST.TOMLTable[]; commas: AST.Token[] } {
   const pairsIn = (base: Pair['path'], node: AST.TOMLKeyValue): Pair[] => {
     const path = [...base, ...node.key.keys.map((key) => (key.type === 'TOMLBare' ? key.name : key.value))];

@@ -213,6 +213,7 @@ const workload = z.strictObject({
   group: accountName.optional(),
   network: id.optional(),
   container_root: z.enum(['mapped', 'unmapped']).optional(),
+  root_allowed_for: id.optional(),
   mount: list(mount),
   devices: list(absolutePath),
 });

@@ -221,8 +221,6 @@ export interface NamedUser {
 
 /** Set only if the daemon runs as root. */
 export interface WorkloadIdentity {
-  /** Never in a plan: the machine adds it for an image that runs as its own user. */
-  readonly range?: IdRange;
   /** The two users alternate, so a candidate never runs as its incumbent's user. */
   readonly users: readonly [NamedUser] | readonly [NamedUser, NamedUser];
   /** The primary group of both. */
@@ -252,11 +250,3 @@ export const startKindOf = (plan: Pick<Plan, 'health' | 'state'>): StartKind => 
   if (plan.health.kind === 'idunn') return 'embedded';
   return plan.state === null || traitsOf(plan.state).mayOverlap ? 'overlapping' : 'gated';
 };
-
-/** The ids that a container's root has on its machine. Those of its other users and groups follow. */
-export interface IdRange {
-  readonly uid: number;
-  readonly gid: number;
-  /** The service's user, who owns files from before the range. */
-  readonly user: number | null;
-}

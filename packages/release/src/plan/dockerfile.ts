@@ -33,6 +33,7 @@ export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, i
   const artifacts = [...build.artifacts, { id: IMAGE_ARTIFACT, path: ARCHIVE, kind: 'file' } as const];
   if (!isBuiltHere) return { ...build, artifacts };
   const { dockerfile: file, context, stage, args } = asked;
+  const users = binding.workload.container_root && ({ hasOwnUsers: true } as const);
   const step: PlannedStep = {
     id: DOCKERFILE,
     stage: 'build',
@@ -41,7 +42,7 @@ export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, i
     cwd: '.',
     timeoutMs: asked.timeout_ms,
     outputLimitBytes: asked.output_limit_bytes,
-    dockerfile: { file, context, ...(stage === undefined ? {} : { stage }), args, archive: ARCHIVE },
+    dockerfile: { file, context, ...(stage === undefined ? {} : { stage }), args, ...users, archive: ARCHIVE },
   };
   return { runners: { ...build.runners, [DOCKERFILE]: grantOf(binding) }, steps: [...build.steps, step], artifacts };
 }

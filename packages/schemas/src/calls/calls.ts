@@ -59,6 +59,12 @@ const deployments = {
     'changeVariablesRequest',
     'variableChanges',
   ),
+  allowRoot: post(
+    '/v1/targets/:target/allow-root',
+    'Let the image be the machine’s root',
+    'allowRootRequest',
+    'rootAllowed',
+  ),
   setMaintenance: post(
     '/v1/targets/:target/maintenance',
     'Have a route answer 503, or serve again',

@@ -85,6 +85,8 @@ export const dockerfileBuild = z.object({
   /** Defaults to the last stage. */
   stage: z.exactOptional(z.string()),
   args: z.record(z.string(), z.string()),
+  /** The image will run as its own users, where the engine allows that. */
+  hasOwnUsers: z.exactOptional(z.literal(true)),
   /** Where the image is saved. */
   archive: z.string(),
 });

@@ -1,16 +1,18 @@
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { type Outcome, ok, type Timers } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import type { DockerfileGrant } from '@idunn/release';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
+import { isRootUser } from '../../runtime/containers/image-user.ts';
 import { openEgress } from '../bubblewrap/egress/proxy.ts';
 import { makeRecord, removeRecord } from '../container-runner/record.ts';
 import type { StartedStep, StepContext } from '../runner/confinement.ts';
 import { builderOptions, startAnchor } from './anchor.ts';
 import { engineBuild } from './engine-build.ts';
-import { GRANT_NETWORK, type PreparedBuild, prepareBuild } from './prepare.ts';
+import { GRANT_NETWORK, type PreparedBuild, prepareBuild, secretFile } from './prepare.ts';
 import { openUp, pruneLayers, saveImage } from './seal-image.ts';
+import { openSecretSession } from './secret-session.ts';
 
 export interface BuildSurroundings {
   readonly engine: ContainerEngine;
@@ -65,7 +67,13 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
   }
   const [over, stdout] = [new AbortController(), new PassThrough()];
   const write = (text: string): void => void stdout.write(text);
-  const done = build({ ...site, signal: over.signal }, surroundings, prepared.value, options.value, write);
+  const done = build(
+    { ...site, signal: over.signal },
+    { ...surroundings, isPodman },
+    prepared.value,
+    options.value,
+    write,
+  );
   // If the connection closes while a command writes, Podman can hang and keep the build's containers forever. So kill
   // the command first by removing the helper container, and let Podman fail the build itself.
   const windDown = async (): Promise<void> => {
@@ -101,21 +109,30 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
 
 async function build(
   { request, tree, paths, signal }: RunContext,
-  { engine, labels }: BuildSurroundings,
-  { context, args, owner }: PreparedBuild,
+  { engine, labels, uid, isPodman }: BuildSurroundings & { readonly isPodman: boolean },
+  { context, args, owner, secrets }: PreparedBuild,
   options: Readonly<Record<string, string>>,
   write: (text: string) => void,
 ): Promise<Outcome<unknown>> {
-  const query = { ...options, buildargs: JSON.stringify(args) };
+  const opening = secrets.size > 0 && !isPodman ? openSecretSession(engine.socket, secrets, signal) : null;
+  const opened = await opening?.catch(messageOf);
+  if (typeof opened === 'string') return refused(refusal('step-failed', `The secrets cannot be mounted: ${opened}.`));
+  using session = opened;
+  const files = JSON.stringify([...secrets.keys()].map((id, at) => `id=${id},src=${secretFile(at)}`));
+  const mounted = session ? { session: session.id } : secrets.size > 0 && { secrets: files };
+  const query = { ...options, ...mounted, buildargs: JSON.stringify(args) };
   const built = await engineBuild(engine.socket, context(), query, signal, write);
   if (!built.ok) return built;
   write('saving the image\n');
   const name = `idunn-${request.requestId}-files`;
-  const opened = await openUp(engine, built.value.id, { name, labels, directory: paths.root, signal });
-  if (!opened.ok) return opened;
-  const saved = await saveImage(engine, opened.value.id, join(tree, request.step.dockerfile?.archive ?? ''), signal);
+  const made = request.step.dockerfile?.hasOwnUsers === true ? await engine.image(built.value.id) : null;
+  // With its own users, an image needs no layer that opens its files to the service's.
+  const isAsMade = made?.ok === true && ((isPodman && uid === 0) || isRootUser(made.value?.Config.User ?? ''));
+  const last = isAsMade ? built : await openUp(engine, built.value.id, { name, labels, directory: paths.root, signal });
+  if (!last.ok) return last;
+  const saved = await saveImage(engine, last.value.id, join(tree, request.step.dockerfile?.archive ?? ''), signal);
   // Layers that cannot be pruned now are pruned after the next build.
-  if (saved.ok) await pruneLayers(engine, owner, [built.value, opened.value]);
+  if (saved.ok) await pruneLayers(engine, owner, [built.value, last.value]);
   return saved;
 }
 

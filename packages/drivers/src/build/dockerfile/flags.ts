@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { DockerfileFault, expandWords, type Instruction, type Variables } from '@idunn/kernel/dockerfile';
 
 interface FlagContext {
@@ -6,6 +7,8 @@ interface FlagContext {
   readonly source: (written: string) => string;
   readonly cacheScope: string;
   readonly hasHostNetwork: boolean;
+  /** Whether the runner has a secret for this id. `variable`: the instruction wants it there, and not in a file. */
+  readonly takeSecret: (id: string, variable?: { readonly name: string; readonly file: string }) => boolean;
 }
 
 /** An instruction that needs the machine's network, which the binding does not grant. */
@@ -59,19 +62,25 @@ export function flagsOf({ keyword, flags, text, line }: Instruction, context: Fl
   });
 }
 
-function mountOf(written: string, line: number, { variables, source, cacheScope }: FlagContext): readonly string[] {
+function mountOf(written: string, line: number, context: FlagContext): readonly string[] {
+  const { variables, source, cacheScope } = context;
   const options = new Map([['type', 'bind']]);
   for (const [, name = '', value = ''] of written.matchAll(/([^,=]+)=?([^,]*)/g)) {
     options.set(name, name === 'from' ? source(value) : expandWords(value, variables).join(' '));
   }
   const type = options.get('type') ?? '';
-  if (type === 'secret' || type === 'ssh') {
+  if (type === 'ssh' || (type === 'secret' && !placeSecret(options, context))) {
     // Without `required`, a builder that has no such secret mounts nothing.
     if ((options.get('required') ?? 'false') === 'false') return [];
-    throw new DockerfileFault(line, `RUN --mount=type=${type} is required, and Idunn gives none; use an ARG`);
+    const name = variableFor(options.get('id') ?? '');
+    const give = `add ${name} = { secret = "NAME" } to environment under [runner.dockerfile] in the binding`;
+    throw new DockerfileFault(
+      line,
+      `RUN --mount=type=${type} is required; ${type === 'ssh' ? 'Idunn has none' : give}`,
+    );
   }
   for (const [name, value] of options) {
-    const isKnown = name === 'type' ? ['bind', 'cache', 'tmpfs'].includes(value) : MOUNT_OPTIONS.has(name);
+    const isKnown = name === 'type' ? ['bind', 'cache', 'tmpfs', 'secret'].includes(value) : MOUNT_OPTIONS.has(name);
     if (isKnown && PLAIN.test(value) && !value.split('/').includes('..')) continue;
     throw new DockerfileFault(line, `RUN --mount with ${name}=${value} is not supported`);
   }
@@ -80,6 +89,24 @@ function mountOf(written: string, line: number, { variables, source, cacheScope 
     options.set('id', `${cacheScope}-${id.replaceAll(/\W/g, '-')}`);
   }
   return [`--mount=${[...options].map(([name, value]) => (value === '' ? name : `${name}=${value}`)).join(',')}`];
+}
+
+/** The runner's variable for the id of a secret mount. */
+export const variableFor = (id: string): string => id.toUpperCase().replaceAll(/\W/g, '_');
+
+/** Returns false if there is no such secret. Older builders lack `env`, so such a mount becomes one of a file. */
+function placeSecret(options: Map<string, string>, { takeSecret }: FlagContext): boolean {
+  const [target, name] = [
+    options.get('target') ?? options.get('dst') ?? options.get('destination'),
+    options.get('env'),
+  ];
+  const id = options.get('id') ?? posix.basename(target ?? name ?? '');
+  options.set('id', id);
+  const isVariable = name !== undefined && /^\w+$/.test(name);
+  if (!takeSecret(id, isVariable ? { name, file: target ?? `/run/secrets/${id}` } : undefined)) return false;
+  if (isVariable) options.set('mode', '0444').delete('env');
+  options.delete('required');
+  return true;
 }
 
 /** The container engine fetches the URLs of `ADD` itself, outside the build's network. */

@@ -18,6 +18,8 @@ export const GRANT_NETWORK = 'write network = "host" under [runner.dockerfile] i
 export interface PreparedBuild {
   readonly context: () => Readable;
   readonly args: Readonly<Record<string, string>>;
+  /** The values of the secret mounts, by id. */
+  readonly secrets: ReadonlyMap<string, string>;
   /** The value of `BUILD_LABEL` on every layer of the target. */
   readonly owner: string;
   /** Each `REPOSITORY@sha256:…`. */
@@ -25,6 +27,8 @@ export interface PreparedBuild {
   /** The first flag that Docker's older builder lacks. */
   readonly modern: string | null;
 }
+
+export const secretFile = (at: number): string => `.idunn-secret-${at}`;
 
 const shortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
 
@@ -76,7 +80,8 @@ async function prepare(
   const cacheScope = shortHash(`${owner}/${request.cacheClearedBy ?? ''}`);
   const labels = { [BUILD_LABEL]: owner, 'idunn.cache': cacheScope };
   const hasHostNetwork = grant.network === 'host';
-  const rewritten = rewrite(dockerfile, { images, args, labels, cacheScope, hasHostNetwork, isPodman });
+  const given = new Map(Object.entries(grant.environment));
+  const rewritten = rewrite(dockerfile, { images, args, given, labels, cacheScope, hasHostNetwork, isPodman });
   const rules = await ignoringOf(tree, build.file, build.context);
   if (!rules.ok) return rules;
   // The engines give a proxy's address to every command, without an ARG.
@@ -87,9 +92,14 @@ async function prepare(
       tarOf(async (tar) => {
         await addDirectory(tar, top, rules.value);
         for (const [name, text] of rewritten.files) tar.entry({ name }, text);
+        // Podman moves these out of the context before it builds.
+        for (const [at, value] of [...(isPodman ? rewritten.secrets.values() : [])].entries()) {
+          tar.entry({ name: secretFile(at), mode: 0o600 }, value);
+        }
         addDockerfile(tar, rewritten.text);
       }),
     args: { ...Object.fromEntries([...proxies, ...rewritten.args]), ...(hasEgress ? EGRESS_ENVIRONMENT : {}) },
+    secrets: rewritten.secrets,
     owner,
     images: [...new Set([...images.values()].map(({ pinned }) => pinned))],
     modern: /^\w+(?: --\S+)*? (--(?:mount|network|chmod|parents|exclude|checksum))/m.exec(rewritten.text)?.[1] ?? null,

@@ -11,7 +11,7 @@ import {
   type Variables,
 } from '@idunn/kernel/dockerfile';
 import type { BaseImage } from './base-images.ts';
-import { checkFetching, flagsOf } from './flags.ts';
+import { checkFetching, flagsOf, variableFor } from './flags.ts';
 
 export interface RewriteContext {
   /** By `ImageName.reference`. */
@@ -22,6 +22,8 @@ export interface RewriteContext {
   /** Separates one target's cache mounts from another's. */
   readonly cacheScope: string;
   readonly hasHostNetwork: boolean;
+  /** The runner's variables, which a secret mount may name. */
+  readonly given?: Variables;
   readonly isPodman: boolean;
 }
 
@@ -31,6 +33,8 @@ export interface Rewritten {
   readonly files: ReadonlyMap<string, string>;
   /** The values of the declared build arguments. */
   readonly args: Variables;
+  /** The values of the secret mounts, by id. */
+  readonly secrets: Variables;
 }
 
 interface Scope {
@@ -63,6 +67,7 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
   if (reserved !== undefined) throw new DockerfileFault(1, `the build argument ${reserved} is not supported`);
   const lines = dockerfile.escape === '`' ? ['# escape=`'] : [];
   const [files, args, scopes] = [new Map<string, string>(), new Map<string, string>(), new Map<BuildStage, Scope>()];
+  const secrets = new Map<string, string>();
   lines.push(...preamble.map(({ text }) => `ARG ${text}`));
   for (const [name, value] of globals) if (context.args.has(name)) args.set(name, value);
   const nameOf = (origin: FromSource): string => {
@@ -101,12 +106,23 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
         if (origin === undefined) throw new DockerfileFault(one.line, `write from=${written} without quotes`);
         return nameOf(origin);
       };
-      const head = [one.keyword, ...flagsOf(one, { ...context, variables, source })].join(' ');
-      const texts = one.keyword === 'RUN' ? [command(one, scope.shell)] : copies(one, variables, files);
+      const exported: string[] = [];
+      const takeSecret = (id: string, variable?: { readonly name: string; readonly file: string }): boolean => {
+        const value = context.given?.get(id) ?? context.given?.get(variableFor(id));
+        if (value === undefined) return false;
+        if (variable) exported.push(`export ${variable.name}="$(cat '${variable.file}')"`);
+        secrets.set(id, value);
+        return true;
+      };
+      const head = [one.keyword, ...flagsOf(one, { ...context, variables, source, takeSecret })].join(' ');
+      const texts =
+        one.keyword === 'RUN'
+          ? [after(exported, command(one, scope.shell), scope.shell)]
+          : copies(one, variables, files);
       lines.push(...texts.map((text) => `${head} ${text}`));
     }
   }
-  return { text: `${lines.join('\n')}\n`, files, args };
+  return { text: `${lines.join('\n')}\n`, files, args, secrets };
 }
 
 function imageOf({ image }: Extract<FromSource, { kind: 'image' }>, { images }: RewriteContext): BaseImage {
@@ -144,6 +160,12 @@ function command({ text, heredocs }: Instruction, shell: readonly string[]): str
   if (!first.body.startsWith('#!')) return JSON.stringify([...shell, first.body]);
   const run = 'f=/dev/shm/script; printf %s "$1" >$f; exec $(head -n 1 $f | cut -c 3-) $f';
   return JSON.stringify(['/bin/sh', '-c', run, 'sh', first.body]);
+}
+
+function after(exported: readonly string[], text: string, shell: readonly string[]): string {
+  if (exported.length === 0) return text;
+  const words = jsonWords(text) ?? [...shell, text];
+  return JSON.stringify(['/bin/sh', '-c', `${exported.join('; ')}; exec "$@"`, 'sh', ...words]);
 }
 
 /** The text of any instruction except `RUN`. A `COPY` of several here-documents becomes one `COPY` per document. */

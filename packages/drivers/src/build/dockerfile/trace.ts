@@ -22,7 +22,7 @@ export function traceReader(): (message: Buffer) => string {
 }
 
 /** These messages contain only varints, whose values are not needed, and length-delimited fields. */
-function* fieldsOf(bytes: Buffer): Generator<[number, Buffer]> {
+export function* fieldsOf(bytes: Buffer): Generator<[number, Buffer]> {
   let at = 0;
   const varint = (): number => {
     let value = 0;

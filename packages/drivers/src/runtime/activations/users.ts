@@ -1,6 +1,7 @@
 import type { LaunchRequest } from '@idunn/authority';
 import { type Digest, type Outcome, ok } from '@idunn/kernel';
 import { containerOf, hasDynamicUser, traitsOf } from '@idunn/release';
+import { rangeOf } from '../../system/user/id-range.ts';
 import type { SeparateUsers } from '../supervisor/port.ts';
 
 /** Reserves the dynamic users of a launch, and returns the request with them as its identity. */
@@ -9,7 +10,7 @@ export async function withDynamicUsers<Asked extends Pick<LaunchRequest, 'target
   asked: Asked,
   release: Digest,
 ): Promise<Outcome<Asked>> {
-  const runsAsImage = containerOf(asked.launch)?.root !== undefined && asked.launch.identity?.range === undefined;
+  const runsAsImage = containerOf(asked.launch)?.root !== undefined && rangeOf(asked.launch) === undefined;
   if (!hasDynamicUser(asked.launch) && !runsAsImage) return ok(asked);
   if (supervisor.reserveUsers === undefined) throw new TypeError('this supervisor has no dynamic users');
   const reserved = await supervisor.reserveUsers(asked.target, asked.launch, release);

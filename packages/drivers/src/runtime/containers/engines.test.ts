@@ -57,7 +57,8 @@ test('each call speaks a version that the engine has, also right after an upgrad
   const built = await engineBuild(docker.socket, Readable.from(['context']), {}, t.signal, () => {});
   assert.partialDeepStrictEqual(built, ok({ id: 'sha256:1' }));
   assert.equal((await tryContainers(docker.socket)).kind, 'usable');
-  assert.deepEqual(docker.served, ['1.41 /containers/json', '1.44 /build context', '1.44 /info']);
+  assert.deepEqual(docker.served.slice(0, 3), ['1.41 /containers/json', '1.44 /build context', '1.44 /info']);
+  assert.match(docker.served.join(), /idunn-probe-[\w-]+\/start/);
 });
 
 test('an engine that shares no version with Idunn is refused with what to change', async (t) => {
@@ -95,10 +96,7 @@ test('AppArmor: only Podman as root with crun runs containers unconfined, and th
     const trial = JSON.stringify(await tryContainers(docker.socket));
     assert.equal(/"usable".*does not confine/.test(trial), more.length > 0, trial);
     const options = /"SecurityOpt":(\[.*?\])/.exec(docker.served.join())?.[1];
-    assert.equal(
-      options,
-      'SecurityOptions' in info ? undefined : JSON.stringify(['no-new-privileges', 'label=disable', ...more]),
-    );
+    assert.equal(options, JSON.stringify(['no-new-privileges', 'label=disable', ...more]));
   }
   docker.exit = 71;
   assert.match(JSON.stringify(await tryContainers(docker.socket)), /unusable.*could not signal its own child/);

@@ -19,6 +19,7 @@ import { type ContainerContract, containerOf, type LaunchContract } from '@idunn
 import { inspectRoot } from '../../state/sqlite-lease/store-file.ts';
 import { seedStore } from '../../state/store/seed.ts';
 import { readArgv } from '../../system/linux/proc.ts';
+import { rangeOf } from '../../system/user/id-range.ts';
 import { activationFiles } from '../activations/activation-directory.ts';
 import { SECRETS_INSIDE } from '../process/gate/orders.ts';
 import { managedFiles } from '../process/join/joined-files.ts';
@@ -116,7 +117,7 @@ export function createContainerManager(
   async function hasRoot(launch: LaunchContract): Promise<boolean> {
     if (containerOf(launch)?.root === undefined) return false;
     const security = await engine.knownSecurity();
-    return launch.identity?.range !== undefined || (security.ok && security.value.isRootless);
+    return rangeOf(launch) !== undefined || (security.ok && security.value.isRootless);
   }
 
   const identity: ImagePrograms['identity'] = async (target, launch, release) => {

@@ -10,6 +10,8 @@ const PROVES = 'the image by its digest, and the end of every process of a conta
 const UNLABELLED = 'SELinux is on, but does not confine Idunn’s containers: they run with label=disable';
 const UNCONFINED = 'AppArmor is on, but does not confine Idunn’s containers: they run with apparmor=unconfined';
 
+const LOG = 'Try podman run or docker run yourself, and read the engine’s log: journalctl -u podman -u docker.';
+
 const PROBE_LIMIT_MS = 30_000;
 /** What a container was denied, by the probe's exit code. */
 const DENIED: Readonly<Record<number, string>> = { 70: 'open a socket', 71: 'signal its own child' };
@@ -21,7 +23,7 @@ const PROBE = `require('net').createServer().on('error', () => process.exit(70))
   child.on('exit', () => process.exit(child.signalCode === 'SIGTERM' ? 0 : 1));
 })`;
 
-/** Checks that the engine responds. Under AppArmor, whose profiles vary by system, it also starts a container. */
+/** Starts a container: an engine that answers may still lack a runtime or control groups, or be denied by AppArmor. */
 export async function tryContainers(socket: string): Promise<DriverTrial> {
   const engine = new ContainerEngine(socket);
   const described = await engine.describe();
@@ -32,16 +34,15 @@ export async function tryContainers(socket: string): Promise<DriverTrial> {
     ...(security.value.hasSelinux ? [UNLABELLED] : []),
     ...(stacksApparmor(security.value) ? [UNCONFINED] : []),
   ];
-  if (security.value.hasApparmor) {
-    const exit = await runProbe(engine);
-    const denied = exit.ok ? DENIED[exit.value] : undefined;
-    if (denied !== undefined) {
-      const remedy = 'journalctl -k --grep DENIED names the AppArmor profile. Allow it there, or use another engine.';
-      return { kind: 'unusable', because: `a test container could not ${denied}`, remedy };
-    }
-    if (!exit.ok) limits.push(`a test container did not run: ${exit.refusal.reason}`);
-    else if (exit.value !== 0) limits.push(`a test container exited with ${exit.value}`);
+  const exit = await runProbe(engine);
+  const denied = exit.ok ? DENIED[exit.value] : undefined;
+  if (denied !== undefined && security.value.hasApparmor) {
+    const remedy = 'journalctl -k --grep DENIED names the AppArmor profile. Allow it there, or use another engine.';
+    return { kind: 'unusable', because: `a test container could not ${denied}`, remedy };
   }
+  if (!exit.ok)
+    return { kind: 'unusable', because: `a test container did not run: ${exit.refusal.reason}`, remedy: LOG };
+  if (exit.value !== 0) limits.push(`a test container exited with ${exit.value}`);
   const limit = limits.length === 0 ? {} : { limit: limits.join('; ') };
   return { kind: 'usable', version: described.value, proves: PROVES, ...limit };
 }

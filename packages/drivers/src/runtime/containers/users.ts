@@ -1,6 +1,6 @@
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { containerOf, type LaunchContract } from '@idunn/release';
-import { RANGE_IDS } from '../../system/user/id-range.ts';
+import { RANGE_IDS, type RangedIdentity } from '../../system/user/id-range.ts';
 import type { ContainerEngine } from './engine.ts';
 import { type ImageUser, imageUserOf, isRootUser, ROOT_USER } from './image-user.ts';
 import type { SealedImage } from './images.ts';
@@ -38,7 +38,7 @@ export function imageUsers(engine: ContainerEngine, Labels: Readonly<Record<stri
     target: string,
     image: SealedImage,
     launch: LaunchContract,
-  ): Promise<Outcome<LaunchContract['identity']>> {
+  ): Promise<Outcome<RangedIdentity | undefined>> {
     const [root, own] = [containerOf(launch)?.root, launch.identity?.users[0]];
     if (root === undefined) return ok(launch.identity);
     const security = await engine.knownSecurity();

@@ -6,6 +6,7 @@ import { type Hierarchy, makeGroup, removeGroup } from '../../system/linux/contr
 import { identify, type Standpoint } from '../../system/linux/identity.ts';
 import { dropLimits, holdLimits, type LimitPlan } from '../../system/linux/limits.ts';
 import { ownerOf } from '../../system/user/give.ts';
+import { rangeOf } from '../../system/user/id-range.ts';
 import { type RunsAs, userWords } from '../../system/user/setpriv.ts';
 import { isSegment } from '../activations/activation-directory.ts';
 import type { LaunchWords } from '../activations/launch-command.ts';
@@ -208,8 +209,8 @@ export async function runsAs({ launch, state }: StartRequest, files: ProcessFile
   if (uid === null || !identity.users.some((user) => user.uid === uid)) {
     throw new Error(`${files.directory} belongs to user ${uid}, whom the plan does not name`);
   }
-  const { group, range } = identity;
-  return { uid, gid: group.gid, stateGid: state?.group?.gid ?? null, ...(range && { range }) };
+  const range = rangeOf(launch);
+  return { uid, gid: identity.group.gid, stateGid: state?.group?.gid ?? null, ...(range && { range }) };
 }
 
 /** The handle of a process that was found again. */

@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs';
 import type { LaunchContract, NamedUser, StateContract } from '@idunn/release';
+import { rangeOf } from './id-range.ts';
 import type { RunsAs } from './setpriv.ts';
 
 /**
@@ -15,8 +16,8 @@ export function chooseUser(
   const newest = (user: NamedUser): number => taken.lastIndexOf(user.uid);
   const [first, second = first] = identity.users;
   const { uid } = newest(first) <= newest(second) ? first : second;
-  const { group, range } = identity;
-  return { uid, gid: group.gid, stateGid: state?.group?.gid ?? null, ...(range && { range }) };
+  const range = rangeOf({ identity });
+  return { uid, gid: identity.group.gid, stateGid: state?.group?.gid ?? null, ...(range && { range }) };
 }
 
 /** Makes the state's owner the first of two users. A rehearsal runs as the first, who can then use the live files. */

@@ -1,8 +1,8 @@
 // The ids of a container on its machine. "Ranges of ids" in the README explains the numbers.
 import { statSync } from 'node:fs';
-import { containerOf, type IdRange, type LaunchContract } from '@idunn/release';
+import { containerOf, type LaunchContract, type WorkloadIdentity } from '@idunn/release';
 import { type FileOwner, readOwnIfThere } from '../files.ts';
-import type { RunsAs } from './setpriv.ts';
+import type { IdRange, RunsAs } from './setpriv.ts';
 
 export const RANGE_IDS = 65_536;
 const FIRST = 0x4000_0000;
@@ -13,6 +13,10 @@ export const RESTING = 0x7ffe_0000;
 export const HIGHEST_USER = (RESTING - FIRST) / RANGE_IDS - 1;
 export const firstIdOf = (user: number): number => FIRST + user * RANGE_IDS;
 export const isMapped = (id: number): boolean => id >= FIRST && id < END;
+
+/** No plan has a range. The machine adds it to the identity of an image that runs as its own users. */
+export type RangedIdentity = WorkloadIdentity & { readonly range?: IdRange };
+export const rangeOf = ({ identity }: { readonly identity?: RangedIdentity }): IdRange | undefined => identity?.range;
 
 export type SubordinateIds = readonly (readonly [first: number, count: number])[];
 

@@ -1,7 +1,13 @@
-import type { IdRange } from '@idunn/release';
-
 /** From util-linux. It execs the next program, which keeps the pid, group and descriptors. */
 export const SETPRIV = '/usr/bin/setpriv';
+
+/** The ids that a container's root has on its machine. Those of its other users and groups follow. */
+export interface IdRange {
+  readonly uid: number;
+  readonly gid: number;
+  /** The service's user, who owns files from before the range. */
+  readonly user: number | null;
+}
 
 /** The numeric user and groups of an activation. */
 export interface RunsAs {

@@ -14,6 +14,10 @@ const networkOf = ({ service }: Recipe, { workload, link }: Binding): string =>
   workload.network ??
   (link && (service?.protocol === undefined || service.socket) ? 'bridge' : usualNetwork(service?.port));
 
+/** The grant names its service, so that a copy of the binding does not carry it to another. */
+const mayBeRoot = ({ target, workload }: Pick<Binding, 'target' | 'workload'>): boolean =>
+  workload.container_root === 'unmapped' && workload.root_allowed_for === target;
+
 export const containerPlanning: ManagerPlanning<ContainerContract> = {
   check({ asked, bound: { binding, document }, host }): readonly ConfigFault[] {
     const { service } = asked.recipe;
@@ -50,13 +54,13 @@ export const containerPlanning: ManagerPlanning<ContainerContract> = {
     stores: recipe.state?.store.flatMap(({ path, mount }) => (mount === undefined ? [] : { path, mount })) ?? [],
     ...(recipe.service?.port === undefined ? {} : { port: recipe.service.port }),
     ...(dockerfileOf(recipe)?.read_only === false ? { writable: true } : {}),
-    ...(binding.workload.container_root && { root: binding.workload.container_root }),
+    ...(binding.workload.container_root && { root: mayBeRoot(binding) ? 'unmapped' : 'mapped' }),
     ...(binding.workload.container_root && dockerfileOf(recipe)?.read_only !== true && { writable: true }),
   }),
-  isGranted: ({ network, mounts, devices, port, root }, { workload, link }) =>
+  isGranted: ({ network, mounts, devices, port, root }, { target, workload, link }) =>
     (network === (workload.network ?? usualNetwork(port)) ||
       (link !== undefined && workload.network === undefined && network === 'bridge')) &&
-    (root !== 'unmapped' || workload.container_root === root) &&
+    (root !== 'unmapped' || mayBeRoot({ target, workload })) &&
     mounts.every((mount) => workload.mount.some((granted) => digestJson(granted) === digestJson(mount))) &&
     devices.every((device) => workload.devices.includes(device)),
 };
