@@ -11,7 +11,7 @@ import { until } from './lib/until.ts';
 /** `/NAME` creates that file in the store. Each answer tells who the app is. */
 const APP = `#!/usr/bin/perl
 $| = 1;
-$SIG{TERM} = "IGNORE";
+$SIG{TERM} = sub { exit };
 $SIG{QUIT} = sub { open(my $file, ">", "/data/stopped"); exit };
 open(my $secret, "<", $ENV{KEY_FILE}) or die "the secret: $!\\n";
 socket(my $server, 2, 1, 0);

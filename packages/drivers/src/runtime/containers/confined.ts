@@ -55,6 +55,8 @@ export function withRoot(granted: ContainerSpec['HostConfig'], firstId: number):
     ...granted,
     CapDrop: ['NET_RAW', 'MKNOD', 'SETFCAP'],
     SecurityOpt: granted.SecurityOpt.filter((option) => option !== 'no-new-privileges'),
+    // Where / is no shared mount, Podman cannot unmount its /dev/shm after a mapped container. So that has a tmpfs.
+    IpcMode: 'none',
     // Docker's API has no field for a mapping. Podman's `auto` allocates nothing if the given one has the whole size.
     ...(isMapped(firstId) && { UsernsMode: `auto:uidmapping=${ids},gidmapping=${ids},size=${RANGE_IDS}` }),
   };

@@ -69,7 +69,7 @@ export async function specOf(
   const granted = hasRoot ? withRoot(least, runs?.range?.uid ?? 0) : least;
   // In a writable container, do not cover the image's /run and /var/tmp with a tmpfs.
   const usual = contract.writable === true ? SCRATCH.filter((path) => path === '/tmp') : SCRATCH;
-  const scratch = [...usual, ...contract.scratch, ...(hasRoot ? [SECRETS_INSIDE] : [])].filter(
+  const scratch = [...usual, ...contract.scratch, ...(hasRoot ? [SECRETS_INSIDE, '/dev/shm'] : [])].filter(
     (path) => !mounts.some((one) => one.destination === path),
   );
   const limits = ADJUSTABLE.flatMap((name) => (granted[name] === undefined ? [] : [[name, granted[name]]]));

@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { Turns } from '@idunn/kernel';
@@ -12,6 +13,11 @@ import { makeStoreDirectory, type Owner } from '../sqlite-lease/store-file.ts';
 const DRAFT = `${OWN_FILES}new-store`;
 const turns = new Turns();
 
+function isEmpty(top: string, path: string): boolean {
+  using store = pinDirectory(top, path);
+  return store !== null && readdirSync(store.path).length === 0;
+}
+
 /**
  * Makes a store that does not exist yet from the files that its mount would hide. `fill` writes below the directory
  * that it is given, and returns the store's directory there, or `null` for none. A store appears whole or not at all.
@@ -24,7 +30,8 @@ export function seedStore(
 ): Promise<void> {
   const top = copy ?? root;
   return turns.take(top, async () => {
-    if (isThere(join(root, path)) || isThere(join(top, path))) return;
+    // A rehearsal's copy may have an empty directory in the place of a new store.
+    if (isThere(join(root, path)) || (isThere(join(top, path)) && !isEmpty(top, path))) return;
     await removeTree(join(top, DRAFT));
     await mkdir(join(top, DRAFT), { mode: 0o700 });
     try {
