@@ -113,3 +113,10 @@ export const WINE_PACKAGES = [
   { package: 'make', program: 'make', because: 'Git is compiled with it' },
   { package: 'xz-utils', program: 'xz', because: 'the source of Git is unpacked' },
 ];
+
+/** @type {readonly DebianPackage[]} For WordPress in the proof `stacks`. `verify` does not install them. */
+export const STACK_PACKAGES = [
+  { package: 'wordpress', program: '/usr/share/wordpress/index.php', because: 'its image is made of it, with Apache' },
+  { package: 'php-xml', program: '/usr/share/doc/php-xml', because: 'clients write by XML-RPC' },
+  { package: 'mariadb-server', program: '/usr/sbin/mariadbd', because: 'it holds the posts', unit: 'mariadb' },
+];
