@@ -71,6 +71,12 @@ export const DEBIAN_PACKAGES = [
     because: 'programs and steps run in containers',
     unit: ['podman.service', 'podman.socket', 'podman-restart', 'podman-auto-update', 'podman-auto-update.timer'],
   },
+  {
+    package: 'docker.io',
+    program: '/usr/sbin/dockerd',
+    because: 'images run under Docker too',
+    unit: ['docker.service', 'docker.socket'],
+  },
   { package: 'runc', program: 'runc', because: 'Podman starts containers with it' },
   { package: 'containerd', program: 'containerd', because: 'the test cluster runs pods with it', unit: 'containerd' },
   {

@@ -173,6 +173,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/runtime/process/try/explorer.ts`, rule: 'wall-clock', because: 'limits its waits' },
   { path: `${drivers}/runtime/process/try/pages.ts`, rule: 'wall-clock', because: 'limits its requests' },
   { path: `${drivers}/runtime/process/rehearsal/place.ts`, rule: 'write', because: 'makes the places of rehearsals' },
+  { path: `${drivers}/system/user/shift.ts`, rule: 'write', because: 'moves owners into a container’s range' },
+  { path: `${drivers}/runtime/process/gate/in-container.ts`, rule: 'environment', because: 'finds its directory' },
   { path: `${drivers}/system/user/tree.ts`, rule: 'write', because: 'gives trees that programs wrote to their users' },
   {
     path: `${drivers}/runtime/nomad/starter.ts`,

@@ -19,14 +19,15 @@ const LINK_LIMIT_BYTES = 4_095;
 
 /**
  * Unpacks a tar archive into a new directory, and returns its entries by path. Only names, contents, links and the
- * executable bit are kept, and on request owners and modes. Links are created last, so nothing is ever written through one.
+ * executable bit are kept. With `ownedPath`, only what lies there is unpacked, and keeps its owners and modes.
+ * Links are created last, so nothing is ever written through one.
  */
 export async function untar(
   content: AsyncIterable<Buffer>,
   top: string,
   limitBytes: number,
   signal: AbortSignal,
-  keepsOwners = false,
+  ownedPath?: string,
 ): Promise<ReadonlyMap<string, Unpacked>> {
   const owned = new Map<string, Pick<Header, 'uid' | 'gid' | 'mode'>>();
   const made = new Map<string, Unpacked>();
@@ -46,9 +47,10 @@ export async function untar(
     made.set(path, { kind: 'directory' });
   };
   const add = async (header: Header, chunks: AsyncIterable<Uint8Array>): Promise<void> => {
+    if (ownedPath !== undefined && !join('/', header.name, '/').startsWith(join(ownedPath, '/'))) return;
     const path = pathOf(header.name);
     if (path === null) return;
-    if (keepsOwners) owned.set(path, { uid: header.uid, gid: header.gid, mode: header.mode });
+    if (ownedPath !== undefined) owned.set(path, { uid: header.uid, gid: header.gid, mode: header.mode });
     if (header.type === 'directory') return directory(path);
     if (header.type === 'link' && pathOf(header.linkname) === path && made.has(path)) return;
     await directory(dirname(path));

@@ -73,11 +73,14 @@ export function keptContainers(
   async function copyOut(container: string, path: string, draft: string, keepsOwners: boolean) {
     const [top, signal] = [join(draft, randomUUID()), AbortSignal.timeout(COPY_MS)];
     const untar = await loadUntar();
-    const copied = await engine.archive(container, path, signal, (tar) =>
-      untar(tar, top, Infinity, signal, keepsOwners),
-    );
+    // Podman's archive of a path has no owners, and nothing of the image below a VOLUME. Its export has both.
+    const copied = keepsOwners
+      ? await engine.download(`/containers/${container}/export`, signal, async (tar) => {
+          await untar(tar, top, Infinity, signal, path);
+        })
+      : await engine.archive(container, path, signal, (tar) => untar(tar, top, Infinity, signal));
     if (!copied.ok) throw new Error(copied.refusal.reason);
-    const files = join(top, basename(path));
+    const files = join(top, keepsOwners ? path : basename(path));
     return lstatSync(files, { throwIfNoEntry: false })?.isDirectory() === true ? files : null;
   }
 
