@@ -21,8 +21,8 @@ ${more}`);
 const app = (link = LINK, value = '{dependency-host:My_cache.1}:{dependency-port:My_cache.1}') =>
   binding(`${change(docsExample('binding'), 'LOG_LEVEL = "info"', `LOG_LEVEL = "${value}"`)}\n${link}`);
 
-function compile(own = app(), others = [provider()]) {
-  const recipe = documents.recipe(docsExample('recipe'));
+function compile(own = app(), others = [provider()], text = docsExample('recipe')) {
+  const recipe = documents.recipe(text);
   const [fleet, facts] = [fleetOf(own, ...others), documents.factsFor(recipe)];
   return compilePlan({ fleet, machine: 'local', binding: own, recipe, facts, hostFacts: hostFacts() });
 }
@@ -34,6 +34,27 @@ test('a link needs no line in a recipe, and its slots give the route of a servic
     { kind: 'bootstrap', capability: 'My_cache.1', schema: 'link', provider: 'cache', address, link: { port: 6_379 } },
   ]);
   assert.deepEqual(launch.environment['LOG_LEVEL'], { literal: '127.0.0.1:7000' });
+});
+
+test('in a container the slots give the name and port, which must not be its own', () => {
+  const text = `schema = "idunn.recipe/v1"
+target = "ghostlight"
+health = { kind = "http", path = "/" }
+state = { schema = "notes/1", store = [{ id = "data", kind = "files", path = "data" }] }
+[service]
+image = "example.org/notes@sha256:${'1'.repeat(64)}"
+port = 3000
+required_environment = ["LOG_LEVEL"]
+protocol = "http"
+routed = true`;
+  const inContainer = (link: string) => {
+    const own = app(link).document.text.replace(/^\[workload\]\n(?:[^[\n].*\n)*/m, '');
+    return compile(binding(`${own}\n[workload]\ndriver = "container"`), [provider()], text);
+  };
+  assert.deepEqual(valueOf(inContainer(LINK)).launch.environment['LOG_LEVEL'], { literal: 'My_cache.1:6379' });
+  const same = LINK.replace('6379', '3000');
+  assert.match(refusalOf(inContainer(same)).remedy, /Set port = 13000/);
+  assert.ok(inContainer(same.replace('"cache"', '"ghostlight"')).ok);
 });
 
 test('a link with wait = false, or to the service itself, is not awaited', () => {

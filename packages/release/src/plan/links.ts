@@ -51,7 +51,7 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
     // A program that listens on all addresses leaves its port to nobody else in its container.
     if (binding.workload.driver !== 'container' || port !== asked.recipe.service?.port || theirs === binding) return [];
     const other = port < 55_000 ? port + 10_000 : port - 10_000;
-    const remedy = `Set port = ${other} in the link, and let the app call ${name}:${other}. ${service} needs no change.`;
+    const remedy = `Set port = ${other} in the link, and let the app call ${name}:${other}. Leave ${service} as is.`;
     return not('port', 'invalid-value', `${binding.target} itself listens on port ${port} in its container`, remedy);
   });
 }

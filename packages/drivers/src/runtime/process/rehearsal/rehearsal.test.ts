@@ -17,6 +17,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { freePort } from '@idunn/router/testing';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import { codeOf } from '../testing/bench.ts';
 import { prepareView } from '../writable/view.ts';
@@ -165,6 +166,24 @@ test('an app that needs Redis is rehearsed with an empty one, and never with its
   const environment = { BROKER: { literal: 'rediss://:secret@queue.invalid:7000/3' } };
   const answer = await bench.rehearse(await bench.program('queueing', { environment }), http('/', '/3+PONG'));
   assert.deepEqual([codeOf(answer), await bench.leftovers()], ['ok', []]);
+});
+
+test('P5: a link to Redis leads to an empty one, also with the network; a sibling is absent', WITH_REDIS, async (t) => {
+  const bench = new RehearsalBench(t);
+  const link = { name: 'queue', port: 6_379, address: { host: '127.0.0.1', port: await freePort() } };
+  const environment = { BROKER: { literal: `queue://127.0.0.1:${link.address.port}/3` } };
+  const rehearse = async (more: { server?: string }, given: { network?: true; timeoutMs: number }) =>
+    bench.rehearse(
+      await bench.program('queueing', { environment, links: [{ ...link, ...more }] }),
+      http('/', '/3+PONG'),
+      {
+        rehearsal: { copyLimitBytes: 1e9, ...given },
+      },
+    );
+  assert.equal(codeOf(await rehearse({ server: 'redis' }, { network: true, timeoutMs: 30_000 })), 'ok');
+  const failed = await rehearse({}, { timeoutMs: 30_000 });
+  assert.match(failed.ok ? '' : failed.refusal.reason, /It called queue:6379/);
+  assert.deepEqual(await bench.leftovers(), []);
 });
 
 test('every user can make shared memory in the sandbox, as PostgreSQL does', IN_SANDBOX, () => {
