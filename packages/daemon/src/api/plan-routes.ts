@@ -22,7 +22,8 @@ export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
     const change = await parts.stateChange(planned.value);
     // The database may be in a server that the deployment starts first.
     const isEarly = change?.refusal?.code === 'lease-row-unreadable' && 'graph' in planned.value;
-    const stateChange = isEarly && (await parts.graph.mayLackProviders(target)) ? null : change;
+    const order = isEarly ? await parts.graph.orderUp([{ target, ref }], signal) : null;
+    const stateChange = order?.ok === true && order.value.targets.length > 1 ? null : change;
     const policy = await parts.policyOf?.(planned.value);
     const more = { ...(stateChange !== null && { stateChange }), ...(policy && { policy }) };
     return ok({ ...(await preview(planned.value)), ...more });
