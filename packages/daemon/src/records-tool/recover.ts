@@ -6,7 +6,7 @@ import type { FleetRecovery, MaintenanceOrders, NamedBucket, StoredBackup, Targe
 import { CLAIM_FILE } from '@idunn/drivers';
 import { type Outcome, ok, type RecordStore, type Refusal, refusal, refused, replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { isFromGit, serverStoreOf } from '@idunn/release';
+import { type Binding, isFromGit, parseImageName, serverStoreOf } from '@idunn/release';
 import { parseCredentials } from '@idunn/replication/s3';
 import { restoreFleet } from '../backups/fleet-restore.ts';
 import { RECORDS } from '../context.ts';
@@ -27,7 +27,7 @@ const workOf = ({ directory }: MaintenanceContext): string => join(directory, '.
 const decryptedOf = (context: MaintenanceContext): string => join(workOf(context), 'backup.tar.gz');
 
 type Ask = MaintenanceOrders['recover']['ask'];
-type Served = Record<string, { readonly commit: string; readonly wasUp: boolean }>;
+type Served = Record<string, { readonly commit: string; readonly ref?: string; readonly wasUp: boolean }>;
 
 /** The facts saved by a recovery's first run. Each run rereads the bindings, which an operator may have fixed. */
 interface Begun extends Omit<FleetRecovery, 'targets'> {
@@ -123,8 +123,19 @@ async function withBucket<T>(
 async function readServed(store: RecordStore, served: Served): Promise<void> {
   for (const { target, down } of await listRecords(store, 'target', null)) {
     const last = await builtLast(store, target);
-    if (last !== null) served[target] = { commit: last.plan.source.commit, wasUp: down === undefined };
+    const source = last?.plan.source;
+    if (source !== undefined) served[target] = { commit: source.commit, ref: source.ref, wasUp: down === undefined };
   }
+}
+
+/**
+ * Whether the binding admits the version that served. For an image, that digest fits the data: its tag may have moved
+ * since, or name a version that was refused or rolled back.
+ */
+function mayChoose(source: Binding['source'], servedRef: string): boolean {
+  if (source.image === undefined) return source.selection === 'ref-head' && isFromGit(source);
+  const named = parseImageName(source.image);
+  return named?.digest === null && named.repository === parseImageName(servedRef)?.repository;
 }
 
 function recoveryOf(
@@ -135,7 +146,7 @@ function recoveryOf(
 ): TargetRecovery {
   const binding = fleet.bindings.get(target)?.binding;
   const fault = faults.find(({ file }) => file.endsWith(`/bindings/${target}.toml`));
-  const { commit = null, wasUp = false } = served[target] ?? {};
+  const { commit = null, ref = '', wasUp = false } = served[target] ?? {};
   const server = backupOfServer(binding);
   const databaseIn = Object.values(binding?.secret ?? {}).find((secret) => secret.server !== undefined)?.server;
   const own = server === 'store' ? [] : backups.filter(({ subject }) => subject === target);
@@ -149,7 +160,7 @@ function recoveryOf(
     target,
     fault: binding === undefined && fault !== undefined ? `${fault.file}:${fault.line}: ${fault.message}` : null,
     wasUp,
-    commit: binding?.source.selection === 'ref-head' && isFromGit(binding.source) ? commit : null,
+    commit: binding !== undefined && mayChoose(binding.source, ref) ? commit : null,
     machine: binding === undefined || binding.node === MACHINE ? null : binding.node,
     isInRegion: binding?.region !== undefined,
     ...(serverStoreOf(binding?.state) && { hasDatabase: true }),
