@@ -103,6 +103,7 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const shown = json ? { ...environment, out: environment.err } : environment;
   if (moved) await takeDown(shown, target, options);
   const exit = await up(shown, target, { ...options, ...(moved && { newState: true }) });
+  if (exit === EXIT.going) return answered(exit);
   if (exit !== EXIT.done) {
     const before = bindings.get(target);
     // A version that cannot start must not stay in the binding.

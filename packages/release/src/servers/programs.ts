@@ -60,7 +60,7 @@ serve ${program} --no-defaults --datadir="$PWD/data" --init-file=/dev/fd/4 --bin
   --socket=socket --pid-file=pid --skip-name-resolve --skip-log-bin --character-set-server=utf8mb4 \\
   --performance-schema=OFF --innodb-buffer-pool-size=128M ${options}`,
   stop: 'TERM',
-  ready: `${admin} --no-defaults --user=${SERVER_LOGIN} ping`,
+  ready: `${admin} --no-defaults --host=127.0.0.1 --user=${SERVER_LOGIN} ping`,
   variables: { MYSQL_HOST: '127.0.0.1', MYSQL_TCP_PORT: PORT, MYSQL_PWD: PASSWORD },
 });
 
