@@ -53,7 +53,6 @@ async function fleetWithEngine(t: TestContext) {
   const done = async (...words: readonly string[]): Promise<Ran> => {
     const ran = await fleet.idunn(...words);
     assert.equal(ran.code, 0, `${words.join(' ')}: ${ran.out}${ran.err}`);
-    t.diagnostic(`${words.join(' ')}\n${ran.err}${ran.out}`);
     return ran;
   };
   const get = async (path = ''): Promise<string> => (await fetch(`${fleet.url}/${path}`)).text();
@@ -84,7 +83,6 @@ test('an image goes live, is updated and goes back without a repository', { skip
   const values = ['--env', 'GREETING=hello', '--secret', 'TOKEN'];
   const command = ['idunn', 'up', 'wiki', '--image', `${image}:1`, '--port', port, ...values];
   const { code, out, err } = await sshd.start(laptop, command, 'a secret\n').ended;
-  t.diagnostic(err + out);
   assert.equal(code, 0, out + err);
   assert.match(out + err, /has the ports 22, 3000, and only 3000 is served[^]*no health check, so by default/);
   assert.equal(await get('add-a'), '1 hello a');
@@ -99,7 +97,8 @@ test('an image goes live, is updated and goes back without a repository', { skip
   await done('env', 'set', 'wiki', 'GREETING=hi');
   assert.equal(await get(), '1 hi a');
 
-  await done('up', 'wiki', '--image', `${image}:2`);
+  const updated = await done('up', 'wiki', '--image', `${image}:2`);
+  const [, backup = ''] = /The state before this release is in (\S+)\.$/m.exec(updated.out + updated.err) ?? [];
   assert.equal(await get('add-b'), '2 hi ab');
   for (const words of [
     ['rollback', 'wiki'],
@@ -110,11 +109,11 @@ test('an image goes live, is updated and goes back without a repository', { skip
   }
   assert.equal(await get(), '2 hi ab');
 
-  // The tag moves to an image that no longer declares the second volume.
-  registry.move('wiki:2', 'wiki:fix');
   const file = join(fleet.directory, 'bindings/wiki.toml');
   await writeFile(file, (await readFile(file, 'utf8')).replace('\n[source]\n', '$&poll = "1s"\n'));
-  await done('plan', 'wiki');
+  await done('up', 'wiki');
+  // The tag moves to an image that no longer declares the second volume.
+  registry.move('wiki:2', 'wiki:fix');
   const serving = async () => {
     const status = await fleet.client.status('wiki');
     return status.ok ? status.value.targets[0]?.admitted?.revision : null;
@@ -125,11 +124,7 @@ test('an image goes live, is updated and goes back without a repository', { skip
   assert.ok((await done('history', 'wiki')).out.includes(`${image}:2`));
   assert.ok((await done('release', 'list', 'wiki')).out.includes(`${first.slice(0, 12)} ${image}:1`));
 
-  const { backups } = JSON.parse((await done('backup', 'wiki', '--list', '--json')).out) as {
-    backups: { file: string }[];
-  };
-  await done('backup', 'wiki', '--list');
-  await done('restore', 'wiki', '--from', backups.at(1)?.file ?? '', '--with-code');
+  await done('restore', 'wiki', '--from', backup, '--with-code');
   assert.equal(await get(), '1 hi a');
 });
 
