@@ -9,7 +9,8 @@ const place = { stateRoot: '/var/lib/wiki', port: 8_080 };
 const recipeIn = (binding: string) => parse(String(valueIn(sectionsOf(binding), 'source.fallback', 'recipe')));
 
 test('a new tag changes one line, and keeps the operator’s own', () => {
-  const before = `${imageBindingText({ ...wiki, port: 81, volumes: ['/data'], args: ["'''"] }, place)}\n# Mine\n[limits]\n`;
+  const written = imageBindingText({ ...wiki, port: 81, volumes: ['/data'], args: ["'''"] }, place);
+  const before = `${written}\n# Mine\n[limits]\n`;
   const after = withImage(before, { ...wiki, image: 'acme/wiki:5' }, { stateRoot: '/other', port: 1 }, false);
   assert.equal(after, before.replace('wiki:4', 'wiki:5'));
   assert.deepEqual([after, '[source]\npush = true', '['].map(hasImage), [true, false, false]);

@@ -20,9 +20,9 @@ import { resolvedOf, withGenerated } from './source.ts';
 const [OLD, NEW] = ['a'.repeat(64), 'b'.repeat(64)];
 const signal = new AbortController().signal;
 const ROUTE = '[endpoint]\n[route]\nlisten = { host = "127.0.0.1", port = 8080 }\n';
+const HEAD = 'schema = "idunn.binding/v1"\ntarget = "wiki"\n[workload]\ndriver = "container"\n';
 const STATE = '[state]\nroot = "/var/lib/wiki"\n';
-const textOf = (rest: string, image = 'acme/wiki:4'): string =>
-  `schema = "idunn.binding/v1"\ntarget = "wiki"\n[workload]\ndriver = "container"\n[source]\nimage = "${image}"\n${rest}`;
+const textOf = (rest: string, image = 'acme/wiki:4'): string => `${HEAD}[source]\nimage = "${image}"\n${rest}`;
 const exposing = (...ports: readonly (number | string)[]) => ({
   ExposedPorts: Object.fromEntries(ports.map((port) => [port, {}])),
 });
@@ -84,7 +84,8 @@ test('the image gives what the recipe leaves out, and the recipe decides the res
     Healthcheck,
     Volumes: { '/data/': {}, '/srv/a': {}, '/run/a': {} },
   });
-  const own = `fallback.recipe = '''[service]\nport = 81\n[[state.store]]\nid = "x"\nkind = "files"\npath = "x"\nmount = "/data"'''`;
+  const store = '[[state.store]]\nid = "x"\nkind = "files"\npath = "x"\nmount = "/data"';
+  const own = `fallback.recipe = '''[service]\nport = 81\n${store}'''`;
   const { recipe, facts, warnings } = await registry.planned(textOf(`${own}\n${STATE}${ROUTE}[environment]\nA = "b"`));
   assert.deepEqual([facts.commit, facts.ref, warnings], [NEW, 'docker.io/acme/wiki:4', []]);
   const { image, port, scratch, required_environment: variables } = recipe.service ?? {};

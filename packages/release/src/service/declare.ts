@@ -65,7 +65,7 @@ export async function declare(
   return ok({ ...declarationOf(fleet, recipe, binding), external, ...guessed });
 }
 
-/** Resolves a package or a generated source. A ref that equals the serving commit selects the serving package, even if its tag has moved. */
+/** For a package or a generated source. The serving commit as a ref selects what serves, even if its tag has moved. */
 export async function resolveWithoutGit(
   { packages, images, served }: ReleaseServicePorts,
   bound: BindingDocument,
