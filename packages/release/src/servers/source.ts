@@ -33,7 +33,7 @@ fail() { echo "$1" >&2; exit 1; }
 serve() {
   exec 3<&0
   setpriv --pdeathsig=KILL "$@" $SERVER_OPTIONS <&3 &
-  trap 'kill -${stop} $! || :; wait $!; exit' TERM
+  trap 'kill -${stop} $! || :; wait $!; exit $?' TERM
   wait $!
 }
 case $PASSWORD in '' | *[!A-Za-z0-9._~-]*) fail 'The password may have only letters, digits and "._~-".' ;; esac
