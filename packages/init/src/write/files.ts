@@ -55,6 +55,11 @@ export function filesOf(proposal: AnyProposal | ProposedServer, facts: Facts, pl
       posix.join(facts.prefix, recipePath),
       '',
     );
+  // Compose ran it as its image's own users, and only one of Idunn's can own that range of ids.
+  for (const [key, value] of route === undefined
+    ? []
+    : Object.entries({ container_root: 'mapped', alternate_user: null }))
+    binding = withKey(binding, 'workload', key, value, '');
   if (route === null) {
     for (const key of ['port', 'protocol', 'routed']) recipe = withKey(recipe, 'service', key, null, '');
     binding = withKey(binding, 'workload', 'network', 'bridge', '').filter(
