@@ -41,8 +41,8 @@ services:
   worker: { <<: *app, command: worker }
   migrate: { <<: *app, command: migrate, restart: "no" }
   search: { ${search}, command: search }
-  db: { image: "postgres:15", environment: [POSTGRES_USER=shop, "POSTGRES_PASSWORD=\${PASSWORD}"] }
-  cache: { image: "redis:7" }
+  db: { image: "postgres:17", environment: [POSTGRES_USER=shop, "POSTGRES_PASSWORD=\${PASSWORD}"] }
+  cache: { image: "redis:8" }
 `;
 
 async function project(t: TestContext, filesOf: (registry: string) => Readonly<Record<string, string>>) {
