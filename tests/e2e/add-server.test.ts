@@ -39,5 +39,5 @@ test('idunn add starts a server that keeps its data, and no other major version'
 
   await said(0, 'down', server);
   await writeFile(join(fleet.directory, 'data', server, 'server/data/idunn-version'), 'MariaDB 5.5\n');
-  assert.match(await said(1, 'up', server), /does not start on the files of MariaDB 5\.5/);
+  assert.match(await said(6, 'up', server), /does not start on the files of MariaDB 5\.5/);
 });

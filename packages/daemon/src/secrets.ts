@@ -64,7 +64,8 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
         (one) => !isStored([one], one.name) && values.some(({ name }) => name === one.name),
       );
       if (elsewhere !== undefined) {
-        const reason = `The binding of ${target} takes ${elsewhere.name} from a ${'storedFor' in elsewhere ? 'server' : sourceOf(elsewhere)}.`;
+        const source = 'storedFor' in elsewhere ? 'server' : sourceOf(elsewhere);
+        const reason = `The binding of ${target} takes ${elsewhere.name} from a ${source}.`;
         return refused(refusal('secret-not-stored', reason));
       }
       // The daemon connects to this URL as its own user, and reads the files that it names.

@@ -51,7 +51,7 @@ test('a database gets a store with a free id, and a second run changes nothing',
 });
 
 test('the recipe of an image is edited in its binding', () => {
-  const image = `target = "shop"\n[source]\nimage = "wiki"\n[source.fallback]\nrecipe = '''\n[service]\nport = 80\n'''\n`;
+  const image = `[source]\nimage = "wiki"\n[source.fallback]\nrecipe = '''\n[service]\nport = 80\n'''\n`;
   const { binding } = add({ kind: 'mysql', tree: null, variables: ['DB_HOST'], bindings: new Map([['shop', image]]) });
   assert.match(binding, /'''\n\[service\][^']*kind = "mysql"\n'''/);
   assert.partialDeepStrictEqual(parse(binding), { environment: { DB_HOST: '{state-host:db}' } });

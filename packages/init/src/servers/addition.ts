@@ -84,7 +84,7 @@ export interface Addition {
   readonly isNewDatabase: boolean;
 }
 
-/** The files with the server in them. Refused if the app would lose sight of data. Throws if a file cannot be edited. */
+/** The files with the server in them. Refused if the app would lose sight of data. Throws if an edit fails. */
 export function addition(order: AdditionOrder, wanted: WantedServer, stateRoot: string): Answer<Addition> {
   const { app, kind, tree, replace } = order;
   const [before = '', server, link = kind] = [order.bindings.get(app), serverBinding(wanted), wanted.link];
@@ -132,7 +132,7 @@ export function addition(order: AdditionOrder, wanted: WantedServer, stateRoot: 
       ? binding.replace(`'''\n${fallback}'''`, () => `'''\n${edited}'''`)
       : textOfSections(withKey(sectionsOf(binding), 'source.fallback', 'recipe', edited, ''));
   }
-  const lines = `[[state.store]] with id = "${id}" and kind = "${store}", and ${names.join(', ')} in required_environment`;
+  const lines = `[[state.store]] with id = "${id}", kind = "${store}", and ${names.join()} in required_environment`;
   const migrates = at(edited, 'release_command') ?? at(edited, 'migration') ?? at(binding, 'source', 'image');
   const notes =
     store === null || at(before, 'state', store) !== undefined

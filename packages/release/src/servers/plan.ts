@@ -10,7 +10,7 @@ import { READY_SLOT } from './source.ts';
 /** Checks that a server can run on this machine, and that each secret which names a server has found it. */
 export function checkServerUse({ binding, document }: BindingDocument, { uid }: HostFacts): readonly ConfigFault[] {
   const faults = Object.entries(binding.secret).flatMap(([name, { server, within }]) => {
-    const needs = `a database server on this machine, with a [[credential]] that gives "${binding.target}" its password`;
+    const needs = `a database server on this machine, with a [[credential]] for "${binding.target}"`;
     const message = `secret.${name}.server: ${server} must be ${needs}`;
     return server && !within ? faultAt(document, ['secret', name, 'server'], 'not-admitted', message) : [];
   });
