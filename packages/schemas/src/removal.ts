@@ -8,8 +8,10 @@ export const removal = z.object({
   deleteState: z.boolean(),
   /** The files and directories of the target's state, which `deleteState` deletes. */
   stores: z.array(z.string()),
-  /** The name of its PostgreSQL database. `deleteState` drops it, and otherwise it stays. */
+  /** The name of its database. `deleteState` drops it, and otherwise it stays. */
   database: z.exactOptional(z.string()),
+  /** The kind of that database's server. */
+  server: z.exactOptional(z.enum(['postgres', 'mysql'])),
   leaves: z.array(
     z.object({
       /** `state-root`: the root without its stores. */

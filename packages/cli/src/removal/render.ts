@@ -1,4 +1,5 @@
 import type { Removal } from '@idunn/client';
+import { SERVER_NAMES } from '@idunn/release/traits';
 import { printable } from '../render/print.ts';
 import { table } from '../render/table.ts';
 
@@ -26,19 +27,26 @@ export const renderLeftovers = (
   onServer: readonly string[][] = [],
 ): string[] => [head, ...table([...onServer, ...leaves.map(({ what, path }) => [indented(path), WORDS[what]])])];
 
-/** What stays on a PostgreSQL server. Idunn's role cannot drop itself. */
-export function keptOnServer({ database, deleteState }: Removal): string[][] {
+/** What stays on a database server. Idunn's role cannot drop itself. */
+export function keptOnServer({ database, deleteState, server = 'postgres' }: Removal): string[][] {
   if (database === undefined) return [];
-  return [
-    ...(deleteState ? [] : [[indented(database), 'the PostgreSQL database']]),
-    [indented(`idunn_${database}`), 'Idunn’s own PostgreSQL role and database, if idunn postgres setup created them'],
-  ];
+  const own = {
+    postgres: [
+      indented(`idunn_${database}`),
+      'Idunn’s own PostgreSQL role and database, if idunn postgres setup created them',
+    ],
+    mysql: [
+      indented('idunn_states'),
+      'Idunn’s own MySQL database, and the user that idunn mysql setup may have created',
+    ],
+  };
+  return [...(deleteState ? [] : [[indented(database), `the ${SERVER_NAMES[server]} database`]]), own[server]];
 }
 
 /** The text that the user confirms. */
 export function renderRemoval(removal: Removal): string[] {
-  const { target, deleteState, stores, database } = removal;
-  const all = database === undefined ? stores : [`the PostgreSQL database ${database}`, ...stores];
+  const { target, deleteState, stores, database, server = 'postgres' } = removal;
+  const all = database === undefined ? stores : [`the ${SERVER_NAMES[server]} database ${database}`, ...stores];
   const state = deleteState && all.length > 0 ? ['It also DELETES its state:', ...all.map(indented)] : [];
   return [
     `This stops ${target}, and deletes its route, releases, caches, logs, keys, stored secrets and records.`,

@@ -4,7 +4,7 @@ import type { Removal } from '@idunn/client';
 import { stateEntries } from '@idunn/drivers';
 import { backupDirectory } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { traitsOf } from '@idunn/release';
+import { serverStoreOf } from '@idunn/release';
 import { backupSettings } from '../backups/settings.ts';
 import { type DaemonContext, RECORDS } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
@@ -75,12 +75,13 @@ export async function previewRemoval(
     target,
     named.map(({ path }) => path),
   );
+  const server = serverStoreOf(state);
   return ok({
     schema: 'idunn.removal/v1',
     target,
     deleteState,
     stores: (isUnknown ? stores : await existing(stores)).map(shown),
-    ...(state && traitsOf(state).hasServer && { database: state.stateId }),
+    ...(state && server && { database: state.stateId, server: server.kind }),
     leaves: [
       ...roots.map(
         (root) => ({ what: deleteState && root === state?.root ? 'state-root' : 'state', path: shown(root) }) as const,

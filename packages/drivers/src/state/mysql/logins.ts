@@ -16,6 +16,7 @@ const PRIVILEGES = { app: EVERYTHING, read: 'SELECT, SHOW VIEW', load: EVERYTHIN
 type Role = keyof typeof PRIVILEGES;
 export const ROLES = Object.keys(PRIVILEGES) as Role[];
 
+const NO_SUCH_USER = 1396;
 const LOOK_EVERY_MS = 20;
 const LOCK_OUT_LIMIT_MS = 30_000;
 /** The session has ended by itself, or is an event's, which ends soon. */
@@ -33,8 +34,9 @@ export function loginOf(db: MysqlDatabase, role: Role, secret = randomBytes(20).
 }
 
 async function setPassword({ session }: MysqlDatabase, { user, password }: MysqlAddress): Promise<void> {
-  await session.query("CREATE USER IF NOT EXISTS ?@'%' IDENTIFIED BY ?", [user, password]);
-  await session.query("ALTER USER ?@'%' IDENTIFIED BY ?", [user, password]);
+  const run = (verb: string) => session.query(`${verb} USER ?@'%' IDENTIFIED BY ?`, [user, password]);
+  // MySQL refuses even `CREATE USER IF NOT EXISTS` for a user who is a definer.
+  await run('ALTER').catch((error: unknown) => (hasErrno(error, NO_SUCH_USER) ? run('CREATE') : Promise.reject(error)));
 }
 
 /** Gives a login a password, by default a random one, and its privileges on one database. */

@@ -169,6 +169,7 @@ for (const version of TESTED_MYSQL) {
 
     await t.test('another fleet’s database, and one that Idunn did not make, are left alone', async () => {
       const [url, rival] = [await shop.serve(), mysqlSite(t, server, { fleet: 'g', stateId: state.stateId })];
+      must(await rival.lease.prepare(rival.state));
       const claim = await rival.lease.readClaim(rival.state);
       assert.equal(claim.kind === 'seen' && claim.value.fleet, 'f');
       assert.match(said(await rival.servers.mysql.lockOutAll(rival.state)), /^foreign-claim/);
@@ -176,6 +177,30 @@ for (const version of TESTED_MYSQL) {
       assert.deepEqual(await mysqlAt(url, CONTENT), content);
       const system = mysqlSite(t, server, { stateId: 'mysql' });
       assert.match(said(await system.lease.prepare(system.state)), /Idunn did not create it/);
+    });
+
+    await t.test('TLS is used as the URL demands', async () => {
+      const [data] = await mysqlAt(server.root, 'SELECT @@datadir');
+      const dumped = (query: string) =>
+        served(t, { ...server, url: `${server.url}?${query}` }).then((one) => one.dump());
+      await dumped('ssl-mode=PREFERRED');
+      // Only MySQL makes certificates by itself.
+      if (version.product === 'MariaDB') return assert.rejects(dumped('ssl-mode=REQUIRED'), /secure connection/);
+      await dumped(`ssl-ca=${data}ca.pem`);
+      await assert.rejects(dumped('ssl-mode=VERIFY_CA'), /certificate/);
+      await assert.rejects(dumped(`ssl-mode=VERIFY_IDENTITY&ssl-ca=${data}ca.pem`), /does not match/);
+    });
+
+    await t.test('a backup under writes has one moment of InnoDB and MyISAM', async () => {
+      const [url, stop] = [await shop.serve(), new AbortController()];
+      const session = await openSession({ ...must(parseAdminUrl(url, 'url')), database: state.stateId });
+      // The trigger adds a row to the MyISAM table.
+      const writing = (async () => {
+        while (!stop.signal.aborted) await session.query('INSERT INTO a (id2) VALUES (1)');
+      })();
+      const { rows: counted = {} } = await shop.dump().finally(() => stop.abort());
+      await writing.finally(() => session.close());
+      assert.equal(counted['db/a'], Number(counted['db/plain']) + 1);
     });
 
     await t.test('I15: a dropped database is not made anew', async () => {
