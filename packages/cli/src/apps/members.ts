@@ -11,7 +11,7 @@ export type AppPart = NonNullable<TargetStatus['parts']>[number] & {
 type Known = Pick<TargetStatus, 'target' | 'parts' | 'admitted' | 'static' | 'down'>;
 
 /** The parts of these services, without those that the caller may not see. */
-export function partsAmong(fleet: readonly Known[], apps: readonly string[]): AppPart[] {
+function partsAmong(fleet: readonly Known[], apps: readonly string[]): AppPart[] {
   const parts = fleet.flatMap(({ target, parts: own = [] }) => (apps.includes(target) ? own : []));
   return parts.flatMap((part) => {
     const view = fleet.find(({ target }) => target === part.target);
