@@ -39,7 +39,7 @@ export { runTrial, type StartOnce, type TrialResult } from './trial/trial.ts';
 export { toolOf, withTools } from './versions/tools.ts';
 export { findWorkspace } from './workspace.ts';
 export { type BindingResources, bindingText, DAILY_BACKUPS, SERVER_SECRET } from './write/binding.ts';
-export { filesOf, type ProposedFiles } from './write/files.ts';
+export { filesOf } from './write/files.ts';
 export { fleetText } from './write/fleet.ts';
 export { hasImage, type ImageService, imageBindingText, withImage } from './write/image.ts';
 export { mergedText } from './write/merge.ts';

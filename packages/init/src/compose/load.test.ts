@@ -10,7 +10,7 @@ async function loaded(files: Files, untracked: Files = {}, chosen: readonly stri
   return { ...project, by: Object.fromEntries(project.services.map((one) => [one.name, one])) };
 }
 
-test('interpolation, env_file, extends, include, anchors, profiles and overrides, also as Windows saves them', async () => {
+test('each rule of the specification is followed, in files as Windows saves them', async () => {
   const windows = Object.entries(EVERY_RULE).map(([path, text]) => [path, `\uFEFF${text.replaceAll('\n', '\r\n')}`]);
   for (const files of [EVERY_RULE, Object.fromEntries(windows)]) {
     const { by, inactive } = await loaded(files, {}, ['compose.yml', 'deploy/prod.yml']);

@@ -95,6 +95,7 @@ export function proposalOf(member: ComposeMember, facts: Facts, file: string, wi
         ? { kind: 'http', path }
         : undefined;
   const source = dockerfile?.path ?? service.image?.shown;
+  const place = port === undefined ? 'its image’s port' : `port ${port}`;
   const name = `${service.name} becomes ${target}`;
   return {
     ...{
@@ -134,7 +135,7 @@ export function proposalOf(member: ComposeMember, facts: Facts, file: string, wi
     },
     guesses: [
       declaredFact(
-        `${name}, from ${source}${route === null ? ', without a port' : `, with ${route.toUpperCase()} on ${port === undefined ? 'its image’s port' : `port ${port}`}`}`,
+        `${name}, from ${source}, ${route === null ? 'without a port' : `with ${route.toUpperCase()} on ${place}`}`,
         `${file} has it`,
       ),
       ...volumes.map((mount) => declaredFact(`all that ${target} writes to ${mount} is kept`, `${file} names it`)),

@@ -127,7 +127,8 @@ test('I11: nothing of the machine is granted, and every gap is named', async () 
   const database = 'environment: [URL=postgres://a:b@db/c]';
   const { said, blocking, doubts } = await translated(
     compose(
-      `app: { image: a/b, ports: [80, 81, 53/udp], privileged: true, devices: [/dev/a], network_mode: host, ${database},`,
+      `app: { image: a/b, ports: [80, 81, 53/udp], privileged: true, devices: [/dev/a], network_mode: host,`,
+      `  ${database},`,
       '  invented: 1, volumes: ["/:/host", "/run/docker.sock:/d.sock", "./a.yml:/a.yml", "files:/files"] }',
       `other: { image: a/c, volumes: ["files:/files"], ${database} }`,
       'db: { image: "postgres:12", command: -c fsync=off, volumes: ["./sql:/docker-entrypoint-initdb.d"] }',
@@ -175,7 +176,9 @@ test("Kamal's accessories translate in the same way", async () => {
   const { services, blocking } = await translated({
     ...BUILT,
     'config/deploy.yml': `service: shop
-env: { clear: { DB_HOST: shop-db, DB_USER: a, DB_NAME: b, SEARCH_URL: "http://shop-search:7700" }, secret: [DB_PASSWORD] }
+env:
+  clear: { DB_HOST: shop-db, DB_USER: a, DB_NAME: b, SEARCH_URL: "http://shop-search:7700" }
+  secret: [DB_PASSWORD]
 accessories:
   db: { image: "mysql:8.0", host: 192.0.2.1, files: ["db/a.sql:/docker-entrypoint-initdb.d/a.sql"] }
   search: { image: a/search, directories: ["data:/data"], options: { cap-add: A } }`,

@@ -8,7 +8,7 @@ import { RECIPE, recipeText, tasksText } from './recipe.ts';
 import { sectionsOf, textOfSections, valueIn, withKey, withTable } from './sections.ts';
 import { paragraphs } from './toml.ts';
 
-export interface ProposedFiles {
+interface ProposedFiles {
   /** Relative to the program's directory. `null` for a service without a repository, whose `recipe` is empty. */
   readonly recipePath: string | null;
   readonly recipe: string;
