@@ -14,6 +14,7 @@ const ROOT = 0;
 /** The owner may write, and the workload's group may read. New entries inherit that group. */
 const DIRECTORY_MODE = 0o2750;
 const CLOSED_TO_ALL_MODE = 0o700;
+const PASSABLE_MODE = 0o710;
 const FILE_MODE = 0o640;
 
 /**
@@ -93,7 +94,7 @@ export function letRead(state: StateContract, runs: RunsAs): Promise<Outcome<'re
     await walkState(fenced(state, runs.range !== undefined || isMapped(incumbent)), async (entry, part) => {
       // The incumbent can still plant files here, so change only those that it owns.
       if (incumbent === runs.uid || entry.status.uid !== incumbent) return;
-      await setOwner(entry, { uid: -1, gid: groupFor(runs) }, modeOf(entry));
+      await setOwner(entry, { uid: -1, gid: runs.range?.gid ?? groupFor(runs) }, modeOf(entry));
       const isLimited = limitAccess(entry, modeOf(entry), part === 'files' ? [incumbent, runs.uid] : []);
       if (!isLimited && part === 'files') await chmod(entry.path, CLOSED_TO_ALL_MODE);
     });
@@ -132,6 +133,8 @@ function close(state: StateContract, runs: RunsAs, entry: Pinned, part: StatePar
     if (takenFrom.size >= REMEMBERED_STORES) takenFrom.clear();
     takenFrom.set(identityOf(entry), entry.status.uid);
   }
+  // The engine mounts the stores below the state root as the container's root, which must get through.
+  if (runs.range && part === 'directory') return setOwner(entry, { uid: ROOT, gid: runs.range.gid }, PASSABLE_MODE);
   return setOwner(entry, { uid: ROOT, gid: groupFor(runs) }, closedMode(state, entry, part));
 }
 
