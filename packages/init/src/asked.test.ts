@@ -89,3 +89,38 @@ test('a database server on the developer’s machine in Spring’s settings is a
   };
   assert.match(askedOf(files).join(), /^SPRING_DATASOURCE_URL,\w+_USERNAME,\w+_PASSWORD$/);
 });
+
+test('a literal key in a class of settings is replaced if a prefix reaches it, and is unsafe otherwise', () => {
+  const of = (more: string) =>
+    proposedFor({
+      ...flask(`app.config.from_object("settings.Default")\n${more}`),
+      'settings.py': 'class Default:\n    SECRET_KEY = "secret key"\n    WTF_CSRF_SECRET_KEY = "hard"\n',
+    });
+  assert.match(doubtsOf(of('')), /settings\.py:2 holds a secret key/);
+  assert.equal(variableOf(of('app.config.from_prefixed_env()'), 'FLASK_SECRET_KEY'), 'generated');
+  const own = of('config_from_env(app, prefix="BB_")');
+  assert.deepEqual([variableOf(own, 'BB_WTF_CSRF_SECRET_KEY'), doubtsOf(own)], ['generated', '']);
+});
+
+test('an address that only an example shows is not asked for if the code does without', () => {
+  const of = (read: string) => askedOf({ ...flask(read), '.env.example': 'BASE_URL=http://localhost:3000' });
+  assert.deepEqual([of('os.getenv("BASE_URL", "")'), of('os.getenv("BASE_URL")')], [[], ['BASE_URL']]);
+});
+
+const composed = (lines: string): Files => ({
+  ...flask(''),
+  Dockerfile: 'FROM python\nCOPY . .\nHEALTHCHECK CMD curl -f http://localhost:8000/ping',
+  'compose.yml': `services:\n  web:\n    build: .\n${lines}\n`,
+});
+
+test('a health path that another file’s prefix may move is left to the trial', () => {
+  const of = (value: string) => proposedFor(composed(`    environment: [API_PREFIX=${value}]`));
+  const kindOf = (value: string) => of(value).guesses.find(({ what }) => what.endsWith('at /ping'))?.kind;
+  assert.deepEqual([kindOf('/api'), kindOf('/')], ['suspected', 'declared']);
+});
+
+test('a volume in a comment, and a setting for uploads, are said to have no store', () => {
+  const offered = composed('    # - /your/models:/models\n    # - ./a.yml:/app/a.yml\n    # - 80:80');
+  assert.match(doubtsOf(proposedFor(offered)), /get no store: \/models$/m);
+  assert.match(doubtsOf(proposedFor(flask('AVATAR_UPLOAD_PATH = join(top, "a")'))), /accepts uploads \(app\.py:2\)/);
+});

@@ -4,7 +4,7 @@ import { isSetting } from './declared/documents.ts';
 import { ENV_EXAMPLES } from './declared/files.ts';
 import { declaredOf, deploymentOf } from './declared/index.ts';
 import type { Stated } from './declared/model.ts';
-import { evidence, type Facts, isTracked, sources, textOf } from './facts.ts';
+import { evidence, type Facts, isTracked, placeOf, sources, textOf } from './facts.ts';
 import { ownPrefix, purposeOf, type ReadVariable, readVariables } from './guess/environment.ts';
 import {
   type AskedVariable,
@@ -24,8 +24,12 @@ export const SIGNING_KEY = new RegExp(
   '^(?:SECRET(?:_KEY(?:_BASE)?)?|(?:PASSWORD_|HASH_)?SALT|(?:NICEGUI_STORAGE|PAYLOAD|APP)_SECRET|' +
     `(?:${SIGNS}|${LINKS}|[A-Z]+_(?:SESSION|COOKIE|CSRF))_(?:SECRET(?:_KEY)?|SIGNING_KEY))$`,
 );
-const KEY_NAME = String.raw`\b(?:secret_key|(?:jwt|session)_?secret|secret(?=:))(?:["']\])?`;
-const FIXED_KEY = new RegExp(String.raw`^(?!.*\benv)[^#/\n]*${KEY_NAME} *:?[=:] *b?["'][^"'\s]{3,}["'][,;)\s]*$`, 'im');
+const KEY_NAME = String.raw`\b(?:(?:wtf_csrf_|jwt_)?secret_key|(?:jwt|session)_?secret|secret(?=:))(?:["']\])?`;
+/** A phrase is a key only if it is assigned. After a colon, it is usually a label. */
+const KEY_VALUE = String.raw`(?::?= *b?["'][^"'\n]{3,}|: *b?["'][^"'\s]{3,})["']`;
+const FIXED_KEY = new RegExp(String.raw`^(?!.*\benv)[^#/\n]*(${KEY_NAME}) *${KEY_VALUE}[,;)\s]*$`, 'gim');
+/** Flask's call, or the app's own, that lets each variable with a prefix replace a setting. */
+const FROM_PREFIXED = /\.from_prefixed_env\((?:\)|(?:prefix=)?["'](\w+))|from_env\w*\(.*\bprefix=["']([A-Z]\w*)_["']/;
 const OWN_ADDRESS =
   /^(?:(?:(?:SITE|BASE|PUBLIC|EXTERNAL|ROOT|NEXTAUTH|AUTH|BETTER_AUTH)_)?URL|SITE_ROOT|ORIGIN|(?:DEFAULT_)?DOMAIN)$/;
 /** Such a path is part of a URL, and not of a disk. */
@@ -102,6 +106,11 @@ export function withAskedVariables(
   // Many programs load a committed .env by themselves.
   const committed = parseEnv(textOf(facts, '.env') ?? '');
   const declared = declaredOf(facts).variables;
+  for (const { name, where } of fixedKeys(facts)) {
+    if (name === null || variables.has(name)) continue;
+    variables.set(name, generatedSecret(name, `it replaces the key in ${where}`));
+    guesses.push(declaredFact(`${name} gets a random value once, as a secret`, `${where} holds a public key`));
+  }
   const read = [...readVariables(facts), ...keysBesideCode(facts)];
   for (const name of new Set([...declared, ...read].map((one) => one.name).concat([...preset.keys()]))) {
     const [inFile, inCode] = [declared.find((one) => one.name === name), read.find((one) => one.name === name)];
@@ -118,7 +127,9 @@ export function withAskedVariables(
     };
     const bare = name.replace(own, '');
     const isSecret = (inFile?.isSecret === true || purposeOf(name) === 'secret') && !isSetting(name, value);
-    const local = OWN_ADDRESS.test(bare) ? LOCAL.exec(value || (inFile?.written ?? '')) : null;
+    // An example's address is no reason to ask for what the code does without.
+    const shown = inCode?.fallback === '' && ENV_EXAMPLES.test(inFile?.where ?? '') ? null : inFile?.written;
+    const local = OWN_ADDRESS.test(bare) ? LOCAL.exec(value || (shown ?? '')) : null;
     const origin = value === '' ? inFile?.where : where;
     const set = (variable: Variable, what: string): void => {
       variables.set(name, variable);
@@ -201,6 +212,22 @@ function optional(facts: Facts, isSettled: (variable: { readonly name: string })
   ].flatMap((what) => (what ? { what, remedy: 'Give those that you need with idunn env set.' } : []));
 }
 
+/** The signing keys that the code holds as literals, each with the variable that replaces it, if there is one. */
+function fixedKeys(facts: Facts): readonly { readonly name: string | null; readonly where: string }[] {
+  const { match } = evidence(sources(facts), FROM_PREFIXED) ?? {};
+  const prefix = match && (match[1] ?? match[2] ?? 'FLASK');
+  // Django's settings are judged with the module that wraps them.
+  const isDjango = facts.texts.some(({ text }) => /\bdjango\b|DJANGO_SETTINGS_MODULE/i.test(text));
+  return sources(facts)
+    .filter(({ path }) => !isDjango || !/settings.*\.py$/.test(path))
+    .flatMap(({ path, text }) =>
+      [...text.matchAll(FIXED_KEY)].map(({ 1: key = '', index }) => ({
+        name: prefix && /^[A-Z_]+\b/.test(key) ? `${prefix}_${key.replace(/\W+$/, '')}` : null,
+        where: placeOf(path, text, index),
+      })),
+    );
+}
+
 /** What is unsafe, and no variable can change. */
 function unsafe(facts: Facts, { service, args, doubts }: Proposal): readonly Doubt[] {
   const start = [service.module ?? service.path, ...(service.interpreterArgs ?? []), ...args]
@@ -211,11 +238,7 @@ function unsafe(facts: Facts, { service, args, doubts }: Proposal): readonly Dou
     sources(facts).filter(({ path }) => path === service.path),
     DEBUGGER,
   );
-  // Django's settings are judged with the module that wraps them.
-  const key = evidence(
-    sources(facts).filter(({ path }) => !/settings.*\.py$/.test(path)),
-    FIXED_KEY,
-  );
+  const key = fixedKeys(facts).find(({ name }) => name === null) ?? null;
   const serve = 'Name a server for production: idunn init -- PROGRAM ARGUMENT…';
   return [
     server && { what: `it is started with ${server[0]}, which is for development`, remedy: serve },

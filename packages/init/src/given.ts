@@ -86,7 +86,7 @@ export function unreached(
   const doubts: Doubt[] = [];
   if (!filled.includes('{endpoint-port}')) {
     doubts.push({
-      what: 'nothing shows that it reads PORT, and two builds run side by side during a deployment',
+      what: 'nothing shows that it reads PORT, and Idunn gives each build a port of its own',
       remedy: `Let it read PORT from the environment, or ${pass} {port}.`,
     });
   }

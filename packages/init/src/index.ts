@@ -44,4 +44,4 @@ export { fleetText } from './write/fleet.ts';
 export { hasImage, type ImageService, imageBindingText, withImage } from './write/image.ts';
 export { mergedText } from './write/merge.ts';
 export { DJANGO_MIGRATION, RECIPE, recipeText, withoutMigrations } from './write/recipe.ts';
-export { comment, GUESS_MARK, listOf, paragraphs, quoted } from './write/toml.ts';
+export { comment, listOf, paragraphs, quoted } from './write/toml.ts';

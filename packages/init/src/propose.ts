@@ -1,3 +1,4 @@
+import { DEFAULT_HOME } from '@idunn/kernel';
 import { type Answer, answered } from '@idunn/schemas/answer';
 import { carriedVariables, withAskedVariables } from './asked.ts';
 import { declaredOf } from './declared/index.ts';
@@ -20,7 +21,7 @@ import { withoutCommand } from './guess/shell-line.ts';
 import { CORRECT, findStart } from './guess/start.ts';
 import { type Started } from './guess/started.ts';
 import { storeNamedBy } from './guess/state.ts';
-import { isDatabaseDoubt, serverDoubts, sqliteSign } from './guess/state-signs.ts';
+import { isDatabaseDoubt, offeredVolumes, serverDoubts, sqliteSign } from './guess/state-signs.ts';
 import { guessSite } from './guess/static.ts';
 import { uploadScratch, withUploads } from './guess/uploads.ts';
 import { withWholeWorkspace } from './guess/whole-workspace.ts';
@@ -130,8 +131,13 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const { stores, ...rest } =
     isGuessed && !usesSdk ? unkept(running, used, settings, isAsItIs) : { stores: used, guesses: [], doubts: [] };
   guesses.push(...rest.guesses);
-  doubts.push(...serverDoubts(running, used, postgres !== null, doubts), ...rest.doubts);
+  doubts.push(
+    ...serverDoubts(running, used, postgres !== null, doubts),
+    ...rest.doubts,
+    ...(isGuessed ? offeredVolumes(facts) : []),
+  );
   const port = isAsItIs || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
+  const home = wishes.asItIs === true || all.some(({ name }) => name === 'HOME') ? [] : [HOME];
   // A Procfile or a framework implies that the program reads PORT.
   const readsPort = settings.serves || webEntry(facts) !== undefined;
   const reached = [...all, ...(readsPort ? port : [])];
@@ -163,7 +169,8 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const migrates = !mayMigrate ? null : guessMigrations(facts, launch);
   if (migrates !== null) guesses.push(migrates.guess);
   const mayLoseData = isGuessed && used.length === 0 && postgres === null && sqliteSign(running) !== null;
-  const untried = isSuspected === true ? because : mayLoseData ? 'it uses SQLite, at an undeclared place' : null;
+  const untried =
+    isSuspected === true ? because : mayLoseData ? 'it uses SQLite, at an undeclared place' : health.untried;
   const proposal: Proposal = {
     ...launch,
     service: {
@@ -173,14 +180,14 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
     },
     ...(migrates === null ? {} : { migrations: migrates.migrations }),
     ...(releaseCommand === undefined ? {} : { releaseCommand }),
-    ...(untried !== null && { untried }),
+    ...(untried !== undefined && { untried }),
     target,
     processes: further.processes,
     health: health.value,
     stores,
     schema: contract?.schema ?? `${target}/1`,
     capabilities: contract?.capabilities ?? [],
-    variables: [...all, ...port],
+    variables: [...all, ...home, ...port],
     asked: wishes.asItIs === true ? [] : settings.asked,
     open: given.open,
     singleProcess,
@@ -202,6 +209,7 @@ const IGNORED = '.gitignore names it';
 const PLACES = /^(?:port|host|state-)/;
 const KINDS = ['node', 'python', 'go'] as const;
 const PORT: Variable = { name: 'PORT', value: { slot: 'endpoint-port' }, why: 'where it must listen' };
+const HOME: Variable = { name: 'HOME', value: DEFAULT_HOME, why: 'programs expect a home; this one is not writable' };
 
 function frameworkSettings(facts: Facts, { language }: Started, wishes: Wishes): MergedSettings {
   const frameworks = frameworksOf(facts).filter((one) => one.language === language);
@@ -231,9 +239,10 @@ export function targetName(name: string, { repository, prefix }: Facts): string 
 
 function healthOf(facts: Facts, { health: known }: MergedSettings, wishes: Wishes): HealthGuess {
   if (wishes.tcp) return ACCEPTS_CONNECTIONS;
-  const named = namedHealth(wishes, declaredOf(facts).healthPath, known);
+  const named = namedHealth(wishes, declaredOf(facts).healthPath, known, carriedVariables(facts, []));
   const answers = (at: string): string => `Idunn checks its health at ${at}`;
-  const said = named && declaredFact(answers(named.value.path), named.because);
+  const untried = named?.untried;
+  const said = named && (untried ? suspicion : declaredFact)(answers(named.value.path), untried ?? named.because);
   const imports = embedsWorkload(facts);
   const embedded = wishes.embedded ? 'you said --embedded' : imports && `${imports} imports @idunn/workload`;
   if (embedded !== null) {
@@ -248,8 +257,9 @@ function healthOf(facts: Facts, { health: known }: MergedSettings, wishes: Wishe
       said ?? declaredFact('it counts as healthy while / answers, even with a redirect or 404', NO_PATH),
       ...(host ? [declaredFact(`probes use the host name ${host}`, `${where} allows no other host`)] : []),
     ],
+    ...(untried !== undefined && { untried }),
   };
 }
 
-type HealthGuess = { readonly value: ProposedHealth; readonly guesses: readonly Guess[] };
+type HealthGuess = { readonly value: ProposedHealth; readonly guesses: readonly Guess[]; readonly untried?: string };
 const NO_PATH = 'no health path was found; --health names one';

@@ -72,6 +72,7 @@ export { openBox, type SealedBox, sealBox } from './crypto/sealed-box.ts';
 export { DIGEST_PATTERN, type Digest, digestBytes, digestJson, isDigest } from './digest.ts';
 export { isErrno, messageOf } from './errors.ts';
 export { absent, type Evidence, seen, unknown } from './evidence.ts';
+export { DEFAULT_HOME, GUESS_MARK } from './first-try.ts';
 export { type Json, type JsonObject, parseJsonOrNull } from './json.ts';
 export { Loop } from './loop.ts';
 export { isPrivateAddress } from './private-address.ts';

@@ -97,7 +97,7 @@ const CASES: Readonly<Record<string, Case>> = {
       /path = "world\.db"/,
       /schema = "notes\/7"/,
       /schema = "notes\.api\/2"/,
-      /required_environment = \["NODE_ENV"\]/,
+      /required_environment = \["NODE_ENV", "HOME"\]/,
     ],
     binding: [/\[state\]/, /capabilities = \["notes\.api"\]/],
   },

@@ -1,7 +1,9 @@
 // A service's first deployment confirms what `init` only guessed, and explains a failure by a trial.
+
 import { isAbsolute } from 'node:path';
 import { type Answer, answered, declined, type RefusalAnswer } from '@idunn/client';
-import { GUESS_MARK, RECIPE, type TrialResult } from '@idunn/init';
+import { RECIPE, type TrialResult } from '@idunn/init';
+import { GUESS_MARK } from '@idunn/kernel';
 import type { Context } from '../context.ts';
 import { targetIn } from '../init/again.ts';
 import { openWorkTree } from '../init/work-tree.ts';

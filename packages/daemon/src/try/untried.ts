@@ -1,4 +1,4 @@
-import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { GUESS_MARK, type Outcome, refusal, refused } from '@idunn/kernel';
 import type { ReleaseService } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { readRecord } from '../records.ts';
@@ -30,7 +30,7 @@ export function untriedGuard({ fleet, store }: DaemonContext, release: ReleaseSe
     const reason = `${target} has never been live, and no trial has confirmed the guesses of idunn init.`;
     const remedy =
       `Run idunn up ${target} in a clone of the app, which tries them. ` +
-      'Or check the lines "# Guess:" in its recipe and binding, and delete them.';
+      `Or check the lines "${GUESS_MARK}" in its recipe and binding, and delete them.`;
     return refused(refusal('guess-unconfirmed', reason, { remedy, detail: { target, commit, origin } }));
   };
 }

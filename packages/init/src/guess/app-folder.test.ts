@@ -189,7 +189,8 @@ test('what turbo prune would copy is the repository itself', () => {
   const app = proposed({
     'package.json': json({ workspaces: ['apps/*'], scripts: { build: 'turbo run build' } }),
     'package-lock.json': '{}',
-    'apps/web/package.json': json({ scripts: { start: 'node a.js' } }),
+    'apps/web/package.json': json({ scripts: { start: 'node a.js' }, dependencies: { lib: '*' } }),
+    'apps/lib/package.json': json({ name: 'lib', scripts: { build: 'tsc' } }),
     'apps/web/a.js': '',
     Dockerfile:
       'FROM node:22 AS a\nWORKDIR /a\nCOPY . .\nRUN npx turbo prune web --docker\nFROM node:22\nWORKDIR /a\n' +
@@ -197,6 +198,7 @@ test('what turbo prune would copy is the repository itself', () => {
   });
   assert.match(stepsOf(app), /^\.: npm run build/m);
   assert.doesNotMatch(stepsOf(app), /out\/|turbo prune/);
+  assert.doesNotMatch(json(app.guesses), /is built first/);
 });
 
 test('settings that an image without WORKDIR moves are moved in the release', () => {

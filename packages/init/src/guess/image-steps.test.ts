@@ -92,8 +92,24 @@ test('without a Dockerfile, heroku-postbuild is declared, and a usual script onl
   assert.deepEqual([kindOf('heroku-postbuild'), kindOf('build')], ['declared', 'suspected']);
 });
 
-test('a translated app has a home, as in its image', () => {
-  assert.equal(variableOf(of(FLASK, 'FROM python\nCOPY . .'), 'HOME'), '/idunn-home');
+test('a new program has the home of a trial, and an adopted one keeps its own', () => {
+  const homes = [of(FLASK, 'FROM python\nCOPY . .'), proposedFor(FLASK), proposedFor(FLASK, { asItIs: true })];
+  assert.deepEqual(
+    homes.map((one) => variableOf(one, 'HOME')),
+    ['/idunn-home', '/idunn-home', undefined],
+  );
+});
+
+test('a local address that the build writes into the pages is said', () => {
+  const said = (setting: string): string =>
+    doubtsOf(
+      of(
+        { ...FLASK, 'web/package.json': TOOLING },
+        `${UI.replace('MODE=spa', setting)}FROM python\nCOPY . .\nCOPY --from=ui /ui/dist public`,
+      ),
+    );
+  assert.match(said('VITE_API=http://localhost:8400/api'), /cannot reach: VITE_API=http:\/\/localhost:8400\/api$/m);
+  assert.doesNotMatch(said('VITE_API=/api'), /cannot reach/);
 });
 
 test('a pattern copies its files, and a manifest at the top of an image makes no project of the rest', () => {

@@ -14,8 +14,8 @@ import { type ClassifiedCommand, classified, type ImageCommand } from './image-c
 import { commandsFor, isProgram, translated } from './image-translation.ts';
 import { factsIn, stepIn } from './subfolder.ts';
 
-/** A trial sees what is written at this path, and then proposes a store. */
-const HOME = { name: 'HOME', value: '/idunn-home', why: 'a container has a home; this one is not writable' };
+/** A bundler writes the value of such a variable into the pages. */
+const LOCAL_IN_PAGES = /\b(?:\w*PUBLIC|VITE|REACT_APP|VUE_APP)_\w+=['"]?\w+:\/\/(?:localhost|127\.0\.0\.1)\b[^\s;]*/g;
 
 /** How many commands or packages a doubt names. */
 const NAMED = 12;
@@ -70,20 +70,19 @@ export function imageSteps(
     ...lost.filter(([, from]) => !isProgram(build, from) && !isTaken(from)).map(([to, from]) => `COPY ${from} ${to}`),
   ];
   const packages = commandsFor(actions, 'system').filter(({ stage }) => image.lastStages.includes(stage));
+  const local = steps.flatMap(({ argv }) => argv.join(' ').match(LOCAL_IN_PAGES) ?? []);
   return {
     steps: [...steps, ...pruned],
     /** Whether it shows the whole build. Otherwise it may expect a front end that was built before. */
     buildsFrontEnd:
       fronts.length > 0 || commandsFor(actions, 'build').some(({ argv }) => !/^(?:go|make)$/.test(argv[0] ?? '')),
-    variables: [
-      ...variables.map((one) => ({ ...one, why: `where the build puts what ${file.path} copies there` })),
-      HOME,
-    ],
+    variables: variables.map((one) => ({ ...one, why: `where the build puts what ${file.path} copies there` })),
     buildVariables: Object.fromEntries(installs.flatMap(({ buildVariables = {} }) => Object.entries(buildVariables))),
     registries: installs.flatMap(({ registries = [] }) => registries),
     guesses:
       added === 0 ? [] : [suspicion(`${added} of its build steps do what ${file.path} does`, 'they are translated')],
     doubts: [
+      ...naming(`${file.path} builds an address into the pages that visitors cannot reach`, local, ', ', READDRESS),
       ...naming(`these parts of ${file.path} are not carried over`, left, '; ', ADD_STEP),
       ...naming(
         `${file.path} installs system packages, and Idunn does not`,
@@ -106,6 +105,7 @@ function isLeft(one: ClassifiedCommand, carried: ReturnType<typeof classified>, 
 const PIP_PACKAGE =
   /(?<=(?<! -[rce]) )(?!(?:pip|pipenv|setuptools|wheel|uv|poetry(?!==1))\b)[a-z][\w-]*(?=[ [<>=~]|$)/g;
 const ADD_STEP = 'If the app needs one, add it to the recipe as a [[step]].';
+const READDRESS = 'Put the public address into that [[step]] of the recipe.';
 const INSTALL = 'Install those that the app needs on the server.';
 
 function naming(what: string, items: readonly string[], separator: string, remedy: string): readonly Doubt[] {

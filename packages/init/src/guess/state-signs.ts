@@ -1,4 +1,4 @@
-import { declaredOf } from '../declared/index.ts';
+import { declaredOf, deploymentOf, LOGS, TEMPORARY } from '../declared/index.ts';
 import { anyOf, evidence, type Facts, type SourceText, sources, textOf } from '../facts.ts';
 import type { Doubt, Store } from '../model.ts';
 import { dependenciesOf, findDependency } from './dependencies.ts';
@@ -29,8 +29,11 @@ const SERVERS: readonly (readonly [name: string, drivers: RegExp, declaredAs: Re
 
 const UPLOADS = packages('multer formidable express-fileupload @fastify/multipart carrierwave shrine flask-uploads');
 const FIXED_UPLOADS = /^[^#/*\n]*["'](\/(?:opt|var|srv|home|data|usr|mnt)\/[\w./-]*(?:upload|attachment)[\w/-]*)["']/im;
-/** The calls by which Spring, Gin and Flask save an upload. */
-const SAVES_UPLOAD = /[fF]ile\w*\.transferTo\(|\.SaveUploadedFile\(|\bsecure_filename\(/;
+/** The calls by which Spring, Gin and Flask save an upload, and a setting that names its directory. */
+const SAVES_UPLOAD = anyOf(
+  /[fF]ile\w*\.transferTo\(|\.SaveUploadedFile\(|\bsecure_filename\(/,
+  /^[ \t]*(?!\w*TE?MP)[A-Z_]*UPLOAD[A-Z_]*_(?:FOLDER|DIR|PATH|DEST|ROOT) *=/,
+);
 const code = (facts: Facts): readonly SourceText[] => [
   ...sources(facts),
   ...facts.texts.filter(({ path }) => /(?:\.prisma|^alembic\.ini|^config\/database\.yml)$/.test(path)),
@@ -72,7 +75,10 @@ export function serverSigns(facts: Facts): readonly { name: string; because: str
 /** A driver shows a need only if the program has no other place for its data. A trial sees which others it dials. */
 export function serverDoubts(facts: Facts, stores: readonly Store[], hasPostgres: boolean, said: readonly Doubt[]) {
   const signs = serverSigns(facts).filter(({ name }) => !hasPostgres || name !== 'PostgreSQL');
-  const isOnly = stores.length === 0 && !hasPostgres && signs.filter(({ name }) => name !== 'Redis').length <= 1;
+  const isOnly =
+    stores.every(({ id }) => id === 'uploads') &&
+    !hasPostgres &&
+    signs.filter(({ name }) => name !== 'Redis').length <= 1;
   const hasSqlite = stores.some(({ kind }) => kind === 'sqlite');
   return signs
     .filter(({ name }) => !said.some(({ what }) => what.startsWith(`it uses a ${name} server`)))
@@ -115,4 +121,17 @@ export function uploadDoubts(facts: Facts): readonly Doubt[] {
   if (where === undefined) return [];
   const remedy = 'If it saves them, let it take the directory from UPLOADS_DIR, and run idunn init again.';
   return [{ what: `it accepts uploads (${where}), and no store for them was found`, remedy }];
+}
+
+/** A directory in a list item of a comment, unless it is the system's or a database server's. */
+const OFFERED = /(?<=^[ \t]*#[ \t]*- +["']?[\w./~${}-]+:)\/(?!etc|dev|var\/lib)[\w-][\w/-]*(?=(?::rw)?["']?\s*$)/gm;
+
+/** An example of a compose file leaves the volumes for its user's data in comments. */
+export function offeredVolumes(facts: Facts): readonly Doubt[] {
+  const { file = '' } = deploymentOf(facts).platform ?? {};
+  const paths = [...new Set(textOf(facts, file)?.match(OFFERED))].filter(
+    (path) => !LOGS.test(path) && !TEMPORARY.test(path),
+  );
+  const what = `${file} offers volumes in comments, which get no store: ${paths.join(', ')}`;
+  return paths.length === 0 ? [] : [{ what, remedy: 'For each that you need, add a [[state.store]] to the recipe.' }];
 }

@@ -5,7 +5,7 @@ import { lastLines } from './runs.ts';
 
 export const USUAL_HEALTH_PATHS = [
   ['/up', '/health', '/healthz', '/healthcheck', '/readyz', '/ping'],
-  ['/api/health', '/api/healthz', '/api/v1/health', '/actuator/health'],
+  ['/api/health', '/api/healthz', '/api/ping', '/api/v1/health', '/actuator/health'],
 ].flat();
 const BROKEN_ASSETS_SHOWN = 3;
 
@@ -64,10 +64,17 @@ function healthFindings({ seen: { pages }, recipe: { health } }: TrialStart): re
       },
     ];
   }
+  if (health.path !== '/' && unknown?.status === 200 && [probe, unknown].every(isHtml)) {
+    const what = `the health path ${health.path} answers with a page, as every unknown path does`;
+    const remedy = 'If the app has a check of its own, set health.path in the recipe to it.';
+    return [{ id: 'any page', kind: 'question', what, remedy, attempts: better.slice(0, 1) }];
+  }
   const seen: TrialFinding = { id: 'healthy', kind: 'seen', what: `the health path ${answerOf(probe)}` };
   if (health.path !== '/' || health.status === undefined) return [seen];
   return [seen, { id: 'lenient', kind: 'hint', what: 'it has a health path', attempts: better.slice(0, 1) }];
 }
+
+const isHtml = ({ contentType }: ObservedPage): boolean => contentType?.includes('html') === true;
 
 const probing = (path: string, status: readonly number[] | null): TrialAttempt => ({
   change: `health.path = ${path}`,

@@ -1,5 +1,6 @@
 // Applies a trial's edits to the recipe and the binding in place.
 
+import { GUESS_MARK } from '@idunn/kernel';
 import type { TryRequest } from '@idunn/schemas';
 import { standInFor } from '../stand-ins.ts';
 import { stateText } from '../write/binding.ts';
@@ -13,7 +14,7 @@ import {
   withSection,
   withTable,
 } from '../write/sections.ts';
-import { comment, GUESS_MARK } from '../write/toml.ts';
+import { comment } from '../write/toml.ts';
 import type { TrialAttempt, TrialEdit } from './model.ts';
 
 /** An attempt that has helped, and the finding that it has removed. */

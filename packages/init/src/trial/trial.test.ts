@@ -206,6 +206,11 @@ test('a health path is taken only if other paths answer otherwise, and hides no 
   assert.deepEqual((await tried(() => ({ pages }))).open, ['health', 'home']);
 });
 
+test('a health path that only gets the page for every path is not ticked', async () => {
+  const recipe = RECIPE.replace('path = "/"', 'path = "/ping"');
+  assert.deepEqual((await tried(() => ({ otherPages: 200 }), {}, recipe)).open, ['any page']);
+});
+
 test('debug mode and a key from the repository are corrected, or else are faults', async () => {
   const files = {
     'manage.py': 'import django',

@@ -1,3 +1,4 @@
+import { GUESS_MARK } from '@idunn/kernel';
 import type { ProposedArgument } from '../model.ts';
 
 /** Quotes a TOML string. JSON's escapes are valid in TOML. */
@@ -14,9 +15,6 @@ export const comment = (text: string): string =>
     .split('\n')
     .map((line) => `# ${line}`.trimEnd())
     .join('\n');
-
-/** Begins the comment line directly above a key or table header that rests on a suspicion. */
-export const GUESS_MARK = '# Guess:';
 
 /** The line that marks what follows as a guess. Empty without a suspicion. */
 export const guessLine = (evidence: string | undefined): readonly string[] =>

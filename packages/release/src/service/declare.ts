@@ -1,4 +1,4 @@
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { GUESS_MARK, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isFromGit } from '../binding/generated.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
@@ -60,7 +60,9 @@ export async function declare(
   // The page's own recipe is in the binding. Its guesses were shown there, and no command could try them.
   const isCommitted = resolved.value.facts.recipePath !== FALLBACK_RECIPE;
   const isGuessed =
-    recipe.service && isCommitted && [parsed.value, bound].some(({ document }) => /^# Guess:/m.test(document.text));
+    recipe.service &&
+    isCommitted &&
+    [parsed.value, bound].some(({ document }) => `\n${document.text}`.includes(`\n${GUESS_MARK}`));
   const guessed = isGuessed && { guessedIn: resolved.value.facts.commit };
   return ok({ ...declarationOf(fleet, recipe, binding), external, ...guessed });
 }

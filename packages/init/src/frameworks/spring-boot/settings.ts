@@ -4,7 +4,7 @@ import { declaredOf } from '../../declared/index.ts';
 import { type Facts, textOf } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import { uploadDoubts } from '../../guess/state-signs.ts';
-import type { Wishes } from '../../model.ts';
+import type { AskedVariable, Wishes } from '../../model.ts';
 import { ASKED, type FoundDatabase } from '../../postgres/database.ts';
 import { login, loginSlot } from '../../postgres/logins.ts';
 import { gradleProduct } from '../../stacks/java/gradle.ts';
@@ -12,7 +12,8 @@ import { mavenModule } from '../../stacks/java/maven.ts';
 import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
 
 type Property = readonly [key: string, value: string];
-export type SpringSettings = ReadonlyMap<string, { readonly value: string; readonly file: string }>;
+/** `name` is the variable that replaces the value: that of its placeholder, or else that of relaxed binding. */
+export type SpringSettings = ReadonlyMap<string, Readonly<Record<'value' | 'file' | 'name', string>>>;
 
 const ENDINGS = ['yaml', 'yml', 'properties'];
 
@@ -27,16 +28,25 @@ export const springProfile = (facts: Facts, { postgres }: Wishes): string | null
 
 /** The properties in production. A placeholder is replaced by its default. Keys are in lower case, without dashes. */
 export function springSettings(facts: Facts, profile: string | null): SpringSettings {
-  const names = ['application', ...(profile === null ? [] : [`application-${profile}`])];
+  const active = profile ?? settingsWith(facts, []).get('spring.profiles.active')?.value;
+  return settingsWith(facts, active?.split(/, */) ?? []);
+}
+
+function settingsWith(facts: Facts, profiles: readonly string[]): SpringSettings {
+  const names = ['application', ...profiles.map((profile) => `application-${profile}`)];
   const files = names.flatMap((name) => ENDINGS.map((ending) => `${resourcesOf(facts)}/${name}.${ending}`));
   return new Map(
     files.flatMap((file) =>
       documentsOf(file, textOf(facts, file) ?? '')
-        .filter((all) => all.every(([key, value]) => !key.endsWith('.on-profile') || value === profile))
+        .filter((all) => all.every(([key, value]) => !key.endsWith('.on-profile') || profiles.includes(value)))
         .flat()
         .map(([key, value]) => [
           key.toLowerCase().replaceAll('-', ''),
-          { value: value.replaceAll(/\$\{[\w.-]+:([^}]*)\}/g, '$1'), file },
+          {
+            value: value.replaceAll(/\$\{[\w.-]+:([^}]*)\}/g, '$1'),
+            file,
+            name: /^\$\{([A-Z_\d]+):/.exec(value)?.[1] ?? key.toUpperCase().replaceAll('-', '').replaceAll('.', '_'),
+          },
         ]),
     ),
   );
@@ -93,8 +103,36 @@ export function springState(facts: Facts, settings: SpringSettings): SettingsSta
       remedy: 'To keep it, name a file in spring.datasource.url, commit it, and run idunn init again.',
     });
   }
-  state.doubts.push(...uploadDoubts(facts));
   return state;
+}
+
+const UPLOAD_KEY = /^(?!spring\.|.*te?mp).*(?:upload|attachment).*(?:dir|directory|folder|path|location)$/;
+const UPLOAD_PATH = /^(?:[a-z]:|\.|\/(?:opt|var|srv|home|data|usr|mnt))[/\\].*(?:upload|attachment)[\w/\\]*$/i;
+
+/** A store for the directory that a property names for uploads. Declared volumes come first. */
+export function springUploads(facts: Facts, settings: SpringSettings): SettingsState {
+  const state = emptyState();
+  const found = [...settings].find(([key, { value }]) => UPLOAD_KEY.test(key) || UPLOAD_PATH.test(value));
+  if (found === undefined || declaredOf(facts).volumes.length > 0)
+    return { ...state, doubts: [...uploadDoubts(facts)] };
+  const [key, { value, file, name }] = found;
+  const why = `${file} has ${key} = ${value}`;
+  const { id } = withStore(state, { kind: 'files', path: 'uploads', guess: why }, why);
+  state.variables.push({ name, value: `{state-path:${id}}${value.endsWith('/') ? '/' : ''}`, why });
+  return state;
+}
+
+/** Not that of a committed key store, nor one in a list, which a variable would replace as a whole. */
+const SECRET = /^(?!server\.ssl|.*\.\d+\.|.*store\.?password)[\w.]*(?:password|secret|(?:secret|signing|cipher)key)$/;
+
+/** The literal passwords and keys of the files, except those of a disabled feature or an embedded database. */
+export function springSecrets(settings: SpringSettings): readonly AskedVariable[] {
+  const hasServer = settings.get('spring.datasource.url')?.value.includes('://') === true;
+  return [...settings]
+    .filter(([key, { value }]) => SECRET.test(key) && !/^(?:null|true|false|\$\{.*|ENC\(.*)?$/.test(value))
+    .filter(([key]) => settings.get(key.replace(/\w+$/, 'enabled'))?.value !== 'false')
+    .filter(([key]) => hasServer || key !== 'spring.datasource.password')
+    .map(([, { name, file }]) => ({ name, why: `its value in ${file} is public`, isSecret: true }));
 }
 
 /** The PostgreSQL database of spring.datasource.url, unless that names a server on another machine. */

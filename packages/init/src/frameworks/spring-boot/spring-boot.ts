@@ -2,14 +2,22 @@ import type { Facts } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import type { Variable } from '../../model.ts';
 import type { Framework } from '../framework.ts';
-import { type SpringSettings, springDatabase, springProfile, springSettings, springState } from './settings.ts';
+import {
+  type SpringSettings,
+  springDatabase,
+  springProfile,
+  springSecrets,
+  springSettings,
+  springState,
+  springUploads,
+} from './settings.ts';
 
 const PORT = { slot: 'endpoint-port' };
 
 export const springBoot: Framework = {
   name: 'Spring Boot',
   language: 'java',
-  reads: /(?:^|\/)src\/main\/resources\/application(?:-prod(?:uction)?|-postgres(?:ql)?)?\.(?:properties|ya?ml)$/,
+  reads: /(?:^|\/)src\/main\/resources\/application(?:-[\w-]+)?\.(?:properties|ya?ml)$/,
   detect(facts) {
     const found = findDependency(facts, /^spring-boot-starter/);
     return found === null ? null : `${found.where} needs ${found.name}`;
@@ -20,6 +28,7 @@ export const springBoot: Framework = {
     const profile = springProfile(facts, wishes);
     const settings = springSettings(facts, profile);
     const state = springState(facts, settings);
+    const uploads = springUploads(facts, settings);
     const health = healthOf(facts, settings);
     const variables: Variable[] = [
       { name: 'SERVER_PORT', value: PORT, why: 'where Spring Boot listens' },
@@ -38,17 +47,20 @@ export const springBoot: Framework = {
     const postgres = state.stores.length > 0 ? null : springDatabase(facts, settings, wishes);
     const { value: url = '', file } = settings.get('spring.datasource.url') ?? {};
     const isLocal = postgres === null && /^jdbc:\w+:\/\/(?:127\.0\.0\.1|[\w-]+)[:/]/.test(url);
+    const asked = (isLocal ? ['URL', 'USERNAME', 'PASSWORD'] : []).map((part) => ({
+      name: `SPRING_DATASOURCE_${part}`,
+      why: `${file} names a developer’s database server`,
+      isSecret: part === 'PASSWORD',
+    }));
     return {
-      ...state,
+      stores: [...state.stores, ...uploads.stores],
+      guesses: [...state.guesses, ...uploads.guesses],
+      doubts: [...state.doubts, ...uploads.doubts],
       postgres,
-      asked: (isLocal ? ['URL', 'USERNAME', 'PASSWORD'] : []).map((part) => ({
-        name: `SPRING_DATASOURCE_${part}`,
-        why: `${file} names a developer’s database server`,
-        isSecret: part === 'PASSWORD',
-      })),
-      variables: [...variables, ...state.variables],
+      asked: [...asked, ...springSecrets(settings).filter(({ name }) => asked.every((one) => one.name !== name))],
+      variables: [...variables, ...state.variables, ...uploads.variables],
       ...(health === null ? {} : { health }),
-      knowsState: state.stores.length + state.doubts.length > 0,
+      knowsState: state.stores.length + state.doubts.length + uploads.doubts.length > 0,
     };
   },
 };

@@ -74,3 +74,18 @@ test('Gradle builds the only subproject that runs, and its version catalog names
   assert.match(stepsOf(spring), / app:bootJar\nfind app\/build\/libs /);
   assert.deepEqual(storesOf(spring), ['sqlite a.db']);
 });
+
+test('the active profile’s literal passwords are asked for, and its directory for uploads is a store', () => {
+  const proposal = proposedFor({
+    'pom.xml': pom(WEB, 'mysql-connector-j'),
+    [PROPERTIES]: 'spring.profiles.active=pool\nshop.profile=D:/shop/uploadPath\nmail.password=',
+    [PROPERTIES.replace('.', '-pool.')]:
+      'console.login-password=123456\njwt.secret=${SIGNER:abc}\nspare.enabled=false\nspare.password=a',
+  });
+  assert.deepEqual(
+    proposal.asked?.map(({ name }) => name),
+    ['CONSOLE_LOGINPASSWORD', 'SIGNER'],
+  );
+  assert.equal(variableOf(proposal, 'SHOP_PROFILE'), '{state-path:uploads}');
+  assert.deepEqual(storesOf(proposal), ['files uploads']);
+});

@@ -1,7 +1,7 @@
+import { DEFAULT_HOME } from '@idunn/kernel';
 import type { LaunchContract, LaunchProgram, Plan, TryRequest } from '@idunn/release';
 import { programStepsOf } from '../../../state/migration/tasks.ts';
 import type { ExplorationOrders } from './orders.ts';
-import { TRIAL_HOME } from './writable-places.ts';
 
 const COMMAND_MS = 60_000;
 /** The release is read-only in a deployment, so Python's compiled files would only hide what matters. */
@@ -30,7 +30,7 @@ export function trialLaunch(plan: Plan, commands: Commands, resolver: string) {
     ...launch,
     environment: {
       ...PYTHON,
-      ...(launch.program.kind !== 'image' && { HOME: { literal: TRIAL_HOME } }),
+      ...(launch.program.kind !== 'image' && { HOME: { literal: DEFAULT_HOME } }),
       ...launch.environment,
     },
     companions: others.map((one) => ({ settleMs: 0, onExit: 'restart-process', ...one, rehearsed: true })),

@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { DatabaseAccess } from '@idunn/authority';
-import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { DEFAULT_HOME, type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { containerOf, type Plan, type TryRequest } from '@idunn/release';
 import { NO_STORES } from '../../../state/migration/replay.ts';
 import type { OverlayUse } from '../../../state/trial/fallback.ts';
@@ -17,7 +17,7 @@ import { type Staging, stage } from '../rehearsal/stage.ts';
 import { absenceOf } from '../rehearsal/stand-ins.ts';
 import type { ExplorationOrders, ExplorerResult } from './orders.ts';
 import { routedHeaders, trialLaunch } from './trial-launch.ts';
-import { makeWritablePlaces, TRIAL_HOME } from './writable-places.ts';
+import { makeWritablePlaces } from './writable-places.ts';
 
 const IS_SOURCE = import.meta.url.endsWith('.ts');
 const EXPLORER = fileURLToPath(new URL(IS_SOURCE ? './explorer.ts' : './explorer.js', import.meta.url));
@@ -79,7 +79,7 @@ export async function tryStart(
         return [join(state.root, path), ...mounts].map((at) => ({ place: 'store', store: id, path: at }) as const);
       }),
       { place: 'state', store: null, path: state.root },
-      { place: 'home', store: null, path: TRIAL_HOME },
+      { place: 'home', store: null, path: DEFAULT_HOME },
       ...(tree === null ? [] : [{ place: 'release', store: null, path: tree } as const]),
     ],
   };

@@ -1,14 +1,13 @@
 import { constants, lstatSync, realpathSync } from 'node:fs';
 import { chmod, copyFile, mkdir, readdir, readlink, stat, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { DEFAULT_HOME } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { LaunchContract, StateContract } from '@idunn/release';
 import { isDirectory, makeDirectory } from '../../../system/files.ts';
 import { giveTo, letPass } from '../../../system/user/give.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 
-/** Stands for the user's home, unless the binding gives a `HOME`. */
-export const TRIAL_HOME = '/idunn-home';
 /** Most of a release's files, and hardly ever changed in place. */
 const DEPENDENCIES = /^(?:node_modules|gems)$/;
 const COPIED_BYTES = 64 * 1_048_576;
@@ -31,9 +30,9 @@ export async function makeWritablePlaces(directory: string, order: PlacesOrder) 
   const at = (name: string): string => join(directory, name);
   const [state, top, path, resolver] = [at('state'), at('top'), at('release'), at('resolv.conf')];
   const inState = stores.map((store) => join(state, store.kind === 'files' ? store.path : dirname(store.path)));
-  for (const made of [state, ...inState, path, join(top, TRIAL_HOME)]) await makeDirectory(made);
+  for (const made of [state, ...inState, path, join(top, DEFAULT_HOME)]) await makeDirectory(made);
   // `init` overlooks a cache there, so a trial must show that the app does without one, as in a read-only home.
-  await symlink('/usr', join(top, TRIAL_HOME, '.cache'));
+  await symlink('/usr', join(top, DEFAULT_HOME, '.cache'));
   const root = realpathSync(isDirectory(order.root) ? order.root : state);
   await writeFile(resolver, 'nameserver 127.0.0.1\n');
   await chmod(resolver, 0o644);
