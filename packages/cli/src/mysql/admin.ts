@@ -23,7 +23,8 @@ export async function createMysqlAdmin(
   const printing = `idunn mysql setup ${target} --sql`;
   const hosted = `For a hosted server, give its URL to idunn secret set ${target} ${secret}.`;
   if (elsewhere !== null) {
-    const remedy = `${hosted} Otherwise install the server there, and run here: ${printing} | ssh ${elsewhere} sudo mysql`;
+    const line = `${printing} | ssh ${elsewhere} sudo mysql`;
+    const remedy = `${hosted} Otherwise install the server there, and run here: ${line}`;
     return declined('mysql-not-set-up', `${target} runs on ${elsewhere}, and needs its server there.`, remedy);
   }
   const place = socket && resolve(environment.directory, socket);

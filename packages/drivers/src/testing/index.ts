@@ -11,6 +11,7 @@ export {
 export { supervisorContract } from '../runtime/supervisor/testing/contract.ts';
 export { managerContract } from '../runtime/supervisor/testing/manager-contract.ts';
 export { postgresBackups, sqlAt } from '../state/backups/testing/postgres.ts';
+export { mysqlAt, startMysql, TESTED_MYSQL } from '../state/mysql/testing/server.ts';
 export { ownerClaim } from '../state/postgres/testing/held.ts';
 export { postgresLeaseSuite } from '../state/postgres/testing/lease-suite.ts';
 export { NO_PGBOUNCER, startPgBouncer } from '../state/postgres/testing/pooler.ts';

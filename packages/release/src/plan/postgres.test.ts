@@ -46,6 +46,19 @@ test('the server fences a PostgreSQL store, so it needs no control groups', () =
   assert.equal(plan.transition?.everyRelease, 0);
 });
 
+test('a MySQL store is fenced by the exit of its processes, and never has two writers', () => {
+  const [mysql, asked] = [
+    { postgres: undefined, mysql: { secret: 'mysql' } },
+    recipeText([{ id: 'db', kind: 'mysql' }]),
+  ];
+  const plan = valueOf(compiled(bindingText(mysql), asked));
+  assert.deepEqual([plan.state?.fence, startKindOf(plan), plan.transition?.everyRelease], ['tree-empty', 'gated', 0]);
+  assert.deepEqual(plannedSecrets(plan), [{ name: 'mysql', storedFor: 'web' }]);
+  assert.match(faults(bindingText({ ...mysql, overlap: true }), asked), /overlap needs .* kind = "postgres"/);
+  assert.match(faults(bindingText(mysql, { replicas: 2 }), asked), /a MySQL store with replicas/);
+  assert.match(faults(bindingText(), asked), /needs mysql = \{ secret = "mysql" \}/);
+});
+
 test('overlap permits replicas, and files beside the database rule out both', () => {
   const replicated = bindingText({ overlap: true }, { replicas: 2 });
   const plan = valueOf(compiled(replicated));

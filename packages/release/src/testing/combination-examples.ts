@@ -106,6 +106,18 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
     },
     needs: ['gated', 'stored-secret'],
   },
+  mysql: {
+    recipe: {
+      health: { kind: 'http' },
+      state: { store: [{ id: 'db', kind: 'mysql' }] },
+      service: { required_environment: ['DATABASE_URL'] },
+    },
+    binding: {
+      state: { root: '/srv/web', mysql: { secret: 'mysql' } },
+      environment: { DATABASE_URL: '{state-url:db}' },
+    },
+    needs: ['gated', 'stored-secret'],
+  },
   'stored-secret': {
     recipe: { service: { required_environment: ['TOKEN'] } },
     binding: { environment: { TOKEN: { secret: 'token' } } },

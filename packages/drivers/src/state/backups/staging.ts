@@ -1,5 +1,5 @@
 import type { ReplaceRequest, RestoreRequest, VerifiedBackup } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { catalogue, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
 import { type Plan, SERVER_NAMES, type ServerKind, type StateContract } from '@idunn/release';
 import { writeRows } from '../store/root.ts';
@@ -134,7 +134,7 @@ export class RestoreStaging {
     for (const kind of Object.keys(SERVER_NAMES) as ServerKind[]) {
       if ((await this.#deps.servers?.[kind]?.readDump(file, stateOf(plan)))?.ok !== true) continue;
       const reason = `${file} is a ${SERVER_NAMES[kind]} dump, and ${plan.target} has no such store.`;
-      const remedy = `Declare a [[state.store]] with kind = "${kind}" in its recipe, and ${kind} in [state] of its binding.`;
+      const remedy = catalogue[`${kind}-not-used`].remedy;
       // The engine and older records know one code for this, whatever the server.
       return refused(refusal('postgres-not-used', reason, { remedy }));
     }

@@ -10,7 +10,7 @@ export interface StoredStatement {
   readonly statement: Buffer;
 }
 
-/** The table of those statements. It moves in the rename of the tables, so its place shows whether that has happened. */
+/** The table of those statements. It moves with the other tables, so its place shows whether they have moved. */
 export const PROGRAMS = 'idunn$programs';
 
 /** Events come first, so that none runs on half of the rest. A package takes its body with it. */

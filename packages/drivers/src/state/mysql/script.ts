@@ -32,7 +32,7 @@ const SEQUENCE = /^( {2}`.* DEFAULT \(?nextval\()`[^`]+`\./gm;
 const unquoted = (name: string): string => name.replace(/^[`'"]|[`'"]$/g, '');
 
 /**
- * A definer is left out, so that the service's own login becomes it. So is the database's name in the head of a trigger.
+ * A definer is left out, so that the service's own login becomes it. So is the database's name in a trigger's head.
  * No byte of a body or of a row is changed.
  */
 export function stepOf(text: string): LoadStep {
