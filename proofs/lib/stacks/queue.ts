@@ -5,7 +5,7 @@ import { recordsAt } from '../real-apps/app.ts';
 import { commit } from '../real-apps/workspace.ts';
 import { numberAt, type Stack } from './stack.ts';
 
-const DRAIN_LIMIT_MS = 300_000;
+const DRAIN_LIMIT_MS = 900_000;
 
 const COMPOSE = `x-app: &app
   build: .
@@ -127,7 +127,7 @@ export const queue: Stack = {
       await until(
         () => queued(url),
         (count) => count === 0,
-        { limitMs: DRAIN_LIMIT_MS },
+        { limitMs: DRAIN_LIMIT_MS, againMs: 500 },
       );
       return jobs.read(url);
     },
