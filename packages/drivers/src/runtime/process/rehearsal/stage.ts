@@ -91,8 +91,6 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   if (probe === null || health.kind !== 'attended') throw new TypeError('only an attended program is rehearsed');
   // A manager starts the rehearser as the program's user. Otherwise the rehearser switches the user of each child.
   const before = manager ? [] : [...userWords(runs), ...openFiles.value];
-  const companions = companionWords(context, before);
-  if (!companions.ok) return companions;
   const isOffline = (manager ?? sandbox) !== null && request.rehearsal.network !== true;
   const login = request.database && (await throughLoopback(request.database, isOffline ? 'own' : 'shared'));
   await placeSecrets(files, [...staging.secrets, ...(login ? [loginSecret(login.url)] : [])]);
@@ -104,6 +102,14 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const asked = { requestId: place.id, target, activation, release, launch: { ...launch, limits }, state };
   const prepared = await prepareStart(options, { ...asked, start: 'embedded' }, place.log);
   if (!prepared.ok) return prepared;
+  const companions = await companionWords(context, before, (own, [first = '', ...rest]) =>
+    manager?.images?.program({
+      ...prepared.value,
+      launch: own,
+      command: { ...prepared.value.command, argv: [first, ...rest] },
+    }),
+  );
+  if (!companions.ok) return companions;
   const hasSiblings = request.rehearsal.network === true;
   // A container may bring a Redis of its own, which needs the port.
   const reach = { isOffline, hasSiblings, replacesHosted: isOffline && manager === null };
