@@ -30,7 +30,7 @@ const SCHEMA = [
 ];
 const ofOwn = (what: string, table: string, prefix: string): string =>
   `(SELECT GROUP_CONCAT(${what} ORDER BY 1) FROM information_schema.${table} WHERE ${prefix}SCHEMA = DATABASE())`;
-const CONTENT = `SELECT CONCAT_WS('|', HEX(b), HEX(l), t, HEX(bits), g, ST_AsText(p), (SELECT f FROM v),
+const CONTENT = `SELECT CONCAT_WS('|', HEX(b), HEX(l), HEX(t), HEX(bits), g, ST_AsText(p), (SELECT f FROM v),
   @@collation_database,
   ${ofOwn('TABLE_NAME', 'TABLES', 'TABLE_')}, ${ofOwn('ROUTINE_DEFINITION', 'ROUTINES', 'ROUTINE_')},
   ${ofOwn('STATUS', 'EVENTS', 'EVENT_')}, ${ofOwn('ACTION_STATEMENT', 'TRIGGERS', 'TRIGGER_')},
