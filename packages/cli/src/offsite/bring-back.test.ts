@@ -33,3 +33,10 @@ test('a disk that is kept names the backup that is not restored, its age, and ho
   const { note } = await resultOf({ ...SHOP, state: { root: '/srv/shop', isClaimed: true, backup } });
   assert.match(note ?? '', /03:00:00 UTC \(2 ?h.* ago\) was not restored.*idunn offsite fetch shop_3.tar.gz/);
 });
+
+test('no backup is loaded while the server of its database does not run', async () => {
+  const state = { root: '/srv/shop', isClaimed: false, backup: {} as StoredBackup };
+  const { outcome, note } = await resultOf({ ...SHOP, state, hasDatabase: true, databaseIn: 'shop-postgres' });
+  assert.equal(outcome, 'failed');
+  assert.match(note ?? '', /shop-postgres does not run/);
+});

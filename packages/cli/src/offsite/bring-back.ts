@@ -101,6 +101,10 @@ async function prepare(
     isReady: wasUp,
   };
   if (state === null) return ready;
+  const { databaseIn } = recovery;
+  if (databaseIn !== undefined && !status.value.targets.find((one) => one.target === databaseIn)?.admitted) {
+    return left('failed', `Its data is not restored, because its server ${databaseIn} does not run.`);
+  }
   if (startsEmpty(recovery)) {
     const made = await makeStateRoot(state.root);
     const why = recovery.server === 'store' ? 'its databases come from the backups of its apps' : 'it has no backup';
@@ -108,7 +112,7 @@ async function prepare(
     const isReady = wasUp || recovery.server === 'store';
     return made.ok ? { ...left('not-started', `It is made anew: ${why}.`), isReady } : failed(made);
   }
-  const server = recovery.hasDatabase && !recovery.databaseIn ? await steps.prepareServer(target) : null;
+  const server = recovery.hasDatabase && !databaseIn ? await steps.prepareServer(target) : null;
   if (server?.ok === false) return failed(server);
   // A disk that survived the machine is newer than any backup. An old snapshot of it looks the same.
   if (state.isClaimed) {
@@ -122,7 +126,7 @@ async function prepare(
   if (!file.ok) return failed(file);
   // A database that survived the machine has writes that the backup lacks (P6).
   const keeping = recovery.hasDatabase && ({ keepsDatabase: true } as const);
-  const note = keeping && !recovery.databaseIn ? `${KEPT_DATABASE} ${ready.note ?? ''}`.trim() : ready.note;
+  const note = keeping && !databaseIn ? `${KEPT_DATABASE} ${ready.note ?? ''}`.trim() : ready.note;
   const code = await run(
     context,
     { kind: 'restore', operationId: operation(environment), target, file: file.value, ...keeping },
