@@ -28,7 +28,7 @@ sql="${PSQL} -h $DB_HOST -U $DB_USER -Atq $DB_NAME -c"; export PGPASSWORD=$DB_PA
 case $1 in
   migrate) $sql 'create table if not exists notes (text text)' ;;
   worker) while :; do redis-cli -h cache set job done >/dev/null; sleep 1; done ;;
-  search) exec serve 7700 'echo found' ;;
+  search) exec serve 7700 'echo found;' ;;
   web) exec serve 3000 "echo \\$TOKEN; $sql 'table notes'; cat /data/* ; : >> /data/new && redis-cli -h cache get job
     curl -s \\$SEARCH" ;;
 esac`;
