@@ -149,7 +149,9 @@ test('an image without a port runs, from a registry that wants a login', { skip:
 
   await writeFile(join(logins, 'config.json'), '{}');
   await done('init', '--image', `${address}/job:2`, '--registry-user', 'bob');
-  const secrets = [{ name: 'registry', value: Buffer.from('sésame?>').toString('base64') }];
+  const secrets = [
+    { name: `registry.${address.replace(':', '_')}`, value: Buffer.from('sésame?>').toString('base64') },
+  ];
   assert.ok((await fleet.client.setSecrets('job', { secrets, existing: false })).ok);
   await done('up', 'job');
   assert.doesNotMatch((await done('plan', 'job', '--json')).out, /sésame/);

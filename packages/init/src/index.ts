@@ -41,7 +41,7 @@ export { findWorkspace } from './workspace.ts';
 export { type BindingResources, bindingText, DAILY_BACKUPS, SERVER_SECRET } from './write/binding.ts';
 export { filesOf } from './write/files.ts';
 export { fleetText } from './write/fleet.ts';
-export { hasImage, type ImageService, imageBindingText, withImage } from './write/image.ts';
+export { hasImage, type ImageService, imageBindingText, registrySecretOf, withImage } from './write/image.ts';
 export { mergedText } from './write/merge.ts';
 export { DJANGO_MIGRATION, RECIPE, recipeText, withoutMigrations } from './write/recipe.ts';
 export { comment, listOf, paragraphs, quoted } from './write/toml.ts';

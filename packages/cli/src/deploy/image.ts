@@ -1,5 +1,6 @@
 // What `idunn up --image` does before it deploys.
 import { type Answer, answered, declined } from '@idunn/client';
+import { registrySecretOf } from '@idunn/init';
 import { type Context, isTenant, refuse, serverOf } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { type ImageOptions, initImage } from '../init/image.ts';
@@ -52,8 +53,9 @@ export async function giveValues(context: Context, target: string, options: UpIm
   if (!known.ok) return known;
   const isUnset = (name: string): boolean =>
     !known.value.secrets.some((one) => one.name === name && one.version !== null);
-  if (registryUser !== undefined && isUnset('registry')) {
-    const stored = await storeSecret(context, { target, name: 'registry', existing: false }, {});
+  const token = registrySecretOf(options.image);
+  if (registryUser !== undefined && isUnset(token)) {
+    const stored = await storeSecret(context, { target, name: token, existing: false }, {});
     if (!stored.ok) return stored;
   }
   const plain = env.map((word) => ({

@@ -11,7 +11,7 @@ export function imageOptions(command: Command, conflicts: string[], more: readon
   const options = [
     new Option('--container-port <port>', 'where it listens, if the image does not tell').argParser(portNumber),
     new Option('--volume <path>', 'keep this directory of the container too; may be repeated').argParser(absolutePaths),
-    new Option('--registry-user <user>', 'log in to its registry; the token is the secret "registry"'),
+    new Option('--registry-user <user>', 'log in to its registry; the token is the secret registry.HOST'),
     ...more,
   ];
   command.addOption(new Option('--image <image>', 'run a ready-made image, without a repository').conflicts(conflicts));

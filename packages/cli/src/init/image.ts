@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { type Doubt, hasImage, type ImageService, imageBindingText, withImage } from '@idunn/init';
+import { type Doubt, hasImage, type ImageService, imageBindingText, registrySecretOf, withImage } from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
 import { makeOwnDirectory, replaceFile, writeOnce } from '@idunn/install/system';
 import { refuse } from '../context.ts';
@@ -42,7 +42,10 @@ export async function initImage(environment: Environment, args: readonly string[
   const out = options.forUp ? environment.err : environment.out;
   const style = styleOf(environment, out);
   const signs = signsOf(style);
-  const next = [...(options.registryUser ? [`secret set ${target} registry`] : []), `up ${target}`];
+  const next = [
+    ...(options.registryUser ? [`secret set ${target} ${registrySecretOf(options.image)}`] : []),
+    `up ${target}`,
+  ];
   if (options.json === true && !options.forUp)
     printJson(environment, { schema: 'idunn.init-image/v1', ...report.value });
   else if (options.json !== true) {

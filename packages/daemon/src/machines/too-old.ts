@@ -9,7 +9,7 @@ const CAME_WITH: Readonly<Record<string, readonly Feature[]>> = {
   'migration.run': ['migration'],
   'backups.take': ['backup'],
   'lease.lockOut': ['postgres'],
-  'upkeep.checkMysql': ['mysql'],
+  'upkeep.checkMysql': ['mysql', 'image-source', 'links'],
   'secrets.give': ['stored-secret'],
   'exec.start': ['exec'],
   'keys.create': ['keys'],

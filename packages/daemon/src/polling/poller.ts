@@ -52,13 +52,8 @@ export class Poller {
     const source = this.#deps.known(target)?.source;
     const known = this.#watched.get(target);
     if (known === undefined && source?.poll !== undefined) {
-      const status = {
-        ref: source.image ?? source.ref,
-        everyMs: source.poll,
-        state: 'starting',
-        head: null,
-        checkedAt: null,
-      } as const;
+      const ref = nameOf(source);
+      const status = { ref, everyMs: source.poll, state: 'starting', head: null, checkedAt: null } as const;
       this.#watched.set(target, { lane: `${this.#watched.size % LANES}`, status, failures: 0, withdraw: () => {} });
     }
     const watched = this.#watched.get(target);
@@ -105,11 +100,7 @@ export class Poller {
     if (!read.ok) return read;
     const binding = read.value;
     if (binding?.source.poll === undefined) return null;
-    watched.status = {
-      ...watched.status,
-      ref: binding.source.image ?? binding.source.ref,
-      everyMs: binding.source.poll,
-    };
+    watched.status = { ...watched.status, ref: nameOf(binding.source), everyMs: binding.source.poll };
     const late = new AbortController();
     const withdraw = this.#deps.timers.after(FETCH_LIMIT_MS, () => late.abort());
     const polled = await this.#deps.poll(binding, AbortSignal.any([late.signal, this.#stop.signal])).finally(withdraw);
@@ -119,3 +110,5 @@ export class Poller {
     );
   }
 }
+
+const nameOf = ({ image, ref }: Binding['source']): string => image ?? ref;

@@ -1,12 +1,7 @@
-import { readSecret, type SecretSources } from '@idunn/drivers';
+import type { SecretSources } from '@idunn/drivers';
+import type { RegistryAccess } from '@idunn/drivers/registry';
 import { type Outcome, ok, refused, type Timers } from '@idunn/kernel';
-import {
-  dockerConfigOf,
-  type ImagePort,
-  type ImageRepository,
-  type RegistrySettings,
-  registryLogin,
-} from '@idunn/release';
+import { dockerConfigOf, type ImagePort, type ImageRepository, registryLogin } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 
 /** Looks up the images that bindings name as their source. */
@@ -14,23 +9,15 @@ export const imagesOn = (context: DaemonContext, secrets: SecretSources, names: 
   names,
   async open(binding, repository, signal) {
     const login = registryLogin(binding, repository);
-    const token = login && (await readSecret(login.secret, secrets));
-    if (token?.ok === false) return token;
+    const { readLogin } = await import('@idunn/drivers/registry');
+    const pair = typeof login === 'object' ? await readLogin(login, secrets) : null;
+    if (pair?.ok === false) return pair;
     const { account, timers } = context.machine;
     const settings = context.fleet.last.fleet.registry ?? {};
     const access = { repository, signal, settings, dockerConfig: dockerConfigOf(account) };
-    return ok(
-      await openImages({ ...access, ...(token && { pair: `${login.user}:${token.value.toString()}` }) }, timers),
-    );
+    return ok(await openImages({ ...access, ...(pair && { pair: pair.value }) }, timers));
   },
 });
-
-interface ImagesAccess {
-  readonly repository: string;
-  readonly signal: AbortSignal;
-  readonly settings: RegistrySettings;
-  readonly dockerConfig: string;
-}
 
 /** The driver's remedies are for packages. */
 const REMEDIES: Readonly<Record<string, string>> = {
@@ -40,7 +27,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
     '--registry-user USER to idunn up --image, which then asks for a token.',
 };
 
-export async function openImages(access: ImagesAccess, timers: Timers): Promise<ImageRepository> {
+export async function openImages(access: Omit<RegistryAccess, 'access'>, timers: Timers): Promise<ImageRepository> {
   const registry = (await import('@idunn/drivers/registry')).openRegistry({ ...access, access: 'pull' }, timers);
   const reworded = <T>(got: Outcome<T>): Outcome<T> =>
     got.ok ? got : refused({ ...got.refusal, remedy: REMEDIES[got.refusal.code] ?? got.refusal.remedy });

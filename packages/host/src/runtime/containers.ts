@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type DriverTrial, type ProcessManager, readSecret } from '@idunn/drivers';
+import type { DriverTrial, ProcessManager } from '@idunn/drivers';
 import type { ContainerWrites, ReleaseImages } from '@idunn/drivers/containers';
 import { type Outcome, ok } from '@idunn/kernel';
-import { dockerConfigOf, type ImageProgram, parseImageName, releaseDirectory } from '@idunn/release';
+import { dockerConfigOf, type ImageProgram, releaseDirectory } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 
 /** The container engine of this machine. Its driver is loaded at the first use. */
@@ -61,19 +61,15 @@ export function createContainers(options: HostOptions): Containers {
   };
 }
 
-/** The plan's login, or else this machine's. A registry that wants one says so at the pull. */
+/** `USER:PASSWORD`, if there is one. A registry that wants one says so at the pull. */
 async function pullLogin(
   { secrets, environment, settings }: HostOptions,
   reference: string,
-  own: ImageProgram['login'],
+  login: NonNullable<ImageProgram['login']>,
 ): Promise<Outcome<string | null>> {
-  if (own !== undefined) {
-    const token = await readSecret(own.secret, secrets);
-    return token.ok ? ok(`${own.user}:${token.value.toString()}`) : token;
-  }
-  const { apiHost, loginFor } = await import('@idunn/drivers/registry');
-  const repository = (parseImageName(reference)?.repository ?? '').replace(/^[^/]*/, apiHost);
+  const { apiHost, loginFor, readLogin } = await import('@idunn/drivers/registry');
+  if (login !== 'machine') return readLogin(login, secrets);
   const file = settings().registry?.auth_file ?? dockerConfigOf({ environment, home: secrets.home ?? '/' });
-  const basic = (await loginFor(repository, file, false).catch(() => null))?.basic;
-  return ok(basic ? Buffer.from(basic.slice('Basic '.length), 'base64').toString() : null);
+  const found = await loginFor(reference.replace(/@.*/, '').replace(/^[^/]*/, apiHost), file, false).catch(() => null);
+  return ok(found?.basic ? Buffer.from(found.basic.slice('Basic '.length), 'base64').toString() : null);
 }

@@ -26,9 +26,22 @@ test('a later command adds a state, a domain, a page and a volume', () => {
     endpoint: {},
     route: { names: ['wiki.example.org'], tls: { acme: true } },
   });
+  // The directories are those that a plan has chosen, if the image declares these volumes.
   const store = [
-    { path: 'data', mount: '/a/data' },
-    { path: 'data-2', mount: '/b/data' },
+    { path: 'a-data', mount: '/a/data' },
+    { path: 'b-data', mount: '/b/data' },
   ];
   assert.partialDeepStrictEqual(recipeIn(third), { health: { path: '/up' }, state: { store } });
+});
+
+test('an image from another registry does not get the stored token', () => {
+  const first = imageBindingText({ ...wiki, registryUser: 'bob' }, place);
+  const second = withImage(first, { ...wiki, image: 'example.org:5000/wiki', registryUser: 'bob' }, place, false);
+  assert.partialDeepStrictEqual(
+    [parse(first)['registry'], parse(second)['registry']],
+    [
+      { host: 'docker.io', token: { secret: 'registry.docker.io' } },
+      { host: 'example.org:5000', token: { secret: 'registry.example.org_5000' } },
+    ],
+  );
 });

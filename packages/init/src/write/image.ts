@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { volumeStore } from '@idunn/kernel/text';
 import type { AskedVariable, ProposedHealth, Store, Variable } from '../model.ts';
 import {
   type BindingResources,
@@ -32,19 +33,23 @@ export interface ImageService {
   readonly variables: readonly Variable[];
   /** A plan without a value for one of these is refused. */
   readonly asked?: readonly AskedVariable[];
-  /** The user at a private registry. Its token is the stored secret `registry`. */
+  /** The user at a private registry. Its token is the stored secret that `registrySecretOf` names. */
   readonly registryUser?: string | undefined;
   /** The app that it is a part of. */
   readonly partOf?: string | undefined;
 }
 
+const hostOf = (image: string): string => /^(localhost|[^/]*[.:][^/]*)\//.exec(image)?.[1] ?? 'docker.io';
+
+/** Named after the host, so that an image from another registry never gets the token of the one before. */
+export const registrySecretOf = (image: string): string => `registry.${hostOf(image).replaceAll(/[^\w.-]/g, '_')}`;
+
 /** Renders the binding of an image, with its recipe inside. Further tables, such as links, can be appended. */
 export const imageBindingText = (service: ImageService, place: BindingResources): string =>
-  bindingWith(recipeOf(service), service, place);
+  bindingWith(recipeOf(service, volumeStores(service.volumes)), service, place);
 
 function bindingWith(recipe: string, service: ImageService, place: BindingResources): string {
   const { target, image, protocol, partOf, registryUser } = service;
-  const host = /^(localhost|[^/]*[.:][^/]*)\//.exec(image)?.[1] ?? 'docker.io';
   const [user] = place.users ?? [];
   return paragraphs([
     comment(`What ${target} is granted on this machine. All fields: docs/reference/binding.md.`),
@@ -63,9 +68,9 @@ function bindingWith(recipe: string, service: ImageService, place: BindingResour
       ? null
       : lines(
           '[registry]',
-          `host = ${quoted(host)}`,
+          `host = ${quoted(hostOf(image))}`,
           `user = ${quoted(registryUser)}`,
-          'token = { secret = "registry" }',
+          `token = { secret = ${quoted(registrySecretOf(image))} }`,
         ),
     service.isStateless === true ? null : stateText(place.stateRoot, BACK_UP_FIRST),
     ...environmentText(service.variables, []),
@@ -96,12 +101,16 @@ export function withImage(binding: string, service: ImageService, place: Binding
   const sections = sectionsOf(binding);
   const written = valueIn(sections, 'source.fallback', 'recipe');
   const recipe = sectionsOf(typeof written === 'string' ? written : '');
-  const mountOf = (one: TomlSection): unknown => valueIn([one], one.name, 'mount');
-  const mounts = recipe.map(mountOf).filter((one) => typeof one === 'string');
-  const asked = sectionsOf(recipeOf({ ...service, volumes: [...new Set([...mounts, ...service.volumes])] }));
+  const ofStores = (key: string) =>
+    recipe.flatMap((one) => (one.name.startsWith('state.store') ? [valueIn([one], one.name, key)] : []));
+  // A volume that a plan has kept by itself must keep its directory.
+  const names = [...ofStores('id'), ...ofStores('path')];
+  const added = [...new Set(service.volumes)]
+    .filter((mount) => !ofStores('mount').includes(mount))
+    .reduce<MountedStore[]>((all, mount) => [...all, volumeStore(mount, [...names, ...all.map(({ id }) => id)])], []);
   const changed = overlaid(
     recipe.filter(({ name }) => name !== 'health' || service.health === undefined),
-    asked.filter((one) => !mounts.some((mount) => mount === mountOf(one))),
+    sectionsOf(recipeOf(service, added)),
   );
   const fresh = sectionsOf(bindingWith(textOfSections(changed), service, place));
   const isWanted = ({ name }: TomlSection): boolean =>
@@ -133,8 +142,10 @@ backup_in_parts = true`;
 
 const lines = (...all: readonly (string | false | undefined)[]): string => all.filter(Boolean).join('\n');
 
+type MountedStore = Store & { readonly mount: string };
+
 /** A store for each directory of a container. */
-export function volumeStores(volumes: readonly string[]): readonly (Store & { readonly mount: string })[] {
+export function volumeStores(volumes: readonly string[]): readonly MountedStore[] {
   const names = volumes.map((mount) =>
     posix
       .basename(mount)
@@ -148,8 +159,8 @@ export function volumeStores(volumes: readonly string[]): readonly (Store & { re
   });
 }
 
-function recipeOf({ port, entrypoint, args, asked = [], health, volumes }: ImageService): string {
-  const stores = volumeStores(volumes).map(({ id, mount }) =>
+function recipeOf({ port, entrypoint, args, asked = [], health }: ImageService, kept: readonly MountedStore[]): string {
+  const stores = kept.map(({ id, mount }) =>
     lines('[[state.store]]', `id = "${id}"`, 'kind = "files"', `path = "${id}"`, `mount = ${quoted(mount)}`),
   );
   return paragraphs([

@@ -5,3 +5,4 @@ export { whyInstallReadsSource } from './npm-manifest.ts';
 export { bareLine, SECRET_LIMIT_BYTES, SECRET_NAME, SECRET_NAME_RULE } from './secret.ts';
 export { readTextFile } from './text-file.ts';
 export { zoneWarning } from './time-zone.ts';
+export { volumeStore } from './volume-store.ts';

@@ -1,3 +1,5 @@
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
+import { placesOfBinding } from '../combinations/places.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
@@ -16,6 +18,19 @@ import { checkServer } from './server.ts';
 import { checkStaticBinding, isStaticBinding } from './static.ts';
 import { checkWorkloadGrants } from './workload-grants.ts';
 
+function checkImagePlace(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
+  const { source, workload = { driver: 'container' }, replicas = 1 } = binding;
+  const places = source?.image === undefined ? [] : placesOfBinding({ ...binding, workload, replicas });
+  const message = 'source.image: a ready-made image needs one machine and the built-in router';
+  return cellFaults(
+    refusedCell('image-source', places),
+    document,
+    ['source', 'image'],
+    'feature-not-yet-supported',
+    message,
+  );
+}
+
 /** Checks the constraints between a binding's fields. Fields that are themselves invalid are skipped. */
 export function checkBinding(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
   const generator = generatorOf(document.value['source']);
@@ -28,6 +43,7 @@ export function checkBinding(document: Document, binding: Sections<BindingShape>
     ...checkStaticBinding(document, binding),
     ...checkInterpreters(document, binding),
     ...checkServer(document, binding),
+    ...checkImagePlace(document, binding),
     ...checkSecretTables(document, binding.secret),
     ...checkGraph(document, binding),
     ...checkEndpoint(document, binding),

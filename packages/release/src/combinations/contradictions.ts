@@ -3,7 +3,7 @@ import type { TargetPlace } from './places.ts';
 
 const RUNTIMES: readonly Feature[] = ['systemd', 'container', 'nomad', 'static'];
 const PROXIES: readonly Feature[] = ['haproxy', 'nginx'];
-const OF_IMAGE: readonly Feature[] = ['container-port', 'dockerfile'];
+const OF_IMAGE: readonly Feature[] = ['container-port', 'dockerfile', 'image-source'];
 const OF_STATE: readonly Feature[] = ['file-store', 'migration', 'release-command', 'backup', 'offsite', 'gated'];
 
 /**

@@ -91,6 +91,9 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     postgres: NO_REGION,
     mysql: NO_REGION,
     dependencies: NO_REGION,
+    links: NO_REGION,
+    // Its stores follow from the plan that served last, which only one machine has.
+    'image-source': NO_REGION,
     signer: 'Take [signer] out of the binding.',
   },
   haproxy: {
@@ -103,6 +106,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'access-log': ROUTER,
     socket: 'Let the program listen on a port.',
     'container-port': 'Leave service.port out, and let the program listen on PORT.',
+    'image-source': ROUTER,
     'body-limit': ROUTER,
   },
   nginx: {
@@ -116,6 +120,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     h2c: ROUTER,
     socket: 'Let the program listen on a port.',
     'container-port': 'Leave service.port out, and let the program listen on PORT.',
+    'image-source': ROUTER,
     'proxy-protocol': ROUTER,
     region: 'Use the built-in router or HAProxy.',
   },

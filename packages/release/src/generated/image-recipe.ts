@@ -1,4 +1,5 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { volumeStore } from '@idunn/kernel/text';
 import { parse, stringify } from 'smol-toml';
 import type { Binding } from '../binding/schema.ts';
 import { isFault, parseDocument } from '../configuration/document.ts';
@@ -26,12 +27,12 @@ export interface ReadImage {
 
 /**
  * Completes the recipe in a binding with what its image declares. `notes` are the choices that nobody declared.
- * `served` is the recipe that served last.
+ * `served` is the recipe that served last, and the volumes of its image.
  */
 export function imageRecipe(
   binding: Binding,
   { name, pinned, facts }: ReadImage,
-  served = '',
+  served: { readonly recipe: string; readonly volumes: readonly string[] },
 ): Outcome<{ readonly recipe: string; readonly notes: readonly string[] }> {
   const { target, source, endpoint, route, environment, workload } = binding;
   const document = parseDocument(source.fallback?.recipe ?? '', FALLBACK_RECIPE);
@@ -53,7 +54,29 @@ export function imageRecipe(
     const reason = `${name} keeps data in ${volumes.join(' and ')}, and the binding of ${target} has no [state].`;
     return refused(refusal('image-volume-unplaced', reason, { remedy: `To give it one, run ${again}` }));
   }
-  const store = storesFor(storesIn(written), storesIn(parse(served)), volumes);
+  const before = storesIn(parse(served.recipe)).filter(({ kind }) => kind === 'files');
+  const store = keptStores(storesIn(written), before);
+  for (const path of volumes.filter((one) => store.every(({ mount }) => mount !== one))) {
+    const added = volumeStore(
+      path,
+      store.flatMap((one) => [one['id'], one['path']]),
+    );
+    // The program would start without its data, and may well pass its health check.
+    const isMoved = (mount: string): boolean =>
+      path.startsWith(`${mount}/`) || (served.volumes.includes(mount) && !facts.volumes.includes(mount));
+    const old = before.find(({ mount }) => isMoved(String(mount)));
+    if (old !== undefined) {
+      const [from, to] = [old['path'], added.path].map((one) => `${binding.state?.root}/${String(one)}`);
+      const reason = `${name} keeps data in ${path}, which would be empty: so far it is in ${String(old['mount'])}.`;
+      const remedy =
+        `Read the image’s notes on upgrading. To take data along, run idunn down ${target}, and copy it with cp -a ` +
+        `from ${from} to ${to}. Then, or to begin empty, run ${again} --volume ${path}`;
+      return refused(refusal('image-volume-unplaced', reason, { remedy }));
+    }
+    store.push(added);
+  }
+  // A state needs a store, and a binding may have got its state before anybody saw the image.
+  if (store.length === 0) store.push({ id: 'unused', kind: 'files', path: 'unused' });
   const scratch = [...itemsOf(service['scratch']), ...facts.scratch.filter(isLoose)].filter(
     (path) => path !== '/tmp' && store.every(({ mount }) => mount !== path),
   );
@@ -95,23 +118,12 @@ function portUnknown(name: string, { ports }: ImageFacts, again: string): Outcom
 }
 
 /** A store that has served stays, even if the image no longer declares it: the program may still write there. */
-function storesFor(listed: readonly Table[], served: readonly Table[], volumes: readonly string[]): readonly Table[] {
-  const declared = volumes.map((mount) => {
-    const id = (mount.toLowerCase().match(/[a-z0-9]+/g) ?? ['root']).join('-').slice(-60).replace(/^-/, '');
-    return { id, kind: 'files', path: id, mount };
-  });
-  const stores = [...listed];
-  const has = (key: string, value: unknown): boolean => value !== undefined && stores.some((one) => one[key] === value);
-  for (const one of served.filter(({ kind }) => kind === 'files')) {
-    if (!has('mount', one['mount']) && !has('path', one['path'])) stores.push(one);
-  }
-  for (const one of declared) {
-    const id = has('id', one.id) || has('path', one.id) ? `${one.id}-${stores.length + 1}` : one.id;
-    if (!has('mount', one.mount)) stores.push({ ...one, id, path: id });
-  }
-  // A state needs a store, and a binding may have got its state before anybody saw the image.
-  return stores.length > 0 ? stores : [{ id: 'unused', kind: 'files', path: 'unused' }];
-}
+const keptStores = (listed: readonly Table[], served: readonly Table[]): Table[] => [
+  ...listed,
+  ...served.filter(
+    ({ mount, path }) => !listed.some((one) => one['path'] === path || (mount && one['mount'] === mount)),
+  ),
+];
 
 /** The health check, and what passes it if it is a default. */
 function healthOf({ check }: ImageFacts, protocol: unknown): readonly [Table, string | null] {

@@ -7,6 +7,7 @@ import { type Digest, ok } from '@idunn/kernel';
 import { parseBinding } from '../binding/parse.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import { parseImageName } from '../package/reference.ts';
+import { checkBindingForAgent } from '../plan/other-machine.ts';
 import { registryLogin } from '../plan/secrets.ts';
 import type { ImagePort } from '../ports/image-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
@@ -111,10 +112,26 @@ test('a default is named, and what cannot be decided has a remedy', async () => 
 
 test('a store stays when a later image no longer declares it', async () => {
   const first = await registryWith({ Volumes: { '/a': {} } }, OLD).planned(textOf(STATE));
-  const next = await registryWith({ Volumes: { '/b': {} } }).planned(textOf(STATE), undefined, first.facts);
-  assert.deepEqual(
-    next.recipe.state?.store.map(({ mount }) => mount),
-    ['/a', '/b'],
+  const next = await registryWith({}).planned(textOf(STATE), undefined, first.facts);
+  assert.deepEqual(next.recipe.state?.store, first.recipe.state?.store);
+});
+
+test('a new volume that would hide the data is refused until the binding names it', async () => {
+  const { facts } = await registryWith({ Volumes: { '/a': {} } }, OLD).planned(textOf(STATE));
+  const next = (paths: string[], own = '') =>
+    registryWith({ Volumes: Object.fromEntries(paths.map((one) => [one, {}])) }).resolve(
+      textOf(own + STATE),
+      undefined,
+      facts,
+    );
+  assert.match(
+    refusalOf(await next(['/b'])).remedy,
+    /from \/var\/lib\/wiki\/a to \/var\/lib\/wiki\/b\..*--volume \/b$/,
+  );
+  assert.match(refusalOf(await next(['/a', '/a/b'])).remedy, /--volume \/a\/b$/);
+  valueOf(await next(['/a', '/b']));
+  valueOf(
+    await next(['/b'], `fallback.recipe = 'state.store = [{ id = "b", kind = "files", path = "b", mount = "/b" }]'\n`),
   );
 });
 
@@ -140,8 +157,8 @@ test('a ref is a digest of the binding’s repository, unless the binding pins o
 
 test('a binding’s login goes only to its own registry, and an image has no repository', () => {
   const bound = binding(textOf('[registry]\nhost = "ghcr.io"\nuser = "bob"\ntoken = { secret = "t" }')).binding;
-  const users = ['ghcr.io/a/b', 'ghcr.io.example.org/a', 'a/b'].map((image) => registryLogin(bound, image)?.user);
-  assert.deepEqual(users, ['bob', undefined, undefined]);
+  const users = ['ghcr.io/a/b', 'ghcr.io.example.org/a', 'a/b'].map((image) => registryLogin(bound, image));
+  assert.partialDeepStrictEqual(users, [{ user: 'bob' }, 'machine', 'machine']);
   assert.match(faultLines(parseBinding(textOf('push = true'), 'b')).join(), /source.push: it does not go with/);
 });
 
@@ -154,4 +171,10 @@ test('a generated source is staged from its facts alone, and a changed file is r
   assert.ok((await stat(join(stagePaths(stages.path, one).tree, 'start'))).mode & 0o100);
   const changed = { ...facts, files: { ...facts.files, start: '' } };
   assert.equal(refusalOf(await source.stage('wiki', changed, other, signal)).code, 'stage-mismatch');
+});
+
+test('on an agent’s machine the token must be stored, because the daemon reads it too', () => {
+  const login = '[registry]\nhost = "ghcr.io"\nuser = "bob"\ntoken = { secret = "t" }\n[secret.t]\n';
+  const codes = (from: string) => checkBindingForAgent(binding(textOf(login + from))).map(({ code }) => code);
+  assert.deepEqual([codes('file = "/etc/token"'), codes('stored = true')], [['secret-unusable'], []]);
 });

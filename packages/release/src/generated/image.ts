@@ -31,9 +31,10 @@ export async function resolveImage(
   if (!found.ok) return found;
   const [commit, name] = found.value;
   const [repository, digest] = [parseImageName(name)?.repository ?? '', `sha256:${commit}`] as const;
+  const { [FACTS_FILE]: keptText, [GENERATED_RECIPE]: servedRecipe = '' } = served?.files ?? {};
+  const kept = keptText === undefined ? null : (JSON.parse(keptText) as ImageFacts);
   const read = async (): Promise<Outcome<ImageFacts>> => {
-    const kept = served?.commit === commit ? served.files?.[FACTS_FILE] : undefined;
-    if (kept !== undefined) return ok(JSON.parse(kept) as ImageFacts);
+    if (kept !== null && served?.commit === commit) return ok(kept);
     const opened = await port.open(binding, repository, signal);
     const config = opened.ok ? await opened.value.configOf(digest) : opened;
     return config.ok ? ok(imageFactsOf(config.value)) : config;
@@ -41,7 +42,7 @@ export async function resolveImage(
   const facts = await read();
   if (!facts.ok) return facts;
   const image = { name, pinned: `${repository}@${digest}`, facts: facts.value };
-  const completed = imageRecipe(binding, image, served?.files?.[GENERATED_RECIPE]);
+  const completed = imageRecipe(binding, image, { recipe: servedRecipe, volumes: kept?.volumes ?? [] });
   if (!completed.ok) return completed;
   const { recipe, notes } = completed.value;
   const resolved = resolvedOf({ name, recipe, files: { [FACTS_FILE]: JSON.stringify(facts.value) } });

@@ -45,12 +45,7 @@ export interface PlannedDependency {
   /** Set only for a provider outside the fleet. */
   readonly probe?: ExternalProbe;
   /** Set for a `[link.NAME]` of the binding. `capability` is then its name. */
-  readonly link?: PlannedLink;
-}
-
-/** In a container, the link's name and this port lead to the provider's address. */
-export interface PlannedLink {
-  readonly port: number;
+  readonly link?: { readonly port: number };
 }
 
 export type ExternalProbe = { readonly address: Address; readonly timeoutMs: number } & (

@@ -36,8 +36,8 @@ export interface ImageProgram {
   readonly image: string | { readonly artifact: string };
   /** In place of the image's own entrypoint and command. Empty for a task, whose arguments are its whole command. */
   readonly entrypoint?: readonly string[];
-  /** For the pull. Without it, the machine's own logins apply. */
-  readonly login?: { readonly user: string; readonly secret: SecretGrant };
+  /** For the pull. `machine` stands for the logins of the daemon's user. Without any, the pull is anonymous. */
+  readonly login?: { readonly user: string; readonly secret: SecretGrant } | 'machine';
 }
 
 /** The sealed file that a program is started from; `null` for an image that is named by its digest. */

@@ -25,6 +25,8 @@ export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
     nomad: places.includes('nomad'),
     container: places.includes('container'),
     'container-steps': buildsInContainers(runners),
+    'image-source': launch?.program.kind === 'image' && launch.program.login !== undefined,
+    links: launch?.links !== undefined,
     contracts: contracts !== undefined,
     push: source?.origin === PUSHED_ORIGIN,
     // A machine fetches an artifact with a URL by itself.

@@ -9,7 +9,7 @@ import { isLoopback, OWN_NODE, type PlannedDependency } from '../model/graph.ts'
 import type { Plan, SecretGrant } from '../model/plan.ts';
 import { addressOfBinding, declarationOf, externalOf, isRelated } from './declaration.ts';
 import { type Documents, fillDependencies } from './dependency-slots.ts';
-import { checkLinks, linksOf, withLinks } from './links.ts';
+import { admitsLink, checkLinks, linksOf, withLinks } from './links.ts';
 import { compileSecrets } from './secrets.ts';
 
 export interface GraphInputs extends Documents {
@@ -126,6 +126,8 @@ export function stillGrantsDependency(fleet: Fleet, binding: Binding, dependency
   const { capability, provider, address } = dependency;
   const now = bindDependency(fleet, binding, dependency);
   const isSamePlace = now.address?.host === address?.host && now.address?.port === address?.port;
-  if (dependency.link) return isSamePlace && binding.link?.[capability]?.service === provider;
+  const theirs = fleet.bindings.get(provider ?? '')?.binding;
+  const isLinked = binding.link?.[capability]?.service === provider && theirs !== undefined;
+  if (dependency.link) return isSamePlace && isLinked && admitsLink(theirs, binding, capability);
   return isSamePlace && (provider === null || binding.uses?.includes(capability) === true);
 }

@@ -36,8 +36,7 @@ test('a link needs no line in a recipe, and its slots give the route of a servic
   assert.deepEqual(launch.environment['LOG_LEVEL'], { literal: '127.0.0.1:7000' });
 });
 
-test('in a container the slots give the name and port, which must not be its own', () => {
-  const text = `schema = "idunn.recipe/v1"
+const IMAGE = `schema = "idunn.recipe/v1"
 target = "ghostlight"
 health = { kind = "http", path = "/" }
 state = { schema = "notes/1", store = [{ id = "data", kind = "files", path = "data" }] }
@@ -47,10 +46,55 @@ port = 3000
 required_environment = ["LOG_LEVEL"]
 protocol = "http"
 routed = true`;
-  const inContainer = (link: string) => {
-    const own = app(link).document.text.replace(/^\[workload\]\n(?:[^[\n].*\n)*/m, '');
-    return compile(binding(`${own}\n[workload]\ndriver = "container"`), [provider()], text);
+
+const contained = ({ document }: ReturnType<typeof app>, more = '') =>
+  binding(`${document.text.replace(/^\[workload\]\n(?:[^[\n].*\n)*/m, '')}\n[workload]\ndriver = "container"\n${more}`);
+
+test('a dependency becomes a link only where its address led nowhere', () => {
+  const linksFor = (value: string, { network = 'bridge', recipe = IMAGE, edit = (text: string) => text } = {}) => {
+    const own = binding(edit(`uses = ["cache"]\n${app('', value).document.text}`));
+    const text = `${recipe}\n[[dependency]]\nkind = "required"\ncapability = "cache"\nschema = "cache/1"`;
+    const others = [provider(`${ROUTE}capabilities = ["cache"]`)];
+    return valueOf(compile(contained(own, `network = "${network}"`), others, text)).launch.links?.length ?? 0;
   };
+  const address = '{dependency-host:cache}:{dependency-port:cache}';
+  assert.equal(linksFor(address), 1);
+  assert.equal(linksFor('host.containers.internal:{dependency-port:cache}'), 0);
+  assert.equal(linksFor(address, { network: 'none' }), 0);
+  assert.equal(linksFor(address, { network: 'host', recipe: IMAGE.replace('port = 3000', '') }), 0);
+  const recipe = IMAGE.replace('kind = "files", path = "data"', 'kind = "postgres"').replace(
+    '"LOG_LEVEL"',
+    '$&, "URL"',
+  );
+  const edit = (text: string) =>
+    change(
+      change(text, '[state]\n', '[state]\npostgres = { secret = "db" }\n'),
+      'LOG_LEVEL =',
+      'URL = "{state-url:data}"\nLOG_LEVEL =',
+    );
+  assert.equal(linksFor(address, { recipe, edit }), 0);
+});
+
+test('I11: a recipe’s image gets only the binding’s login, and only while the binding has it', () => {
+  const [plain, login] = [
+    contained(app('', 'info')),
+    '[registry]\nhost = "example.org"\nuser = "bob"\ntoken.secret = "t"',
+  ];
+  assert.equal('login' in valueOf(compile(plain, [], IMAGE)).launch.program, false);
+  const withLogin = (text: string) => contained(app('', 'info'), text);
+  const plan = valueOf(compile(withLogin(login), [], IMAGE));
+  const withdrawn = (now: typeof plain) =>
+    withdrawnGrants(plan, fleetOf(now), now, hostFacts()).map(({ field }) => field);
+  assert.deepEqual([login, login.replace('.org', '.net')].map(withLogin).map(withdrawn), [[], ['registry']]);
+});
+
+test('I11: a rollback does not bring back a link to what is now another tenant’s', () => {
+  const fleet = fleetOf(app(), provider(`${ROUTE}tenant = "acme"`));
+  assert.equal(withdrawnGrants(valueOf(compile()), fleet, app(), hostFacts())[0]?.field, 'link');
+});
+
+test('in a container the slots give the name and port, which must not be its own', () => {
+  const inContainer = (link: string) => compile(contained(app(link)), [provider()], IMAGE);
   assert.deepEqual(valueOf(inContainer(LINK)).launch.environment['LOG_LEVEL'], { literal: 'My_cache.1:6379' });
   const same = LINK.replace('6379', '3000');
   assert.match(refusalOf(inContainer(same)).remedy, /Set port = 13000/);

@@ -8,7 +8,7 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { containerOf } from '../model/drivers.ts';
 import { hasOwnNetwork, isLoopback, linkNameOf, type OpenDependency, type PlannedDependency } from '../model/graph.ts';
-import type { LaunchContract, Plan, ProgramLink, SecretGrant } from '../model/plan.ts';
+import type { Plan, ProgramLink, SecretGrant } from '../model/plan.ts';
 import type { Documents } from './dependency-slots.ts';
 
 /** A link asks for no schema, so every release of its service meets it. A service cannot wait for itself. */
@@ -21,6 +21,10 @@ export const linksOf = ({ link = {}, target }: Binding): readonly OpenDependency
     link: { port },
   }));
 
+/** Only the provider's binding lets another tenant's service in (I11). */
+export const admitsLink = ({ tenant, credential = [] }: Binding, from: Binding, name: string): boolean =>
+  tenant === from.tenant || credential.some((one) => one.capability === name && one.targets.includes(from.target));
+
 /** Checks the links against the other bindings. Whether their services have ever run does not matter. */
 export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Documents): readonly ConfigFault[] {
   const { binding, document } = bound;
@@ -29,7 +33,7 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
     const not = (field: string, code: ConfigFault['code'], why: string, remedy: string): ConfigFault[] => [
       { ...faultAt(document, [...at, field], code, `link.${name}: ${why}`), remedy },
     ];
-    const cell = refusedCell('dependencies', placesOfBinding(binding));
+    const cell = refusedCell('links', placesOfBinding(binding));
     if (cell !== null) return cellFaults(cell, document, at, 'feature-not-yet-supported', 'links in a region');
     const theirs = service === binding.target ? binding : fleet.bindings.get(service)?.binding;
     if (theirs === undefined) {
@@ -40,8 +44,7 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
       const why = `${service} is a static site or a service of a region, which cannot be linked to`;
       return not('service', 'invalid-value', why, 'Take the link out, and call it by its domain.');
     }
-    const isInvited = theirs.credential?.some((one) => one.capability === name && one.targets.includes(binding.target));
-    if (theirs.tenant !== binding.tenant && !isInvited) {
+    if (!admitsLink(theirs, binding, name)) {
       const remedy = `Give both the same tenant, or add a [[credential]] for "${binding.target}" to ${service}.`;
       return not('service', 'not-admitted', `${service} has another tenant`, remedy);
     }
@@ -56,14 +59,16 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
   });
 }
 
-/** A dependency on loopback becomes a link where a container asks for its address, which it could not reach. */
-function portOf({ link, address, capability }: PlannedDependency, launch: LaunchContract): number | undefined {
+/**
+ * A dependency on loopback becomes a link where a container asks for its host, which it could not reach. The plan stays
+ * as it is where that address may already lead to the relay of the store's server (P5), or to the app itself.
+ */
+function portOf({ link, address, capability }: PlannedDependency, { launch, state }: Plan): number | undefined {
   if (link !== undefined) return link.port;
-  if (!address || !isLoopback(address.host) || !hasOwnNetwork(launch)) return undefined;
-  const isAsked = ['host', 'port'].some((part) =>
-    JSON.stringify(launch).includes(`"dependency-${part}:${capability}"`),
-  );
-  return isAsked && address.port !== containerOf(launch)?.port ? address.port : undefined;
+  const { network = 'host', port } = containerOf(launch) ?? {};
+  if (!address || !isLoopback(address.host) || ['host', 'none'].includes(network)) return undefined;
+  const isAsked = JSON.stringify(launch).includes(`"dependency-host:${capability}"`);
+  return isAsked && address.port !== port && state?.postgres === undefined ? address.port : undefined;
 }
 
 /** The plan with the links in its launch, and with the passwords with which a container's relay logs in. */
@@ -74,7 +79,7 @@ export function withLinks(
 ): Plan {
   const secrets = new Map(plan.launch.secrets.map((one) => [one.name, one]));
   const links = (plan.graph?.dependencies ?? []).flatMap((dependency): ProgramLink[] => {
-    const [{ capability, provider, address }, port] = [dependency, portOf(dependency, plan.launch)];
+    const [{ capability, provider, address }, port] = [dependency, portOf(dependency, plan)];
     if (port === undefined || address === undefined) return [];
     const { route, source } = fleet.bindings.get(provider ?? '')?.binding ?? {};
     const [server, http] = [source?.server, route && httpOf(route)];

@@ -36,6 +36,8 @@ export const IN_BINDING: readonly Use[] = [
   ['prebuilt', { at: ['prebuilt'], feature: 'prebuilt artifacts' }],
   ['push', { at: ['source', 'push'], when: isNot(false), feature: 'pushed commits' }],
   ['builders', { at: ['source', 'builders', 0], feature: 'builds of other fleets' }],
+  ['image-source', { at: ['source', 'image'], feature: 'ready-made images' }],
+  ['links', { at: ['link'], feature: 'links' }],
   ['tools', { at: ['tools', 0], feature: 'languages that Idunn installs' }],
   ['compiled', { at: ['interpreter', '*', 'compile'], when: isNot(false), feature: 'compiled files' }],
   ['migration', { at: ['state', 'transition'], when: isNot('none'), feature: 'migrations' }],
@@ -105,8 +107,9 @@ export function checkBindingForAgent(
     const message = `a static release on ${node} needs workload.release_root and workload.current_link, as paths there`;
     faults.push(faultAt(document, ['workload'], 'invalid-value', message));
   }
-  for (const { deploy_key: key, token } of [source, ...source.submodule]) {
-    const name = (key ?? token)?.secret;
+  const tokens = [source, ...source.submodule].map(({ deploy_key: key, token }) => key ?? token);
+  for (const reference of [...tokens, source.image === undefined ? undefined : binding.registry?.token]) {
+    const name = reference?.secret;
     if (name === undefined || (secret[name]?.file ?? secret[name]?.command) === undefined) continue;
     const message = `the daemon reads the origin with ${name}, and this is a path on ${node}: make it a stored secret`;
     faults.push(faultAt(document, ['secret', name], 'secret-unusable', message));

@@ -2,7 +2,7 @@ import { digestJson, SERVER_PASSWORD } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isSecretReference, type SecretReference } from '../binding/secrets.ts';
 import type { Plan, SecretGrant } from '../model/plan.ts';
-import { type ImageProgram } from '../model/program.ts';
+import type { ImageProgram } from '../model/program.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { serverStoreOf, type WithServer } from '../model/traits.ts';
 import { parseImageName } from '../package/reference.ts';
@@ -49,11 +49,12 @@ export function sourceOf(binding: Binding, name: string): SecretGrant {
   return { name, command, environment: withoutSecrets(environment), secrets, timeoutMs, ...carried };
 }
 
-/** The binding's login, if it is for the registry of this image. */
+/** The binding's login, if it is for this image's registry. The machine's logins are not for a repository (I11). */
 export function registryLogin(binding: Binding, image: string): ImageProgram['login'] {
-  const { registry } = binding;
-  if (registry === undefined || !parseImageName(image)?.repository.startsWith(`${registry.host}/`)) return undefined;
-  return { user: registry.user, secret: sourceOf(binding, registry.token.secret) };
+  const { registry, source } = binding;
+  if (registry !== undefined && parseImageName(image)?.repository.startsWith(`${registry.host}/`))
+    return { user: registry.user, secret: sourceOf(binding, registry.token.secret) };
+  return source.image === undefined ? undefined : 'machine';
 }
 
 /** Every secret that a binding names anywhere. */
@@ -86,7 +87,9 @@ export const plannedSecrets = ({
   state,
 }: Pick<AnyPlan, 'launch' | 'runners'> & Partial<Pick<Plan, 'state'>>): readonly SecretGrant[] => [
   ...(launch?.secrets ?? []),
-  ...(launch?.program.kind === 'image' && launch.program.login ? [launch.program.login.secret] : []),
+  ...(launch?.program.kind === 'image' && typeof launch.program.login === 'object'
+    ? [launch.program.login.secret]
+    : []),
   ...serverSecret(state),
   ...Object.values(runners).flatMap(({ secrets = [] }) => secrets),
 ];

@@ -9,6 +9,7 @@ export function runsOnWindows(plan: Plan): Outcome<'accepted'> {
   const needs: readonly (readonly [Feature, boolean, string?])[] = [
     ['gated', startKindOf(plan) === 'gated', 'a rehearsal and a gated start, as an unmodified program with state'],
     ['companions', launch.companions !== undefined],
+    ['links', launch.links !== undefined],
     ['jobs', launch.jobs !== undefined],
     ['start-script', launch.becomes !== undefined, 'a start script that ends in exec'],
     ['socket', launch.endpoint?.socket === true],

@@ -18,7 +18,7 @@ import { checkIdentity, compileIdentity } from './identity.ts';
 import { podContractOf } from './managers/kubernetes.ts';
 import { stillGrantsManager } from './managers/managers.ts';
 import { compileRoute } from './route.ts';
-import { sourceOf, stillGrantsSecret } from './secrets.ts';
+import { registryLogin, sourceOf, stillGrantsSecret } from './secrets.ts';
 import { sitePlaces } from './site-places.ts';
 
 /** A field of the binding, whether it still grants what the release uses, and a description of that use. */
@@ -70,6 +70,8 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
   const users = launch.identity?.users.map(({ name, uid }) => `${name} (${uid})`).join(' and ') ?? 'the daemon’s user';
   return [
     ...programsOf(launch).flatMap((program): Grant[] => {
+      if (program.kind === 'image' && typeof program.image === 'string' && typeof program.login === 'object')
+        return [[['registry'], isEqual(program.login, registryLogin(binding, program.image)), 'has another login']];
       if (program.kind !== 'interpreter') return [];
       return program.origin === 'host'
         ? [[['interpreter'], interpreters.some(({ path }) => path === program.path), `runs under ${program.path}`]]

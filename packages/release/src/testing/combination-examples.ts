@@ -158,6 +158,7 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   cpu: { binding: { limits: { cpu_millis: 1_000 } } },
   processes: { binding: { limits: { processes: 64 } } },
   dependencies: { recipe: { ordering: { after: ['db'] } }, binding: { peers: ['db'] } },
+  links: { ...routed(), binding: { ...routed().binding, link: { self: { service: 'web', port: 8080 } } } },
   'loopback-provider': {
     binding: {
       external_capability: [{ name: 'db', schema: 'db/1', endpoint: '127.0.0.1:5432', health: { kind: 'tcp' } }],
@@ -169,6 +170,7 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
     { image: { dockerfile: 'Dockerfile' } },
     { runner: { dockerfile: { kind: 'dockerfile', registries: ['docker.io'] } } },
   ),
+  'image-source': image({}, { source: { ...ONLY_PACKAGE, image: 'web' } }),
   package: { binding: { source: { ...ONLY_PACKAGE, package: 'example.org/web', digest: DIGEST } } },
   prebuilt: { binding: { prebuilt: { upload: true } } },
   push: { binding: { source: { push: true } } },

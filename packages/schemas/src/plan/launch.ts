@@ -45,7 +45,7 @@ export const program = z.discriminatedUnion('kind', [
     kind: z.literal('image'),
     image: z.union([z.string(), z.object({ artifact: z.string() })]),
     entrypoint: z.exactOptional(z.array(z.string())),
-    login: z.exactOptional(z.object({ user: z.string(), secret })),
+    login: z.exactOptional(z.union([z.object({ user: z.string(), secret }), z.literal('machine')])),
   }),
   z.discriminatedUnion('origin', [
     z.object({ ...interpreted, origin: z.literal('host'), path: z.string() }),

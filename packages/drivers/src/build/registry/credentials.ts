@@ -1,8 +1,10 @@
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
-import { isErrno, messageOf } from '@idunn/kernel';
-import { jsonOf } from '@idunn/release';
+import { isErrno, messageOf, type Outcome, ok } from '@idunn/kernel';
+import { bareLine } from '@idunn/kernel/text';
+import { jsonOf, type SecretGrant } from '@idunn/release';
 import { z } from 'zod';
+import { readSecret, type SecretSources } from '../../system/secrets/gather.ts';
 import { RegistryFault } from './fault.ts';
 
 const text = z.string().optional();
@@ -66,6 +68,15 @@ export async function loginFor(repository: string, file: string, isNamed: boolea
   if (stored === undefined) return { basic: null, described: `without a login: ${program} of ${file} gave none` };
   const basic = `Basic ${Buffer.from(`${stored.Username}:${stored.Secret}`).toString('base64')}`;
   return { basic, described: `with the login from ${program}` };
+}
+
+/** A binding's login as `USER:PASSWORD`. A token from a file or a command usually ends in a line break. */
+export async function readLogin(
+  { user, secret }: { readonly user: string; readonly secret: SecretGrant },
+  sources: SecretSources,
+): Promise<Outcome<string>> {
+  const token = await readSecret(secret, sources);
+  return token.ok ? ok(`${user}:${bareLine(token.value).toString()}`) : token;
 }
 
 /** Asked at each login, because such a login expires: ECR's after twelve hours. Empty if the helper fails. */

@@ -5,7 +5,8 @@ import { connect, faultOf, type RegistryAccess } from './connection.ts';
 import { getManifest, listReferrers, putManifest } from './manifests.ts';
 import { configOfImage, digestOfTag } from './read-image.ts';
 
-export { apiHost, loginFor } from './credentials.ts';
+export type { RegistryAccess } from './connection.ts';
+export { apiHost, loginFor, readLogin } from './credentials.ts';
 export { type ImageOrder, type PushedImage, pushImage } from './image.ts';
 export type { LayerFile } from './layer.ts';
 

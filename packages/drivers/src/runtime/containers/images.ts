@@ -26,7 +26,7 @@ export interface ImagesOptions {
   readonly directory: string;
   readonly releaseDirectory: (release: Digest) => string;
   /** `USER:PASSWORD` for the pull of an image; `null` for none. */
-  readonly login?: (reference: string, own: ImageProgram['login']) => Promise<Outcome<string | null>>;
+  readonly login?: (reference: string, own: NonNullable<ImageProgram['login']>) => Promise<Outcome<string | null>>;
 }
 
 export interface SealedImage extends Pick<ContainerImage, 'Id' | 'Config'> {
@@ -74,11 +74,8 @@ export class ReleaseImages {
   async #pull(reference: string, own: ImageProgram['login'], signal: AbortSignal): Promise<Outcome<SealedImage>> {
     const { engine, login } = this.#options;
     // A tag beside the digest is only a comment.
-    const had = await engine.ensureImage(
-      reference.replace(/:[^:/@]+@/, '@'),
-      signal,
-      login && (() => login(reference, own)),
-    );
+    const pinned = reference.replace(/:[^:/@]+@/, '@');
+    const had = await engine.ensureImage(pinned, signal, own && login && (() => login(pinned, own)));
     return had.ok ? ok({ ...had.value, digest: reference.split('@')[1] as Digest }) : had;
   }
 

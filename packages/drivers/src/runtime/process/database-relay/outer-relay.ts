@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { type Destinations, linkSocket } from './destinations.ts';
 import { forwardingTo } from './pipe.ts';
 
@@ -11,18 +11,26 @@ import { forwardingTo } from './pipe.ts';
  */
 const [file = '', path = '', alive = ''] = process.argv.slice(2);
 const LOOK_MS = 1_000;
+/** For each socket. The relay's memory counts against no limit of the program that connects. */
+const CONNECTION_LIMIT = 4_096;
 
 const { host, port, links = [] } = JSON.parse(readFileSync(file, 'utf8')) as Destinations;
 // At a shutdown the program needs its database for its last requests.
 process.on('SIGTERM', () => {});
 setInterval(() => existsSync(file) || process.exit(0), LOOK_MS);
 
-if (port !== undefined) await once(forwardingTo({ host, port }).listen({ path, writableAll: true }), 'listening');
+const open = (server: Server, at: string): Promise<unknown> =>
+  once(
+    Object.assign(server, { maxConnections: CONNECTION_LIMIT }).listen({ path: at, writableAll: true }),
+    'listening',
+  );
+
+if (port !== undefined) await open(forwardingTo({ host, port }), path);
 for (const [index, link] of links.entries()) {
   if (link === null) continue;
   const { address, http } = link;
   const server = http ? (await import('./through-route.ts')).throughRoute(address, http) : forwardingTo(address);
-  await once(server.listen({ path: linkSocket(path, index), writableAll: true }), 'listening');
+  await open(server, linkSocket(path, index));
 }
 await once(createServer((daemon) => daemon.on('error', () => {}).resume()).listen(alive), 'listening');
 console.log('listening');

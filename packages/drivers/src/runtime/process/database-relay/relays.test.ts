@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempDisposable } from 'node:fs/promises';
+import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import type { StartRequest } from '../../supervisor/start-request.ts';
+import type { ProcessFiles } from '../process-files.ts';
 import { redisProgram, startEmptyRedis } from '../rehearsal/empty-redis.ts';
+import { withStandIns } from '../rehearsal/stand-ins.ts';
 import { addressOf } from './addresses.ts';
 import { forwardingTo } from './pipe.ts';
 import { throughRoute } from './through-route.ts';
@@ -60,4 +63,27 @@ test('a request and an upgrade reach a route under its domain and prefix', async
   const client = connect(at);
   client.write('GET /live HTTP/1.1\r\nHost: web\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n');
   assert.equal(await text(client), 'shop.test/api/live websocket');
+});
+
+test('a Redis that cannot protect its directory gets no CONFIG', async () => {
+  await using directory = await mkdtempDisposable(`${tmpdir()}/redis-`);
+  await using stack = new AsyncDisposableStack();
+  const old = `${directory.path}/redis-server`;
+  const script = '#!/bin/sh\ncat > settings\ngrep -q protected-configs settings || echo Ready to accept connections\n';
+  await writeFile(old, script, { mode: 0o755 });
+  assert.equal(await startEmptyRedis(old, { path: `${directory.path}/0.sock` }, { id: 'a', runs: null, stack }), null);
+  assert.match(await readFile(`${directory.path}/settings`, 'utf8'), /command MODULE ""[^]*command CONFIG ""/);
+});
+
+test('P5: on the machine’s loopback a stand-in replaces the live port, and no other digits', async () => {
+  const links = [{ name: 'queue', port: 6_379, address: { host: '127.0.0.1', port: 70 }, server: 'redis' }];
+  const environment = { PORT: '70', URL: 'redis://localhost:70/1', KEY: '70abc' };
+  const reach = { isOffline: false, hasSiblings: true, replacesHosted: false };
+  const order = { role: 'service', files: { directory: '/nowhere' } as ProcessFiles, runs: null, ...reach } as const;
+  const { request } = await withStandIns(
+    { launch: { links }, command: { environment } } as unknown as StartRequest,
+    order,
+  );
+  const port = String(request.forwards?.[0]?.port);
+  assert.deepEqual(request.command.environment, { PORT: port, URL: `redis://localhost:${port}/1`, KEY: '70abc' });
 });

@@ -15,10 +15,13 @@ export const HOSTED_REDIS = { host: '127.0.0.1', port: 6_379 } as const;
 export const NO_REDIS = '127.0.0.63';
 
 const START_MS = 20_000;
-/** It has no port and no file, and lacks the commands by which it would call another server. */
+const without = (...commands: readonly string[]): string[] => commands.map((one) => `rename-command ${one} ""`);
+/** It runs outside the sandbox. So it has no port, and no command that calls a server, loads code or names a file. */
 const SETTINGS = ['port 0', 'save ""', 'maxmemory 256mb', 'unixsocketperm 666'].concat(
-  ['MIGRATE', 'REPLICAOF', 'SLAVEOF'].map((command) => `rename-command ${command} ""`),
+  without('MIGRATE', 'REPLICAOF', 'SLAVEOF', 'MODULE', 'DEBUG'),
 );
+/** The first that it accepts. Before version 7, `CONFIG SET dir` cannot be forbidden alone. */
+const BY_VERSION = [['enable-protected-configs no', 'set-proc-title no'], without('CONFIG')];
 
 /** The program of a linked server; or, until that is installed, any that speaks its protocol. */
 export function redisProgram(server?: NamedServer | null): string | undefined {
@@ -48,20 +51,24 @@ export async function startEmptyRedis(
   { id, runs, stack }: { readonly id: string; readonly runs: RunsAs | null; readonly stack: AsyncDisposableStack },
 ): Promise<string | null> {
   const [file = '', ...words] = [...userWords(runs), program, '-'];
-  // After a crash the sweep finds it by this variable, which Redis would overwrite with its title.
-  const server = spawn(file, words, { cwd: dirname(path), env: { IDUNN_ACTIVATION: id }, stdio: 'pipe' });
-  const ended = once(server, 'close').catch(() => {});
-  stack.defer(async () => void (server.kill('SIGKILL'), await ended));
   const hex = Buffer.from(password ?? '')
     .toString('hex')
     .replaceAll(/../g, '\\x$&');
-  const settings = [...SETTINGS, 'set-proc-title no', `unixsocket ${basename(path)}`, `requirepass "${hex}"`];
-  server.stdin.on('error', () => {}).end(settings.join('\n'));
   let last = 'it printed nothing';
-  for await (last of createInterface({ input: server.stdout, signal: AbortSignal.timeout(START_MS) })) {
-    if (!/ready to accept/i.test(last)) continue;
-    server.stdout.on('data', () => {});
-    return null;
+  for (const more of BY_VERSION) {
+    // After a crash the sweep finds it by this variable, which Redis would overwrite with its title.
+    const server = spawn(file, words, { cwd: dirname(path), env: { IDUNN_ACTIVATION: id }, stdio: 'pipe' });
+    const ended = once(server, 'close').catch(() => {});
+    stack.defer(async () => void (server.kill('SIGKILL'), await ended));
+    const settings = [...SETTINGS, ...more, `unixsocket ${basename(path)}`, `requirepass "${hex}"`];
+    server.stdin.on('error', () => {}).end(settings.join('\n'));
+    const signal = AbortSignal.timeout(START_MS);
+    for await (last of createInterface({ input: server.stdout, signal })) {
+      if (!/ready to accept/i.test(last)) continue;
+      server.stdout.on('data', () => {});
+      return null;
+    }
+    if (signal.aborted) break;
   }
   return last;
 }

@@ -89,12 +89,13 @@ export async function withStandIns<Request extends StartRequest>(
   return { request: changed, hasHostedRedis: program !== undefined, around, called };
 }
 
+/** Only a whole value or an address has the port: a password may begin with its digits. */
 function movedPort(
   environment: StartRequest['command']['environment'],
   from: Pick<Forward, 'host' | 'port'>,
   to: number,
 ) {
-  const old = new RegExp(`(?<=^|${from.host}]?:)${from.port}(?!\\d)`, 'g');
+  const old = new RegExp(`^${from.port}$|(?<=(?:${from.host}]?|localhost):)${from.port}(?!\\d)`, 'g');
   return Object.fromEntries(Object.entries(environment).map(([name, value]) => [name, value.replaceAll(old, `${to}`)]));
 }
 
