@@ -53,7 +53,7 @@ function npmPackage(name: ToolName, asked: string): string {
 }
 
 const searched = z.object({ result: z.object({ pkgs: z.array(z.object({ version: z.string() })) }) });
-const linked = z.object({ subdir: z.string(), fn: z.string(), sha256: z.hex() });
+const linked = z.object({ name: z.string(), version: z.string(), subdir: z.string(), fn: z.string(), sha256: z.hex() });
 const solved = z.object({ actions: z.object({ LINK: z.array(linked) }) });
 const published = z.object({
   dist: z.object({ integrity: z.string().optional() }),
@@ -96,13 +96,17 @@ export async function openInstaller(
     const offered = pkgs.map((one) => one.version);
     const version = chooseVersion(name, asked, offered);
     if (!version.ok) return version;
-    const spec = `${main}==${version.value}`;
-    const answer = await micromamba('create', '--dry-run', '--json', '--prefix', join(work, 'none'), spec, ...more);
-    const packages = solved.parse(JSON.parse(answer)).actions.LINK.map(({ subdir, fn, sha256 }) => ({
+    const solve = (spec: string): Promise<string> =>
+      micromamba('create', '--dry-run', '--json', '--prefix', join(work, 'none'), spec, ...more);
+    // An extension may have been built only for an earlier patch of that version.
+    const answer = await solve(`${main}==${version.value}`).catch(() => solve(`${main}=${asked}`));
+    const { LINK } = solved.parse(JSON.parse(answer)).actions;
+    const packages = LINK.map(({ subdir, fn, sha256 }) => ({
       file: `${subdir}/${fn}`,
       hash: `sha256-${Buffer.from(sha256, 'hex').toString('base64')}`,
     }));
-    return ok({ version: version.value, packages: packages.toSorted((a, b) => (a.file < b.file ? -1 : 1)) });
+    const found = LINK.find((one) => one.name === main)?.version ?? version.value;
+    return ok({ version: found, packages: packages.toSorted((a, b) => (a.file < b.file ? -1 : 1)) });
   }
 
   async function fromNpm(name: ToolName, asked: string, main: string): ReturnType<ToolInstaller['resolve']> {
