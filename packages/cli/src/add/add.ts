@@ -18,6 +18,7 @@ import { openWorkTree } from '../init/work-tree.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
 import { chooseUsers, createUsers } from '../setup/target-users.ts';
+import { whyNotMoved } from './move.ts';
 
 export interface AddOptions extends UpOptions {
   readonly variable?: readonly string[];
@@ -50,8 +51,10 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const tree = opened.ok && opened.value && targetIn(opened.value.recipe) === app ? opened.value : null;
   const secrets = await client.secrets(app);
   if (!secrets.ok) return secrets;
-  const status = await client.status(app);
-  const { admitted, down } = (status.ok && status.value.targets.find(({ target }) => target === app)) || {};
+  const status = await client.status();
+  if (!status.ok) return status;
+  const { targets } = status.value;
+  const { admitted, down } = targets.find(({ target }) => target === app) ?? {};
   const bindings = new Map<string, string>();
   for (const one of (await boundTargets(located.directory)) ?? []) bindings.set(one, (await textAt(fileOf(one))) ?? '');
   const programs = tree && (await readPrograms((name) => environment.variable(name)));
@@ -63,11 +66,13 @@ async function add(context: Context, app: string, named: NamedServer, options: A
     secrets: secrets.value.secrets.flatMap(({ name, version }) => (version ? name : [])),
     variables: options.variable ?? [],
     replace: options.replace === true,
-    isRunning: Boolean(admitted),
+    running: targets.flatMap((one) => (one.admitted ? one.target : [])),
   };
   const chosen = chooseServer(order);
   if (!chosen.ok) return chosen;
   const { target, link, text, moved } = chosen.value;
+  const unsafe = moved && (await whyNotMoved(client, targets, moved));
+  if (unsafe) return unsafe;
   const { title, port: usual, packaged } = SERVERS[named.kind];
   if (packaged !== null && (named.version !== undefined || !(await exists(packaged.path)))) {
     const reason = `${title} comes from the machine’s package, in its version, as ${packaged.path}`;
@@ -101,8 +106,8 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   if (!created.ok) return created;
   // With --json, the output is one document, and the progress goes to standard error.
   const shown = json ? { ...environment, out: environment.err } : environment;
-  if (moved) await takeDown(shown, target, options);
-  const exit = await up(shown, target, { ...options, ...(moved && { newState: true }) });
+  let exit = moved ? await takeDown(shown, target, options) : EXIT.done;
+  if (exit === EXIT.done) exit = await up(shown, target, { ...options, ...(moved && { newState: true }) });
   if (exit === EXIT.going) return answered(exit);
   if (exit !== EXIT.done) {
     const before = bindings.get(target);
@@ -129,7 +134,7 @@ async function add(context: Context, app: string, named: NamedServer, options: A
     ...(moved ? [`It is empty. The old files are in ${moved.from}, until you delete them.`] : []),
   ];
   const next = [
-    ...(moved && SERVERS[named.kind].store ? [`${idunn} restore ${app} --latest`] : []),
+    ...(moved?.owners ?? []).map((owner) => `${idunn} restore ${owner} --latest`),
     ...(isEdited ? [`git add ${RECIPE}`, `git commit -m "Keep the data of ${app} in ${title}"`] : []),
     ...(isEdited || moved || written.includes(fileOf(app))
       ? [`${idunn} up ${app}${pushes}${startsEmpty ? ' --new-state' : ''}`]

@@ -44,7 +44,11 @@ export async function whyNotDeletable(
     return refusal('state-not-deletable', `The binding of ${shared.other} names ${shared.root} as its data directory.`);
   }
   const claim = await host.lease.readClaim(state);
-  if (claim.kind === 'unknown') return refusal('claim-unreadable', `The owner claim: ${claim.because}.`);
+  if (claim.kind === 'unknown') {
+    const server = bindings.get(target)?.binding.secret[serverStoreOf(state)?.secret.name ?? '']?.server;
+    const remedy = `Its database is in ${server}: run idunn up ${server} first, or leave --delete-state out.`;
+    return refusal('claim-unreadable', `The owner claim: ${claim.because}.`, server ? { remedy } : {});
+  }
   if (claim.kind === 'absent' || (claim.value.fleet === id && claim.value.target === target)) return null;
   return refusal('state-not-deletable', `${state.root} belongs to ${claim.value.fleet}/${claim.value.target}.`);
 }

@@ -33,7 +33,7 @@ export async function checkPostgres(
   );
   if (!major.ok) return [bad(major.refusal)];
   const { host, username } = new URL(url.value);
-  const programs = await findPrograms(major.value, 'server');
+  const programs = await findPrograms(major.value, 'server', undefined, state);
   const good = (detail: string): HostCheck => ({ check, verdict: 'good', detail, remedy: null });
   const wide: HostCheck = {
     check,

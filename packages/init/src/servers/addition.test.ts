@@ -17,20 +17,20 @@ const factsOf = (files: Readonly<Record<string, string>>): Facts => ({
 /** Adds a server as the command does, and returns the order that a second run would get. */
 function add(more: Partial<AdditionOrder>) {
   const order: AdditionOrder = {
-    ...{ app: 'shop', kind: 'redis', secrets: [], variables: [], replace: false, isRunning: false },
+    ...{ app: 'shop', kind: 'redis', secrets: [], variables: [], replace: false, running: [] },
     bindings: new Map([['shop', BINDING]]),
     tree: { recipe: RECIPE, facts: factsOf({}) },
     ...more,
   };
   const chosen = chooseServer(order);
   if (!chosen.ok) throw new Error(`${chosen.refusal.reason} ${chosen.refusal.remedy}`);
-  const { target, link, text } = chosen.value;
+  const { target, link, text, moved } = chosen.value;
   const files = addition(order, { ...order, target, link, stateRoot: `/srv/${target}`, port: 7_000 }, '/srv/shop');
   if (!files.ok) throw new Error(files.refusal.reason);
   const { binding, recipe, server } = files.value;
   const bindings = new Map([...order.bindings, ['shop', binding], [target, text ?? server]]);
   const tree = order.tree && { ...order.tree, recipe: recipe ?? '' };
-  return { ...files.value, target, again: { kind: order.kind, bindings, tree } };
+  return { ...files.value, target, moved, again: { kind: order.kind, bindings, tree } };
 }
 
 test('Redis needs no change of the recipe, and each variable keeps its database', () => {
@@ -69,7 +69,11 @@ test('a minor version changes the server, and a major one needs another director
   const { again } = add({ kind: 'postgres', version: '17' });
   assert.match(add({ ...again, version: '17.10' }).again.bindings.get('shop-postgres') ?? '', /"postgres:17.10"/);
   assert.throws(() => add({ ...again, version: '18' }), /must not start.*--replace/);
-  assert.throws(() => add({ ...again, version: '18', replace: true, isRunning: true }), /still runs.*idunn down shop/);
+  assert.throws(() => add({ ...again, version: '18', replace: true, running: ['shop'] }), /still runs.*down shop/);
+  const shared = new Map([...again.bindings, ['blog', '[secret.postgres]\nserver = "shop-postgres"\n']]);
+  const move = { ...again, bindings: shared, version: '18', replace: true };
+  assert.throws(() => add({ ...move, running: ['blog'] }), /blog still runs/);
+  assert.deepEqual(add(move).moved?.owners, ['shop', 'blog']);
   const { bindings } = add({ ...again, version: '18', replace: true }).again;
   assert.match(bindings.get('shop-postgres') ?? '', /"postgres:18"[^]*root = "\/srv\/shop-postgres-18"/);
 });

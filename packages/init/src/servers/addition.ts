@@ -20,7 +20,8 @@ export interface AdditionOrder extends NamedServer {
   readonly variables: readonly string[];
   /** Leave the server that the app has now. */
   readonly replace: boolean;
-  readonly isRunning: boolean;
+  /** The fleet's services that run now. */
+  readonly running: readonly string[];
 }
 
 export interface ChosenServer {
@@ -28,8 +29,8 @@ export interface ChosenServer {
   readonly link: string;
   /** Its binding, in the version that was asked for. `null` for a new server. */
   readonly text: string | null;
-  /** Another major version starts in an empty directory. */
-  readonly moved?: { readonly from: string; readonly to: string };
+  /** Another major version starts in an empty directory. `owners` have a store in the old one. */
+  readonly moved?: { readonly from: string; readonly to: string; readonly owners: readonly string[] };
 }
 
 const at = (text: string | undefined, ...path: readonly string[]): unknown => valueAt(parse(text ?? ''), path);
@@ -37,7 +38,7 @@ const entriesAt = (text: string, key: string): [string, unknown][] => Object.ent
 
 /** The server that the app links to already, or the name of a new one. Throws for a binding that is no TOML. */
 export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
-  const { app, kind, version, bindings, replace, isRunning } = order;
+  const { app, kind, version, bindings, replace, running } = order;
   const binding = bindings.get(app);
   if (binding === undefined) return declined('target-unknown', `no binding has ${app}`, 'Run idunn init first.');
   const isElsewhere = (at(binding, 'node') ?? 'local') !== 'local' || at(binding, 'region') !== undefined;
@@ -60,13 +61,20 @@ export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
   // For MySQL, "8" is any of its major versions. Planning then compares the installed ones.
   const isSame = `${from}.`.startsWith(`${wanted}.`) || wanted.startsWith(`${from}.`);
   if (isSame) return answered({ target, link, text: textOfSections(changed) });
-  if (!replace || isRunning) {
+  const naming = (table: string, key: string): string[] =>
+    [...bindings].flatMap(([name, its]) =>
+      entriesAt(its, table).some(([, one]) => valueAt(one, [key]) === target) ? name : [],
+    );
+  const owners = naming('secret', 'server');
+  const user = [...owners, ...naming('link', 'service')].find((name) => running.includes(name));
+  if (!replace || user !== undefined) {
     const { code, reason, remedy } = otherMajor({ app, target, kind, old: from, wanted });
-    return declined(code, replace ? `${app} still runs on ${target}` : reason, remedy);
+    if (!replace) return declined(code, reason, remedy);
+    return declined(code, `${user} still runs on ${target}`, `Run idunn down ${user}, and this command again.`);
   }
   // Its name, port and password stay, because a restore uses the login that the app's last plan had.
   const root = String(at(text, 'state', 'root'));
-  const moved = { from: root, to: `${root.replace(new RegExp(`-${from}$`), '')}-${wanted}` };
+  const moved = { from: root, to: `${root.replace(new RegExp(`-${from}$`), '')}-${wanted}`, owners };
   return answered({ target, link, text: textOfSections(withKey(changed, 'state', 'root', moved.to, '')), moved });
 }
 

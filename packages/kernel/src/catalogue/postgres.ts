@@ -2,7 +2,7 @@ import { entries, systemRetryable, userFinal } from './entry.ts';
 
 export const postgresErrors = entries({
   'postgres-not-used': userFinal({
-    reason: 'The service has no PostgreSQL store.',
+    reason: 'The service has no PostgreSQL store, or no MySQL store for a dump of MySQL.',
     remedy: 'Run idunn init --postgres in its repository, which shows the lines that the recipe and the binding need.',
   }),
   'postgres-not-set-up': userFinal({
@@ -39,7 +39,7 @@ export const postgresErrors = entries({
     remedy: 'Let that transaction end, and deploy again.',
   }),
   'postgres-empty': userFinal({
-    reason: 'The service has served without a PostgreSQL store, and would now start on an empty database.',
+    reason: 'The service has served without a PostgreSQL or MySQL store, and would now start on an empty database.',
     remedy: 'Bring its data with idunn restore, or start empty with idunn up SERVICE --new-state.',
   }),
   'postgres-unavailable': systemRetryable({

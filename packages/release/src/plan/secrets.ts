@@ -40,9 +40,9 @@ export function sourceOf(binding: Binding, name: string): SecretGrant {
   const table = Object.hasOwn(binding.secret, name) ? binding.secret[name] : undefined;
   const carried = binding.region === undefined ? {} : { carriedFor: binding.target };
   if (table?.file !== undefined) return { name, file: table.file, ...carried };
-  if (table?.server !== undefined) {
-    return { name, storedFor: table.server, storedAs: SERVER_PASSWORD, ...(table.within && { within: table.within }) };
-  }
+  // Only a server's grant sets `within`. A source's token is read before a plan could refuse it (I11).
+  if (table?.server && table.within)
+    return { name, storedFor: table.server, storedAs: SERVER_PASSWORD, within: table.within };
   if (table?.command === undefined) return { name, storedFor: binding.target };
   const { command, environment = {}, timeout_ms: timeoutMs = COMMAND_TIMEOUT_MS } = table;
   const secrets = compileSecrets(binding, environment).flatMap((secret) => ('command' in secret ? [] : [secret]));

@@ -128,8 +128,16 @@ export function boundPostgres(binding: Binding): (StateContract & { readonly pos
 /** Idunn's own URL can open any role, so a program that had it could never be locked out (P1). */
 export function checkServerSecret({ binding, document }: BindingDocument, given: readonly string[]): ConfigFault[] {
   const server = serverStoreOf(binding.state);
-  if (server === undefined || !given.includes(server.secret)) return [];
-  const { kind, secret: name } = server;
+  if (server === undefined) return [];
+  // A server of the fleet has one password, which another secret or a link can name too.
+  const [{ kind, secret }, home] = [server, binding.secret[server.secret]?.server];
+  const slots = Object.values(binding.environment).flatMap(slotsOfVariable);
+  const name =
+    given.find((one) => one === secret || (home && binding.secret[one]?.server === home)) ??
+    Object.entries(binding.link ?? {})
+      .flatMap(([link, { service }]) => (service === home ? `dependency-secret:${link}` : []))
+      .find((slot) => slots.includes(slot));
+  if (name === undefined) return [];
   const message = `the secret "${name}" is Idunn's own login, and no program may get it: use "{state-url:ID}" instead`;
   return [faultAt(document, ['state', kind], 'invalid-value', message)];
 }

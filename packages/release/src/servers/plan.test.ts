@@ -5,6 +5,7 @@ import { generate } from '../generated/generate.ts';
 import type { PinnedTool } from '../model/plan.ts';
 import { compilePlan } from '../plan/compile.ts';
 import { sourceOf } from '../plan/secrets.ts';
+import { checkServerSecret } from '../plan/server-store.ts';
 import * as documents from '../testing/documents.ts';
 import { withServerLogins } from './logins.ts';
 import { checkServerUse, whyOtherMajor } from './plan.ts';
@@ -74,7 +75,25 @@ test('a secret has Idunn’s login only if the server’s binding gives the app 
   assert.deepEqual(checkServerUse(granted, hostFacts()), []);
   for (const text of [serverText('postgres'), serverText('redis', GRANT)]) {
     assert.equal(checkServerUse(beside(text), hostFacts())[0]?.code, 'not-admitted');
+    assert.deepEqual(sourceOf(beside(text).binding, 'postgres'), { name: 'postgres', storedFor: 'ghostlight' });
   }
+});
+
+test('no program gets the password of its store’s server under another name', () => {
+  const why = (variable: string, given: readonly string[] = []) => {
+    const app = binding(`schema = "idunn.binding/v1"
+target = "shop"
+source = { origin = "/srv/shop", ref = "refs/heads/main", minimum_revision = "${'0'.repeat(40)}" }
+state = { root = "/srv/data", postgres = { secret = "postgres" } }
+secret = { postgres = { server = "db" }, admin = { server = "db" }, other = { server = "reports" } }
+link = { db = { service = "db", port = 5432 }, cache = { service = "cache", port = 6379 } }
+environment = { URL = "${variable}" }
+endpoint = {}`);
+    return checkServerSecret(app, given).length;
+  };
+  assert.equal(why('{dependency-secret:cache}', ['other']), 0);
+  assert.equal(why('x://idunn:{dependency-secret:db}@db'), 1);
+  assert.equal(why('', ['admin']), 1);
 });
 
 test('only another major version is refused', () => {

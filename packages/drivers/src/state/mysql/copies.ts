@@ -108,7 +108,9 @@ export async function withLoadedDump<T>(
   if (neededBytes > freeBytes)
     return refused(refusal('backup-no-space', `Its database needs about ${neededBytes} bytes; ${freeBytes} are free.`));
   await using undo = new AsyncDisposableStack();
-  const { db, fill } = await emptyCopy(source, likeness, { places, undo, signal });
+  const copy = await emptyCopy(source, likeness, { places, undo, signal }).then(ok, (why) => copyFailed(why, signal));
+  if (!copy.ok) return copy;
+  const { db, fill } = copy.value;
   const access = await fill(file === null ? [] : [createReadStream(file)]).then(ok, (error: unknown) => {
     const code = hasErrno(error, ...NO_ROOM) ? 'backup-no-space' : 'backup-damaged';
     return refused(refusal(code, `Its database does not load: ${messageOf(error)}.`));

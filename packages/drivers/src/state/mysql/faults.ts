@@ -9,6 +9,11 @@ const KNOWN: readonly (readonly [RegExp, string])[] = [
     'The service’s login owns only its database. Leave DEFINER and SET GLOBAL out.',
   ],
   [/Unknown collation/, 'MySQL and MariaDB have different collations. Use the server that the data was made for.'],
+  [
+    /\.(?:database-copies|pg)\/.*(?:errno:? 13|Permission denied)/,
+    'AppArmor may keep mysqld out of that directory, as on Ubuntu. Add the line "/**/.{database-copies,pg}/** rwk," ' +
+      'to /etc/apparmor.d/local/usr.sbin.mysqld, and run sudo apparmor_parser -r /etc/apparmor.d/usr.sbin.mysqld.',
+  ],
   [/max_allowed_packet/, 'Raise max_allowed_packet on the server.'],
 ];
 

@@ -1,8 +1,8 @@
 import { realpath } from 'node:fs/promises';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { runProgram } from '@idunn/kernel/postgres';
+import { installedServers } from '../../system/installed-servers.ts';
 import type { Session } from '../server/session.ts';
-import { mysqlDirectories } from './directories.ts';
 import { type MysqlAddress, tlsModeOf } from './url.ts';
 
 /** A product and its series, such as 10.11. */
@@ -16,6 +16,8 @@ export interface MysqlProgram extends MysqlVersion {
   readonly file: string;
 }
 
+/** A package's server is often outside a user's `PATH`. */
+const USUAL = ['/usr/bin', '/usr/sbin', '/usr/libexec', '/usr/local/bin', '/usr/local/mysql/bin'];
 const NAMES = {
   MySQL: { server: 'mysqld', dump: 'mysqldump', client: 'mysql' },
   MariaDB: { server: 'mariadbd', dump: 'mariadb-dump', client: 'mariadb' },
@@ -48,7 +50,8 @@ export async function findMysqlProgram(
   path: string | undefined,
 ): Promise<Outcome<MysqlProgram>> {
   const name = NAMES[wanted.product][role];
-  const links = (await mysqlDirectories(path)).flatMap((directory) => findProgram(name, directory) ?? []);
+  const places = [...installedServers('mysql'), ...(path ?? '').split(':'), ...USUAL];
+  const links = places.flatMap((directory) => (directory && findProgram(name, directory)) || []);
   const others: MysqlProgram[] = [];
   for (const file of new Set(await Promise.all(links.map((link) => realpath(link))))) {
     const output = await runProgram(file, ['--no-defaults', '--version'], { deadlineMs: 30_000 }).catch(() => '');

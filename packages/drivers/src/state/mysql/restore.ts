@@ -50,7 +50,7 @@ export const loadingOf = (access: MysqlAccess, state: StateContract, id: string)
     access.apart(state, async (db): Promise<Outcome<readonly string[]>> => {
       const row = await ensureRow(db);
       if (!row.ok) return row;
-      await dropSides(db, ['incoming']);
+      await dropIncoming(db);
       try {
         const open = file === null ? null : await openMysqlDump(file);
         if (file !== null && open === null) throw new Error('it is no dump of MySQL or MariaDB');

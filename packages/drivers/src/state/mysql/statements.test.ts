@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
+import { remedyFor } from './faults.ts';
 import { stepOf } from './script.ts';
 import { statementsOf } from './statements.ts';
 import { parseAdminUrl } from './url.ts';
@@ -50,6 +51,12 @@ test('a definer and a trigger’s database are left out, and the same words in a
     'DROP DATABASE x',
   ])
     assert.deepEqual(stepOf(line), { kind: 'skip' });
+});
+
+test('a temporary server that may not make its directory is told of AppArmor', () => {
+  const denied = (path: string) => `mysqld: Can't create directory '${path}' (OS errno 13 - Permission denied)`;
+  assert.match(remedyFor(denied('/srv/fleet/.database-copies/1/data/')) ?? '', /apparmor_parser/);
+  assert.equal(remedyFor(denied('/srv/shop/uploads/')), null);
 });
 
 test('a URL that may ask for TLS in other words is refused', () => {

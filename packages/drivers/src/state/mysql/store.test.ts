@@ -125,6 +125,8 @@ for (const version of TESTED_MYSQL) {
           );
         });
         isCut = must(cut);
+        // Another load must not take the tables of a restore that has committed.
+        if (steps === 0) must(await loadingOf(access, state, 'other').load(null, t.signal));
         assert.equal(must(await restoreOf(access, state, id).isSwapped()), true);
         assert.deepEqual(must(await restoreOf(access, state, id).finish(false)), []);
         assert.deepEqual(await mysqlAt(await shop.serve(), CONTENT), content, `after ${steps} steps`);

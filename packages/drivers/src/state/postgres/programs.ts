@@ -3,6 +3,7 @@ import { readdir, realpath } from 'node:fs/promises';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { runProgram } from '@idunn/kernel/postgres';
+import type { StateContract } from '@idunn/release';
 import { installedServers } from '../../system/installed-servers.ts';
 import type { Session } from './port.ts';
 
@@ -33,9 +34,20 @@ export async function majorOf(session: Session): Promise<number> {
  * Finds the programs for a server of this major version. A `server` must have that version, to behave the same. As a
  * `client`, the next newer one will do. Each use looks again, so that a later installation is noticed.
  */
-export async function findPrograms(major: number, need: Need, path?: string): Promise<Outcome<Programs>> {
+export async function findPrograms(
+  major: number,
+  need: Need,
+  path?: string,
+  state?: StateContract,
+): Promise<Outcome<Programs>> {
   const installed = await installedPrograms(need, path);
-  const found = installed.find((one) => (need === 'server' ? one.major === major : one.major >= major));
+  const fitting = installed.filter((one) => (need === 'server' ? one.major === major : one.major >= major));
+  // A server that Idunn does not run may have extensions that only the machine's packages bring.
+  const isForeign = state?.postgres !== undefined && !('within' in state.postgres.secret);
+  const own = isForeign
+    ? await Promise.all(installedServers('postgres').map((bin) => realpath(bin).catch(() => bin)))
+    : [];
+  const found = fitting.find(({ directory }) => !own.includes(directory)) ?? fitting[0];
   if (found !== undefined) return ok(found);
   const others = [...new Set(installed.map((one) => one.major))].join(' and ');
   const reason = `This machine lacks the ${need} programs of PostgreSQL ${major}${others && `; it has ${others}`}.`;

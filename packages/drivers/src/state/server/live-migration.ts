@@ -44,7 +44,8 @@ export function liveMigrationOf(grant: MigrationGrant, directory: string, login:
     async explain(end) {
       if (end.outcome === 'succeeded') return end;
       const left = await remains().catch((error: unknown) => unread(`${messageOf(error)}.`));
-      return { ...end, detail: [end.detail, left, ...((await login.advice?.(end.detail)) ?? [])].join('\n') };
+      const advice = await login.advice?.(end.detail).catch(() => []);
+      return { ...end, detail: [end.detail, left, ...(advice ?? [])].join('\n') };
     },
     forget: () => unlinkIfThere(file),
   };

@@ -44,7 +44,7 @@ export async function sourceOf(
   const url = await servers.adminUrl(state, database);
   if (!url.ok) return url;
   const server = await inSession(admin.value, (session) => surveyServer(session, database), LIVE_SESSION);
-  const programs = await findPrograms(server.major, 'server', path);
+  const programs = await findPrograms(server.major, 'server', path, state);
   if (!programs.ok) return programs;
   const contents = server.exists
     ? await inSession(url.value, surveyContents, LIVE_SESSION)
