@@ -82,8 +82,11 @@ export function envFileOf(
     const hidden = mark(name, Buffer.from(plain).toString('hex')) + (unset ? unsetMark(name) : '');
     own.set(name, isTracked || plain === '' ? value : hidden);
   };
-  if (isRaw) for (const [, name = '', value = ''] of text.matchAll(/^[ \t]*([^\s#=]+)=(.*)/gm)) put(name, value);
-  for (let at = 0; !isRaw && text.slice(at).trim() !== ''; at = ASSIGNMENT.lastIndex) {
+  if (isRaw) {
+    for (const [, name = '', value = ''] of text.matchAll(/^[ \t]*([^\s#=]+)=(.*)/gm)) put(name, value);
+    return own;
+  }
+  for (let at = 0; text.slice(at).trim() !== ''; at = ASSIGNMENT.lastIndex) {
     ASSIGNMENT.lastIndex = at;
     const [whole = '', name, double, single, bare] = ASSIGNMENT.exec(text) ?? [];
     const line = (): number => text.slice(0, at + text.slice(at).search(/\S/)).split('\n').length;

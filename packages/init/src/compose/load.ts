@@ -130,7 +130,7 @@ function documentOf(file: string, { read, variables }: Scope) {
     Scalar(place, node) {
       // As a number, a long id or the version 1.10 would change.
       if (place === 'key' || node.value === null) return;
-      const written = typeof node.value === 'number' ? node.source : String(node.value);
+      const written = typeof node.value === 'number' ? node.source : node.toString();
       node.value = interpolate(written ?? '', variables);
     },
   });

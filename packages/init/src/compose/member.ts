@@ -54,7 +54,7 @@ export function memberOf(
     partOf: isApp ? undefined : app,
     dockerfile,
     environment: new Map([...further, ...service.environment]) as ComposeService['environment'],
-    port: (portsOf(service, callers)[0] ?? dockerfile?.image?.ports[0]?.value) as number | undefined,
+    port: portsOf(service, callers)[0] ?? dockerfile?.image?.ports[0]?.value,
     isContainer: true as boolean,
   };
 }
@@ -98,17 +98,19 @@ export function proposalOf(member: ComposeMember, facts: Facts, file: string, wi
   const place = port === undefined ? 'its image’s port' : `port ${port}`;
   const name = `${service.name} becomes ${target}`;
   return {
-    ...{
-      kind: 'dockerfile',
-      name: target,
-      target,
-      steps: [],
-      artifacts: [],
-      several: null,
-      brought: null,
-      processes: [],
-    },
-    ...{ schema: `${target}/1`, capabilities: [], variables: [], open: [], singleProcess: false },
+    kind: 'dockerfile',
+    name: target,
+    target,
+    steps: [],
+    artifacts: [],
+    several: null,
+    brought: null,
+    processes: [],
+    schema: `${target}/1`,
+    capabilities: [],
+    variables: [],
+    open: [],
+    singleProcess: false,
     service: IN_IMAGE,
     image: {
       dockerfile: dockerfile?.path ?? '',

@@ -27,6 +27,7 @@ export type ComposeService = Readonly<ReturnType<typeof serviceOf>>;
 export const tableOf = (value: unknown): ComposeTable => (isTable(value) ? value : {});
 export const listed = (value: unknown): readonly unknown[] => [value ?? []].flat();
 const textOf = (value: unknown): string => valueOf(typeof value === 'string' ? value : '').text;
+const spelled = (value: unknown): string => (isTable(value) ? JSON.stringify(value) : String(value));
 
 /** `[A=b, C]` as `{ A: b, C: null }`. */
 const pairs = (value: unknown, bare: unknown = null): ComposeTable =>
@@ -94,7 +95,7 @@ const splitWords = (line: string): readonly string[] =>
   expandWords(line.replaceAll('$', '\uE003'), new Map()).map((word) => word.replaceAll('\uE003', '$'));
 
 const valuesOf = (table: unknown): ComposeValues =>
-  new Map(Object.entries(tableOf(table)).map(([name, one]) => [name, valueOf(String(one ?? unsetMark(name)))]));
+  new Map(Object.entries(tableOf(table)).map(([name, one]) => [name, valueOf(spelled(one ?? unsetMark(name)))]));
 
 /** `service` is in the long form. Throws if a key has the wrong shape. */
 export function serviceOf(name: string, service: ComposeTable) {
@@ -110,8 +111,8 @@ export function serviceOf(name: string, service: ComposeTable) {
     name,
     /** The names by which the others reach it. */
     hosts: [...new Set([name, ...[container_name, hostname, ...aliases].map(textOf)])].filter((one) => one !== ''),
-    aliases: [container_name, ...aliases].flatMap((one) => (one ? (settled(valueOf(String(one))) ?? []) : [])),
-    image: image === undefined ? undefined : valueOf(String(image)),
+    aliases: [container_name, ...aliases].flatMap((one) => (one ? (settled(valueOf(spelled(one))) ?? []) : [])),
+    image: image === undefined ? undefined : valueOf(spelled(image)),
     build:
       build === undefined
         ? undefined

@@ -185,7 +185,7 @@ function memberGaps(
 ): readonly Doubt[] {
   const groups = members.map(({ service, tasks }) => [service, ...tasks]);
   const mounts = [...groups, ...servers.map(({ service }) => [service])].flatMap((group) =>
-    group.flatMap((one) => one.mounts).map((mount) => ({ name: group[0]?.name, mount })),
+    group.flatMap((one) => one.mounts).map((mount) => ({ name: group[0]?.name ?? '', mount })),
   );
   const shared = mounts.flatMap(({ name, mount }) => {
     const within = ({ source }: ComposeMount): boolean =>

@@ -89,7 +89,9 @@ export function withVariables(
       gap(`${member.service.name} ${what} ${same.map(([, name]) => name).join(', ')}`, remedy, kind === 'odd'),
     );
   }
-  const servers = clients.filter(({ isAdmitted }) => isAdmitted).map(({ server: { service: _, ...wanted } }) => wanted);
+  const servers = clients
+    .filter(({ isAdmitted }) => isAdmitted)
+    .map(({ server: { service: _service, ...wanted } }) => wanted);
   const stored = Object.keys(secrets).join(', ');
   return {
     ...proposal,

@@ -90,9 +90,10 @@ const environmentOf = ({ clear, secret }: z.infer<typeof variables>) =>
 function accessoryOf(name: string, container: string, written: z.infer<typeof accessory>) {
   const { service, cmd, port, env, files, directories, volumes, options, ...rest } = written;
   const mounts = (all: unknown, lead: string, mode = '') =>
-    listed(all).map((one) =>
-      `${lead}${isTable(one) ? `${one['local']}:${one['remote']}` : one}${mode}`.replace(/^\.\/\//, '/'),
-    );
+    listed(all).map((one) => {
+      const paths = isTable(one) ? [one['local'], one['remote']] : [one];
+      return `${lead}${paths.map(String).join(':')}${mode}`.replace(/^\.\/\//, '/');
+    });
   const keys = Object.entries({ ...tableOf(options), ...rest }).filter(([key]) => !/^(?:host|role|tag)s?$/.test(key));
   const whole = {
     ...Object.fromEntries(keys.map(([key, value]) => [key.replaceAll('-', '_'), value])),

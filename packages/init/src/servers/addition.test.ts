@@ -9,15 +9,28 @@ const BINDING = 'target = "shop"\n\n# mine\n[environment]\nPORT = "{endpoint-por
 const RECIPE = 'target = "shop"\n\n[service]\nrequired_environment = ["PORT"]\n';
 
 const factsOf = (files: Readonly<Record<string, string>>): Facts => ({
-  ...{ repository: '/srv/app', prefix: '', commit: '0'.repeat(40), ref: 'refs/heads/main', remote: null },
-  ...{ tracked: Object.keys(files), untracked: [], programs: {}, network: [], controlGroups: true },
+  repository: '/srv/app',
+  prefix: '',
+  commit: '0'.repeat(40),
+  ref: 'refs/heads/main',
+  remote: null,
+  tracked: Object.keys(files),
+  untracked: [],
+  programs: {},
+  network: [],
+  controlGroups: true,
   texts: Object.entries(files).map(([path, text]) => ({ path, text })),
 });
 
 /** Adds a server as the command does, and returns the order that a second run would get. */
 function add(more: Partial<AdditionOrder>) {
   const order: AdditionOrder = {
-    ...{ app: 'shop', kind: 'redis', secrets: [], variables: [], replace: false, running: [] },
+    app: 'shop',
+    kind: 'redis',
+    secrets: [],
+    variables: [],
+    replace: false,
+    running: [],
     bindings: new Map([['shop', BINDING]]),
     tree: { recipe: RECIPE, facts: factsOf({}) },
     ...more,

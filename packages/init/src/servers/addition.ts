@@ -118,7 +118,8 @@ export function addition(order: AdditionOrder, wanted: WantedServer, stateRoot: 
   const variables = Object.entries<string>({ ...found, ...Object.fromEntries(given) }).map(
     ([name, value]) => [name, store === null ? value : value.replaceAll(':db}', `:${id}}`)] as const,
   );
-  const secret = store === null ? undefined : String(at(before, 'state', store, 'secret') ?? store);
+  const named = store === null ? undefined : at(before, 'state', store, 'secret');
+  const secret = typeof named === 'string' ? named : (store ?? undefined);
   const isLinked = (name: unknown): boolean => name === undefined || name === target;
   const table = secret === undefined ? undefined : at(before, 'secret', secret);
   const taken = [

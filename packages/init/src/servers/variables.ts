@@ -25,7 +25,10 @@ export function serverValue(kind: ServerKind, link: string, name: string, exampl
 /** The variables from which the sources or the deployment files take the address of such a server. */
 export function serverVariables(facts: Facts, kind: ServerKind, link: string): Variables {
   const { store } = SERVERS[kind];
-  if (store === 'postgres') return Object.fromEntries(loginsOf(facts).map(({ name, value }) => [name, String(value)]));
+  if (store === 'postgres')
+    return Object.fromEntries(
+      loginsOf(facts).flatMap(({ name, value }) => (typeof value === 'string' ? [[name, value]] : [])),
+    );
   const declared = declaredOf(facts).variables.map(({ name, written }) => ({ name, fallback: written }));
   const named = [...readVariables(facts), ...declared].filter(({ name, fallback }) => {
     if (name.includes('TEST')) return false;
