@@ -36,7 +36,9 @@ chmod 700 /data
 exec setpriv --reuid=www --regid=www --init-groups "$@"
 `;
 const image = (config: object, files = {}): ImageOptions => ({
-  programs: ['perl', 'chown', 'chmod', 'setpriv', 'id', 'sleep', 'touch', 'test'].map((name) => `/usr/bin/${name}`),
+  programs: ['perl', 'cat', 'chown', 'chmod', 'setpriv', 'id', 'sleep', 'touch', 'test'].map(
+    (name) => `/usr/bin/${name}`,
+  ),
   files: {
     '/usr/bin/app': APP,
     '/entrypoint': ENTRYPOINT,
@@ -136,7 +138,6 @@ test('Podman maps the root of an image, and backups keep its owners', { skip: NO
   await until(() => owner('worked', GAMES).catch(() => null), Boolean);
   assert.match(await said('logs', 'ghostlight'), /listening as 33/);
   assert.match(await said('exec', 'ghostlight', '--', 'id'), /uid=0\(root\)/);
-  assert.match(await said('try', 'ghostlight'), /\b200\b|answer/);
 
   await fleet.commit({ 'README.md': 'A second release is rehearsed on a copy.' });
   await up();
@@ -149,7 +150,7 @@ test('Podman maps the root of an image, and backups keep its owners', { skip: NO
   await up();
   assert.deepEqual(await owners(MAN), asMade);
   await chown(join(state, 'data/note'), MAN, MAN);
-  await said('restore', 'ghostlight', '--from', backup, '--confirm', 'ghostlight');
+  await said('restore', 'ghostlight', '--from', backup);
   await until(
     () => ask().catch(() => ''),
     (text) => text.startsWith('33'),
@@ -164,6 +165,12 @@ test('Podman maps the root of an image, and backups keep its owners', { skip: NO
   await up();
   assert.equal(await ask('later'), '33 /var/www 1');
   assert.match(await owner('note', MAN), /^33:33:/);
+});
+
+test('a trial starts an image as root, and as the first process', { skip: NO_PODMAN }, async (t) => {
+  const { fleet, said, commit } = await serviceOn(t, () => startPodman(t));
+  await commit(AS_ROOT);
+  assert.match(await said('try', '--repository', fleet.repository), /ghostlight works/);
 });
 
 test('Docker runs an image as root only after --allow-root', { skip: NO_DOCKER }, async (t) => {

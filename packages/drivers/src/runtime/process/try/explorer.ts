@@ -28,7 +28,8 @@ const programs = orders.companions.map((one, index) => ({ ...one, ...trial.roles
 const runs: ObservedRun[] = [];
 
 const seenByDecoys = await openDecoys([givenPort], () => runs.at(-1)?.name ?? '');
-const notTheApps = listeningSockets().map(({ port }) => port);
+// As the first process, the app may listen already.
+const notTheApps = listeningSockets().flatMap(({ port }) => (isBeside && port === givenPort ? [] : port));
 const listening = () => listeningSockets().filter(({ port }) => !notTheApps.includes(port));
 const listWritten = watchWrites(trial.places, performance.timeOrigin, [dirname(orders.result)]);
 

@@ -28,7 +28,8 @@ export function watchWrites(places: ExplorationOrders['places'], sinceMs: number
     for (const directory of directories) {
       for (const entry of entriesOf(directory)) {
         const path = join(directory, entry.name);
-        if (mounts.has(path)) continue;
+        // An image's entry script writes its settings anew at each start.
+        if (mounts.has(path) || path === '/etc') continue;
         if (left-- === 0) return;
         if (entry.isDirectory()) directories.push(path);
         yield [path, entry];

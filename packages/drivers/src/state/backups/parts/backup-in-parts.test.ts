@@ -8,6 +8,7 @@ import { must } from '@idunn/authority/testing';
 import { removeTree } from '@idunn/kernel/ownership';
 import { asProgram, cipherText } from '@idunn/kernel/testing';
 import * as fc from 'fast-check';
+import { firstIdOf, RESTING } from '../../../system/user/id-range.ts';
 import { backUpFor, prepareFor } from '../before-migration.ts';
 import { countUnpacked, whyCountsDiffer } from '../counts.ts';
 import { hasOwnName, listBackups, removeBackup } from '../directory.ts';
@@ -250,4 +251,24 @@ test('a name that is not UTF-8 still refuses the backup, and leaves none', async
   assert.equal(taken.ok || taken.refusal.code, 'migration-backup-incomplete');
   const { backups, unreadable } = await listBackups(site.top, site.plan.target);
   assert.deepEqual([backups, unreadable], [[], []]);
+});
+
+const NOT_ROOT = process.geteuid?.() !== 0 && 'only root changes owners';
+
+test('parts keep a container’s owners, and a new owner is a change', { skip: NOT_ROOT }, async (t) => {
+  const site = deployed(t);
+  const identity = { users: [{ name: 'games', uid: 5 }], group: { name: 'games', gid: 60 } };
+  Object.assign(site.plan.launch, { identity, manager: { driver: 'container', root: 'mapped' } });
+  const own = (path: string, id: number) =>
+    fs.chownSync(join(site.uploads, path), firstIdOf(5) + id, firstIdOf(5) + id);
+  for (const path of ['a/1', 'a/2', 'b']) own(path, 33);
+  await site.prepare();
+  own('a/2', 44);
+  await site.prepare();
+  const { file } = await site.backUp();
+  assert.ok(!changesIn(file).includes('uploads/a/1'));
+  const to = join(site.top, 'unpacked');
+  must(await unpack(file, to, site.plan.state));
+  const owners = ['a/1', 'a/2', 'b'].map((path) => fs.statSync(join(to, 'uploads', path)).uid - RESTING);
+  assert.deepEqual(owners, [33, 44, 33]);
 });
