@@ -2,7 +2,20 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { run } from '../run.ts';
-import { stage } from '../testing/stage.ts';
+import { RECEIPT, stage, stream } from '../testing/stage.ts';
+
+const REMOVED = {
+  event: 'outcome',
+  at: '2026-11-30T00:00:01.500Z',
+  target: 'shop',
+  transaction: 'tx-1',
+  outcome: 'done',
+  incarnation: null,
+  revision: null,
+  durationMs: 1,
+  requests: { held: 0, failed: 0, longestHoldMs: 0 },
+  refusal: null,
+};
 
 test('a place that cannot take the backup is refused before the target is stopped', async (t) => {
   const answers: Record<string, unknown> = {};
@@ -55,5 +68,32 @@ test('without a backup option, a script deletes only a state on an agent, and Ct
       asked.some(({ what }) => what.startsWith('POST')),
       removes,
     );
+  }
+});
+
+test('a server’s data is deleted without a backup only after that of its app’s database was offered', async (t) => {
+  for (const [kind, ofApp, isDeleted] of [
+    ['postgres', { database: 'shop', server: 'postgres' }, true],
+    ['postgres', {}, false],
+    ['redis', { database: 'shop', server: 'postgres' }, false],
+  ] as const) {
+    const targets = [
+      { target: 'shop', parts: [{ target: 'server', server: kind }] },
+      { target: 'server', partOf: 'shop', admitted: {} },
+    ];
+    const status = { schema: 'idunn.status/v1', targets, faults: [] };
+    const removal = { schema: 'idunn.removal/v1', target: 'shop', deleteState: true, stores: [], leaves: [] };
+    const { environment, asked, err } = await stage(t, {
+      'GET /v1/status': status,
+      'GET /v1/status?target=shop': status,
+      'GET /v1/targets/shop/removal?deleteState=false': { ...removal, ...ofApp },
+      'GET /v1/targets/shop/removal?deleteState=true': removal,
+      'GET /v1/targets/server/removal?deleteState=true': { ...removal, target: 'server', stores: ['/srv/server'] },
+      'POST /v1/commands': RECEIPT,
+      'GET /v1/events?transaction=tx-1': stream({ data: REMOVED }),
+    });
+    await run(environment(['remove', 'shop', '--confirm', 'shop', '--with-parts', '--delete-state']));
+    const removed = asked.flatMap(({ body }) => Object(body).target ?? []);
+    assert.deepEqual(removed, isDeleted ? ['shop', 'server'] : ['shop'], err.join(''));
   }
 });

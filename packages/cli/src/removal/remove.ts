@@ -1,5 +1,5 @@
 import type { Removal } from '@idunn/client';
-import { refusal } from '@idunn/kernel';
+import { parseServer, refusal, SERVERS } from '@idunn/kernel';
 import { type AppPart, readParts } from '../apps/members.ts';
 import { takeBackup } from '../backups/backup.ts';
 import { isOnAgent, whyNoPlace } from '../backups/backup-place.ts';
@@ -64,11 +64,14 @@ async function removeWithParts(
     const { runBatch } = await import('../batches/batch.ts');
     return runBatch(context, { kind: 'down', title: `down the parts of ${app}`, targets }, next('parts'));
   };
+  const before = await context.client.removal(app, { deleteState: false });
   let exit = await removeOne(context, app, { ...options, operationId, detach: false }, stopSiblings);
   for (const { target, server } of [...siblings, ...parts.filter((part) => !siblings.includes(part))]) {
     if (exit !== EXIT.done) break;
-    // A server's data is in the backup of the app.
-    const backup = server === undefined ? backupTo !== undefined && { backup: true } : { backup: false };
+    // The app's database was just offered a backup. A queue was not, nor the database of an app removed earlier.
+    const named = parseServer(server);
+    const isSettled = named !== null && before.ok && SERVERS[named.kind].store === before.value.server;
+    const backup = isSettled ? { backup: false } : backupTo !== undefined && { backup: true };
     exit = await removeOne(context, target, { ...next(target), confirm: target, ...backup });
   }
   return exit;
@@ -127,7 +130,7 @@ async function wantsBackup(
     environment.err.write(`Deleting the state of ${target} without a backup, because --backup was not given.\n`);
     return false;
   }
-  const answer = await environment.ask(`Back up its state first? ${deleteState ? '[Y/n]' : '[y/N]'} `);
+  const answer = await environment.ask(`Back up ${target}’s state first? ${deleteState ? '[Y/n]' : '[y/N]'} `);
   if (answer === null) return null;
   return deleteState ? !/^no?$/i.test(answer.trim()) : /^y/i.test(answer.trim());
 }

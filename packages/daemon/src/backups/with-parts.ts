@@ -1,5 +1,4 @@
 // The backup of an app takes a snapshot of its Redis too. That is a backup of the server, of the same kind and time.
-import { basename } from 'node:path';
 import type { BackupAnswer } from '@idunn/client';
 import type { BackupFile } from '@idunn/drivers';
 import { type Outcome, type Refusal, refusal } from '@idunn/kernel';
@@ -22,7 +21,7 @@ export function whyOnlyWithApp(fleet: Fleet, server: string): Refusal | null {
 
 export const snapshotNote = (server: string, taken: Outcome<BackupFile>): string =>
   taken.ok
-    ? `${server} is backed up with it, in ${basename(taken.value.file)}`
+    ? `${server} is backed up with it, in a file of its own: ${taken.value.file}`
     : `${server} is NOT backed up with it. ${taken.refusal.reason}`;
 
 /** For each part with data of its own, the file that was taken with a backup of the app. */

@@ -3,20 +3,25 @@ import { test } from 'node:test';
 import type { Fleet } from '@idunn/release';
 import { whyOnlyWithApp } from '../backups/with-parts.ts';
 import { isCovered, lacksOf } from '../offsite/settings.ts';
+import { recoveryOf } from '../records-tool/recover.ts';
 import { appStatus, snapshotParts } from './apps.ts';
+import type { FleetReading } from './fleet-source.ts';
 
 const GIT = { origin: 'https://git.example.org/shop', ref: 'refs/heads/main' };
 
 function fleetWith(app: object): Fleet {
   const common = { node: 'local', state: { root: '/srv/any' }, secret: {}, workload: {}, source: GIT };
   const parts = [
-    { target: 'shop-postgres', source: { server: 'postgres:17' } },
+    { target: 'shop-postgres', source: { server: 'postgres:17', origin: '' } },
     { target: 'shop-redis', source: { server: 'redis' } },
     { target: 'shop-api' },
   ].map((one) => ({ ...common, part_of: 'shop', ...one }));
-  const all = [{ ...common, target: 'shop', secret: { postgres: { server: 'shop-postgres' } }, ...app }, ...parts];
+  const state = { ...common.state, postgres: { secret: 'postgres' } };
+  const secret = { postgres: { server: 'shop-postgres' } };
+  const all = [{ ...common, target: 'shop', state, secret, ...app }, ...parts];
   const bindings = new Map(all.map((binding) => [binding.target, { binding }]));
-  return { bindings, parts: new Map([['shop', parts]]), offsite: { exclude: [] } } as unknown as Fleet;
+  const directories = { state: '/srv/idunn' };
+  return { bindings, directories, parts: new Map([['shop', parts]]), offsite: { exclude: [] } } as unknown as Fleet;
 }
 
 test('the status tells servers from the parts that are built with the app', () => {
@@ -44,4 +49,13 @@ test('without a state in the app, its Redis is backed up by itself, and the buck
   assert.equal(whyOnlyWithApp(fleet, 'shop-redis'), null);
   const server = new Map([...fleet.bindings].filter(([target]) => target === 'shop-postgres'));
   assert.match(lacksOf({ ...fleet, bindings: server }).join(), /shop-postgres: no service has a store in it/);
+});
+
+test('I15: a server with only a login in it is missing from the bucket, and no recovery starts it empty', () => {
+  const serverIn = (fleet: Fleet) =>
+    recoveryOf('shop-postgres', { fleet, faults: [] } as unknown as FleetReading, {}, []).server;
+  assert.equal(serverIn(fleetWith({})), 'store');
+  const fleet = fleetWith({ state: { root: '/srv/any' } });
+  assert.equal(serverIn(fleet), undefined);
+  assert.match(lacksOf(fleet).join(), /shop-postgres: no service has a store in it/);
 });

@@ -1,7 +1,7 @@
 // What the bindings say about an app and its parts.
 import type { TargetStatus } from '@idunn/client';
 import { parseServer, SERVERS } from '@idunn/kernel';
-import { type Binding, type Fleet, isFromGit } from '@idunn/release';
+import { type Binding, type Fleet, isFromGit, serverStoreOf } from '@idunn/release';
 
 type Bound = Pick<Fleet, 'bindings' | 'parts'>;
 
@@ -28,11 +28,13 @@ export function backupOfServer(binding: Binding | undefined): 'store' | 'snapsho
   return server === null ? null : SERVERS[server.kind].store === null ? 'snapshot' : 'store';
 }
 
+/** The server of Idunn's own that holds a service's store. A login alone makes no store, and gets no backup. */
+export const serverOfStore = (binding: Binding | undefined): string | undefined =>
+  binding?.secret[serverStoreOf(binding.state)?.secret ?? '']?.server;
+
 /** The services that have a store in this server. */
 export const storesIn = ({ bindings }: Bound, server: string): string[] =>
-  [...bindings].flatMap(([target, { binding }]) =>
-    Object.values(binding.secret).some((secret) => secret.server === server) ? target : [],
-  );
+  [...bindings].flatMap(([target, { binding }]) => (serverOfStore(binding) === server ? target : []));
 
 /** The app whose backups take this server's snapshots. That of an app without data has backups of its own. */
 export function snapshotTaker(fleet: Bound, target: string): Binding | null {

@@ -10,7 +10,7 @@ import { type Binding, isFromGit, parseImageName, serverStoreOf } from '@idunn/r
 import { parseCredentials } from '@idunn/replication/s3';
 import { restoreFleet } from '../backups/fleet-restore.ts';
 import { RECORDS } from '../context.ts';
-import { backupOfServer, snapshotTaker } from '../fleet/apps.ts';
+import { backupOfServer, serverOfStore, snapshotTaker, storesIn } from '../fleet/apps.ts';
 import { type FleetReading, openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';
 import { OffsiteBucket } from '../offsite/bucket.ts';
@@ -140,7 +140,7 @@ function mayChoose(source: Binding['source'], servedRef: string): boolean {
   return named?.digest === null && named.repository === parseImageName(servedRef)?.repository;
 }
 
-function recoveryOf(
+export function recoveryOf(
   target: string,
   { fleet, faults }: FleetReading,
   served: Served,
@@ -149,8 +149,10 @@ function recoveryOf(
   const binding = fleet.bindings.get(target)?.binding;
   const fault = faults.find(({ file }) => file.endsWith(`/bindings/${target}.toml`));
   const { commit = null, ref = '', wasUp = false } = served[target] ?? {};
-  const server = backupOfServer(binding);
-  const databaseIn = Object.values(binding?.secret ?? {}).find((secret) => secret.server !== undefined)?.server;
+  const kind = backupOfServer(binding);
+  // No backup would fill a database server without stores. Started empty, it would let its apps start too (I15).
+  const server = kind === 'store' && storesIn(fleet, target).length === 0 ? null : kind;
+  const databaseIn = serverOfStore(binding);
   const own = server === 'store' ? [] : backups.filter(({ subject }) => subject === target);
   // A queue that is newer than its app's data lacks the jobs whose results that data lacks too.
   const ofApp = backups.find(({ subject }) => subject === snapshotTaker(fleet, target)?.target);

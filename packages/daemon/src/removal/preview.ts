@@ -8,8 +8,8 @@ import { serverStoreOf } from '@idunn/release';
 import { backupSettings } from '../backups/settings.ts';
 import { type DaemonContext, RECORDS } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import { storesIn } from '../fleet/apps.ts';
 import { recordedPlan, recordedState } from './records.ts';
+import { whyServerStays } from './servers.ts';
 import { hostUnlessRemoved, whyNotDeletable } from './state.ts';
 
 /** Lists the state that a removal would delete, and everything it would leave. Refuses as the removal would. */
@@ -25,12 +25,8 @@ export async function previewRemoval(
     const reason = `${target} is under the freeze of ${freeze.by}: ${freeze.reason}`;
     return refused(refusal('removal-frozen', reason, { remedy: `Clear it first: ${freeze.clearedBy}` }));
   }
-  // Even a service that is down has its data there, and needs the password that a removal deletes.
-  for (const user of storesIn(fleet.last.fleet, target)) {
-    if ((await recordedState(store, user)) === null) continue;
-    const remedy = `Remove ${user} first. For an app with all its parts: idunn remove APP --with-parts.`;
-    return refused(refusal('provider-in-use', `${target} holds the database of ${user}.`, { remedy }));
-  }
+  const needed = await whyServerStays(fleet.last, (user) => recordedPlan(store, user), { target, deleteState });
+  if (needed !== null) return refused(needed);
   const kept = await recordedState(store, target);
   const why = deleteState && kept !== null ? await whyNotDeletable(context, drivers, target, kept) : null;
   if (why !== null) return refused(why);

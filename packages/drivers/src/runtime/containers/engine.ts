@@ -50,7 +50,8 @@ export class ContainerEngine {
     const { socket } = this;
     const known = this.#security.get(socket);
     const security = known === undefined ? await this.security() : ok(known);
-    if (security.ok) this.#security.set(socket, security.value);
+    // Docker may restart without `userns-remap`. An old answer would then make an image the machine's root (I11).
+    if (security.ok && security.value.remap === null) this.#security.set(socket, security.value);
     return security;
   }
 

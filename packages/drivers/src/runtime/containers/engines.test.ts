@@ -110,3 +110,12 @@ test('rootless Docker is found', { skip: hasEngine && 'this machine has an engin
   assert.equal(engineSocket(undefined, directory), socket);
   assert.equal(engineSocket('/named.sock', directory), '/named.sock');
 });
+
+test('I11: Docker is asked each time whether it still maps root', async (t) => {
+  const docker = await startDocker(t, '1.12', '1.41');
+  const engine = new ContainerEngine(docker.socket);
+  Object.assign(docker, { SecurityOptions: ['name=userns'], info: { DockerRootDir: '/var/lib/docker/231072.231072' } });
+  assert.partialDeepStrictEqual(await engine.knownSecurity(), ok({ remap: { uid: 231_072 } }));
+  Object.assign(docker, { SecurityOptions: [], info: {} });
+  assert.partialDeepStrictEqual(await engine.knownSecurity(), ok({ remap: null }));
+});

@@ -101,8 +101,9 @@ function detailsOf({ mtime, mode, type, pax, uid, gid }: Header): EntryDetails {
     mtime: Number.isNaN(exact.getTime()) ? mtime : exact,
     mode: keptMode(mode, type === 'directory'),
     isSparse: extended.comment === SPARSE,
-    uid: uid % RANGE_IDS,
-    gid: gid % RANGE_IDS,
+    // A header can hold a negative number, whose remainder would be negative too.
+    uid: uid & (RANGE_IDS - 1),
+    gid: gid & (RANGE_IDS - 1),
   };
 }
 

@@ -37,8 +37,7 @@ export async function unpack(
   fromService?: string,
 ): Promise<Outcome<BackupManifest>> {
   const directories: (readonly [path: string, details: EntryDetails])[] = [];
-  const found: { unfit: Refusal | null } = { unfit: null };
-  const keepsOwners = process.geteuid?.() === 0;
+  const found: { unfit: Refusal | null; hasOwners: boolean } = { unfit: null, hasOwners: false };
   mkdirSync(to, { mode: 0o700 });
   try {
     const manifest = await readArchive(file, {
@@ -49,9 +48,9 @@ export async function unpack(
       async entry(entry, details, chunks) {
         if (entry.type === 'directory') directories.push([entry.path, details]);
         await write(join(to, entry.path), entry, details, chunks);
-        // The next start moves these owners into the range that the service has here.
-        const { uid, gid } = details;
-        if (uid + gid > 0 && keepsOwners) lchownSync(join(to, entry.path), RESTING + uid, RESTING + gid);
+        if (details.uid + details.gid === 0) return;
+        found.hasOwners = true;
+        rest(join(to, entry.path), details);
       },
     });
     if (found.unfit !== null) return refused(found.unfit);
@@ -59,7 +58,9 @@ export async function unpack(
     const known = { stores: state.stores, carriesLease: state.lease !== 'file' };
     const damage = oddStore(to, state) ?? damageIn(to, known, warnings);
     if (damage !== null) throw new Error(damage);
-    for (const [path, { mode, mtime }] of directories.toReversed()) {
+    for (const [path, { mode, mtime, ...owner }] of directories.toReversed()) {
+      // Root's too: a store whose top is in the range is not searched for owners outside it.
+      if (found.hasOwners) rest(join(to, path), owner);
       // The owner needs write access to a store and its parent directories, or the store could not be moved.
       const isOnTheWay = state.stores.some((store) => `${store.path}/`.startsWith(`${path}/`));
       chmodSync(join(to, path), isOnTheWay ? mode | 0o700 : mode);
@@ -70,6 +71,11 @@ export async function unpack(
     if (isErrno(error, 'ENOSPC', 'EDQUOT')) return refused(refusal('backup-no-space', `${dirname(to)} is full.`));
     return refused(refusal('backup-damaged', `${file} is not an intact backup: ${messageOf(error)}.`));
   }
+}
+
+/** The next start moves such an owner into the range that the service has here. */
+function rest(path: string, { uid, gid }: Pick<EntryDetails, 'uid' | 'gid'>): void {
+  if (process.geteuid?.() === 0) lchownSync(path, RESTING + uid, RESTING + gid);
 }
 
 async function write(

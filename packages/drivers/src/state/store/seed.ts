@@ -41,7 +41,8 @@ export function seedStore(
       const filled = await fill(draft.path);
       if (filled === null) return;
       using store = pinSync(filled);
-      if (owner.range && store) await shiftOwners(store, { ...owner, range: owner.range });
+      // These owners are the image's, even if one has the id of the service's user, such as 999.
+      if (owner.range && store) await shiftOwners(store, { ...owner, range: { ...owner.range, user: null } });
       else if (process.geteuid?.() === 0) await giveTo(filled, owner);
       if (top === root) await syncRemaining(['-f'], [top]);
       using above = makeStoreDirectory(top, dirname(path), owner);
