@@ -22,7 +22,8 @@ while (1) {
   my ($path) = <$client> =~ m{ /(\\S*)};
   while (<$client>) { last if /^\\r?$/ }
   my $body = !$path || open(my $file, ">", "/data/$path") ? "$< $ENV{HOME} $$" : "$!";
-  syswrite($client, "HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: " . length($body) . "\\r\\n\\r\\n$body");
+  syswrite($client, "HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: "
+    . length($body) . "\\r\\n\\r\\n$body");
   close($client);
 }
 `;

@@ -10,6 +10,7 @@ const STORED_FROM = /^packages\/(?:authority|drivers|host|machine|release)\//;
 
 /** Later codes that leave the way back open, each with the reason: the new setting that it needs, for example. */
 const NOT_STORED_BY_DEFAULT: Readonly<Record<string, string>> = {
+  'container-root-unmapped': 'needs workload.container_root',
   'mysql-busy': 'needs state.mysql',
   'mysql-copy-failed': 'needs state.mysql',
   'mysql-programs-missing': 'needs state.mysql',

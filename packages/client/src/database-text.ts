@@ -1,19 +1,20 @@
 import type { PlanAnswer, TargetStatus, TransactionAnswer } from '@idunn/schemas';
-import { type ServerKind, traitsOf } from '@idunn/schemas/traits';
+import { canOverlap, type ServerKind, traitsOf } from '@idunn/schemas/traits';
 import { bytes, duration } from './format.ts';
 
 /** What a store in a server promises about writers, for the plan, the status and the page. */
 export function writersText({
   overlap,
   hasFiles,
-  kind,
+  kind = 'postgres',
 }: Pick<NonNullable<TargetStatus[ServerKind]>, 'overlap' | 'hasFiles'> & {
   readonly kind?: ServerKind | undefined;
 }): string {
   if (overlap) {
     return 'old and new version both write during a deployment, unless its migration would break the old one';
   }
-  return `one version writes at a time${hasFiles && kind !== 'mysql' ? ', because it also keeps files' : ''}; a deployment pauses it`;
+  const reason = hasFiles && canOverlap(kind) ? ', because it also keeps files' : '';
+  return `one version writes at a time${reason}; a deployment pauses it`;
 }
 
 /** Whether a deployment takes a backup before its migration. One that changes the schema's name always does. */

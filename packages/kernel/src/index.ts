@@ -150,7 +150,7 @@ export {
   SERVER_PASSWORD,
   SERVER_SNAPSHOT,
   SERVERS,
-  type ServerKind,
+  type ServerProduct,
 } from './servers.ts';
 export type { BatchConditions as BatchGuards } from './store/port.ts';
 export type { LockAttempt as Held } from './system/process-lock.ts';

@@ -21,9 +21,9 @@ export const SERVERS = {
   valkey: { title: 'Valkey', port: 6379, store: null, version: '9', majorNumbers: 1, packaged: null },
 } as const;
 
-export type ServerKind = keyof typeof SERVERS;
+export type ServerProduct = keyof typeof SERVERS;
 
-export const SERVER_KINDS = Object.keys(SERVERS) as readonly ServerKind[];
+export const SERVER_KINDS = Object.keys(SERVERS) as readonly ServerProduct[];
 
 /** The secret of a server's binding that holds its password. */
 export const SERVER_PASSWORD = 'password';
@@ -32,7 +32,7 @@ export const SERVER_PASSWORD = 'password';
 export const SERVER_SNAPSHOT = 'snapshot.rdb';
 
 export interface NamedServer {
-  readonly kind: ServerKind;
+  readonly kind: ServerProduct;
   readonly version?: string | undefined;
 }
 
@@ -43,10 +43,10 @@ export function parseServer(text: string | undefined): NamedServer | null {
   return kind === undefined ? null : { kind, version };
 }
 
-export const majorOfServer = (kind: ServerKind, version: string): string =>
+export const majorOfServer = (kind: ServerProduct, version: string): string =>
   version.split('.', SERVERS[kind].majorNumbers).join('.');
 
-type MajorChange = Readonly<Record<'app' | 'target' | 'old' | 'wanted', string>> & { readonly kind: ServerKind };
+type MajorChange = Readonly<Record<'app' | 'target' | 'old' | 'wanted', string>> & { readonly kind: ServerProduct };
 
 export function otherMajor({ app, target, kind, old, wanted }: MajorChange): Refusal {
   const { title, store } = SERVERS[kind];

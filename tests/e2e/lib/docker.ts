@@ -30,7 +30,8 @@ export async function startDocker(scope: Pick<Scope, 'after'>, remap?: number): 
   };
   await writeFile(join(home, 'daemon.json'), JSON.stringify(settings));
   await writeFile(join(home, 'ids'), `nobody:${remap}:65536\nnogroup:${remap}:65536\n`);
-  const script = `mount --bind ids /etc/subuid; mount --bind ids /etc/subgid; exec dockerd --config-file "$PWD/daemon.json"`;
+  const ids = 'mount --bind ids /etc/subuid; mount --bind ids /etc/subgid';
+  const script = `${ids}; exec dockerd --config-file "$PWD/daemon.json"`;
   const daemon = spawn('unshare', ['--net', '--mount', '--propagation=slave', 'sh', '-c', script], {
     env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' },
     cwd: home,

@@ -1,4 +1,4 @@
-import type { ServerKind } from '@idunn/kernel';
+import type { ServerProduct } from '@idunn/kernel';
 import { Argument, type Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { collect, portNumber, targetName } from '../program/arguments.ts';
@@ -29,7 +29,7 @@ export function addCommand(idunn: Command, environment: Environment, finish: Fin
     .addOption(plain)
     .addOption(verbose)
     .addHelpText('after', EXAMPLES)
-    .action(async (kind: ServerKind, version: string | undefined, { to, variable = [] }, command: Command) => {
+    .action(async (kind: ServerProduct, version: string | undefined, { to, variable = [] }, command: Command) => {
       if (!/^\d{1,4}(?:\.\d{1,4}){0,2}$/.test(version ?? '0')) command.error('error: a version looks like 17 or 8.4');
       if (!(variable as string[]).every((name) => /^[A-Za-z_]\w{0,127}$/.test(name))) {
         command.error('error: --variable takes the name of a variable, without a value');

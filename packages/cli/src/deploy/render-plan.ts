@@ -153,8 +153,8 @@ const interpreterOf = (program: Interpreter): string =>
 export function startOf({ health, state }: PlanAnswer): string {
   if (health.kind === 'idunn') return 'uses the SDK: it checks its lease at every write';
   const { hasServer, hasFiles, mayOverlap: overlap } = traitsOf(state);
-  if (hasServer)
-    return `${overlap ? 'overlapping' : 'one at a time'}: ${writersText({ overlap, hasFiles, kind: serverStoreOf(state)?.kind })}`;
+  const writers = writersText({ overlap, hasFiles, kind: serverStoreOf(state)?.kind });
+  if (hasServer) return `${overlap ? 'overlapping' : 'one at a time'}: ${writers}`;
   return state === null
     ? 'overlapping: old and new run side by side'
     : 'one at a time: it starts after the old process has exited';

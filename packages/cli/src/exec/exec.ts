@@ -8,9 +8,8 @@ import { printJson } from '../render/print.ts';
 
 export interface ExecOptions extends CommonOptions {
   readonly withLease?: boolean;
-  /** The command is psql, and `command` has its arguments. */
-  readonly psql?: true;
-  readonly mysql?: true;
+  /** The command is this client of the database, and `command` has its arguments. */
+  readonly shell?: 'psql' | 'mysql';
   readonly reason?: string;
 }
 
@@ -24,7 +23,7 @@ export async function execute(
   environment: Environment,
   target: string,
   command: string[],
-  { withLease = false, psql, mysql, reason, ...options }: ExecOptions,
+  { withLease = false, shell, reason, ...options }: ExecOptions,
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -36,8 +35,7 @@ export async function execute(
     command,
     withLease,
     terminal,
-    ...(psql && { psql }),
-    ...(mysql && { mysql }),
+    ...(shell && { [shell]: true }),
     ...(reason === undefined ? {} : { reason }),
   });
   if (!events.ok) {
@@ -49,8 +47,8 @@ export async function execute(
     const access = withLease
       ? 'writable until the next deployment or restart'
       : 'read-only; --with-lease lets you write';
-    const shell = `A shell beside ${target}; ${state}. It ends when that process does.\n`;
-    environment.err.write(psql || mysql ? `The database of ${target}, ${access}.\n` : shell);
+    const beside = `A shell beside ${target}; ${state}. It ends when that process does.\n`;
+    environment.err.write(shell ? `The database of ${target}, ${access}.\n` : beside);
   }
   const ended = await relay(opened.value, events.value, terminal !== null);
   if (ended === null) {

@@ -2,12 +2,12 @@
 import type { Doubt } from '@idunn/init';
 import { openContext } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import type { ServiceDraft } from './drafts.ts';
+import type { PartDraft } from './drafts.ts';
 
 /** Stores those that have no value yet, so a second run keeps one that was changed since. Names what it could not. */
 export async function storeSecrets(
   environment: Environment,
-  drafts: readonly ServiceDraft[],
+  drafts: readonly PartDraft[],
   fleet: string,
 ): Promise<readonly Doubt[]> {
   const doubts: Doubt[] = [];
@@ -31,7 +31,7 @@ export async function storeSecrets(
 }
 
 /** An image's name may hold a private variable, and must be in the binding. The output shows the variable. */
-export function withoutPrivate<T>(report: T, drafts: readonly ServiceDraft[]): T {
+export function withoutPrivate<T>(report: T, drafts: readonly PartDraft[]): T {
   const images = drafts.flatMap(({ wiring }) => wiring?.ready ?? []);
   const hidden = (text: string): string =>
     images.reduce((all, one) => all.replaceAll(`"${one.text}"`, () => `"${one.shown}"`), text);

@@ -33,7 +33,7 @@ export interface ProposalPlace extends Pick<WorkTree, 'recipe' | 'recipes' | 'wr
   readonly isAdopted?: boolean;
 }
 
-export type ServiceDraft = Extract<Awaited<ReturnType<typeof draftOf>>, { ok: true }>['value'];
+export type PartDraft = Extract<Awaited<ReturnType<typeof draftOf>>, { ok: true }>['value'];
 
 /** A server's route is at its usual port plus this, and a sibling's from `SIBLING_PORT` upwards. */
 const [SERVER_OFFSET, SIBLING_PORT] = [10_000, 8_180];
@@ -46,10 +46,10 @@ export async function draftsOf(
   app: AnyProposal,
   place: ProposalPlace,
   print: boolean,
-): Promise<Answer<readonly [ServiceDraft, ...ServiceDraft[]]>> {
+): Promise<Answer<readonly [PartDraft, ...PartDraft[]]>> {
   const first = await draftOf(app, place, print);
   if (!first.ok) return first;
-  const drafts: [ServiceDraft, ...ServiceDraft[]] = [first.value];
+  const drafts: [PartDraft, ...PartDraft[]] = [first.value];
   const { directory, push } = place.fleet;
   for (const part of app.kind === 'static' ? [] : (app.parts ?? [])) {
     const file = bindingFileOf(directory, part.target);

@@ -35,7 +35,7 @@ import { createUsers, setUpFleet } from '../setup/target-users.ts';
 import { admittedIn, clusterChoicesIn, decidedIn, differencesOf, targetIn, textAt } from './again.ts';
 import { storeSecrets, withoutPrivate } from './carried-secrets.ts';
 import { checkNamesFree, domainDoubts, loopbackDoubt, withAuthority } from './domains.ts';
-import { bindingFileOf, draftsOf, type ProposalPlace, type ServiceDraft } from './drafts.ts';
+import { bindingFileOf, draftsOf, type PartDraft, type ProposalPlace } from './drafts.ts';
 import { ownUserFindings } from './own-user.ts';
 import { keepProposal, storesWithData } from './proposed.ts';
 import { type InitReport, renderDifferences, renderInit } from './render.ts';
@@ -263,10 +263,10 @@ export async function writeProposal(
   return answered(withoutPrivate(report, drafts));
 }
 
-const askedOf = ({ proposal }: ServiceDraft) => ('asked' in proposal ? (proposal.asked ?? []) : []);
+const askedOf = ({ proposal }: PartDraft) => ('asked' in proposal ? (proposal.asked ?? []) : []);
 
 /** `null` if it has no recipe of its own, or links to a binding that is not written. */
-async function checkDraft(draft: ServiceDraft, { facts, fleet }: ProposalPlace, isWritten: boolean) {
+async function checkDraft(draft: PartDraft, { facts, fleet }: ProposalPlace, isWritten: boolean) {
   const { proposal, recipe, binding, users, wiring: { links = {}, servers = [] } = {} } = draft;
   if (recipe === null || (!isWritten && (Object.keys(links)[0] ?? servers[0] ?? draft.wiring?.partOf))) return null;
   // Users that are only proposed do not exist yet, so they cannot be looked up.
@@ -325,7 +325,7 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
 /** Replaces existing files. The binding's previous text is kept next to it. */
 async function write(
   files: InitReport['files'],
-  drafts: readonly ServiceDraft[],
+  drafts: readonly PartDraft[],
   { writeRecipe, isAdopted, again, fleet: { directory: fleet } }: ProposalPlace,
 ): Promise<Answer<boolean>> {
   // Check first, because a recipe written without its binding would make the next attempt fail.
@@ -374,7 +374,7 @@ async function nextWords(
   environment: Environment,
   directory: string,
   paths: readonly string[],
-  drafts: readonly [ServiceDraft, ...ServiceDraft[]],
+  drafts: readonly [PartDraft, ...PartDraft[]],
   fleet: ProposalPlace['fleet'],
   lacksSecrets: boolean,
   servers: ServersToAdd,

@@ -48,6 +48,6 @@ export function mysqlCommands(idunn: Command, environment: Environment, finish: 
     .action(async (target: string, words: string[], options: { command?: string }, command: Command) => {
       const { execute } = await import('../exec/exec.ts');
       const all = [...(options.command === undefined ? [] : ['-e', options.command]), ...words];
-      finish(await execute(environment, target, all, { ...command.optsWithGlobals(), mysql: true }));
+      finish(await execute(environment, target, all, { ...command.optsWithGlobals(), shell: 'mysql' }));
     });
 }

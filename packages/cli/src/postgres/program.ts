@@ -48,6 +48,6 @@ export function postgresCommands(idunn: Command, environment: Environment, finis
     .action(async (target: string, words: string[], options: { command?: string[] }, command: Command) => {
       const { execute } = await import('../exec/exec.ts');
       const all = [...(options.command ?? []).flatMap((sql) => ['-c', sql]), ...words];
-      finish(await execute(environment, target, all, { ...command.optsWithGlobals(), psql: true }));
+      finish(await execute(environment, target, all, { ...command.optsWithGlobals(), shell: 'psql' }));
     });
 }

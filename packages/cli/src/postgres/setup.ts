@@ -3,7 +3,7 @@ import { type Answer, answered, type DoctorCheck, declined, type PostgresCheck }
 import { findServer, isForeignRole, newAdmin, runAsOwner } from '@idunn/install/postgres';
 import { sudoCaller } from '@idunn/install/system';
 import { catalogue } from '@idunn/kernel';
-import { SERVER_NAMES } from '@idunn/release/traits';
+import { SERVER_NAMES } from '@idunn/schemas/traits';
 import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import { renderDoctor } from '../doctor/render.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -34,7 +34,6 @@ interface SetupReport {
 }
 
 const DEFAULT_PORT = 5432;
-const SCHEMAS = { postgres: 'idunn.postgres-setup/v1', mysql: 'idunn.mysql-setup/v1' };
 
 /** `idunn postgres setup` and `idunn mysql setup`: fails if the daemon cannot use the server afterwards. */
 export async function setUpServer(
@@ -51,7 +50,8 @@ export async function setUpServer(
   if (!report.ok) return refuse(environment, json, withSuggestion(report.refusal));
   const { sql, checks } = report.value;
   const works = checks.every(({ verdict }) => verdict === 'good' || verdict === 'note');
-  if (json) printJson(environment, { schema: SCHEMAS[kind], ...report.value });
+  if (json && kind === 'mysql') printJson(environment, { schema: 'idunn.mysql-setup/v1', ...report.value });
+  else if (json) printJson(environment, { schema: 'idunn.postgres-setup/v1', ...report.value });
   else if (sql === undefined) printLines(environment.out, render(report.value, works, style));
   else {
     environment.out.write(sql);

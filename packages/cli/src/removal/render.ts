@@ -1,5 +1,5 @@
 import type { Removal } from '@idunn/client';
-import { SERVER_NAMES } from '@idunn/release/traits';
+import { SERVER_NAMES } from '@idunn/schemas/traits';
 import { printable } from '../render/print.ts';
 import { table } from '../render/table.ts';
 

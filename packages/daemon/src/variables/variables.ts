@@ -21,7 +21,7 @@ import { readRecord, readServicePlan } from '../records.ts';
 import { withOwnDatabase } from './own-database.ts';
 import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
 
-/** Reads and edits `[environment]` of a binding, and grants root. The file stays the only place where a setting is kept. */
+/** Reads and edits `[environment]` of a binding, and grants root. Only the file keeps a setting. */
 export function variableParts(
   context: DaemonContext,
   { secrets, compared }: Pick<ApiParts, 'secrets' | 'compared'>,

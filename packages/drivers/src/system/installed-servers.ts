@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { compareToolVersions, type ServerKind } from '@idunn/kernel';
+import { compareToolVersions, type ServerProduct } from '@idunn/kernel';
 
 /** The tools' directories of this process's hosts. Like the `PATH`, they are a fact of the whole process. */
 const roots = new Set<string>();
@@ -8,7 +8,7 @@ const roots = new Set<string>();
 export const findServersIn = (tools: string): void => void roots.add(tools);
 
 /** The `bin` directories of the servers of these kinds that Idunn has installed, newest first. */
-export const installedServers = (...kinds: readonly ServerKind[]): readonly string[] =>
+export const installedServers = (...kinds: readonly ServerProduct[]): readonly string[] =>
   [...roots]
     .flatMap((root) => namesIn(root).map((name) => ({ bin: join(root, name, 'bin'), words: name.split('-') })))
     .filter(({ words }) => kinds.some((kind) => kind === words[0]))

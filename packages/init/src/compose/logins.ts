@@ -1,5 +1,5 @@
 // Turns the variables that led to a database or Redis of a compose file into the slots of Idunn's server.
-import { SERVERS, type ServerKind } from '@idunn/kernel';
+import { SERVERS, type ServerProduct } from '@idunn/kernel';
 import { type LoginPart, loginSlot } from '../postgres/logins.ts';
 import { comparable, type HostMention, mentionsOf } from './roles.ts';
 import type { ComposeService } from './service.ts';
@@ -27,13 +27,13 @@ const partAt = (ending: string): LoginPart | undefined =>
 const NAME = new RegExp(`^(.*?[_.]|PG|DB)?(${Object.values(ENDINGS).join('|')})(_+FILE)?$`, 'i');
 const FAMILY = { postgres: 'POSTGRES(?:QL)?|PG', mysql: 'MYSQL|MARIADB' };
 
-export const slotOf = (part: LoginPart, kind: ServerKind, link: string): string =>
+export const slotOf = (part: LoginPart, kind: ServerProduct, link: string): string =>
   SERVERS[kind].store === null ? `{dependency-${part === 'password' ? 'secret' : part}:${link}}` : loginSlot(part);
 
 /** With `isExpected`, a variable without a value also leads there, if its name says so. */
 export function loginAt(
   server: ComposeService,
-  kind: ServerKind,
+  kind: ServerProduct,
   { environment, isContainer }: Pick<ComposeService, 'environment'> & { readonly isContainer: boolean },
   isExpected: boolean,
 ): ComposeLogin {

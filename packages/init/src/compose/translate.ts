@@ -1,6 +1,6 @@
 // Translates a whole compose file, or Kamal's accessories, into one proposal for the app and one for each part of it.
 import { posix } from 'node:path';
-import { SERVERS, type ServerKind } from '@idunn/kernel';
+import { SERVERS, type ServerProduct } from '@idunn/kernel';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { deploymentOf, serverOf } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
@@ -92,7 +92,7 @@ function translated(facts: Facts, wishes: Wishes, project: ComposeProject, own: 
 }
 
 /** The app's own proposal once it has these servers, without the doubts that the translation settles or repeats. */
-function withServers({ proposal, isLaptop }: OwnApp, kinds: readonly ServerKind[], facts: Facts, wishes: Wishes) {
+function withServers({ proposal, isLaptop }: OwnApp, kinds: readonly ServerProduct[], facts: Facts, wishes: Wishes) {
   const titles = kinds.map(
     (kind) => ({ postgres: 'PostgreSQL', mysql: 'MySQL', none: 'Redis' })[SERVERS[kind].store ?? 'none'],
   );

@@ -1,6 +1,6 @@
 // Which servers an app declares, and the variables by which it finds one.
 
-import { SERVERS, type ServerKind } from '@idunn/kernel';
+import { SERVERS, type ServerProduct } from '@idunn/kernel';
 import { declaredOf } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { readVariables } from '../guess/environment.ts';
@@ -11,7 +11,7 @@ import { LOGIN_AND_PLACE, loginPartOf, loginSlot, loginsOf, partNamed } from '..
 type Variables = Readonly<Record<string, string>>;
 
 /** The value of a variable, by the end of its name: a part of the login, or else the URL in the form of `example`. */
-export function serverValue(kind: ServerKind, link: string, name: string, example: string | null = null): string {
+export function serverValue(kind: ServerProduct, link: string, name: string, example: string | null = null): string {
   const part = partNamed(name.toUpperCase().split('_').at(-1) ?? '') ?? 'url';
   if (SERVERS[kind].store !== null) {
     const scheme = /^mysql(?:2|\+\w+)(?=:)/.exec(example ?? '')?.[0];
@@ -23,7 +23,7 @@ export function serverValue(kind: ServerKind, link: string, name: string, exampl
 }
 
 /** The variables from which the sources or the deployment files take the address of such a server. */
-export function serverVariables(facts: Facts, kind: ServerKind, link: string): Variables {
+export function serverVariables(facts: Facts, kind: ServerProduct, link: string): Variables {
   const { store } = SERVERS[kind];
   if (store === 'postgres')
     return Object.fromEntries(

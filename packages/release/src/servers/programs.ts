@@ -1,6 +1,6 @@
 // How each server is created, started and probed. The texts are parts of the start script in `source.ts`.
 
-import { SERVER_PASSWORD, SERVER_SNAPSHOT, type ServerKind } from '@idunn/kernel';
+import { SERVER_PASSWORD, SERVER_SNAPSHOT, type ServerProduct } from '@idunn/kernel';
 
 /** Idunn's own login in a database server, and the database that it owns. */
 export const SERVER_LOGIN = 'idunn';
@@ -79,7 +79,7 @@ END`,
   variables: { REDISCLI_AUTH: PASSWORD },
 });
 
-export const SERVER_PROGRAMS: Readonly<Record<ServerKind, ServerProgram>> = {
+export const SERVER_PROGRAMS: Readonly<Record<ServerProduct, ServerProgram>> = {
   postgres,
   mysql: {
     ...likeMysql('mysqld', 'mysqladmin', '--mysqlx=OFF'),

@@ -35,6 +35,9 @@ export function traitsOf(state: MaybeState): StateTraits {
 export const SERVER_NAMES = { postgres: 'PostgreSQL', mysql: 'MySQL' } as const;
 export type ServerKind = keyof typeof SERVER_NAMES;
 
+/** Whether a binding may let two versions write to such a store at once. */
+export const canOverlap = (kind: ServerKind): boolean => kind === 'postgres';
+
 /** A store of any other kind has a path in the state root. */
 export const isServerKind = (kind: string): kind is ServerKind => Object.hasOwn(SERVER_NAMES, kind);
 

@@ -15,7 +15,7 @@ export function* passFirstDatabase(tx: TransactionRecord, e: DeployEvidence, { s
   }
   if (e.rows.kind === 'seen' && Object.values(e.rows.value).some(({ epoch }) => epoch > 0)) return;
   const remedy =
-    `To bring its data, run idunn down ${target}, dump the old database with pg_dump -Fc, and run ` +
+    `To bring its data, run idunn down ${target}, dump the old database with its own tool, and run ` +
     `idunn restore ${target} --from FILE && idunn up ${target}. To start empty, run idunn up ${target} --new-state.`;
   yield fail(refusal('postgres-empty', `${target} would now start on a new, empty database.`, { remedy }));
 }

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Bytes } from '../server/packings.ts';
+import type { DumpBytes } from '../server/packings.ts';
 import type { ServerPlaces } from '../server/temporary.ts';
 import type { LoadedDump } from '../store/server-port.ts';
 import type { MysqlDatabase } from './access.ts';
@@ -88,7 +88,7 @@ export async function emptyCopy(
     db,
     scratch,
     /** Takes the way of a restore, with its privileges. So a dump that loads here would serve as an undo. */
-    async fill(scripts: readonly Bytes[]): Promise<DatabaseAccess> {
+    async fill(scripts: readonly DumpBytes[]): Promise<DatabaseAccess> {
       const { incoming, replaced } = sidesOf(db.name, 'copy');
       if (scripts.length > 0)
         await loadBeside(db, incoming, scripts, signal).then(() => placeLoaded(db, incoming, replaced));

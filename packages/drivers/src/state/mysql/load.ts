@@ -1,5 +1,5 @@
 import { messageOf } from '@idunn/kernel';
-import { type Bytes, layersOf } from '../server/packings.ts';
+import { type DumpBytes, layersOf } from '../server/packings.ts';
 import type { Session } from '../server/session.ts';
 import type { MysqlDatabase } from './access.ts';
 import { hasErrno, quote, withSession } from './connection.ts';
@@ -22,7 +22,7 @@ const SIGNS =
   /^-- (?:(?:MySQL|MariaDB) dump|phpMyAdmin|Adminer .* (?:MySQL|Maria))|^\/\*M?!\d{5}|^\w[A-Z ]+ TABLE[A-Z ]* `/m;
 
 /** Tells a dump by its content. Returns `null` for any other file, and throws if it cannot be unpacked. */
-export async function openMysqlDump(file: string): Promise<(() => Bytes) | null> {
+export async function openMysqlDump(file: string): Promise<(() => DumpBytes) | null> {
   for await (const { head, open } of layersOf(file)) {
     if (/^PGDMP|^-- PostgreSQL database/m.test(head) && !head.includes('ustar'))
       throw new Error('it is a dump of PostgreSQL, which MySQL cannot read');
@@ -36,7 +36,7 @@ export async function openMysqlDump(file: string): Promise<(() => Bytes) | null>
  * Loads scripts into the new database `name`, with a login that can reach nothing else. Afterwards it has only tables,
  * and what `placeLoaded` needs. Throws if a script fails.
  */
-export async function loadBeside(db: MysqlDatabase, name: string, scripts: readonly Bytes[], signal: AbortSignal) {
+export async function loadBeside(db: MysqlDatabase, name: string, scripts: readonly DumpBytes[], signal: AbortSignal) {
   await createDatabase(db, name);
   await dropLogin(db, 'load');
   const login = await openLogin(db, 'load', undefined, name);
@@ -48,7 +48,7 @@ export async function loadBeside(db: MysqlDatabase, name: string, scripts: reado
   await keepPrograms(db.session, name, programs);
 }
 
-async function run(session: Session, script: Bytes, programs: StoredStatement[]): Promise<void> {
+async function run(session: Session, script: DumpBytes, programs: StoredStatement[]): Promise<void> {
   let [chosen, isSystem, programBytes] = [null as string | null, false, 0];
   async function program(text: string, trial: string): Promise<void> {
     programBytes += text.length;

@@ -1,4 +1,4 @@
-import type { Bytes } from '../server/packings.ts';
+import type { DumpBytes } from '../server/packings.ts';
 
 /** One statement of a script. Each character of `text` is one byte. */
 export interface DumpStatement {
@@ -50,7 +50,7 @@ const tokensFor = (delimiter: string): RegExp =>
   new RegExp(`(${delimiter.replace(/\W/g, '\\$&')})|['"\`#()]|--(?=[ \\t\\r\\n])|/\\*(?!M?!)`, 'g');
 
 /** Splits a script as the client would, but runs none of its commands. Throws if it has one, or is cut off. */
-export async function* statementsOf(bytes: Bytes): AsyncGenerator<DumpStatement> {
+export async function* statementsOf(bytes: DumpBytes): AsyncGenerator<DumpStatement> {
   let [text, tokens, hasEscapes] = ['', tokensFor(';'), true];
   function* take(): Generator<DumpStatement> {
     for (let at = 0; ; ) {

@@ -19,7 +19,8 @@ const SCHEMA = [
     g int AS (id2 * 2) STORED, id2 int, p point, CONSTRAINT small CHECK (id2 < 99))`,
   'CREATE TABLE `ö.b?` (a int, CONSTRAINT link FOREIGN KEY (a) REFERENCES a (id))',
   'CREATE TABLE plain (n int) ENGINE = MyISAM',
-  `INSERT INTO a (b, l, t, bits, id2, p) VALUES (X'${BYTES}', 'é', '😀 DEFINER=\`root\`@\`%\`;\\n', 39, 4, POINT(1, 2))`,
+  `INSERT INTO a (b, l, t, bits, id2, p)
+    VALUES (X'${BYTES}', 'é', '😀 DEFINER=\`root\`@\`%\`;\\n', 39, 4, POINT(1, 2))`,
   'INSERT INTO `ö.b?` VALUES (1), (1)',
   "CREATE FUNCTION f() RETURNS text DETERMINISTIC BEGIN /* it's ; */ RETURN 'ü DEFINER=`x`@`y` ;'; END",
   'CREATE VIEW z AS SELECT id, f() AS f FROM a',

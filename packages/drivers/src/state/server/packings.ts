@@ -3,14 +3,14 @@ import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
 
-export type Bytes = AsyncIterable<Buffer>;
+export type DumpBytes = AsyncIterable<Buffer>;
 
 const HEAD_BYTES = 4_096;
 const STDERR_LIMIT = 2_000;
 const LAYER_LIMIT = 3;
 
 /** How each kind of packing begins, and how to undo it. */
-const PACKINGS: readonly (readonly [string, (bytes: Bytes) => Bytes])[] = [
+const PACKINGS: readonly (readonly [string, (bytes: DumpBytes) => DumpBytes])[] = [
   ['\x1f\x8b', (bytes) => through(createGunzip(), bytes)],
   ['\x28\xb5\x2f\xfd', (bytes) => through(createZstdDecompress(), bytes)],
   ['\xfd7zXZ', (bytes) => filtered(bytes, 'xz', ['-dc'])],
@@ -20,8 +20,10 @@ const PACKINGS: readonly (readonly [string, (bytes: Bytes) => Bytes])[] = [
 ];
 
 /** The file as it is, and then after each unpacking, with its first bytes. Throws if it cannot be unpacked. */
-export async function* layersOf(file: string): AsyncGenerator<{ readonly head: string; readonly open: () => Bytes }> {
-  let open = (): Bytes => createReadStream(file);
+export async function* layersOf(
+  file: string,
+): AsyncGenerator<{ readonly head: string; readonly open: () => DumpBytes }> {
+  let open = (): DumpBytes => createReadStream(file);
   for (let layers = 0; layers <= LAYER_LIMIT; layers++) {
     let head = '';
     for await (const chunk of open()) {
@@ -37,14 +39,14 @@ export async function* layersOf(file: string): AsyncGenerator<{ readonly head: s
   }
 }
 
-function through(stream: NodeJS.ReadWriteStream, bytes: Bytes): Bytes {
+function through(stream: NodeJS.ReadWriteStream, bytes: DumpBytes): DumpBytes {
   // The reader of the stream gets the error.
   pipeline(bytes, stream).catch(() => {});
-  return stream as Bytes;
+  return stream as DumpBytes;
 }
 
 /** The output of a program that reads `bytes`. Throws with its error output if it fails. */
-export async function* filtered(bytes: Bytes, program: string, argv: readonly string[]): AsyncGenerator<Buffer> {
+export async function* filtered(bytes: DumpBytes, program: string, argv: readonly string[]): AsyncGenerator<Buffer> {
   const child = spawn(program, argv, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C.UTF-8' } });
   let [output, unread] = ['', ''];
   child.stderr.on('data', (chunk: Buffer) => (output = `${output}${chunk.toString()}`.slice(0, STDERR_LIMIT)));

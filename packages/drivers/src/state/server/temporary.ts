@@ -1,12 +1,12 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { Turns } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { runProgram } from '@idunn/kernel/postgres';
 import { makeDirectory, namesIn } from '../../system/files.ts';
 import { giveTo, letPass } from '../../system/user/give.ts';
 import { type RunsAs, SETPRIV, userWords } from '../../system/user/setpriv.ts';
@@ -58,7 +58,9 @@ export class ServerPlaces {
     for (const directory of [data, scratch, sockets]) undo.defer(() => removeTree(directory));
     for (const directory of [scratch, sockets]) await makeDirectory(directory);
     if (user !== null) await giveTo(sockets, user);
-    await this.#turns.take('template', async () => runProgram('cp', ['-a', await templateIn(roots.data), data]));
+    await this.#turns.take('template', async () =>
+      promisify(execFile)('/bin/cp', ['-a', await templateIn(roots.data), data]),
+    );
     return { data, scratch, sockets };
   }
 

@@ -27,8 +27,9 @@ export interface PsqlStart {
 }
 
 /**
- * The start of the machine's client of a server, since few images have one. It can run programs and read files, and whoever may
- * `exec` in a container must not get the machine by that. So it sees only the system's programs, and is never root.
+ * The start of the machine's client of a server, since few images have one. It can run programs and read files, and
+ * whoever may `exec` in a container must not get the machine by that. So it sees only the system's programs, and is
+ * never root.
  */
 export async function preparePsql(
   { run, state, activation: { activation }, command, withLease, terminal }: ExecOrders,

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Bytes, filtered, layersOf } from '../../server/packings.ts';
+import { type DumpBytes, filtered, layersOf } from '../../server/packings.ts';
 import type { Programs } from '../programs.ts';
 
 /** A file that holds what `pg_dump` or `pg_dumpall` wrote, or other SQL. */
@@ -7,7 +7,7 @@ export interface DumpFile {
   /** In the custom or the tar format, which only `pg_restore` reads. */
   readonly isArchive: boolean;
   /** Reads it anew, unpacked. */
-  open(): Bytes;
+  open(): DumpBytes;
 }
 
 const ARCHIVE = /^(?:PGDMP|toc\.dat\0)/;
@@ -23,5 +23,5 @@ export async function openDumpFile(file: string): Promise<DumpFile | null> {
 }
 
 /** The SQL of an archive, with the statements that create its database. `pg_restore` gets no login. */
-export const sqlOf = (dump: DumpFile, { directory }: Programs, ...argv: readonly string[]): Bytes =>
+export const sqlOf = (dump: DumpFile, { directory }: Programs, ...argv: readonly string[]): DumpBytes =>
   filtered(dump.open(), join(directory, 'pg_restore'), ['--create', '--file=-', ...argv]);
