@@ -116,12 +116,12 @@ listen = { port = ${new URL(fleet.url).port} }
     said,
     ask: async (path = ''): Promise<string> => (await fetch(`${fleet.url}/${path}`)).text(),
     up: (...words: string[]) => said('up', 'ghostlight', ...words),
-    async commit(options: ImageOptions): Promise<void> {
+    commit: async (options: ImageOptions): Promise<void> => {
       await writeImageArchive(join(fleet.repository, 'app.tar'), options);
       await fleet.commit({ 'deployment/idunn/recipe.toml': RECIPE });
     },
     /** `UID:GID:MODE` of a file in the store, with ids counted from `first`. */
-    async owner(path: string, first: number): Promise<string> {
+    owner: async (path: string, first: number): Promise<string> => {
       const { uid, gid, mode } = await lstat(join(state, 'data', path));
       return `${uid - first}:${gid - first}:${(mode & 0o7777).toString(8)}`;
     },

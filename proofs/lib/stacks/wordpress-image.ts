@@ -66,7 +66,9 @@ export async function wordpressImages(scratch: Workspace): Promise<(version: num
   const settings = EXTENSIONS.map((name) => `${name === 'opcache' ? 'zend_' : ''}extension=${name}\n`).join('');
   return (version) => ({
     programs: [
-      ...['/usr/sbin/apache2', php, ...['tar', 'chown', 'rm'].map((name) => `/usr/bin/${name}`)],
+      '/usr/sbin/apache2',
+      php,
+      ...['tar', 'chown', 'rm'].map((name) => `/usr/bin/${name}`),
       ...MODULES.map((name) => `/usr/lib/apache2/modules/mod_${name}.so`),
       ...EXTENSIONS.map((name) => `${extensions}/${name}.so`),
     ],

@@ -17,10 +17,11 @@ if (process.argv[2] === 'release') {
   await pool.end();
 } else {
   mkdirSync(UPLOADS, { recursive: true });
-  createServer(async ({ method }, response) => {
+  const answer = async ({ method }, response) => {
     if (method === 'POST')
       writeFileSync(`${UPLOADS}/${(await ask("INSERT INTO posts (body) VALUES ('')")).insertId}`, '');
     const rows = await ask('SELECT 1 FROM posts').catch(() => null);
     response.writeHead(rows ? 200 : 500).end(JSON.stringify([rows?.length, readdirSync(UPLOADS).length]));
-  }).listen(Number(PORT), '127.0.0.1');
+  };
+  createServer((request, response) => void answer(request, response)).listen(Number(PORT), '127.0.0.1');
 }

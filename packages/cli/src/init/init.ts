@@ -125,7 +125,7 @@ async function initialise(
   const { target, wiring, parts = [] } = { wiring: undefined, parts: undefined, ...whole.value };
   // No recipe tells a second run the name of a ready image's binding.
   if (wiring?.ready && options.target === undefined) return initialise(environment, tree, words, { ...given, target });
-  const isBound = (name: string) => known.ok && exists(bindingFileOf(known.value.directory, name));
+  const isBound = async (name: string) => known.ok && (await exists(bindingFileOf(known.value.directory, name)));
   const [hasApp, ...hasParts] = await Promise.all([target, ...parts.map((one) => one.target)].map(isBound));
   // A service that has run without parts must not get new, empty servers unasked.
   const staysAlone = hasApp && parts[0] && !hasParts.includes(true) && !wiring?.ready && given.compose === undefined;

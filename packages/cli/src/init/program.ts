@@ -42,7 +42,7 @@ export function initCommands(idunn: Command, environment: Environment, finish: F
     .option(
       '--compose <file>',
       'translate this compose file as it is; repeat it for files that override it',
-      (file: string, earlier: readonly string[] = []) => [...earlier, file],
+      (file: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), file],
     )
     .option('--tests', 'run the app’s own tests in each build')
     .option('--embedded', 'the program uses the SDK, @idunn/workload')

@@ -44,7 +44,7 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
     const { operationId, kind, targets, noCache = false, at = null, expect } = body;
     const conditions = expect && { conditional: { target: targets[0]?.target ?? '', expect } };
     // A repeat is the same request, whether or not a trial came before it.
-    const request = { kind, targets: targets.map(({ triedCommit: _, ...one }) => one), noCache, at };
+    const request = { kind, targets: targets.map(({ triedCommit: _tried, ...one }) => one), noCache, at };
     const asking = { ...(await by()), ...conditions, operationId, request };
     const again = await batches.repeat(asking);
     if (again !== null) return answer(again);

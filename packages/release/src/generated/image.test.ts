@@ -3,7 +3,7 @@ import { mkdtempDisposable, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type Digest, ok } from '@idunn/kernel';
+import { ok } from '@idunn/kernel';
 import { parseBinding } from '../binding/parse.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import { parseImageName } from '../package/reference.ts';
@@ -34,7 +34,7 @@ function registryWith(config: object, digits = NEW) {
   const port: ImagePort = {
     open: () =>
       Promise.resolve(
-        ok({ digestOf: (tag) => answer(tag, `sha256:${digits}` as Digest), configOf: (one) => answer(one, config) }),
+        ok({ digestOf: (tag) => answer(tag, `sha256:${digits}`), configOf: (one) => answer(one, config) }),
       ),
     names: {
       keep: (_target, id, name) => void names.set(id, name),

@@ -38,7 +38,7 @@ export async function readMysqlCatalog({ session, name: database }: MysqlDatabas
   const [tables, columns, keys] = [await ask(TABLES), await ask(COLUMNS), await ask(...KEYS)];
   const [columnsOf, keysOf] = [columns, keys].map((all) => Map.groupBy(all, ({ owner }) => owner));
   const storageOf = ({ name, engine }: Found): string =>
-    `${engine} ${[...new Set(columnsOf?.get(name)?.flatMap(({ collation }) => collation ?? []))].toSorted()}`;
+    `${engine} ${[...new Set(columnsOf?.get(name)?.flatMap(({ collation }) => collation ?? []))].toSorted().join()}`;
   return {
     schema: 'idunn.mysql-catalog/v1',
     tables: tables.map(({ name, type }) => ({

@@ -88,7 +88,7 @@ export async function emptyCopy(
     db,
     scratch,
     /** Takes the way of a restore, with its privileges. So a dump that loads here would serve as an undo. */
-    async fill(scripts: readonly DumpBytes[]): Promise<DatabaseAccess> {
+    fill: async (scripts: readonly DumpBytes[]): Promise<DatabaseAccess> => {
       const { incoming, replaced } = sidesOf(db.name, 'copy');
       if (scripts.length > 0)
         await loadBeside(db, incoming, scripts, signal).then(() => placeLoaded(db, incoming, replaced));

@@ -76,7 +76,11 @@ export function clientWords({ product }: MysqlVersion, address: MysqlAddress) {
   const verifies = mode.startsWith('VERIFY') ? '' : 'skip-';
   const ofMariadb = mode === 'DISABLED' ? ['--skip-ssl'] : ['--ssl', `--${verifies}ssl-verify-server-cert`];
   const argv = [
-    ...['--no-defaults', '--protocol=tcp', `--host=${host}`, `--port=${port}`, `--user=${user}`],
+    '--no-defaults',
+    '--protocol=tcp',
+    `--host=${host}`,
+    `--port=${port}`,
+    `--user=${user}`,
     ...(product === 'MariaDB' ? ofMariadb : [`--ssl-mode=${mode}`, '--get-server-public-key']),
     ...(authority && verifies === '' ? [`--ssl-ca=${authority}`] : []),
     '--default-character-set=utf8mb4',

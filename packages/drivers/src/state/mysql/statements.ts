@@ -23,7 +23,7 @@ function endOfQuote(text: string, from: number, hasEscapes: boolean): number {
   const mark = text.charAt(from);
   for (let at = text.indexOf(mark, from + 1); at !== -1; at = text.indexOf(mark, at + 1)) {
     let before = at;
-    while (hasEscapes && mark !== '`' && text[before - 1] === '\\') before -= 1;
+    if (hasEscapes && mark !== '`') while (text[before - 1] === '\\') before -= 1;
     if ((at - before) % 2 === 0) return at;
   }
   return -1;

@@ -164,7 +164,11 @@ for (const version of TESTED_MYSQL) {
       const old = await openSession({ ...must(parseAdminUrl(url, 'url')), database: state.stateId });
       for (const statement of ['BEGIN', 'DELETE FROM `ö.b?`']) await old.query(statement);
       await shop.serve();
-      await assert.rejects(old.query('COMMIT').finally(() => old.close()));
+      try {
+        await assert.rejects(old.query('COMMIT'));
+      } finally {
+        await old.close();
+      }
       await assert.rejects(mysqlAt(url, 'SELECT 1'), /Access denied/);
       const reader = must(await store.urlOf(state, { kind: 'reader' }));
       assert.deepEqual(await mysqlAt(reader, 'SELECT COUNT(*) FROM `ö.b?`'), [2]);
@@ -190,9 +194,9 @@ for (const version of TESTED_MYSQL) {
       await dumped('ssl-mode=PREFERRED');
       // Only MySQL makes certificates by itself.
       if (version.product === 'MariaDB') return assert.rejects(dumped('ssl-mode=REQUIRED'), /secure connection/);
-      await dumped(`ssl-ca=${data}ca.pem`);
+      await dumped(`ssl-ca=${String(data)}ca.pem`);
       await assert.rejects(dumped('ssl-mode=VERIFY_CA'), /certificate/);
-      await assert.rejects(dumped(`ssl-mode=VERIFY_IDENTITY&ssl-ca=${data}ca.pem`), /does not match/);
+      await assert.rejects(dumped(`ssl-mode=VERIFY_IDENTITY&ssl-ca=${String(data)}ca.pem`), /does not match/);
     });
 
     await t.test('a backup under writes has one moment of InnoDB and MyISAM', async () => {
@@ -203,8 +207,12 @@ for (const version of TESTED_MYSQL) {
         while (!stop.signal.aborted) await session.query('INSERT INTO a (id2) VALUES (1)');
       })();
       const { rows: counted = {} } = await shop.dump().finally(() => stop.abort());
-      await writing.finally(() => session.close());
-      assert.equal(counted['db/a'], Number(counted['db/plain']) + 1);
+      try {
+        await writing;
+      } finally {
+        await session.close();
+      }
+      assert.equal(counted['db/a'], (counted['db/plain'] ?? Number.NaN) + 1);
     });
 
     await t.test('I15: a dropped database is not made anew', async () => {

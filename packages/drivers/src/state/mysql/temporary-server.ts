@@ -61,7 +61,11 @@ export async function startTemporary(
   const socket = join(sockets, 'mysql');
   const { log_bin: logs, ...others } = settings;
   const argv = [
-    ...[program.file, '--no-defaults', `--datadir=${data}`, `--tmpdir=${data}`, `--socket=${socket}`],
+    program.file,
+    '--no-defaults',
+    `--datadir=${data}`,
+    `--tmpdir=${data}`,
+    `--socket=${socket}`,
     ...optionsOf(program, settings),
     ...loose([...CLOSED, ...Object.entries(others).map(([name, value]) => `${name}=${value}`)]),
     ...(logs === undefined ? [] : ['--log-bin=log', '--server-id=1']),

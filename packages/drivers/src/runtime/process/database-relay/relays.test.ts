@@ -49,10 +49,9 @@ test('the relay logs in to Redis, and a client may still do that itself', {
 });
 
 test('a request and an upgrade reach a route under its domain and prefix', async (t) => {
-  const route = createServer(async (request, response) => {
-    response
-      .writeHead(201, { 'set-cookie': ['a=1', 'b=2'] })
-      .end(`${request.headers.host}${request.url} ${await text(request)}`);
+  const route = createServer((request, response) => {
+    response.writeHead(201, { 'set-cookie': ['a=1', 'b=2'] });
+    void text(request).then((body) => response.end(`${request.headers.host}${request.url} ${body}`));
   }).on('upgrade', ({ headers, url }, socket) => socket.end(`${headers.host}${url} ${headers.upgrade}`));
   const at = await listen(t, throughRoute(await listen(t, route), { domain: 'shop.test', prefix: '/api', tls: false }));
   const answer = await fetch(`http://127.0.0.1:${at.port}/jobs?a`, { method: 'POST', body: 'one' });

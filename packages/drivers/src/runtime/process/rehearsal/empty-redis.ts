@@ -50,7 +50,7 @@ export async function startEmptyRedis(
   { path, password }: { readonly path: string; readonly password?: string | undefined },
   { id, runs, stack }: { readonly id: string; readonly runs: RunsAs | null; readonly stack: AsyncDisposableStack },
 ): Promise<string | null> {
-  const [file = '', ...words] = [...userWords(runs), program, '-'];
+  const [file, ...words] = [...userWords(runs), program, '-'];
   const hex = Buffer.from(password ?? '')
     .toString('hex')
     .replaceAll(/../g, '\\x$&');

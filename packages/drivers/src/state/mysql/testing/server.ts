@@ -28,7 +28,10 @@ export interface TestedMysql extends MysqlVersion {
 }
 
 const tested = (product: MysqlVersion['product'], major: number, bin: string, program: string): TestedMysql => ({
-  ...{ product, major, minor: 0, bin },
+  product,
+  major,
+  minor: 0,
+  bin,
   skip: !existsSync(join(bin, program)) && `${product} ${major} is not installed`,
 });
 
