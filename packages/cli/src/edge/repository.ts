@@ -40,7 +40,8 @@ export async function readRepository(
     (await git(...words).catch(() => '')).trim() || null;
   const repository = await line('rev-parse', '--show-toplevel');
   const commit = await line('rev-parse', '--verify', 'HEAD');
-  const ref = await line('symbolic-ref', '--quiet', 'HEAD');
+  // Ready images need no branch, and the proposal refuses all else without one.
+  const ref = (await line('symbolic-ref', '--quiet', 'HEAD')) ?? (compose ? '' : null);
   if (repository === null || commit === null || ref === null) {
     const folder = repository === null || commit === null ? compose && (await readFolder(directory, compose)) : null;
     if (folder) return answered(folder);

@@ -3,8 +3,8 @@ import { SERVERS } from '@idunn/kernel';
 import type { Doubt, Proposal, ProposedServer, Wishes } from '../model.ts';
 import { gap } from './gaps.ts';
 import { type ComposeLogin, loginAt, slotOf } from './logins.ts';
-import { type ComposeMember, waitsFor } from './member.ts';
-import { mentionsOf } from './roles.ts';
+import { type ComposeMember, isNear, waitsFor } from './member.ts';
+import { imageOf, mentionsOf } from './roles.ts';
 import type { ComposeService } from './service.ts';
 
 export type ComposeServer = ProposedServer['wanted'] & { readonly service: ComposeService };
@@ -19,7 +19,20 @@ export interface ComposeClient {
   /** It gets a store of its own, or Redis' password. Otherwise it gets only a link. */
   readonly isAdmitted: boolean;
   readonly doubts: readonly Doubt[];
+  /** No variable of it names the server, but its build or a mounted file may. */
+  readonly hasFiles?: boolean;
 }
+
+/** Images whose installer writes the database's login into a file, and where others may keep such a file. */
+const SAVES_LOGIN = /(?:^|\/)(?:nextcloud|owncloud|matomo|mediawiki|drupal|joomla|prestashop|moodle)(?:[:@/]|$)/;
+const SETTINGS = /^\/(?:var\/www(?:\/html)?|app|bitnami.*|etc\/.*)$|\/conf(?:ig)?$/;
+
+const REREAD =
+  'It must read the login from variables at each start. Set those to {state-user:db}, {state-password:db} and ' +
+  '{state-database:db}. Nextcloud reads NC_dbuser, NC_dbpassword and NC_dbname.';
+
+const mayBeLocked = ({ written }: ComposeService): boolean =>
+  /requirepass|aclfile|\.conf\b|(?:REDIS|VALKEY)_PASSWORD/.test(JSON.stringify(written));
 
 export function clientsOf(
   members: readonly ComposeMember[],
@@ -37,11 +50,13 @@ export function clientsOf(
     const calls = (member: ComposeMember): boolean => mentions(member, server) > 0 || waitsFor(member, server.service);
     const hasStore = (member: ComposeMember): boolean =>
       clients.some((one) => one.member === member && one.isAdmitted && SERVERS[one.server.kind].store !== null);
-    const candidates = members.flatMap((member) => {
+    const near = members.filter((member) => isNear(member, server.service));
+    const candidates = near.flatMap((member) => {
       const isApp = member.partOf === undefined;
-      // Its code may name Redis, and a database that nobody names is the app's.
-      const isImplied = store === null ? member.isContainer || isApp : isApp && (isOwnStore || !members.some(calls));
       const login = loginAt(server.service, server.kind, member, store === null || !hasStore(member));
+      // Its code may name a Redis that was open to it, and a database that nobody names is the app's.
+      const isOpen = member.isContainer && (login.told.has('password') || !mayBeLocked(server.service));
+      const isImplied = store === null ? isOpen || isApp : isApp && (isOwnStore || !near.some(calls));
       const isIdle = isApp && own?.isLaptop && !isOwnStore && !calls(member) && login.told.size === 0;
       const isElsewhere = isApp && store !== null && keepsDataElsewhere(store, calls(member), wishes, own);
       return (calls(member) || isImplied) && !isIdle && !isElsewhere ? { member, login } : [];
@@ -57,6 +72,13 @@ export function clientsOf(
       // A laptop's second database is for its tests.
       if (isAdmitted || !own?.isLaptop) clients.push({ ...client, doubts });
     }
+    // The others keep its name, which opens nothing without a login.
+    for (const member of store === null || candidates.length === 0 || own?.isLaptop ? [] : near) {
+      if (!member.isContainer || candidates.some((one) => one.member === member)) continue;
+      const login = loginAt(server.service, server.kind, { environment: new Map(), isContainer: true }, false);
+      const hasFiles = member.dockerfile !== undefined || member.service.mounts.some(({ type }) => type === 'bind');
+      clients.push({ member, server, login, isAdmitted: false, doubts: [], hasFiles });
+    }
   }
   return clients;
 }
@@ -68,6 +90,18 @@ function keepsDataElsewhere(store: string, isCalled: boolean, { postgres }: Wish
   return (own.isLaptop || !isCalled) && (store === 'postgres' || hasSqlite);
 }
 
+/** Who can use a server now, where that differs from what the file allowed. */
+export function accessGaps(server: ComposeServer, clients: readonly ComposeClient[]): readonly Doubt[] {
+  const { service, kind, target } = server;
+  const isRedis = SERVERS[kind].store === null;
+  const isSaid = (one: ComposeClient) => (isRedis ? one.member.isContainer && mayBeLocked(service) : one.hasFiles);
+  const names = clients.flatMap((one) => (one.server === server && isSaid(one) ? one.member.service.name : []));
+  const [what, remedy] = isRedis
+    ? [`is reached only by ${names.join(', ')}, with no password`, `See [[credential]] in ${target}.`]
+    : [`has no login for ${names.join(', ')}`, `If it needs one, make it on ${target}, and use idunn env set.`];
+  return names.length === 0 ? [] : [gap(`${service.name} ${what}`, remedy)];
+}
+
 type Client = Omit<ComposeClient, 'doubts'>;
 
 function sharedGap({ member, server, login }: Client, owner: Client | undefined): Doubt {
@@ -76,7 +110,9 @@ function sharedGap({ member, server, login }: Client, owner: Client | undefined)
     ? `${name} shares ${database} with ${owner.member.service.name}, but a store belongs to one service`
     : `${name} also uses ${database}, but a service has only one database`;
   const remedy = `If it needs that, make a login on ${server.target} yourself, and give it with idunn env set.`;
-  return gap(what, remedy, login.told.has('password'));
+  // One that does not wait for it, as the owner does, may only share a file of variables.
+  const isBystander = owner && waitsFor(owner.member, server.service) && !waitsFor(member, server.service);
+  return gap(what, remedy, login.told.has('password') && !isBystander);
 }
 
 /** `isTold`: the app's own proposal has found its variables. */
@@ -95,13 +131,16 @@ function loginGaps({ member, server, login }: Client, isTold: boolean, own: OwnA
   const slots = lacking.map((part) => slotOf(part, kind, service.name)).join(', ');
   const { name } = member.service;
   const what = `${name}: no variable tells it the ${lacking.join(', ')} for ${service.name}, which Idunn chooses`;
-  const several = `${name} uses several databases of ${service.name}, and all its variables now lead to one`;
+  const several = login.databases.size > 1 ? 'databases' : login.users.size > 1 && 'logins';
+  const merged = `${name} uses several ${several} of ${service.name}, and all its variables now lead to one`;
+  const saves = SAVES_LOGIN.test(imageOf(member.service));
+  const maySave = member.service.mounts.some(({ target, isReadOnly }) => !isReadOnly && SETTINGS.test(target));
+  const saved = `${name} ${saves ? 'saves' : 'may save'} its login for ${service.name} in a file, but Idunn changes it`;
   return [
     ...(slots
       ? [gap(what, `Under [environment] of its binding, set the variables that it reads to ${slots}.`, true)]
       : []),
-    ...(login.databases.size > 1 && !own?.isLaptop
-      ? [gap(several, 'See that it can keep all its tables in one.', true)]
-      : []),
+    ...(several && !own?.isLaptop ? [gap(merged, 'See that one is enough, or make the other yourself.', true)] : []),
+    ...(isDatabase && (saves || (maySave && !member.service.build)) ? [gap(saved, REREAD, saves)] : []),
   ];
 }

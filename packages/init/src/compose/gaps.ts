@@ -81,7 +81,7 @@ export function keyGaps({ name, written, missingEnvFiles, build, ...words }: Com
       ),
     ),
     ...Object.entries(outside).flatMap(([key, values]) => {
-      const what = `${name}: its ${key} lacks a password, or a value that no file in Git sets`;
+      const what = `${name}: its ${key} lacks a password or a private value, which a recipe must not hold`;
       const remedy = `Complete it in its recipe, where \${NAME} or ${HIDDEN} may stand. Pass a secret in a variable.`;
       const isWhole = values.length === 0 || wholeCommand(values).length > 0;
       return isWhole ? [] : gap(what, remedy, key !== 'healthcheck');
@@ -111,7 +111,8 @@ export const mountGaps = ({ name, mounts }: ComposeService, kept: (mount: Compos
       return gap(`${what} is not mounted`, 'Set TZ with idunn env set.');
     const isPassing = type === 'tmpfs' || [LOGS, TEMPORARY, TOOL_CACHE].some((one) => one.test(target));
     if (source.shown === '' && isPassing) return [];
-    return gap(`${what} is not mounted`, `${MOUNT}, or copy it into an image.`, !isPassing);
+    const why = isPassing ? ', as it looks like a cache or a log' : '';
+    return gap(`${what} is not mounted${why}`, `${MOUNT}, or copy it into an image.`, !isPassing);
   });
 
 export function portGaps(
@@ -136,20 +137,23 @@ export function portGaps(
 /** What the container of a database or Redis had, and Idunn's server has not. */
 export function serverGaps(service: ComposeService, target: string): readonly Doubt[] {
   const { name, mounts, command = [], environment, ports, written } = service;
-  const { kind = 'postgres', version, wanted = Number.NaN } = serverIn(service) ?? {};
-  const { title, store } = SERVERS[kind];
+  const { kind = 'postgres', version } = serverIn(service) ?? {};
+  const { title, store, version: usual } = SERVERS[kind];
   const shell = store === null ? 'Write to it as the app does' : `Run them once with idunn ${store} shell`;
   const login =
     /_(?:USER(?:NAME)?|PASS(?:WORD)?|DB|DATABASE|HOST|PORT)(?:_FILE)?$|^(?:PGDATA|PGUSER|P[UG]ID)$|AUTH_METHOD/;
+  const own = { postgres: /^(?:POSTG|PG|TZ)/, mysql: /^(?:MYSQL|MARIA|TZ)/, none: /^(?:REDIS|VALKEY)/ }[
+    store ?? 'none'
+  ];
+  const evicts = command.some(({ text }) => /allkeys-|volatile-/.test(text));
   const settings = [
     ...command.flatMap(({ shown }) => shown.match(/(?<=^|\s)--[\w-]+|^[\w.]+(?==)/g) ?? []),
-    ...[...environment.keys()].filter(
-      (key) => /^(?:POSTG|PG|MYSQL|MARIA|REDIS|VALKEY|TZ)/.test(key) && !login.test(key),
-    ),
+    ...[...environment.keys()].filter((key) => own.test(key) && !login.test(key)),
     ...Object.keys(written).filter(
       (key) => key === 'entrypoint' || (!CARRIED.test(key) && !/^(?:secrets|stop_grace_period|shm_size)$/.test(key)),
     ),
-  ].filter((key) => !/^--(?:requirepass|appendonly|save)$/.test(key));
+  ].filter((key) => !/^--(?:requirepass|appendonly|save)$/.test(key) && (evicts || key !== '--maxmemory-policy'));
+  const chosen = `${name}: ${service.image?.shown ?? 'its build'} becomes ${title} ${usual ?? 'from this machine'}`;
   const extension = /postgis|pgvect|timescale|vectorchord/.exec(imageOf(service))?.[0];
   return [
     ...mounts.flatMap(({ type, source, target: at }) => {
@@ -159,18 +163,13 @@ export function serverGaps(service: ComposeService, target: string): readonly Do
       return isData ? [] : gap(`${name}: ${source.shown} at ${at} is not mounted`, `${target} has Idunn’s settings.`);
     }),
     settings.length > 0 &&
-      gap(
-        `${name}: not carried over: ${settings.join(', ')}`,
-        `${target} has Idunn’s settings. See whether the app needs others.`,
-      ),
+      gap(`${name}: not carried over: ${settings.join(', ')}`, `To set options, give ${target} SERVER_OPTIONS.`),
     extension !== undefined &&
       gap(
         `${name}: its image has the extension ${extension}`,
         'See that the app can create it: docs/guides/postgres.md.',
       ),
-    wanted > 0 &&
-      version === undefined &&
-      gap(`${name}: ${target} may be another version than ${title} ${wanted}`, 'See that the app supports it.'),
+    version === undefined && gap(chosen, 'See that the app supports that, and that your dump is from no newer one.'),
     ports.some(({ isPublished }) => isPublished) &&
       gap(`${name}: its port is no longer published`, `${target} listens on loopback; see [route] in its binding.`),
   ].filter((one) => one !== false);

@@ -70,6 +70,13 @@ const QUOTED = String.raw`"((?:\\[^]|[^"\\])*)"|'((?:\\[^]|[^'\\])*)'`;
 const ASSIGNMENT = new RegExp(String.raw`\s*(?:#.*|${NAME}(?:[=:][ \t]*(?:${QUOTED}|(?![ \t"'])(.*))|$)|$)`, 'my');
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', $: '$$', '"': '"', '\\': '\\' };
 
+const SETTING = /(?:^|_)(?:TZ|TIME_?ZONE|LANG(?:UAGE)?|LOCALE|LEVEL|VERSION|TAG|PORT|P[UG]ID|ENV|MODE|TIMEOUT)$/i;
+
+/** What is no secret wherever it stands: a switch, or one word under a name such as `TZ`. */
+const isPlainSetting = (name: string, value: string): boolean =>
+  !/PASS|PWD|SECRET|TOKEN|KEY|SALT/i.test(name) &&
+  (/^(?:true|false|yes|no|on|off|[01])$/i.test(value) || (SETTING.test(name) && /^[\w./+-]{1,32}$/.test(value)));
+
 /** A `.env` or an `env_file`, as compose-go's dotenv reads it. A fault never quotes the line. */
 export function envFileOf(
   { path, text, isTracked }: { readonly path: string; readonly text: string; readonly isTracked: boolean },
@@ -80,7 +87,7 @@ export function envFileOf(
   const put = (name: string, value: string): void => {
     const { text: plain, unset } = valueOf(value);
     const hidden = mark(name, Buffer.from(plain).toString('hex')) + (unset ? unsetMark(name) : '');
-    own.set(name, isTracked || plain === '' ? value : hidden);
+    own.set(name, isTracked || plain === '' || isPlainSetting(name, value) ? value : hidden);
   };
   if (isRaw) {
     for (const [, name = '', value = ''] of text.matchAll(/^[ \t]*([^\s#=]+)=(.*)/gm)) put(name, value);

@@ -11,6 +11,7 @@ export interface ComposeLogin {
   readonly told: ReadonlySet<LoginPart>;
   /** The databases that its variables named. */
   readonly databases: ReadonlySet<string>;
+  readonly users: ReadonlySet<string>;
 }
 
 const ENDINGS: Readonly<Record<LoginPart, string>> = {
@@ -40,10 +41,10 @@ export function loginAt(
   const { store } = SERVERS[kind];
   const family = store === null ? 'REDIS|VALKEY' : `${FAMILY[store]}|DB|DATABASE|DATASOURCE|SQL`;
   const [values, told] = [new Map<string, string | null>(), new Set<LoginPart>()];
-  const databases = new Set<string>();
+  const [databases, users] = [new Set<string>(), new Set<string>()];
   const slot = (part: LoginPart, old = ''): string => {
     told.add(part);
-    if (part === 'database' && old !== '' && store !== null) databases.add(old);
+    if (old !== '' && store !== null) (part === 'database' ? databases : part === 'user' ? users : null)?.add(old);
     if (store !== null) return loginSlot(part);
     if (part === 'url') return `redis://:${slot('password')}@${slot('host')}:${slot('port')}`;
     if (part === 'user' || part === 'database') return part === 'user' ? old && 'default' : old;
@@ -56,7 +57,7 @@ export function loginAt(
     });
   const rewritten = ({ port, before, after }: HostMention): string | undefined => {
     const place = (): string => `${slot('host')}:${slot('port')}`;
-    const [, scheme = '', call] = /^([\w+:-]+:\/\/)?(?:.*@)?(tcp\()?$/s.exec(before) ?? [];
+    const [, scheme = '', old, call] = /^([\w+:-]+:\/\/)?(?:([^:]*).*@)?(tcp\()?$/s.exec(before) ?? [];
     if (before + after === '') return port ? place() : slot('host');
     if (scheme === '' && call === undefined) {
       // Other than pairs of key and value, a text around the name is left as it is.
@@ -64,7 +65,7 @@ export function loginAt(
       return `${parameters(before)}${port ? place() : slot('host')}${parameters(after)}`;
     }
     const [, name, rest = ''] = /^\)?(?:\/([^?;]*))?(.*)/s.exec(after) ?? [];
-    const user = store === null ? '' : scheme.startsWith('jdbc') ? null : slot('user');
+    const user = store === null ? '' : scheme.startsWith('jdbc') ? null : slot('user', old);
     const login = user === null || scheme === 'tcp://' ? '' : `${user}:${slot('password')}@`;
     const path = store === null && name === undefined ? '' : `/${slot('database', name)}`;
     const url = `${scheme}${login}${call ? `tcp(${place()})` : place()}${path}${parameters(rest)}`;
@@ -103,5 +104,5 @@ export function loginAt(
   // Only under its link's name has the server its usual port.
   for (const [name, value] of isContainer && !told.has('port') ? values : [])
     values.set(name, value?.replace(loginSlot('host'), `{dependency-host:${server.name}}`) ?? null);
-  return { values, told, databases };
+  return { values, told, databases, users };
 }

@@ -10,7 +10,7 @@ import { volumeStores } from '../write/image.ts';
 import { gap, holdsData } from './gaps.ts';
 import type { ComposeValue } from './interpolate.ts';
 import { isPublic, mentionsOf, portsOf, releaseAmong, runsOnce, speaksHttp } from './roles.ts';
-import { publicValue, publicWords, wholeCommand } from './secrets.ts';
+import { HIDDEN, publicValue, publicWords, wholeCommand } from './secrets.ts';
 import type { ComposeService } from './service.ts';
 
 export type ComposeMember = Readonly<ReturnType<typeof memberOf>>;
@@ -56,11 +56,16 @@ export function memberOf(
     environment: new Map([...further, ...service.environment]) as ComposeService['environment'],
     port: portsOf(service, callers)[0] ?? dockerfile?.image?.ports[0]?.value,
     isContainer: true as boolean,
+    /** `null`: it reaches all. */
+    networks: 'network_mode' in service.written ? null : [service, ...tasks].flatMap(({ networks }) => networks),
   };
 }
 
 export const waitsFor = ({ service, tasks }: ComposeMember, { name }: ComposeService): boolean =>
   [service, ...tasks].some(({ dependsOn }) => dependsOn.has(name));
+
+export const isNear = ({ networks }: ComposeMember, other: Pick<ComposeMember, 'networks'>): boolean =>
+  networks?.some((one) => other.networks?.includes(one) ?? true) ?? true;
 
 const isPlain = (name: string, value: ComposeValue, services: readonly ComposeService[]): boolean =>
   publicValue(name, value) !== null &&
@@ -79,9 +84,9 @@ export function proposalOf(member: ComposeMember, facts: Facts, file: string, wi
   const volumes = all.filter((one) => !all.some((outer) => outer !== one && isWithin(one, outer)));
   const [entrypoint, args] = [publicWords(service.entrypoint), publicWords(service.command)];
   const check = service.healthcheck ?? [];
-  const whole = wholeCommand(check);
+  const [whole, line] = [wholeCommand(check), publicWords(check).join(' ')];
   const argv = whole[0] || service.healthcheck === null ? whole : dockerfile?.image?.healthcheck?.argv;
-  const path = route === 'http' ? (wishes?.health ?? pathOf(check.map(({ shown }) => shown).join(' '))) : undefined;
+  const path = route === 'http' ? (wishes?.health ?? pathOf(line.includes(HIDDEN) ? '' : line)) : undefined;
   const usual: ProposedHealth =
     route === 'http'
       ? { kind: 'http', path: '/', status: ANY_ANSWER }
@@ -121,6 +126,7 @@ export function proposalOf(member: ComposeMember, facts: Facts, file: string, wi
       ...(service.entrypoint &&
         entrypoint.length + args.length > 0 && { entrypoint: entrypoint[0] ? entrypoint : args }),
       port: port ?? 0,
+      needsRoot: true,
       registries: dockerfile?.registries ?? [],
     },
     args: service.entrypoint && !entrypoint[0] ? [] : args,

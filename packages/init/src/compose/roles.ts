@@ -14,6 +14,8 @@ const OLDEST = { postgres: 14, mysql: 8, mariadb: Infinity, redis: 7, valkey: 8 
 const PROXY = /(?:^|\/)(?:traefik|caddy|caddy-docker-proxy|nginx-proxy|[\w-]*(?:acme|proxy)-companion)(?:[:@]|$)/;
 /** These are run beside an app, and are not what its visitors come for. */
 const HELPER = /adminer|p(?:g|hpmy)admin|mail(?:hog|pit|catcher|dev)|mongo|rabbit|elastic|minio|watchtower|\bdb\b/;
+/** By its name, nobody calls it. */
+export const WORKER = /work|beat|queue|sched|cron|job|sidekiq|celery|consumer|housekeep/;
 /** The ports of images that files seldom name, since only other services call them. */
 const USUAL_PORTS: Readonly<Record<string, number>> = {
   mongo: 27_017,
@@ -36,14 +38,17 @@ export const imageOf = ({ image }: ComposeService): string => image?.text ?? '';
 export const speaksHttp = (port: number | undefined): boolean => !STREAMS.includes(port ?? 80);
 export const isProxy = (one: ComposeService): boolean => one.build === undefined && PROXY.test(imageOf(one));
 
-/** `wanted` is the major version of the tag, and `version` is that one if Idunn has it. */
-export function serverIn(service: ComposeService): (NamedServer & { readonly wanted: number }) | null {
+/** `version` is the major version of the tag, if Idunn has that. */
+export function serverIn(service: ComposeService): NamedServer | null {
   const [, name, tag = ''] = (service.build === undefined && SERVER_IMAGE.exec(imageOf(service))) || [];
   if (name === undefined) return null;
   const kind = SERVER_KINDS.find((one) => one === name) ?? 'postgres';
   const wanted = Number((name === 'pgvector' ? /pg(\d+)/ : /^(\d+)/).exec(tag)?.[1]);
-  return { kind, wanted, version: wanted >= OLDEST[kind] ? String(wanted) : undefined };
+  return { kind, version: wanted >= OLDEST[kind] ? String(wanted) : undefined };
 }
+
+export const isReadyApp = (one: ComposeService): boolean =>
+  one.build === undefined && !isProxy(one) && serverIn(one) === null && !HELPER.test(`${one.name} ${imageOf(one)}`);
 
 const sourceOf = ({ build, image }: ComposeService): string =>
   build === undefined ? (image?.text ?? '') : [build.context, build.dockerfile, build.stage].join(' ');

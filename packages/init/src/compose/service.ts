@@ -24,6 +24,8 @@ export interface ComposeMount {
 
 export type ComposeService = Readonly<ReturnType<typeof serviceOf>>;
 
+const HOST = /^[\w.-]+$/;
+
 export const tableOf = (value: unknown): ComposeTable => (isTable(value) ? value : {});
 export const listed = (value: unknown): readonly unknown[] => [value ?? []].flat();
 const textOf = (value: unknown): string => valueOf(typeof value === 'string' ? value : '').text;
@@ -101,6 +103,7 @@ const valuesOf = (table: unknown): ComposeValues =>
 export function serviceOf(name: string, service: ComposeTable) {
   const { image, build, healthcheck, networks, container_name, hostname, deploy } = service;
   if (image === undefined && build === undefined) throw new Error(`${name} has neither an image nor a build`);
+  if (!HOST.test(name)) throw new Error('the name of a service may have only letters, digits, and . _ -');
   const wrong = ['image', 'command', 'entrypoint', 'ports'].find((key) => isTable(service[key]));
   if (wrong !== undefined) throw new Error(`services.${name}.${wrong} is not as its format defines it`);
   const { home, context = home, dockerfile = 'Dockerfile', target, args } = tableOf(build);
@@ -110,8 +113,8 @@ export function serviceOf(name: string, service: ComposeTable) {
   return {
     name,
     /** The names by which the others reach it. */
-    hosts: [...new Set([name, ...[container_name, hostname, ...aliases].map(textOf)])].filter((one) => one !== ''),
-    aliases: [container_name, ...aliases].flatMap((one) => (one ? (settled(valueOf(spelled(one))) ?? []) : [])),
+    hosts: [...new Set([name, ...[container_name, hostname, ...aliases].map(textOf)])].filter((one) => HOST.test(one)),
+    aliases: [container_name, ...aliases].flatMap((one) => settled(valueOf(spelled(one ?? '')))?.match(HOST) ?? []),
     image: image === undefined ? undefined : valueOf(spelled(image)),
     build:
       build === undefined

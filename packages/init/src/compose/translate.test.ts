@@ -149,7 +149,14 @@ test('I11: nothing of the machine is granted, and every gap is named', async () 
     'init scripts',
   ])
     assert.ok(blocking.includes(word), word);
-  for (const word of ['invented', '81, 53/udp', 'fsync', 'PostgreSQL 12', 'once (a/d)', 'tool is left out'])
+  for (const word of [
+    'invented',
+    '81, 53/udp',
+    'fsync',
+    'postgres:12 becomes PostgreSQL 17',
+    'once (a/d)',
+    'tool is left out',
+  ])
     assert.ok(doubts.includes(word), word);
   const mute = await translated(
     compose('app: { image: a/b, environment: [DB_HOST=db, DB_USER=a, DB_PASS=b] }', 'db: { image: mysql }'),
@@ -189,4 +196,117 @@ accessories:
     'shop-search': { recipe: { state: { store: [{ mount: '/data' }] } } },
   });
   assert.match(blocking, /init scripts[^]*cap_add/);
+});
+
+const DATABASE = 'db: { image: "mysql:8" }';
+const LOGIN = 'environment: [URL=mysql://a:b@db/c]';
+
+test('the Dockerfile of a profile that is off does not replace the ready app', async () => {
+  for (const folder of ['tool', '.']) {
+    const { services } = await translated({
+      [folder === '.' ? 'Dockerfile' : 'tool/Dockerfile']: IMAGE,
+      ...compose('shop: { image: shop }', `tool: { build: ${folder}, profiles: [tools] }`),
+    });
+    assert.equal(services.shop.source.image, 'shop');
+  }
+});
+
+test('each container keeps its image’s users, whether it is built or not', async () => {
+  const files = compose('web: { build: ., ports: [3000] }', 'api: { build: api }', 'other: { image: a/b }');
+  const { services } = await translated({ ...BUILT, 'api/Dockerfile': IMAGE, ...files });
+  const mapped = { workload: { container_root: 'mapped' } };
+  assert.partialDeepStrictEqual(services, { shop: mapped, 'shop-api': mapped, 'shop-other': mapped });
+});
+
+test('a name of the file still leads somewhere, or is said not to', async () => {
+  const { services, doubts, blocking } = await translated(
+    compose(
+      `app: { image: a/b, ports: [80], environment: [URL=mysql://a:b@db/c, API_HOST=api] }`,
+      ...['flower', 'api', 'worker'].map((name) => `${name}: { image: a/b, command: ${name} }`),
+      'cron: { image: a/c, volumes: ["./a.ini:/a.ini"] }',
+      DATABASE,
+    ),
+  );
+  assert.match(doubts, /no service finds flower[^]*db has no login for cron/);
+  assert.match(blocking, /no service finds api/);
+  assert.doesNotMatch(doubts, /finds worker|reach cron/);
+  assert.equal(services['shop-cron'].link.db.service, 'shop-mysql');
+});
+
+test('networks and the password of Redis keep out whom they kept out', async () => {
+  const { services, doubts } = await translated(
+    compose(
+      'app: { image: a/b, ports: [80], networks: [front, back] }',
+      `api: { image: a/c, expose: [81], networks: [back], ${LOGIN} }`,
+      'far: { image: a/d, networks: [front], depends_on: [api], environment: [REDIS_HOST=open] }',
+      'open: { image: redis, networks: [back] }',
+      'shut: { image: redis, networks: [back], command: --requirepass a }',
+      'db: { image: mysql, networks: [back] }',
+    ),
+  );
+  assert.deepEqual(Object.keys(services['shop-far'].link), ['app']);
+  assert.deepEqual(
+    ['shop-redis', 'shop-redis-shut', 'shop-mysql'].map((name) => services[name].credential[0].targets),
+    [['shop', 'shop-api'], ['shop'], ['shop-api']],
+  );
+  assert.match(doubts, /shut is reached only by app, with no password/);
+});
+
+test('a second login is named, and so is an app that saves its login', async () => {
+  const of = (keys: string) => translated(compose(`app: { ${keys} }`, DATABASE));
+  assert.match(
+    (await of('image: a/b, environment: [A=mysql://a:b@db/c, B=mysql://x:y@db/c]')).blocking,
+    /several logins/,
+  );
+  assert.equal((await of('image: a/b, environment: [A=mysql://a:b@db/c, DB_USER=a]')).doubts, '');
+  assert.match((await of(`image: "nextcloud:30", ${LOGIN}`)).blocking, /app saves its login for db/);
+  assert.match((await of(`image: a/b, volumes: ["a:/config"], ${LOGIN}`)).doubts, /app may save its login/);
+});
+
+test('a refusal names a compose file that was passed over, and only sources need a branch', async () => {
+  const answerTo = async (files: Files, ref = '') =>
+    JSON.stringify(proposeWithParts({ ...(await factsOf(files)), ref }, WISHES));
+  const ready = compose('one: { image: a/b }', 'two: { image: a/c }');
+  const passed = { ...ready, 'dev/compose.yml': 'services: { web: { build: . } }' };
+  assert.match(await answerTo(passed, 'refs/heads/main'), /"ok":false.*add --compose compose\.yml/);
+  assert.match(await answerTo(ready), /^\{"ok":true/);
+  for (const files of [NODE, { ...NODE, ...ready }, { ...BUILT, ...compose('web: { build: . }') }])
+    assert.match(await answerTo(files), /"ok":false.*detached HEAD/);
+});
+
+test('what is no gap raises no alarm, and a version that Idunn chose is said', async () => {
+  const { services, doubts, blocking } = await translated(
+    compose(
+      `app: { image: a/b, ports: [80], depends_on: [db], ${LOGIN} }`,
+      `cron: { image: alpine, depends_on: [app], ${LOGIN} }`,
+      'db: { image: "mysql:latest" }',
+      'kv: { image: "redis:8", command: --maxmemory-policy noeviction, environment: [PGPORT=1] }',
+    ),
+  );
+  assert.deepEqual([blocking, services['shop-cron'].recipe.service.required_environment], ['', undefined]);
+  assert.doesNotMatch(doubts, /not carried over/);
+  assert.match(doubts, /mysql:latest becomes MySQL 8\.4/);
+});
+
+test('a plain setting from outside Git is no secret', async () => {
+  const { app, services } = await translated(compose('app: { image: "a/b:${TAG}", env_file: .env }'), {
+    '.env': 'TZ=Europe/Oslo\nDEBUG=false\nTAG=1.2\nPASSWORD=1\nOTHER=hush\nMODE=$OTHER',
+  });
+  assert.deepEqual(Object.keys(app.wiring?.secrets ?? {}), ['PASSWORD', 'OTHER', 'MODE']);
+  assert.deepEqual([services.shop.environment.TZ, app.wiring?.ready?.shown], ['Europe/Oslo', 'a/b:1.2']);
+});
+
+test('I11: no name adds a table to a binding, and no token of a health check reaches a recipe', async () => {
+  const odd = JSON.stringify('a"]\n[[workload.mount]]\n[link."b');
+  const { services, said } = await translated(
+    compose(
+      'app: { image: a/b, ports: [80], healthcheck: { test: "curl localhost/up?token=hush" } }',
+      `other: { image: a/c, expose: [81], container_name: ${odd} }`,
+      'my.kv: { image: redis }',
+    ),
+  );
+  assert.deepEqual(Object.keys(services.shop.link), ['my.kv', 'other']);
+  assert.doesNotMatch(said, /hush|workload\.mount/);
+  const named = proposeWithParts(await factsOf(compose('app: { image: a/b }', `${odd}: { image: redis }`)), WISHES);
+  assert.match(JSON.stringify(named), /"ok":false.*only letters/);
 });

@@ -15,26 +15,51 @@ import {
 } from '../model.ts';
 import { isWithin } from '../paths.ts';
 import { proposeAny, targetName } from '../propose.ts';
-import { type ComposeServer, clientsOf, type OwnApp } from './clients.ts';
+import { accessGaps, type ComposeServer, clientsOf, type OwnApp } from './clients.ts';
+import { composeEntries } from './files.ts';
 import { gap, holdsData, keyGaps, mountGaps, portGaps, projectGaps, serverGaps } from './gaps.ts';
 import { unsetMark, valueOf } from './interpolate.ts';
 import type { ComposeProject } from './load.ts';
 import { type ComposeMember, idOf, memberOf, proposalOf, withTasks } from './member.ts';
-import { imageOf, isProxy, isPublic, rankOf, runsOnce, serverIn, tasksBeside } from './roles.ts';
+import { imageOf, isProxy, isPublic, isReadyApp, rankOf, runsOnce, serverIn, tasksBeside } from './roles.ts';
 import { type ComposeMount, type ComposeService, serviceOf } from './service.ts';
 import { withVariables } from './variables.ts';
 
 const PUBLISH = 'For visitors, change [route] in its binding: docs/guides/routes.md.';
+const DETACHED = 'the repository is on no branch (a detached HEAD)';
+const BRANCH = 'Run git switch -c BRANCH, and then idunn init again.';
 const FPM = 'Take a variant of its image that has a web server.';
 
 /** The proposal of `proposeAny` with the rest of its deployment, or else that of a file of ready images. */
 export function proposeWithParts(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
+  const whole = proposeWhole(facts, wishes);
+  const all = whole.ok && whole.value.kind !== 'static' ? [whole.value, ...(whole.value.parts ?? [])] : null;
+  const needsSource = !all?.every((one) => one.kind === 'server' || one.wiring?.ready);
+  const isDetached = facts.ref === '' && facts.commit !== '';
+  const answer = needsSource && isDetached ? declined('init-repository-unusable', DETACHED, BRANCH) : whole;
+  if (answer.ok || facts.compose?.chosen[0] !== undefined) return answer;
+  const { file, build, laptop } = deploymentOf(facts).platform ?? {};
+  // To choose the file that was followed would change nothing.
+  const [passed] = composeEntries(facts)
+    .map(({ path }) => path)
+    .filter((path) => !path.includes('/') && (path !== file || (laptop && !build)))
+    .toSorted((one, other) => one.length - other.length);
+  const { code, reason, remedy } = answer.refusal;
+  return passed ? declined(code, reason, `${remedy} To run ${passed}, add --compose ${passed}.`) : answer;
+}
+
+function proposeWhole(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
   const own = proposeAny(facts, wishes);
-  const { project, service, laptop } = deploymentOf(facts).platform ?? {};
+  const { platform, dockerfiles } = deploymentOf(facts);
+  const { project, service, laptop } = platform ?? {};
   if (project === undefined) return own;
   const isChosen = facts.compose?.chosen[0] !== undefined;
   const isServer = /^(?:db|database|postgres|mysql|maria|mongo|redis)/.test(service?.name ?? '');
-  const isBuilt = service?.build === undefined ? own.ok && !isChosen : !isServer;
+  // A tool's Dockerfile, such as that of a profile that is off, must not replace the app's ready image.
+  const taken = dockerfiles.find(({ path }) => own.ok && 'image' in own.value && path === own.value.image?.dockerfile);
+  const isOfTool = taken && (!taken.isOfApp || project.inactive.some(({ build }) => build?.dockerfile === taken.path));
+  const isReady = isChosen || (isOfTool && wishes.builder === undefined && project.services.some(isReadyApp));
+  const isBuilt = service?.build === undefined ? own.ok && !isReady : !isServer;
   if (facts.commit !== '' && (isBuilt || wishes.start.length > 0 || wishes.builder === 'stack')) {
     if (!own.ok || own.value.kind === 'static') return own;
     const app = service ?? serviceOf(own.value.target, { build: {} });
@@ -81,7 +106,7 @@ function translated(facts: Facts, wishes: Wishes, project: ComposeProject, own: 
       : []),
     ...all.flatMap((one) => one.doubts),
     ...unused.map((one) => unusedGap(one, project, members[0]?.service.name, own)),
-    ...used.flatMap((server) => serverGaps(server.service, server.target)),
+    ...used.flatMap((one) => [...serverGaps(one.service, one.target), ...accessGaps(one, clients)]),
     ...(own?.isLaptop ? [] : [...projectGaps(project, facts), ...memberGaps(members, all, used, facts)]),
   ];
   const guesses = used.map(({ service, target: server, kind }) =>
@@ -106,7 +131,10 @@ function withServers({ proposal, isLaptop }: OwnApp, kinds: readonly ServerProdu
     ...(isLaptop ? [] : [`${file} mounts `]),
     ...titles.map((one) => `it uses a ${one} server`),
   ];
-  return { ...base, doubts: base.doubts.filter(({ what }) => !settled.some((one) => what.startsWith(one))) };
+  const doubts = base.doubts.filter(({ what }) => !settled.some((one) => what.startsWith(one)));
+  // As every service of a server's compose file, it keeps its image's own users.
+  const image = !isLaptop && file !== 'config/deploy.yml' && base.image;
+  return { ...base, doubts, ...(image && { image: { ...image, needsRoot: true as const } }) };
 }
 
 /** Sorts the services into Idunn's services with the app first, servers, and the rest. */
@@ -137,19 +165,21 @@ function sorted(facts: Facts, { services }: ComposeProject, target: string, own:
     const tasks = tasksBeside(leader, rest);
     rest = rest.filter((one) => one !== leader && !tasks.includes(one));
     const member = memberOf(leader, own?.isLaptop ? [] : tasks, services, facts, target, members.length === 0);
-    members.push(own?.service === leader ? withKnown(member, own.proposal, facts) : member);
+    members.push(own?.service === leader ? withKnown(member, own, facts) : member);
   }
   return { members, servers, left: rest };
 }
 
 /** The variables that only the code or an example names may lead to a server too. */
-function withKnown(member: ComposeMember, { image, asked = [], open }: Proposal, facts: Facts): ComposeMember {
+function withKnown(member: ComposeMember, { proposal, isLaptop }: OwnApp, facts: Facts): ComposeMember {
+  const { image, asked = [], open } = proposal;
   const known = [...asked, ...open, ...readVariables(facts), ...deploymentOf(facts).declared.variables];
   const environment = new Map([
     ...known.map(({ name }) => [name, valueOf(unsetMark(name))] as const),
     ...member.environment,
   ]);
-  return { ...member, environment, port: image?.port ?? member.port, isContainer: image !== undefined };
+  const networks = isLaptop ? null : member.networks;
+  return { ...member, environment, networks, port: image?.port ?? member.port, isContainer: image !== undefined };
 }
 
 function unusedGap(

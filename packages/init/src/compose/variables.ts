@@ -14,7 +14,7 @@ const NOTES = {
   open: ['has no value for', 'Give those that it needs with idunn env set.'],
   dropped: ['does not get', 'Give those that it needs with idunn env set.'],
   odd: ['cannot get a variable that is named', 'Use the program’s other spelling, or pass it as an argument.'],
-  local: ['names the old machine in', 'Give the address with idunn env set. In a container, localhost is itself.'],
+  local: ['has localhost in', 'If that should be a public name or the machine, change it with idunn env set.'],
   carried: [
     'keeps the passwords that its file shows:',
     'If others can read that, change them with idunn env set --secret.',
@@ -51,12 +51,13 @@ export function withVariables(
   };
   const wired = new Set(values.keys());
   for (const [name, value] of values) set(name, value);
-  for (const { server, login, isAdmitted } of clients) {
+  for (const { server, login, isAdmitted, doubts: gaps } of clients) {
     if (!isAdmitted) links[server.link] = { service: server.target, port: SERVERS[server.kind].port };
     for (const [name, value] of [...login.values].filter(([key]) => !wired.has(key))) {
       const isLogin = /\{state-(?:url|user|password)/.test(value ?? '');
       if (isAdmitted || isLogin) wired.add(name);
-      if (!isAdmitted && isLogin) asked.set(name, { name, why: 'it gets no login of Idunn’s', isSecret: true });
+      if (!isAdmitted && isLogin && gaps.some(({ isBlocking }) => isBlocking))
+        asked.set(name, { name, why: 'it gets no login of Idunn’s', isSecret: true });
       // The app's own proposal knows the form that its driver takes.
       if (isAdmitted && !JSON.stringify(variables.get(name) ?? '').includes('{state-')) set(name, value);
     }

@@ -68,11 +68,13 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
   if (rivals.length > 0) {
     doubts.push({
       what: `is ${server?.file} the deployment to carry over? It was taken, and not ${rivals.join(', ')}`,
-      remedy: 'If another one holds, compare it with the recipe and the binding before the first deployment.',
+      remedy:
+        'If another one holds, compare it with the recipe and the binding, or name a compose file with --compose.',
     });
   }
   const unused = platforms.filter((one) => one !== platform && one.laptop !== undefined).map(({ file }) => file);
-  if (unused.length > 0) doubts.push(notFollowed(`what is for development (${unused.join(', ')})`));
+  const { what } = notFollowed(`what is for development (${unused.join(', ')})`);
+  if (unused.length > 0) doubts.push({ what, remedy: 'If the server runs one of them, name it with --compose.' });
   // Spring's settings are read with the framework. Here only a malformed file is named.
   read(/\/resources\/application[\w-]*\.ya?ml$/, (_, text) => yamlOf(text) && null);
   // An example in another folder is that of another program.

@@ -3,7 +3,7 @@
 import { type NamedServer, SERVER_PASSWORD, SERVERS } from '@idunn/kernel';
 import { stateText } from '../write/binding.ts';
 import { sectionsOf, textOfSections, valueIn, withItem, withKey, withSection, withTable } from '../write/sections.ts';
-import { comment, listOf, paragraphs, quoted } from '../write/toml.ts';
+import { comment, keyOf, listOf, paragraphs, quoted } from '../write/toml.ts';
 import { serverValue } from './variables.ts';
 
 export interface WantedServer extends NamedServer {
@@ -13,7 +13,7 @@ export interface WantedServer extends NamedServer {
   readonly link?: string;
   /** Defaults to `APP-KIND`. */
   readonly target?: string;
-  /** The other services that get its password. */
+  /** The services that get its password. Defaults to the app. */
   readonly clients?: readonly string[];
   readonly stateRoot: string;
   /** A free port of the machine's loopback, for its route. */
@@ -55,13 +55,13 @@ export function serverBinding(wanted: WantedServer): WrittenServer {
       '[[credential]]',
       `capability = ${quoted(link)}`,
       `secret = ${quoted(SERVER_PASSWORD)}`,
-      `targets = ${listOf([...new Set([app, ...clients])])}`,
+      `targets = ${listOf(clients.length > 0 ? clients : [app])}`,
     ].join('\n'),
     user === undefined ? null : `[workload]\nuser = ${quoted(user)}`,
     '[endpoint]',
     `[route]\nprotocol = "tcp"\nlisten = { host = "127.0.0.1", port = ${wanted.port} }`,
   ]);
-  const linked = { [`link.${link}`]: { service: target, port } };
+  const linked = { [`link.${keyOf(link)}`]: { service: target, port } };
   if (store === null) {
     return { target, text, url: serverValue(kind, link, 'URL'), variable: 'REDIS_URL', store, tables: linked };
   }

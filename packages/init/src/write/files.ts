@@ -6,7 +6,7 @@ import { type BindingResources, bindingText } from './binding.ts';
 import { imageBindingText } from './image.ts';
 import { RECIPE, recipeText, tasksText } from './recipe.ts';
 import { sectionsOf, textOfSections, valueIn, withKey, withTable } from './sections.ts';
-import { paragraphs } from './toml.ts';
+import { keyOf, paragraphs } from './toml.ts';
 
 interface ProposedFiles {
   /** Relative to the program's directory. `null` for a service without a repository, whose `recipe` is empty. */
@@ -41,8 +41,7 @@ export function filesOf(proposal: AnyProposal | ProposedServer, facts: Facts, pl
     sectionsOf(withStores(recipeText(proposal, facts.prefix))),
     sectionsOf(written.reduce((all, one) => withServer(all, one, {}, place.stateRoot), text)),
   ];
-  for (const [host, link] of Object.entries(links))
-    binding = withTable(binding, `link.${/^[\w-]+$/.test(host) ? host : `"${host}"`}`, link, '');
+  for (const [host, link] of Object.entries(links)) binding = withTable(binding, `link.${keyOf(host)}`, link, '');
   if (ready !== undefined) {
     if ('releaseCommand' in proposal) binding = withKey(binding, 'state', 'transition', 'migrate', '');
     return { ...none, binding: textOfSections(binding) };
@@ -55,11 +54,6 @@ export function filesOf(proposal: AnyProposal | ProposedServer, facts: Facts, pl
       posix.join(facts.prefix, recipePath),
       '',
     );
-  // Compose ran it as its image's own users, and only one of Idunn's can own that range of ids.
-  for (const [key, value] of route === undefined
-    ? []
-    : Object.entries({ container_root: 'mapped', alternate_user: null }))
-    binding = withKey(binding, 'workload', key, value, '');
   if (route === null) {
     for (const key of ['port', 'protocol', 'routed']) recipe = withKey(recipe, 'service', key, null, '');
     binding = withKey(binding, 'workload', 'network', 'bridge', '').filter(
