@@ -154,8 +154,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     rotateKey: (target: string, reason?: string) => ask('rotateKey', { body: { target, reason } }),
     postgres: call('checkPostgres'),
     variables: call('listVariables'),
-    /** Edits `[environment]` of the binding, and deploys nothing. */
     allowRoot: call('allowRoot'),
+    /** Edits `[environment]` of the binding, and deploys nothing. */
     changeVariables: call('changeVariables'),
     /** The secrets of one target, or of all; never a value. */
     secrets: (target?: string) => ask('listSecrets', { query: { target } }),
