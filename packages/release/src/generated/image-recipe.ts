@@ -16,6 +16,8 @@ const storesIn = (recipe: Table): readonly Table[] => itemsOf(tableOf(recipe['st
 
 /** `/` may ask for a password, or be no page. */
 const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
+/** `/` is a whole page, which a small server may be slow to make while it rehearses. */
+const PAGE_MS = 10_000;
 
 export interface ReadImage {
   /** With its tag, for messages. */
@@ -130,5 +132,8 @@ function healthOf({ check }: ImageFacts, protocol: unknown): readonly [Table, st
   if (check !== null) return [{ kind: 'command', argv: check.argv, timeout_ms: check.timeoutMs }, null];
   if (protocol === undefined) return [{ kind: 'process' }, 'it runs'];
   if (protocol !== 'http') return [{ kind: 'tcp' }, 'it accepts connections'];
-  return [{ kind: 'http', path: '/', status: ANY_ANSWER }, '/ answers, even with a redirect or 404'];
+  return [
+    { kind: 'http', path: '/', status: ANY_ANSWER, timeout_ms: PAGE_MS },
+    '/ answers, even with a redirect or 404',
+  ];
 }

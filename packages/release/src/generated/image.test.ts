@@ -101,6 +101,7 @@ test('the image gives what the recipe leaves out, and the recipe decides the res
 test('a default is named, and what cannot be decided has a remedy', async () => {
   const web = await registryWith(exposing(80)).planned(textOf(ROUTE));
   assert.match(web.warnings?.[0] ?? '', /no health check, so by default/);
+  assert.partialDeepStrictEqual(web.recipe.health, { path: '/', timeout_ms: 10_000 });
   const background = await registryWith({}).planned(textOf(STATE));
   assert.deepEqual([background.recipe.health?.kind, background.recipe.service?.port], ['process', undefined]);
   assert.match(refusalOf(await registryWith({}).resolve(textOf(ROUTE))).remedy, /--container-port/);

@@ -41,6 +41,15 @@ test('the service’s own stores are not named', async () => {
   );
 });
 
+test('a link to a database server is the own store only with that store’s password', async () => {
+  const links = [{ name: 'db', port: 3_306, address: { host: '127.0.0.1', port: 1 }, server: 'mariadb' }];
+  const host = { DB_HOST: { slot: 'dependency-host:db' } } as const;
+  const login = { ...host, DB_PASSWORD: { slot: 'state-password:db' } } as const;
+  assert.deepEqual(await otherDatabases({ environment: login, secrets: [], links }), []);
+  assert.equal((await otherDatabases({ environment: host, secrets: [], links })).length, 1);
+  assert.equal((await otherDatabases({ environment: login, secrets: [] })).length, 1);
+});
+
 test('F30: a secret is read, and no part of it is shown; without its value, its name counts', async () => {
   const secrets = ['QUEUE', 'MONGO_URI'].map((name): SecretGrant => ({ name, storedFor: 'shop', variables: [name] }));
   const read = async () => ok(Buffer.from('redis://:hunter2@cache\n'));

@@ -1,3 +1,4 @@
+import { parseServer, SERVERS } from '@idunn/kernel';
 import type { LaunchContract, LaunchValue, SecretGrant } from '@idunn/release';
 import { readSecret, type SecretSources } from '../../system/secrets/gather.ts';
 
@@ -32,11 +33,27 @@ function kindOf(name: string, value: string | null): string | undefined {
   return NAMES_ADDRESS.test(name.replaceAll('-', '_')) && !FILE.test(value ?? '?') ? byName : undefined;
 }
 
+type Settings = Pick<LaunchContract, 'environment' | 'secrets' | 'links'>;
+
+const partsOf = (value: LaunchValue) => ('parts' in value ? value.parts : [value]);
+const slotsOf = (value: LaunchValue): string[] => partsOf(value).flatMap((part) => ('slot' in part ? part.slot : []));
+
+/** A program that has its store's password may call that store's server by the name of a link. */
+function ownHosts({ environment, links = [] }: Settings): string[] {
+  const slots = Object.values(environment).flatMap(slotsOf);
+  if (!slots.some((slot) => slot.startsWith('state-password:'))) return [];
+  return links.flatMap(({ name, server }) => {
+    const kind = parseServer(server)?.kind;
+    return kind === undefined || SERVERS[kind].store === null ? [] : `dependency-host:${name}`;
+  });
+}
+
 /** `undefined` if the value names one of the program's own stores. */
-function textOf(value: LaunchValue): string | undefined {
-  const parts = 'parts' in value ? value.parts : [value];
-  if (parts.some((part) => 'slot' in part && part.slot.startsWith('state-'))) return undefined;
-  return parts.map((part) => ('literal' in part ? part.literal : '?')).join('');
+function textOf(value: LaunchValue, hosts: readonly string[]): string | undefined {
+  if (slotsOf(value).some((slot) => slot.startsWith('state-') || hosts.includes(slot))) return undefined;
+  return partsOf(value)
+    .map((part) => ('literal' in part ? part.literal : '?'))
+    .join('');
 }
 
 /** A secret's command is not run for this, so only the name of such a secret counts. */
@@ -53,11 +70,12 @@ async function settingsOf(secret: SecretGrant, sources?: SecretSources): Promise
  * the name of the setting, and never any part of its value. `snapshots` are the notes on the program's own Redis.
  */
 export async function otherDatabases(
-  { environment, secrets }: Pick<LaunchContract, 'environment' | 'secrets'>,
+  launch: Settings,
   sources?: SecretSources,
   snapshots: readonly string[] = [],
 ): Promise<readonly string[]> {
-  const plain = Object.entries(environment).map(([name, value]) => [name, textOf(value)] as const);
+  const [{ environment, secrets }, hosts] = [launch, ownHosts(launch)];
+  const plain = Object.entries(environment).map(([name, value]) => [name, textOf(value, hosts)] as const);
   const secret = (await Promise.all(secrets.map((one) => settingsOf(one, sources)))).flat();
   const notes = [...new Map([...plain, ...secret])].flatMap(([name, value]) => {
     const kind = value === undefined ? undefined : kindOf(name, value);
