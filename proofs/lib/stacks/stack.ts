@@ -32,4 +32,11 @@ export interface Stack {
   queued?(url: string): Promise<number>;
 }
 
+/** The first `up` of an image that starts as root. Docker cannot map the root of one container. */
+export const firstUp = (engine: Owner['engine']): string[] => [
+  'up',
+  'app',
+  ...(engine === 'docker' ? ['--allow-root'] : []),
+];
+
 export const numberAt = async (url: string): Promise<number> => Number(await (await fetch(url)).text());

@@ -1,7 +1,7 @@
 // WordPress with MariaDB, from the usual compose file. Each write is an upload: a row, and a file in the volume.
 import { basename } from 'node:path';
 import { commit } from '../real-apps/workspace.ts';
-import type { Stack } from './stack.ts';
+import { firstUp, type Stack } from './stack.ts';
 import { NO_WORDPRESS, wordpressImages } from './wordpress-image.ts';
 
 const [USER, PASSWORD] = ['ada', 'correct-horse-battery'];
@@ -58,8 +58,7 @@ export const wordpress: Stack = {
     await workspace.write('compose.yaml', compose(`${registry}/library/wordpress:1`));
     commit(workspace.directory, 'Run WordPress');
     await idunn(['init', '--repository', workspace.directory, '--target', 'app', '--port', `${port}`]);
-    // Docker cannot map the root of one container.
-    await idunn(['up', 'app', ...(engine === 'docker' ? ['--allow-root'] : [])]);
+    await idunn(firstUp(engine));
     const login = { user_name: USER, admin_password: PASSWORD, admin_password2: PASSWORD };
     const body = new URLSearchParams({ ...login, weblog_title: 'Blog', admin_email: 'ada@example.org' });
     const page = await (await fetch(`${url}/wp-admin/install.php?step=2`, { method: 'POST', body })).text();
