@@ -5,6 +5,9 @@ import type { ImageOptions } from '../../../tests/e2e/lib/podman.ts';
 import { recordsAt } from '../real-apps/app.ts';
 import { numberAt, type Owner, type Stack } from './stack.ts';
 
+/** The exit code of a deployment that ended while the old version still served. */
+const ABORTED = 5;
+
 const FIRST = 'CREATE TABLE IF NOT EXISTS notes (id TEXT PRIMARY KEY)';
 const SECOND = `if 'size' not in [column[1] for column in db.execute('PRAGMA table_info(notes)')]:
     db.executescript('BEGIN; ALTER TABLE notes ADD size INTEGER; UPDATE notes SET size = length(id); COMMIT')
@@ -73,7 +76,7 @@ export const brokenTag: Stack = {
   ...migratingTag,
   images: async () => ({ 'acme/notes:1': image(1), 'acme/notes:2': image(0, BROKEN), 'acme/notes:2.1': image(2) }),
   async upgrade(owner) {
-    const output = await owner.idunn(upTo(owner, '2'), 1);
+    const output = await owner.idunn(upTo(owner, '2'), ABORTED);
     if (!output.includes('the migration failed half way')) throw new Error('up did not say why the image failed');
     if ((await numberAt(owner.url)) !== 1) throw new Error('the first tag does not serve after the broken one');
     await owner.idunn(upTo(owner, '2.1'));

@@ -82,6 +82,7 @@ export async function fleetDirectory(environment: Environment, option: string | 
   const place = resolve(directory, option ?? (variable('IDUNN_FLEET') || usual));
   const trusted = await checkFleetTrusted(place);
   if (!trusted.ok) return trusted;
-  await makeOwnDirectory(place);
+  // Services with their own users pass through it, if their data lies in it.
+  await makeOwnDirectory(place, 0o711);
   return answered(place);
 }

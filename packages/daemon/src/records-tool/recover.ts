@@ -90,8 +90,6 @@ export async function fetchForRecovery(
   context: MaintenanceContext,
   { bucket: named, keys, backup }: MaintenanceOrders['fetchForRecovery']['ask'],
 ): Promise<Outcome<string>> {
-  // Services with their own users pass through the fleet's directory, if their data lies in it.
-  await mkdir(context.directory, { recursive: true, mode: 0o711 });
   await mkdir(workOf(context), { recursive: true, mode: 0o700 });
   const file = decryptedOf(context);
   await rm(file, { force: true });

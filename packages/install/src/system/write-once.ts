@@ -19,11 +19,11 @@ export async function writeOnce(
   for (let made = path; made.length >= first.length; made = dirname(made)) await lchown(made, owner.uid, owner.gid);
 }
 
-/** Creates a directory that only its owner may enter. An existing directory is left unchanged. */
-export async function makeOwnDirectory(path: string): Promise<void> {
+/** Creates a directory that by default only its owner may enter. An existing directory is left unchanged. */
+export async function makeOwnDirectory(path: string, mode = 0o700): Promise<void> {
   // A workload with its own user must be able to traverse the directories above its state.
   await mkdir(dirname(path), { recursive: true, mode: 0o711 });
-  await mkdir(path, { recursive: true, mode: 0o700 });
+  await mkdir(path, { recursive: true, mode });
 }
 
 /** Replaces a file atomically. With `keepsCopy`, the previous text is kept as `FILE.old`. */
