@@ -31,7 +31,7 @@ export class CommitSubjects {
   of(target: string, commit: string): string | undefined {
     const asked = this.#asked.get(target);
     if (asked?.commit === commit) return asked.subject;
-    const subject = commit.length < 7 ? undefined : this.find(target, commit)?.[1];
+    const subject = commit.length < 7 ? this.#read(target).get(commit) : this.find(target, commit)?.[1];
     this.#asked.set(target, { commit, subject });
     return subject;
   }
