@@ -75,14 +75,16 @@ export async function draftsOf(
 
 async function draftOf(proposal: AnyProposal | ProposedServer, place: ProposalPlace, print: boolean) {
   const { directory, facts, fleet, createsUsers } = place;
-  const { wiring, health, stores = [] } = 'stores' in proposal ? proposal : {};
+  const { wiring, health, image, stores = [] } = 'stores' in proposal ? proposal : {};
   // A server keeps files, and a ready image may.
   const hasFiles = stores.length > 0 || proposal.kind === 'server' || wiring?.ready !== undefined;
+  // An image with its own users has one range of ids.
+  const takesTurns = image?.needsRoot !== true && (health?.kind === 'idunn' || !hasFiles);
   const users =
     proposal.kind === 'static' || !createsUsers
       ? []
       : ((place.isAdopted === true ? undefined : fleet.users) ??
-        (await chooseUsers(fleet.directory, proposal.target, health?.kind === 'idunn' || !hasFiles)));
+        (await chooseUsers(fleet.directory, proposal.target, takesTurns)));
   const { recipePath, missing, ...proposed } = filesOf(proposal, facts, { users, ...fleet });
   const bindingFile = bindingFileOf(fleet.directory, proposal.target);
   const own = wiring?.recipe === undefined ? place.recipe : (place.recipes?.[wiring.recipe] ?? null);
