@@ -198,7 +198,14 @@ export const SUITES = [
     ],
   },
   // It downloads from conda-forge and npm.
-  { name: 'tools', tier: 'all', tests: [{ folder: 'packages/release', job: 'file', only: ['src/tools/installer'] }] },
+  {
+    name: 'tools',
+    tier: 'all',
+    tests: [
+      { folder: 'packages/release', job: 'file', only: ['src/tools/installer'] },
+      { folder: 'packages/init', job: 'file', only: ['src/compose/oracle'] },
+    ],
+  },
   { name: 'router', tier: 'all', tests: [{ folder: 'tests/router', job: 'file', built: true }] },
   {
     name: 'unit',
@@ -215,7 +222,6 @@ export const SUITES = [
         job: 'one-process',
         except: ['packages/release/src/tools/installer.test.ts', 'packages/init/src/compose/oracle.test.ts'],
       }),
-      { folder: 'packages/init', job: 'file', only: ['src/compose/oracle'], tier: 'all' },
       ...inEach(['examples', 'proofs', 'bench', 'scripts'], { job: 'directory' }),
     ],
   },

@@ -6,7 +6,8 @@ import { productionChecks } from './production-checks.ts';
 
 function notesOf(bindings: Record<string, object>, more: object = {}, codes: readonly string[] = []): string[] {
   const bound = Object.entries(bindings).map(
-    ([target, own]) => [target, { binding: { target, node: MACHINE, workload: {}, limits: {}, ...own } }] as const,
+    ([target, own]) =>
+      [target, { binding: { target, node: MACHINE, source: {}, workload: {}, limits: {}, ...own } }] as const,
   );
   const fleet = { root: '/etc/idunn', bindings: new Map(bound), ...more } as unknown as Fleet;
   const checks = productionChecks(

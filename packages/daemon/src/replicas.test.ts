@@ -3,7 +3,9 @@ import { test } from 'node:test';
 import type { RecordReader } from './records.ts';
 import { admittedSecrets } from './replicas.ts';
 
-const planWith = (name: string) => ({ plan: { schema: 'idunn.plan/v1', launch: { secrets: [{ name }] } } });
+const planWith = (name: string) => ({
+  plan: { schema: 'idunn.plan/v1', launch: { program: {}, secrets: [{ name }] } },
+});
 
 test('a secret is in use while a replica that has not followed needs it', async () => {
   const records: Record<string, unknown> = {
