@@ -38,7 +38,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'release/plan/server-store.ts',
     'schemas/plan/traits.ts',
   ],
-  'says why a store has one writer': ['client/database-text.ts'],
   'runs a server’s client': ['daemon/exec/service.ts', 'drivers/runtime/process/exec/psql.ts'],
   'does on the page what `init` does, or rewrites what it wrote': [
     'daemon/new-service/examine.ts',

@@ -9,6 +9,7 @@ import type { Fleet } from '../fleet/fleet.ts';
 import { containerOf } from '../model/drivers.ts';
 import { hasOwnNetwork, isLoopback, linkNameOf, type OpenDependency, type PlannedDependency } from '../model/graph.ts';
 import type { Plan, ProgramLink, SecretGrant } from '../model/plan.ts';
+import { traitsOf } from '../model/traits.ts';
 import type { Documents } from './dependency-slots.ts';
 
 /** A link asks for no schema, so every release of its service meets it. A service cannot wait for itself. */
@@ -68,7 +69,7 @@ function portOf({ link, address, capability }: PlannedDependency, { launch, stat
   const { network = 'host', port } = containerOf(launch) ?? {};
   if (!address || !isLoopback(address.host) || ['host', 'none'].includes(network)) return undefined;
   const isAsked = JSON.stringify(launch).includes(`"dependency-host:${capability}"`);
-  return isAsked && address.port !== port && state?.postgres === undefined ? address.port : undefined;
+  return isAsked && address.port !== port && !traitsOf(state).isFencedByLogin ? address.port : undefined;
 }
 
 /** The plan with the links in its launch, and with the passwords with which a container's relay logs in. */
