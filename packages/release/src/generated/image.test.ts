@@ -34,7 +34,7 @@ function registryWith(config: object, digits = NEW) {
   const port: ImagePort = {
     open: () =>
       Promise.resolve(
-        ok({ digestOf: (tag) => answer(tag, `sha256:${digits}`), configOf: (one) => answer(one, config) }),
+        ok({ digestOf: (tag) => answer(tag, `sha256:${digits}` as const), configOf: (one) => answer(one, config) }),
       ),
     names: {
       keep: (_target, id, name) => void names.set(id, name),
