@@ -8,7 +8,7 @@ import type { InitReport } from './render.ts';
 const COMPOSE = `services:
   db: { image: "postgres:16" }
   wiki:
-    image: acme/wiki:\${TAG}
+    image: acme/wiki:\${EDITION}
     ports: ["8080:80"]
     env_file: [.env, link.env, ../outside.env]
     environment: [DATABASE_URL=postgres://a:hush@db/wiki]
@@ -18,7 +18,7 @@ const COMPOSE = `services:
 test('a folder with only a compose file is translated, and nothing outside it is read', async (t) => {
   const root = await scratch(t);
   const [folder, fleet] = [join(root, 'wiki'), join(root, 'fleet')];
-  await writeAll(root, { 'wiki/compose.yml': COMPOSE, 'wiki/.env': 'TAG=hush4', 'outside.env': 'OUTSIDE=1' });
+  await writeAll(root, { 'wiki/compose.yml': COMPOSE, 'wiki/.env': 'EDITION=hush4', 'outside.env': 'OUTSIDE=1' });
   await symlink('../outside.env', join(folder, 'link.env'));
   const variable = (name: string) => (name === 'XDG_RUNTIME_DIR' ? root : undefined);
   await writeAll(fleet, {
@@ -34,7 +34,7 @@ test('a folder with only a compose file is translated, and nothing outside it is
 
   const report = JSON.parse((await init('--json')).out) as InitReport;
   assert.deepEqual([report.parts, report.faults], [['wiki-postgres', 'wiki-search'], []]);
-  assert.match(report.doubts[0]?.what ?? '', /wiki lacks the secrets TAG/);
+  assert.match(report.doubts[0]?.what ?? '', /wiki lacks the secrets EDITION/);
   assert.match(await binding('wiki'), /image = "acme\/wiki:hush4"/);
   assert.equal((await init()).code, 0);
 
