@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { listenerOf } from './listener.ts';
 
@@ -43,4 +44,35 @@ test('I5, I7: what somebody else listens on proves nothing of a program, and is 
 test('I10: a port on which nobody is seen to listen says nothing', async (t) => {
   const { pid } = await begin(t, SERVER);
   assert.deepEqual(await listenerOf({ pid, activation: 'act-1' }, 1), { kind: 'unknown' });
+});
+
+const hasAllIds = process.getuid?.() === 0 && readFileSync('/proc/self/uid_map', 'utf8').includes('4294967295');
+const asUser = (uid: number): string => `process.setuid(${uid}); ${SERVER}`;
+
+test('I5: a user with a high id starts no process of another user', { skip: !hasAllIds }, async (t) => {
+  const [{ pid }, other] = [await begin(t, asUser(200_000)), await begin(t, asUser(200_033))];
+  const held = await listenerOf({ pid, activation: 'act-1' }, other.port);
+  assert.deepEqual(held, { kind: 'other', who: 'a process of user 200033' });
+});
+
+const UNSHARE = ['--user', '--keep-caps'];
+const skip = !hasAllIds || spawnSync('unshare', [...UNSHARE, 'true']).status !== 0;
+
+test('I5: the root of a user namespace starts processes of its range, and of no other', { skip }, async (t) => {
+  const text = `console.log('unmapped');
+  process.stdin.on('end', () => process.exit()).once('data', () => {
+    const server = ${JSON.stringify(`process.stdin.on('end', () => process.exit()).resume(); ${asUser(33)}`)};
+    require('node:child_process').spawn(process.execPath, ['-e', server], { stdio: ['pipe', 'inherit', 'inherit'] });
+    process.setuid(0);
+  });`;
+  const root = spawn('unshare', [...UNSHARE, process.execPath, '-e', text], { stdio: ['pipe', 'pipe', 'inherit'] });
+  t.after(() => root.stdin.end());
+  await once(root.stdout, 'data');
+  writeFileSync(`/proc/${root.pid}/uid_map`, '0 200000 1000');
+  root.stdin.write('mapped');
+  const port = Number(String(await once(root.stdout, 'data')));
+  const program = { pid: root.pid ?? 0, activation: 'act-1' };
+  assert.equal((await listenerOf(program, port)).kind, 'own');
+  const beyond = await begin(t, asUser(201_000));
+  assert.deepEqual(await listenerOf(program, beyond.port), { kind: 'other', who: 'a process of user 201000' });
 });

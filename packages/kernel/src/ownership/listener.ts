@@ -56,8 +56,8 @@ export async function listenerOf(program: ExpectedListener, port: number): Promi
   const first = await socketAmong(program.pid, sockets);
   if (first !== null) return { kind: 'own', held: first };
   const uid = await userOf(program.pid);
-  // Only root starts processes of other users. The root of a container has an id above those of the machine's users.
-  const foreign = uid === 0 || (uid ?? 0) > 65_535 ? undefined : sockets.find((socket) => socket.uid !== uid);
+  const mayBecome = await usersOpenTo(program.pid, uid);
+  const foreign = sockets.find((socket) => !mayBecome(socket.uid));
   if (foreign !== undefined) return { kind: 'other', who: `a process of user ${foreign.uid}` };
   let other: number | null = null;
   const family = await familyOf(program.pid);
@@ -153,6 +153,17 @@ const isHidden = (pid: number): Promise<boolean> =>
 /** Returns `NaN`, which equals no uid, if the process has exited. */
 const userOf = async (pid: number): Promise<number> =>
   Number(/^Uid:\s+(\d+)/m.exec(await text(`/proc/${pid}/status`))?.[1]);
+
+/** Only root starts processes of other users, and the root of a user namespace only those of its ranges. */
+async function usersOpenTo(pid: number, uid: number): Promise<(other: number) => boolean> {
+  if (uid === 0) return () => true;
+  const map = await text(`/proc/${pid}/uid_map`);
+  // The map of our own namespace gives the ids of its parent, which say nothing here.
+  const rows = map === (await text('/proc/self/uid_map')) ? [] : [...map.matchAll(/(\d+) +(\d+) +(\d+)/g)];
+  const ranges = rows.map(([, inside, first, count]) => ({ inside, first: Number(first), count: Number(count) }));
+  if (!ranges.some(({ inside, first }) => inside === '0' && first === uid)) return (other) => other === uid;
+  return (other) => ranges.some(({ first, count }) => first <= other && other < first + count);
+}
 
 const parentOf = async (pid: number): Promise<number> => Number(statFields(await text(`/proc/${pid}/stat`))[1] ?? 0);
 
