@@ -96,6 +96,8 @@ export interface TargetRecovery {
   readonly server?: 'store' | 'snapshot';
   /** The server of Idunn's own that its database is in. */
   readonly databaseIn?: string;
+  /** The other services whose database it may write to. It starts only once their data is back. */
+  readonly needsDataOf?: readonly string[];
   /** `isClaimed`: the root holds a state that Idunn has owned. */
   readonly state: { readonly root: string; readonly isClaimed: boolean; readonly backup: StoredBackup | null } | null;
   /** The target's origin, if that is a local repository, and the Git bundle with its commits. */

@@ -40,3 +40,26 @@ test('no backup is loaded while the server of its database does not run', async 
   assert.equal(outcome, 'failed');
   assert.match(note ?? '', /shop-postgres does not run/);
 });
+
+test('a sibling does not start on the empty server of an app whose data is not back', async () => {
+  const lost = { ...SHOP, wasUp: true, state: { root: '/srv/shop', isClaimed: false, backup: null } };
+  const sibling = { ...SHOP, target: 'shop-api', wasUp: true, needsDataOf: ['shop'] };
+  const started = async (app: TargetRecovery) => {
+    const targets: string[] = [];
+    const command = async ({ target }: { target: string }) => {
+      targets.push(target);
+      return { ok: false, refusal: { code: 'providers-needed' } };
+    };
+    const environment = { freshId: () => 'op' };
+    const here = { environment, client: { ...context.client, command } } as unknown as Context;
+    const both = [sibling, app].map((one) => ({ ...one, commit: 'a1' }));
+    const [result] = await bringBack(here, both, { fetch: () => assert.fail(), prepareServer: () => assert.fail() });
+    return { targets, result };
+  };
+  for (const app of [lost, { ...lost, databaseIn: 'shop-postgres' }, { ...lost, fault: 'shop.toml:3: unknown key' }]) {
+    const { targets, result } = await started(app);
+    assert.deepEqual([targets, result?.outcome], [[], 'failed']);
+    assert.match(result?.note ?? '', /waits for the data of shop\./);
+  }
+  assert.deepEqual((await started({ ...SHOP, state: { ...lost.state, isClaimed: true } })).targets, ['shop-api']);
+});

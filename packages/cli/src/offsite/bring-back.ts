@@ -15,7 +15,7 @@ interface RecoverySteps {
   prepareServer(target: string): Promise<Answer<unknown>>;
 }
 
-/** A target that fails does not block the others. */
+/** A target that fails blocks only those that need it, or its data. */
 export async function bringBack(
   context: Context,
   targets: readonly TargetRecovery[],
@@ -32,12 +32,22 @@ async function bringBackTogether(
   steps: RecoverySteps,
 ): Promise<Result[]> {
   const results = new Map<string, Result>();
+  const fail = (target: string, note: string) =>
+    results.set(target, { target, outcome: 'failed', dataAsOf: results.get(target)?.dataAsOf ?? null, note });
   let waiting: TargetRecovery[] = [];
+  const unrestored = new Set<string>();
   for (const one of targets) {
-    const { isReady, ...result } = await prepare(context, one, targets, steps);
+    const { isReady, lacksBackup, ...result } = await prepare(context, one, targets, steps);
     results.set(one.target, { target: one.target, ...result });
     if (isReady) waiting.push(one);
+    if (lacksBackup || result.outcome === 'failed') unrestored.add(one.target);
   }
+  // What a sibling wrote to the empty server would be lost in the later restore.
+  waiting = waiting.filter(({ target, needsDataOf }) => {
+    const lacking = needsDataOf?.find((other) => unrestored.has(other));
+    if (lacking) fail(target, `It waits for the data of ${lacking}. Restore that, then run this command again.`);
+    return lacking === undefined;
+  });
   // An ordinary `up` would also start a provider, even one whose data is not restored yet. So each target waits for its
   // turn.
   for (let before = Number.POSITIVE_INFINITY; waiting.length < before; ) {
@@ -51,16 +61,13 @@ async function bringBackTogether(
     }
     waiting = later;
   }
-  for (const { target } of waiting) {
-    const { dataAsOf = null } = results.get(target) ?? {};
-    results.set(target, { target, outcome: 'failed', dataAsOf, note: 'A service that it needs does not serve.' });
-  }
+  for (const { target } of waiting) fail(target, 'A service that it needs does not serve.');
   return [...results.values()];
 }
 
 const KEPT_DATABASE = 'If its PostgreSQL server survived, the database keeps its newer rows.';
 
-type Prepared = Omit<Result, 'target'> & { readonly isReady: boolean };
+type Prepared = Omit<Result, 'target'> & { readonly isReady: boolean; readonly lacksBackup?: true };
 
 const left = (outcome: Result['outcome'], note: string | null): Prepared => ({
   outcome,
@@ -120,7 +127,8 @@ async function prepare(
     const notes = [`It keeps the data that was in ${state.root}.`, skipped, ready.note ?? []];
     return { ...ready, note: notes.flat().join(' ') };
   }
-  if (state.backup === null) return left('not-started', 'The bucket holds no backup of its data.');
+  if (state.backup === null)
+    return { ...left('not-started', 'The bucket holds no backup of its data.'), lacksBackup: true };
   const made = await makeStateRoot(state.root);
   const file = made.ok ? await steps.fetch(state.backup) : made;
   if (!file.ok) return failed(file);

@@ -59,3 +59,22 @@ test('I15: a server with only a login in it is missing from the bucket, and no r
   assert.equal(serverIn(fleet), undefined);
   assert.match(lacksOf(fleet).join(), /shop-postgres: no service has a store in it/);
 });
+
+test('in a recovery, a service waits for the stores that it may write to', () => {
+  const needs = (fleet: Fleet, target: string) =>
+    recoveryOf(target, { fleet, faults: [] } as unknown as FleetReading, {}, []).needsDataOf;
+  const fleet = fleetWith({});
+  assert.deepEqual([needs(fleet, 'shop-api'), needs(fleet, 'shop')], [['shop'], []]);
+  assert.deepEqual(needs(fleetWith({ state: { root: '/srv/any' } }), 'shop-api'), []);
+  const faulty = new Map([...fleet.bindings].filter(([target]) => target !== 'shop'));
+  assert.deepEqual(needs({ ...fleet, bindings: faulty }, 'shop-api'), ['shop']);
+  const beside = (other: object) => {
+    const binding = { ...fleet.bindings.get('shop')?.binding, target: 'blog', ...other };
+    return needs(
+      { ...fleet, bindings: new Map<string, object>(fleet.bindings).set('blog', { binding }) } as Fleet,
+      'blog',
+    );
+  };
+  // Another app with a store of its own in that server goes on. One with only a login there waits.
+  assert.deepEqual([beside({}), beside({ state: undefined })], [[], ['shop']]);
+});

@@ -36,6 +36,18 @@ export const serverOfStore = (binding: Binding | undefined): string | undefined 
 export const storesIn = ({ bindings }: Bound, server: string): string[] =>
   [...bindings].flatMap(([target, { binding }]) => (serverOfStore(binding) === server ? target : []));
 
+/** The others whose store a service may write to: in its app, or in a server where it has a login and no store. */
+export function storesInReach({ bindings }: Bound, own: Binding): string[] {
+  const app = own.part_of ?? own.target;
+  const logins = Object.values(own.secret).flatMap(({ server }) => (server === serverOfStore(own) ? [] : [server]));
+  const owners = [...bindings].flatMap(([target, { binding }]) => {
+    const server = target === own.target ? undefined : serverOfStore(binding);
+    return server && ((binding.part_of ?? target) === app || logins.includes(server)) ? target : [];
+  });
+  // An app whose binding has a fault may have a store too.
+  return bindings.has(app) ? owners : [app, ...owners];
+}
+
 /** The app whose backups take this server's snapshots. That of an app without data has backups of its own. */
 export function snapshotTaker(fleet: Bound, target: string): Binding | null {
   const app = backupOfServer(fleet.bindings.get(target)?.binding) === 'snapshot' ? appOf(fleet, target) : null;

@@ -10,7 +10,7 @@ import { type Binding, isFromGit, parseImageName, serverStoreOf } from '@idunn/r
 import { parseCredentials } from '@idunn/replication/s3';
 import { restoreFleet } from '../backups/fleet-restore.ts';
 import { RECORDS } from '../context.ts';
-import { backupOfServer, serverOfStore, snapshotTaker, storesIn } from '../fleet/apps.ts';
+import { backupOfServer, serverOfStore, snapshotTaker, storesIn, storesInReach } from '../fleet/apps.ts';
 import { type FleetReading, openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';
 import { OffsiteBucket } from '../offsite/bucket.ts';
@@ -168,6 +168,7 @@ export function recoveryOf(
     ...(serverStoreOf(binding?.state) && { hasDatabase: true }),
     ...(server && { server }),
     ...(databaseIn && { databaseIn }),
+    ...(binding && kind === null && { needsDataOf: storesInReach(fleet, binding) }),
     state: root === undefined ? null : { root, isClaimed: existsSync(join(root, CLAIM_FILE)), backup },
     repository: origin !== null && existsSync(bundle) ? { ...origin, bundle } : null,
   };
