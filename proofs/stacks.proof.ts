@@ -12,7 +12,7 @@ import { withScope } from './lib/stage.ts';
 const STACKS: Readonly<Record<string, Stack>> = { queue, wordpress, migrating: migratingTag, broken: brokenTag };
 const ENGINES = { podman: NO_PODMAN, docker: NO_DOCKER } as const;
 const QUICK = { stacks: ['migrating'], engines: ['podman'] };
-const LEAST_WRITES = 20;
+const LEAST_WRITES = 40;
 
 export const proof: Proof = {
   name: 'stacks',

@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { existsSync, globSync } from 'node:fs';
 import { appendFile, chmod, mkdir, mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -7,15 +8,22 @@ import { git } from '../../../scripts/lib/ghostlight-source.mjs';
 import { type Fleet, makeFleet, type Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { startMinio } from '../../../tests/e2e/lib/minio.ts';
 import { serveImages } from '../../../tests/e2e/lib/podman.ts';
+import { until } from '../../../tests/e2e/lib/until.ts';
 import { removeCreatedUsers } from '../../../tests/e2e/lib/users.ts';
-import { underLoad } from '../real-apps/clients.ts';
+import type { Records } from '../real-apps/app.ts';
+import { type Tally, underLoad } from '../real-apps/clients.ts';
 import { workspaceAt } from '../real-apps/workspace.ts';
 import { portOf, withScope } from '../stage.ts';
 import { startEngine } from './engine.ts';
+import { watchHandLines } from './hand-lines.ts';
 import type { Owner, Stack } from './stack.ts';
 
+/** Acknowledged before each step begins, and again after it has ended. */
+const WRITES_AROUND_STEP = 10;
+const WRITES_LIMIT_MS = 300_000;
+
 export interface Lived {
-  /** The lines of Idunn's files that changed between two of its commands. */
+  /** The lines of Idunn's files that were added or deleted outside its commands. */
   readonly handLines: number;
   readonly requests: number;
   readonly failures: readonly string[];
@@ -23,7 +31,7 @@ export interface Lived {
   readonly writes: number;
   /** Acknowledged writes that were missing, on the first machine or on the bare one. */
   readonly lost: number;
-  /** How many jobs waited when the backup had ended; `null` without a queue. */
+  /** How many of `writes` still waited as jobs when the backup had ended; `null` without a queue. */
   readonly queued: number | null;
   /** What served after the deployment, the upgrade, the rollback and the restore. */
   readonly versions: readonly number[];
@@ -73,66 +81,92 @@ export async function live(
     await stack.deploy(owner);
     await idunn(['offsite', 'init', ...access]);
     versions.push(await stack.version(url));
-    const changes = await underLoad(url, stack.records, async () => {
-      await stack.upgrade(owner);
-      versions.push(await stack.version(url));
-      await idunn(['rollback', 'app']);
-    });
+    const upgrade = await underWrites(url, stack.records, () => stack.upgrade(owner));
     versions.push(await stack.version(url));
-    const backup = await underLoad(url, stack.records, async () => void (await idunn(['offsite', 'backup'])));
-    const queued = (await stack.queued?.(url)) ?? null;
+    const rollback = await underWrites(url, stack.records, () => idunn(['rollback', 'app']));
+    versions.push(await stack.version(url));
+    const backup = await underWrites(url, stack.records, () => idunn(['offsite', 'backup']));
+    // The newest jobs are the last to leave the queue, and the backup need not hold those.
+    const waiting = await stack.queued?.(url);
+    const queued = waiting === undefined ? null : Math.max(0, waiting - backup.acknowledged.length);
     await idunn(['backup', 'app', '--list']);
-    return { changes, backup, queued, lost: await missing([...changes.acknowledged, ...backup.acknowledged]) };
+    const steps = [upgrade, rollback, backup];
+    const writes = [...upgrade.acknowledged, ...rollback.acknowledged];
+    return { steps, writes, queued, lost: await missing([...writes, ...backup.acknowledged]) };
   });
-  const { changes, backup, queued } = first;
-  const lines = handLines();
+  const { steps, writes, queued } = first;
 
   await makeBare(fleet);
+  const bare = commandsOf(fleet, repository, note);
   const lost = await onMachine(async () => {
-    await idunn(['offsite', 'restore', ...access, '--yes', '--no-setup']);
+    await bare.idunn(['offsite', 'restore', ...access, '--yes', '--no-setup']);
     versions.push(await stack.version(url));
     const written = await stack.records.write(url, 'restored');
-    await idunn(['status']);
-    return (await missing([...changes.acknowledged, 'restored'])) + Number(!written.ok);
+    await bare.idunn(['status']);
+    return (await missing([...writes, 'restored'])) + Number(!written.ok);
   });
   return {
-    handLines: lines,
-    requests: changes.requests + backup.requests,
-    failures: [...changes.failures, ...backup.failures],
-    writes: changes.acknowledged.length,
+    handLines: handLines() + bare.handLines(),
+    requests: steps.reduce((sum, { requests }) => sum + requests, 0),
+    failures: steps.flatMap(({ failures }) => failures),
+    writes: writes.length,
     lost: first.lost + lost,
     queued,
     versions,
   };
 }
 
-/** Runs the commands, and counts the lines of bindings and of the recipe that anybody else adds between them. */
-function commandsOf(fleet: Fleet, repository: string, note: (text: string) => void) {
-  const linesNow = async (): Promise<string[]> => {
-    const bindings = join(fleet.directory, 'bindings');
-    const files = (await readdir(bindings).catch(() => [])).map((name) => join(bindings, name));
-    const all = [...files, join(repository, 'deployment/idunn/recipe.toml')];
-    return (await Promise.all(all.map((file) => readFile(file, 'utf8').catch(() => '')))).join('\n').split('\n');
+/** Clients write before, during and after `step`, however quick it is. Throws if too few writes are acknowledged. */
+function underWrites(url: string, records: Records, step: () => Promise<unknown>): Promise<Tally> {
+  let acknowledged = 0;
+  const write: Records['write'] = async (...words) => {
+    const answer = await records.write(...words);
+    acknowledged += Number(answer.ok);
+    return answer;
   };
-  let written: Set<string> | null = null;
-  let byHand = 0;
+  const moreWrites = (least = acknowledged + WRITES_AROUND_STEP) =>
+    until(
+      () => acknowledged,
+      (writes) => writes >= least,
+      { limitMs: WRITES_LIMIT_MS },
+    );
+  return underLoad(url, { ...records, write }, async () => {
+    await moreWrites();
+    await step();
+    await moreWrites();
+  });
+}
+
+/** Runs the commands, and counts the lines of Idunn's files that anybody else changes from now on. */
+function commandsOf(fleet: Fleet, repository: string, note: (text: string) => void) {
+  const byHand = watchHandLines([`${fleet.directory}/**/*.toml`, `${repository}/**/deployment/**`]);
   const idunn: Owner['idunn'] = async (words, exit = 0) => {
-    byHand += (await linesNow()).filter((line) => written?.has(line) === false).length;
-    const { code, out, err } = await fleet.idunn(...words);
+    const { code, out, err } = await byHand.around(() => fleet.idunn(...words));
     note(`$ idunn ${words.join(' ')}\n${err}${out}`);
     if (code !== exit) {
       note((await fleet.idunn('logs', 'app')).out);
       throw new Error(`idunn ${words.join(' ')} ended with ${code}`);
     }
-    written = new Set(await linesNow());
     return err + out;
   };
-  return { idunn, handLines: () => byHand };
+  return { idunn, handLines: byHand.count };
 }
 
 /** Every file goes: the fleet, its keys, tools and releases, the data and the repository. So do the services' users. */
-async function makeBare({ id, work }: Fleet): Promise<void> {
+async function makeBare({ id, work, directory, url }: Fleet): Promise<void> {
+  const bindings = await Promise.all(globSync(`${directory}/bindings/app*.toml`).map((file) => readFile(file, 'utf8')));
+  const roots = bindings.flatMap((text) => /^root = "(.+)"/m.exec(text)?.[1] ?? []);
+  if (roots.length === 0) throw new Error('no binding names a state root');
   await promisify(execFile)('chmod', ['-R', 'u+w', work]);
   for (const name of await readdir(work)) await rm(join(work, name), { recursive: true });
   await removeCreatedUsers(id);
+  // A recovery keeps what survived, and would then pass without the bucket.
+  const survivors = [
+    ...roots.filter(existsSync),
+    ...(await fetch(url).then(
+      () => [url],
+      () => [],
+    )),
+  ];
+  if (survivors.length > 0) throw new Error(`the machine is not bare: ${survivors.join(', ')}`);
 }

@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { watchHandLines } from './hand-lines.ts';
+
+test('a line counts if it is new, repeated or deleted, unless a command did that', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'hand-lines-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const write = (text: string) => writeFile(join(directory, 'app.toml'), text);
+  const { around, count } = watchHandLines([join(directory, '*.toml')]);
+  await write('a\n');
+  await around(() => write('a\nb\nc\n'));
+  await around(async () => {});
+  assert.equal(count(), 1);
+  await write('a\na\nb\n');
+  await around(async () => {});
+  assert.equal(count(), 3);
+});
