@@ -9,12 +9,12 @@ test('a line counts if it is new, repeated or deleted, unless a command did that
   const directory = await mkdtemp(join(tmpdir(), 'hand-lines-'));
   t.after(() => rm(directory, { recursive: true }));
   const write = (text: string) => writeFile(join(directory, 'app.toml'), text);
-  const { around, count } = watchHandLines([join(directory, '*.toml')]);
+  const byHand = watchHandLines([join(directory, '*.toml')]);
   await write('a\n');
-  await around(() => write('a\nb\nc\n'));
-  await around(async () => {});
-  assert.equal(count(), 1);
+  await byHand.around(() => write('a\nb\nc\n'));
+  await byHand.around(async () => {});
+  assert.equal(byHand.count(), 1);
   await write('a\na\nb\n');
-  await around(async () => {});
-  assert.equal(count(), 3);
+  await byHand.around(async () => {});
+  assert.equal(byHand.count(), 3);
 });
