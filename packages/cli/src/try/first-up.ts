@@ -1,6 +1,6 @@
 // A service's first deployment confirms what `init` only guessed, and explains a failure by a trial.
 
-import { isAbsolute } from 'node:path';
+import { isAbsolute, join, relative } from 'node:path';
 import { type Answer, answered, declined, type RefusalAnswer } from '@idunn/client';
 import { RECIPE, type TrialResult } from '@idunn/init';
 import { GUESS_MARK } from '@idunn/kernel';
@@ -27,9 +27,10 @@ export async function confirmGuesses(
   from?: string,
 ): Promise<Answer<string>> {
   const { environment, client, json, server } = context;
-  const { commit, origin } = why.detail as { commit: string; origin: string };
+  const { commit, origin, recipe } = why.detail as { commit: string; origin: string; recipe?: string };
   const isHere = server === undefined && isAbsolute(origin);
-  const subject = (await subjectOf(context, asked, from)) ?? (isHere ? await subjectOf(context, asked, origin) : null);
+  const subjectIn = (directory?: string) => subjectOf(context, asked, directory, recipe);
+  const subject = (await subjectIn(from)) ?? (isHere ? await subjectIn(origin) : null);
   if (subject === null) return { ok: false, refusal: why };
   if (!json && environment.err.terminal && subject.recipe.includes('[tools]'))
     environment.err.write('Installing the language, unless this machine has it…\n');
@@ -74,9 +75,14 @@ function tell({ environment, json }: Context, result: TrialResult): void {
   if (!json) printLines(environment.err, [...renderTrial(result, styleOf(environment, environment.err)), ...next, '']);
 }
 
-/** `null` unless the directory has the service's recipe as it is committed. */
-async function subjectOf({ environment }: Context, { target, ref }: FirstDeployment, directory?: string) {
-  const tree = await openWorkTree(environment, directory);
+/**
+ * `null` unless the directory has the service's recipe as it is committed.
+ * With `path`, the recipe's path from the repository's top, any directory of that repository will do.
+ */
+async function subjectOf({ environment }: Context, { target, ref }: FirstDeployment, directory?: string, path = '') {
+  const here = await openWorkTree(environment, directory);
+  const way = here.ok && path.endsWith(RECIPE) ? relative(here.value.facts.prefix, path.slice(0, -RECIPE.length)) : '';
+  const tree = here.ok && way !== '' ? await openWorkTree(environment, join(here.value.directory, way)) : here;
   if (!tree.ok || tree.value.recipe === null) return null;
   const { recipe, facts } = tree.value;
   const isCommitted = facts.tracked.includes(RECIPE) && facts.changed?.includes(RECIPE) !== true;

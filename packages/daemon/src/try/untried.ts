@@ -31,6 +31,7 @@ export function untriedGuard({ fleet, store }: DaemonContext, release: ReleaseSe
     const remedy =
       `Run idunn up ${target} in a clone of the app, which tries them. ` +
       `Or check the lines "${GUESS_MARK}" in its recipe and binding, and delete them.`;
-    return refused(refusal('guess-unconfirmed', reason, { remedy, detail: { target, commit, origin } }));
+    const detail = { target, commit, origin, recipe: bound.binding.source.recipe };
+    return refused(refusal('guess-unconfirmed', reason, { remedy, detail }));
   };
 }
