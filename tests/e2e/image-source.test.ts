@@ -144,7 +144,9 @@ test('an image without a port runs, from a registry that wants a login', { skip:
   assert.match((await fleet.idunn('up', 'job', '--image', `${address}/job:1`)).err, /401[^]*--registry-user/);
 
   await writeFile(join(logins, 'config.json'), JSON.stringify({ credHelpers: { [address]: 'test' } }));
-  await done('up', 'job', '--image', `${address}/job:1`);
+  const { out, err } = await done('up', 'job', '--image', `${address}/job:1`);
+  assert.match(out + err, /Idunn sees only that it runs/);
+  for (const words of [['status'], ['status', 'job']]) assert.match((await done(...words)).out, /^job +. runs /m);
   assert.notEqual((await fleet.up('job', '--image', `${address}/job:0`)).code, 0);
 
   await writeFile(join(logins, 'config.json'), '{}');

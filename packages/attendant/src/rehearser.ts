@@ -29,6 +29,7 @@ const probe = z.discriminatedUnion('kind', [
     headers: z.exactOptional(z.record(z.string(), z.string())),
   }),
   z.strictObject({ kind: z.literal('tcp') }),
+  z.strictObject({ kind: z.literal('process') }),
   z.strictObject({
     kind: z.literal('command'),
     argv: z.array(z.string()),
@@ -120,7 +121,7 @@ async function look(): Promise<void> {
     if (health.verdict === 'good') return orders.replay ? replay(orders.replay) : accompany();
     if (!newest.good && newest.said !== before) writeResult(`${orders.result}.so-far`, false, newest, {});
     // Where only running is asked for, nothing but time tells.
-    await pause(endpoint === null && probe.kind === 'tcp' ? orders.intervalMs : pauseMs);
+    await pause(probe.kind === 'process' ? orders.intervalMs : pauseMs);
   }
 }
 

@@ -78,11 +78,11 @@ export type ProposedHealth =
       /** The statuses that count as healthy. Defaults to only 200. */
       readonly status?: readonly number[];
     }
-  | { readonly kind: 'tcp' }
+  | { readonly kind: 'tcp' | 'process' }
   | { readonly kind: 'command'; readonly argv: readonly string[]; readonly protocol: 'http' | 'tcp' };
 
 export const protocolOf = (health: ProposedHealth): 'http' | 'tcp' =>
-  health.kind === 'command' ? health.protocol : health.kind === 'tcp' ? 'tcp' : 'http';
+  health.kind === 'command' ? health.protocol : 'path' in health ? 'http' : 'tcp';
 
 export interface Variable {
   readonly name: string;

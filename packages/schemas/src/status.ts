@@ -141,6 +141,8 @@ export const targetStatus = z.object({
    * shown this `health`.
    */
   symptom: z.exactOptional(z.object({ health: z.enum(['degraded', 'unhealthy']), detail: z.string() })),
+  /** Its health kind is `process`, so `healthy` means only that it runs. People are shown that word. */
+  hasNoCheck: z.exactOptional(z.literal(true)),
   /** Only in the status of one target that is up. */
   lastHour: z.exactOptional(usageFigures),
   /** Only in the status of one target: what it writes outside its stores, or fails to. */

@@ -79,8 +79,8 @@ test('a port that nobody listens on is a bad reading; one that accepts is a good
   const http = { kind: 'http', method: 'GET', path: '/', statuses: [200], body: null } as const;
   assert.match((await lookAt({ ...tcp, probe: http }, realMachine)).said, /^GET \/: ECONNREFUSED/);
   assert.equal((await lookAt({ ...tcp, probe: http, endpoint: null }, realMachine)).good, false);
-  // Only the health kind `process` compiles to this.
-  assert.equal((await lookAt({ ...tcp, endpoint: null }, realMachine)).said, 'it runs');
+  assert.equal((await lookAt({ ...tcp, endpoint: null }, realMachine)).good, false);
+  assert.equal((await lookAt({ ...tcp, probe: { kind: 'process' }, endpoint: null }, realMachine)).said, 'it runs');
 });
 
 /** A process that was killed is gone, or waits for whoever collects it. */

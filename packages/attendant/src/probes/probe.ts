@@ -34,7 +34,8 @@ export async function lookAt(
       const { good: listens } = await probeTcp({ ...endpoint, socket }, timeoutMs, machine);
       return listens ? result : bad(`${result.said}, but the program accepts no connection`);
     }
-    if (endpoint === null) return probe.kind === 'tcp' ? good('it runs') : bad('the program has no endpoint to probe');
+    if (probe.kind === 'process') return good('it runs');
+    if (endpoint === null) return bad('the program has no endpoint to probe');
     return await (probe.kind === 'http'
       ? probeHttp(probe, { ...endpoint, socket }, timeoutMs, machine)
       : probeTcp({ ...endpoint, socket }, timeoutMs, machine));

@@ -160,12 +160,13 @@ export function startOf({ health, state }: PlanAnswer): string {
     : 'one at a time: it starts after the old process has exited';
 }
 
-function healthOf({ health, launch }: PlanAnswer): string {
+function healthOf({ health }: PlanAnswer): string {
   if (health.kind === 'idunn') return `its own signed heartbeat${health.path === null ? '' : `, and ${health.path}`}`;
   const { probe, intervalMs, timeoutMs, successes, failures } = health;
+  if (probe.kind === 'process') return 'no check: Idunn sees only that it runs';
   const asked = {
     http: () => (probe.kind === 'http' ? `${probe.method} ${probe.path} answers ${probe.statuses.join(' or ')}` : ''),
-    tcp: () => (launch.endpoint === null ? 'the program runs' : 'a connection is accepted'),
+    tcp: () => 'a connection is accepted',
     command: () => 'a command exits with 0',
   }[probe.kind]();
   return (
@@ -176,10 +177,11 @@ function healthOf({ health, launch }: PlanAnswer): string {
 
 const rehearsalOf = (
   { timeoutMs, copyLimitBytes, network }: NonNullable<PlanAnswer['rehearsal']>,
-  { waits }: PlanAnswer,
+  { waits, health }: PlanAnswer,
 ): string =>
   `on a copy of the data of at most ${bytes(copyLimitBytes)}, ` +
-  `healthy within ${duration(waits?.rehearsalMs ?? timeoutMs)}` +
+  `${health.kind === 'attended' && health.probe.kind === 'process' ? 'running' : 'healthy'} ` +
+  `within ${duration(waits?.rehearsalMs ?? timeoutMs)}` +
   (network ? ', with the network' : '');
 
 function jobOf(job: NonNullable<PlanAnswer['launch']['jobs']>[number]): string {

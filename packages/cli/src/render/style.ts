@@ -81,11 +81,11 @@ export const signsOf = ({ unicode }: Style): Signs =>
       };
 
 /** The sign and word for a target's health. Both are unique to each state. */
-export function healthMark(health: TargetHealth, style: Style): string {
+export function healthMark(health: TargetHealth, style: Style, hasNoCheck = false): string {
   const signs = signsOf(style);
   switch (health) {
     case 'healthy':
-      return style.good(`${signs.yes} healthy`);
+      return style.good(`${signs.yes} ${hasNoCheck ? 'runs' : 'healthy'}`);
     case 'degraded':
       return style.note('! degraded');
     case 'unhealthy':

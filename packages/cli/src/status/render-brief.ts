@@ -107,7 +107,7 @@ function markOf(target: TargetStatus, style: Style): string {
   const wait = target.transaction?.waitingOn ?? null;
   const isAtWork = target.health === 'waiting' && target.staged === undefined && wait && ordinaryText(wait) !== null;
   const health = isAtWork ? 'deploying' : shownHealth(target);
-  return isStopping({ ...target, health }) ? style.bold('stopping') : healthMark(health, style);
+  return isStopping({ ...target, health }) ? style.bold('stopping') : healthMark(health, style, target.hasNoCheck);
 }
 
 function troubleLines(target: TargetStatus, nowMs: number, style: Style): string[] {

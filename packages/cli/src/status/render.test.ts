@@ -239,3 +239,8 @@ test('a target whose data has gone back to a unit, or is on its way, is not offe
   assert.match(said(reasonToLeave({ name: 'a.service', user: false })), /down .*out of date.*idunn adopt/);
   assert.doesNotMatch(said('a move', { adoption: { unit: 'a.service', phase: 'copy', next: '' } }), /idunn up/);
 });
+
+test('a service without a health check is said to run, and not to be healthy', () => {
+  const [head = ''] = renderTarget({ ...ghostlight, health: 'healthy', hasNoCheck: true }, NOW, style);
+  assert.match(head, /^ghostlight +. runs /);
+});

@@ -122,7 +122,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
   const { admitted } = target;
   const head = [
     style.bold(target.target),
-    isStopping(target) ? style.bold('stopping') : healthMark(shownHealth(target), style),
+    isStopping(target) ? style.bold('stopping') : healthMark(shownHealth(target), style, target.hasNoCheck),
     ...(admitted === null
       ? siteHead(target.static, nowMs)
       : [

@@ -88,11 +88,7 @@ export function proposalOf(member: ComposeMember, facts: Facts, file: string, wi
   const argv = whole[0] || service.healthcheck === null ? whole : dockerfile?.image?.healthcheck?.argv;
   const path = route === 'http' ? (wishes?.health ?? pathOf(line.includes(HIDDEN) ? '' : line)) : undefined;
   const usual: ProposedHealth =
-    route === 'http'
-      ? { kind: 'http', path: '/', status: ANY_ANSWER }
-      : route
-        ? { kind: 'tcp' }
-        : { kind: 'command', argv: ['true'], protocol: 'tcp' };
+    route === 'http' ? { kind: 'http', path: '/', status: ANY_ANSWER } : { kind: route ?? 'process' };
   const own: ProposedHealth | undefined =
     argv?.[0] && !wishes?.health
       ? { kind: 'command', argv, protocol: route ?? 'tcp' }

@@ -310,3 +310,13 @@ test('I11: no name adds a table to a binding, and no token of a health check rea
   const named = proposeWithParts(await factsOf(compose('app: { image: a/b }', `${odd}: { image: redis }`)), WISHES);
   assert.match(JSON.stringify(named), /"ok":false.*only letters/);
 });
+
+test('a build without a port gets no check that cannot fail', async () => {
+  const { services } = await translated({
+    ...BUILT,
+    'job/Dockerfile': 'FROM node:22\nCMD ["node", "job.js"]\n',
+    ...compose('web: { build: ., ports: ["80:3000"] }', 'job: { build: job }'),
+  });
+  const { health, service } = services['shop-job'].recipe;
+  assert.deepEqual([health.kind, health.argv, service.protocol], ['process', undefined, undefined]);
+});

@@ -18,6 +18,7 @@ const HEALTH: Readonly<Record<Proposal['health']['kind'], string>> = {
   idunn: 'It uses the SDK and reports its own health; the path answers 2xx while it is healthy.',
   http: 'Probed repeatedly while it runs. Only 200 is healthy; one bad answer does not make it unhealthy.',
   command: "Run repeatedly in its container, with Docker's default timeout. Exit code 0 is healthy.",
+  process: 'Without a port, Idunn sees only that it runs. To check more, use kind = "command" with an argv.',
   tcp: 'Probed repeatedly while it runs. One refused connection does not make it unhealthy.',
 };
 

@@ -105,7 +105,7 @@ export function imageRecipe(
     isChosen && `${name} has the ports ${facts.ports.join(', ')}, and only ${facts.port} is served. ${byPort(again)}`,
     written['health'] === undefined &&
       healthNote !== null &&
-      `${name} has no health check, so by default it is healthy while ${healthNote}.` +
+      `${name} has no health check, so ${healthNote}.` +
         (protocol === 'http' ? ` To name a page, run ${again} --health /PATH` : ''),
   ];
   return ok({ recipe, notes: notes.filter((note) => note !== false) });
@@ -127,13 +127,13 @@ const keptStores = (listed: readonly Table[], served: readonly Table[]): Table[]
   ),
 ];
 
-/** The health check, and what passes it if it is a default. */
+/** The health check, and what it shows if it is a default. */
 function healthOf({ check }: ImageFacts, protocol: unknown): readonly [Table, string | null] {
   if (check !== null) return [{ kind: 'command', argv: check.argv, timeout_ms: check.timeoutMs }, null];
-  if (protocol === undefined) return [{ kind: 'process' }, 'it runs'];
-  if (protocol !== 'http') return [{ kind: 'tcp' }, 'it accepts connections'];
+  if (protocol === undefined) return [{ kind: 'process' }, 'Idunn sees only that it runs'];
+  if (protocol !== 'http') return [{ kind: 'tcp' }, 'by default it is healthy while it accepts connections'];
   return [
     { kind: 'http', path: '/', status: ANY_ANSWER, timeout_ms: PAGE_MS },
-    '/ answers, even with a redirect or 404',
+    'by default it is healthy while / answers, even with a redirect or 404',
   ];
 }

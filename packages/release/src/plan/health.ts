@@ -35,10 +35,9 @@ function compileProbe(asked: Exclude<AskedHealth, { kind: 'idunn' }>, launch: La
         body: asked.body ?? null,
         ...asThroughRoute(asked.host, binding),
       };
-    // Without an endpoint there is nothing to connect to, and the probe passes while the program runs.
     case 'process':
     case 'tcp':
-      return { kind: 'tcp' };
+      return { kind: asked.kind };
     case 'command': {
       const [program, ...words] = asked.argv;
       if (program === undefined) throw new TypeError('an unchecked probe');

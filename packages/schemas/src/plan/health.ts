@@ -34,6 +34,8 @@ export const health = z.discriminatedUnion('kind', [
         headers: z.exactOptional(z.record(z.string(), z.string())),
       }),
       z.object({ kind: z.literal('tcp') }),
+      /** Passes while the program runs. */
+      z.object({ kind: z.literal('process') }),
       z.object({ kind: z.literal('command'), argv: z.array(launchValue) }),
     ]),
     /** The delay between the end of one probe and the start of the next. */

@@ -37,14 +37,20 @@ export function Shape({ health }: { readonly health: TargetHealth }) {
   );
 }
 
+interface HealthProps {
+  readonly health: TargetHealth;
+  readonly word?: string;
+  readonly hasNoCheck?: true | undefined;
+}
+
 /** Shape, colour and word. While the page is stale it says "was healthy", in grey. */
-export function Health({ health, word }: { readonly health: TargetHealth; readonly word?: string }) {
+export function Health({ health, word, hasNoCheck }: HealthProps) {
   const isStale = useIsStale();
   return (
     <span className={`health is-${health}`}>
       <Shape health={health} />
       {isStale && 'was '}
-      {word ?? HEALTH_WORDS[health]}
+      {word ?? (hasNoCheck && health === 'healthy' ? 'running' : HEALTH_WORDS[health])}
     </span>
   );
 }

@@ -29,6 +29,7 @@ export type AttendedProbe =
       readonly headers?: Readonly<Record<string, string>>;
     }
   | { readonly kind: 'tcp' }
+  | { readonly kind: 'process' }
   | {
       readonly kind: 'command';
       readonly argv: readonly string[];
@@ -71,6 +72,7 @@ function readProbe(probe: FieldReader): AttendedProbe {
       };
     }
     case 'tcp':
+    case 'process':
       return { kind };
     case 'command': {
       const secrets = probe.raw('secretVariables');

@@ -187,6 +187,7 @@ export async function targetView(
   return {
     target,
     ...(routed === null ? {} : { url: urlOf(routed, podContractOf(plan?.launch) !== null) }),
+    ...(plan?.health.kind === 'attended' && plan.health.probe.kind === 'process' && { hasNoCheck: true as const }),
     desired: desired?.value.desired ?? 'down',
     generation: desired?.generation ?? 0,
     admitted:

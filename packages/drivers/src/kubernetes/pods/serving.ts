@@ -32,7 +32,7 @@ const seconds = (ms: number): number => Math.max(1, Math.ceil(ms / 1_000));
 
 function handlerOf({ probe }: PodHealth, port: number): object {
   if (probe.kind === 'command') return { exec: { command: probe.argv.map(literal) } };
-  if (probe.kind === 'tcp' || !isKubeletRequest(probe)) return { tcpSocket: { port } };
+  if (probe.kind !== 'http' || !isKubeletRequest(probe)) return { tcpSocket: { port } };
   const httpHeaders = Object.entries(probeHeaders(probe, port)).map(([name, value]) => ({ name, value }));
   return { httpGet: { path: probe.path, port, httpHeaders } };
 }

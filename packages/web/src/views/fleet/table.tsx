@@ -98,7 +98,7 @@ const Rows = memo(function Rows(props: {
           {machine && <span className="tag">on {machine.name}</span>}
         </th>
         <td>
-          <Health health={health} />
+          <Health health={health} hasNoCheck={props.target.hasNoCheck} />
         </td>
         <Cell label="URL">{url && <Address url={url} isElsewhere={machine !== undefined} />}</Cell>
         <Cell label="Commit">

@@ -43,7 +43,7 @@ function Known({ status }: { readonly status: TargetStatus }) {
       <div className="row spread">
         <div className="row">
           <h1>{target}</h1>
-          <Health health={status.health} />
+          <Health health={status.health} hasNoCheck={status.hasNoCheck} />
           {status.machine && <Link href="/machines">on {status.machine.name}</Link>}
           {endpoint?.startsWith('127.') && !status.route?.certificates.length ? (
             <a
