@@ -7,7 +7,7 @@ import { lackOf, readMarker, writeMarker } from '../server/marker.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { describeDatabase, MysqlAccess, type MysqlDatabase, type MysqlOptions } from './access.ts';
 import { lockOut, openLogin } from './logins.ts';
-import { claimRow, createDatabase, ensureRow, ownRow, readRow, setRow } from './row.ts';
+import { claimRow, createDatabase, ensureRow, noteTables, ownRow, readRow, setRow } from './row.ts';
 
 /** Adds MySQL to a lease on files. The lease stays in its file, and the server's login follows it. */
 export function withMysql(
@@ -102,14 +102,17 @@ async function whatLacks(db: MysqlDatabase): Promise<Outcome<string | null>> {
   // The marker is written after the row, so it is read before it.
   const marker = await readMarker(db.state);
   if (!marker.ok) return marker;
-  return ok(marker.value && lackOf(db.state, describeDatabase(db), marker.value, await readRow(db)));
+  if (marker.value === null) return ok(null);
+  const lack = lackOf(db.state, describeDatabase(db), marker.value, await readRow(db));
+  if (lack === null) await noteTables(db);
+  return ok(lack);
 }
 
 /** Whatever the server holds now becomes the state's database. A missing one is created empty. */
 async function accept(db: MysqlDatabase): Promise<Outcome<unknown>> {
   const row = await ensureRow(db);
   if (!row.ok) return row;
-  if (row.value.database === 'missing') await createDatabase(db);
+  if (row.value.database !== 'present') await setRow(db, { had_tables: false }).then(() => createDatabase(db));
   return writeMarker(db.state, row.value, null);
 }
 
@@ -140,6 +143,7 @@ async function swap(db: MysqlDatabase, files: LeasePort, request: SwapRequest): 
       return refused(refusal('restore-unfinished', `A restore of the ${describeDatabase(db)} is half done.`));
     const locked = row.ok ? await lockOut(db, 'app', deadlineMs) : row;
     if (!locked.ok) return locked;
+    if (row.ok && row.value !== null) await noteTables(db);
     if (to.activation !== null) {
       await setRow(db, { state_schema: to.stateSchema });
       await openLogin(db, 'app', db.passwordOf(to.activation));

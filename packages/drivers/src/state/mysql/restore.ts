@@ -89,7 +89,7 @@ export function restoreOf(access: MysqlAccess, state: StateContract, id: string)
       if (row.value?.restored === id) return finishPlacing(db);
       if (isPlacing && !(await tablesIn(db.session, incoming)).includes(PROGRAMS))
         return refused(refusal('restore-failed', `The loaded database ${incoming} is gone.`));
-      await setRow(db, { restored: id, is_placing: isPlacing, state_schema: stateSchema });
+      await setRow(db, { restored: id, is_placing: isPlacing, state_schema: stateSchema, had_tables: false });
       return finishPlacing(db);
     });
   return {

@@ -10,11 +10,13 @@ import { dropLogin, ROLES } from './logins.ts';
 const TABLES = [
   'CREATE DATABASE IF NOT EXISTS idunn_states CHARACTER SET utf8mb4 COLLATE utf8mb4_bin',
   `CREATE TABLE IF NOT EXISTS idunn_states.state (id varchar(63) PRIMARY KEY, identity char(36) NOT NULL, claim text,
-    state_schema text, restored text, is_placing bool NOT NULL DEFAULT false) ENGINE = InnoDB`,
+    state_schema text, restored text, is_placing bool NOT NULL DEFAULT false,
+    had_tables bool NOT NULL DEFAULT false) ENGINE = InnoDB`,
   `CREATE TABLE IF NOT EXISTS idunn_states.catalog (id varchar(63), digest varchar(80), catalog longtext NOT NULL,
     used_at datetime(6) NOT NULL, PRIMARY KEY (id, digest)) ENGINE = InnoDB`,
 ];
 const NO_TABLE = [1049, 1146];
+const HAS_TABLES = 'EXISTS (SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = ?)';
 
 export interface MysqlRow extends KnownState {
   /** The schema of the last build that got the lease. */
@@ -28,10 +30,11 @@ export interface MysqlRow extends KnownState {
 export async function readRow({ session, name }: MysqlDatabase): Promise<MysqlRow | null> {
   type Found = Omit<MysqlRow, 'claim' | 'isPlacing'> & { claim: string | null; isPlacing: number };
   const query = `SELECT identity, claim, state_schema AS stateSchema, restored, is_placing AS isPlacing,
-    IF(EXISTS (SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ?), 'present', 'missing') AS \`database\`
+    CASE WHEN NOT EXISTS (SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ?) THEN 'missing'
+      WHEN had_tables AND NOT ${HAS_TABLES} THEN 'emptied' ELSE 'present' END AS \`database\`
     FROM idunn_states.state WHERE id = ?`;
   const [row] = await session
-    .query<Found>(query, [name, name])
+    .query<Found>(query, [name, name, name])
     .catch((error: unknown) => (hasErrno(error, ...NO_TABLE) ? [] : Promise.reject(error)));
   if (row === undefined) return null;
   return { ...row, claim: JSON.parse(row.claim ?? 'null') as OwnerClaim | null, isPlacing: row.isPlacing !== 0 };
@@ -42,6 +45,15 @@ export async function setRow(db: MysqlDatabase, fields: Readonly<Record<string, 
     .map((column) => `${column} = ?`)
     .join(', ');
   await db.session.query(`UPDATE idunn_states.state SET ${columns} WHERE id = ?`, [...Object.values(fields), db.name]);
+}
+
+/** MySQL gives a database no identity. So only the lack of its tables shows that one was made again (I15). */
+export async function noteTables({ session, name }: MysqlDatabase): Promise<void> {
+  const query = `SELECT 1 FROM idunn_states.state WHERE id = ? AND NOT had_tables AND ${HAS_TABLES}`;
+  // Most calls change nothing, and must not wait for a lock.
+  if ((await session.query(query, [name, name])).length === 0) return;
+  const update = `UPDATE idunn_states.state SET had_tables = true WHERE id = ? AND NOT is_placing AND ${HAS_TABLES}`;
+  await session.query(update, [name, name]);
 }
 
 /** Refuses a database of that name that is somebody else's. An empty one will do. */

@@ -215,6 +215,27 @@ for (const version of TESTED_MYSQL) {
       assert.equal(counted['db/a'], (counted['db/plain'] ?? Number.NaN) + 1);
     });
 
+    await t.test('I15: a database that is dropped and made again does not pass for the old one', async () => {
+      const blog = await served(t, server);
+      const [name, prepared] = [`\`${blog.state.stateId}\``, () => blog.lease.prepare(blog.state).then(said)];
+      const remake = () => mysqlAt(server.root, `DROP DATABASE ${name}`, `CREATE DATABASE ${name}`);
+      // The tables are seen while the service runs, or when its lease moves.
+      for (const see of [() => blog.lease.look(blog.state), blog.serve]) {
+        await mysqlAt(await blog.serve(), 'CREATE TABLE post (n int)');
+        await see();
+        await remake();
+        assert.match(await prepared(), /^store-missing.*has lost all its tables/);
+        must(await blog.lease.mark(blog.state, 'anew'));
+        assert.equal(await prepared(), 'ok');
+      }
+      const empty = (await blog.dump()).dump;
+      await blog.restore('full', file);
+      await remake();
+      assert.match(await prepared(), /^store-missing/);
+      await blog.restore('empty', empty);
+      assert.equal(await prepared(), 'ok');
+    });
+
     await t.test('I15: a dropped database is not made anew', async () => {
       await mysqlAt(server.root, `DROP DATABASE \`${state.stateId}\``);
       assert.match(said(await shop.lease.prepare(state)), /^store-missing.*was dropped/);

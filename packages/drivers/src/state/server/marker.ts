@@ -25,7 +25,7 @@ export type DatabaseMarker = z.infer<typeof markerSchema>;
 export interface KnownState {
   readonly identity: string;
   readonly claim: OwnerClaim | null;
-  readonly database: 'present' | 'replaced' | 'missing';
+  readonly database: 'present' | 'replaced' | 'emptied' | 'missing';
 }
 
 function storeOf(state: StateContract) {
@@ -88,6 +88,7 @@ export function lackOf(
   }
   if (row.database === 'missing') return `${database} was dropped`;
   if (row.database === 'replaced') return `${database} was replaced by one that Idunn did not create`;
+  if (row.database === 'emptied') return `${database} has lost all its tables`;
   return isEarlierCopy(marker, row) ? `${database} is a copy from before the last start` : null;
 }
 
