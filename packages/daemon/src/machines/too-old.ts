@@ -9,7 +9,7 @@ const CAME_WITH: Readonly<Record<string, readonly Feature[]>> = {
   'migration.run': ['migration'],
   'backups.take': ['backup'],
   'lease.lockOut': ['postgres'],
-  'upkeep.checkMysql': ['mysql', 'image-source', 'links'],
+  'upkeep.checkMysql': ['mysql', 'image-source', 'links', 'container-root', 'process-probe'],
   'secrets.give': ['stored-secret'],
   'exec.start': ['exec'],
   'keys.create': ['keys'],

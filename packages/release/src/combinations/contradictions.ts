@@ -3,7 +3,8 @@ import type { TargetPlace } from './places.ts';
 
 const RUNTIMES: readonly Feature[] = ['systemd', 'container', 'nomad', 'static'];
 const PROXIES: readonly Feature[] = ['haproxy', 'nginx'];
-const OF_IMAGE: readonly Feature[] = ['container-port', 'dockerfile', 'image-source'];
+const OF_ENGINE: readonly Feature[] = ['container-root', 'process-probe'];
+const OF_IMAGE: readonly Feature[] = ['container-port', 'dockerfile', 'image-source', ...OF_ENGINE];
 const OF_STATE: readonly Feature[] = ['file-store', 'migration', 'release-command', 'backup', 'offsite', 'gated'];
 
 /**
@@ -14,11 +15,11 @@ const CONTRADICTIONS: Readonly<Partial<Record<TargetPlace, readonly Feature[]>>>
   systemd: [...RUNTIMES, ...OF_IMAGE],
   nomad: [...RUNTIMES, ...OF_IMAGE, 'mounts'],
   container: [...RUNTIMES, 'no-image', 'tools', 'compiled', 'start-script'],
-  cluster: ['systemd', 'container', 'nomad', 'own-user', 'tools', 'compiled', 'start-script'],
+  cluster: ['systemd', 'container', 'nomad', 'own-user', 'tools', 'compiled', 'start-script', ...OF_ENGINE],
   region: ['region', ...PROXIES],
   // A proxy has some of the route's options. Its own rules refuse the others one by one.
-  haproxy: [...PROXIES, 'route-options'],
-  nginx: [...PROXIES, 'route-options'],
+  haproxy: [...PROXIES, 'route-options', 'process-probe'],
+  nginx: [...PROXIES, 'route-options', 'process-probe'],
   replicas: [...OF_STATE, ...OF_IMAGE, 'replicas', 'static', 'systemd', 'container', 'nomad', 'region', ...PROXIES],
 };
 

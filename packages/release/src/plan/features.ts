@@ -1,6 +1,6 @@
 import type { Feature } from '../combinations/features.ts';
 import { placesOfDrivers } from '../combinations/places.ts';
-import type { LaunchContract, Plan } from '../model/plan.ts';
+import type { HealthContract, LaunchContract, Plan } from '../model/plan.ts';
 import type { StaticPlan } from '../model/site.ts';
 import { PUSHED_ORIGIN } from '../source/origin.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
@@ -9,7 +9,7 @@ import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 export type PlanParts = Partial<
   Pick<Plan, 'runners' | 'state' | 'transition' | 'route' | 'contracts' | 'source' | 'prebuilt'> &
     Pick<StaticPlan, 'site'>
-> & { readonly launch?: LaunchContract | undefined };
+> & { readonly launch?: LaunchContract | undefined; readonly health?: HealthContract | undefined };
 
 /** Whether one of these runners needs the container engine. */
 export const buildsInContainers = (runners: Readonly<Record<string, { readonly kind: string }>>): boolean =>
@@ -17,7 +17,7 @@ export const buildsInContainers = (runners: Readonly<Record<string, { readonly k
 
 /** The features that a plan needs from its machine, as rows of the table of combinations. */
 export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
-  const { launch, runners = {}, state = null, transition, route, contracts, source, prebuilt, site } = parts;
+  const { launch, health, runners = {}, state = null, transition, route, contracts, source, prebuilt, site } = parts;
   const places = placesOfDrivers(launch?.manager?.driver, route?.proxy?.driver);
   const secrets = withCommandSecrets(plannedSecrets({ ...(launch && { launch }), runners, state }));
   const used: Partial<Record<Feature, boolean>> = {
@@ -26,6 +26,8 @@ export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
     container: places.includes('container'),
     'container-steps': buildsInContainers(runners),
     'image-source': launch?.program.kind === 'image' && launch.program.login !== undefined,
+    'container-root': launch?.manager?.driver === 'container' && launch.manager.root !== undefined,
+    'process-probe': health?.kind === 'attended' && health.probe.kind === 'process',
     links: launch?.links !== undefined,
     contracts: contracts !== undefined,
     push: source?.origin === PUSHED_ORIGIN,

@@ -37,6 +37,7 @@ export const IN_BINDING: readonly Use[] = [
   ['push', { at: ['source', 'push'], when: isNot(false), feature: 'pushed commits' }],
   ['builders', { at: ['source', 'builders', 0], feature: 'builds of other fleets' }],
   ['image-source', { at: ['source', 'image'], feature: 'ready-made images' }],
+  ['container-root', { at: ['workload', 'container_root'], feature: 'images with their own users' }],
   ['links', { at: ['link'], feature: 'links' }],
   ['tools', { at: ['tools', 0], feature: 'languages that Idunn installs' }],
   ['compiled', { at: ['interpreter', '*', 'compile'], when: isNot(false), feature: 'compiled files' }],

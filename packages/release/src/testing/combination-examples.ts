@@ -170,6 +170,12 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
     { image: { dockerfile: 'Dockerfile' } },
     { runner: { dockerfile: { kind: 'dockerfile', registries: ['docker.io'] } } },
   ),
+  'container-root': image({}, { workload: { driver: 'container', user: 'web', container_root: 'mapped' } }),
+  'process-probe': {
+    ...image(),
+    recipe: { ...image({ protocol: undefined }).recipe, health: { kind: 'process', path: undefined } },
+    binding: { ...image().binding, endpoint: undefined },
+  },
   'image-source': image({}, { source: { ...ONLY_PACKAGE, image: 'web' } }),
   package: { binding: { source: { ...ONLY_PACKAGE, package: 'example.org/web', digest: DIGEST } } },
   prebuilt: { binding: { prebuilt: { upload: true } } },
