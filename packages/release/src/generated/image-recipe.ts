@@ -4,6 +4,7 @@ import { parse, stringify } from 'smol-toml';
 import type { Binding } from '../binding/schema.ts';
 import { isFault, parseDocument } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
+import { parseImageName } from '../package/reference.ts';
 import { FALLBACK_RECIPE } from '../source/origin.ts';
 import type { ImageFacts } from './image-facts.ts';
 
@@ -40,7 +41,10 @@ export function imageRecipe(
   const document = parseDocument(source.fallback?.recipe ?? '', FALLBACK_RECIPE);
   if (isFault(document)) return refusedFaults([document]);
   const [written, service] = [document.value, tableOf(document.value['service'])];
-  const again = `idunn up ${target} --image ${source.image}`;
+  // After a rollback or a recovery, the binding may still name the image that was given up.
+  const bound = parseImageName(source.image ?? '');
+  const other = pinned.startsWith(`${name}@`) ? pinned : name;
+  const again = `idunn up ${target} --image ${name === `${bound?.repository}:${bound?.tag}` ? source.image : other}`;
   if ('image' in service) {
     const remedy = 'Take service.image out of source.fallback.recipe.';
     return refused(refusal('image-unusable', `The binding of ${target} names two images.`, { remedy }));

@@ -179,3 +179,14 @@ test('on an agent’s machine the token must be stored, because the daemon reads
   const codes = (from: string) => checkBindingForAgent(binding(textOf(login + from))).map(({ code }) => code);
   assert.deepEqual([codes('file = "/etc/token"'), codes('stored = true')], [['secret-unusable'], []]);
 });
+
+test('advice names the image that is planned, not a tag that was rolled back', async () => {
+  const adviceFor = async (wanted?: string) =>
+    /--image (\S+)/.exec((await registryWith(exposing(80)).planned(textOf(ROUTE), wanted)).warnings?.[0] ?? '')?.[1];
+  const unknown = 'c'.repeat(64);
+  assert.deepEqual(await Promise.all([undefined, OLD, unknown].map(adviceFor)), [
+    'acme/wiki:4',
+    'docker.io/acme/wiki:3',
+    `docker.io/acme/wiki@sha256:${unknown}`,
+  ]);
+});
