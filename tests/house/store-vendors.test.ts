@@ -38,7 +38,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'release/plan/server-store.ts',
     'schemas/plan/traits.ts',
   ],
-  'runs a server’s client': ['daemon/exec/service.ts', 'drivers/runtime/process/exec/psql.ts'],
+  'runs a server’s client': ['daemon/exec/service.ts', 'drivers/runtime/process/exec/sql-client.ts'],
   'does on the page what `init` does, or rewrites what it wrote': [
     'daemon/new-service/examine.ts',
     'daemon/variables/own-database.ts',

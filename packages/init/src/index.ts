@@ -2,6 +2,7 @@
 export { uniqueUser, useradd } from './accounts.ts';
 export { closedDirectory } from './closed.ts';
 export { type ComposeRequest } from './compose/files.ts';
+export { speaksHttp } from './compose/roles.ts';
 export { proposeWithParts } from './compose/translate.ts';
 export { readEngine } from './dockerfile/read-engine.ts';
 export { type Facts } from './facts.ts';
@@ -21,7 +22,6 @@ export {
   type Proposal,
   type ProposedArgument,
   type ProposedServer,
-  type ProposedWiring,
   type Store,
   type Variable,
   type Wishes,
@@ -31,8 +31,8 @@ export { propose, proposeAny } from './propose.ts';
 export { freePort, isFreePort, readMachine, stateRootOf } from './read-machine.ts';
 export { readSources } from './read-sources.ts';
 export { type AdditionOrder, addition, chooseServer } from './servers/addition.ts';
-export { declaredServers } from './servers/variables.ts';
-export { serverBinding, type WantedServer, type WrittenServer, withServer, withServerStore } from './servers/write.ts';
+export { type ServersToAdd, serversToAdd } from './servers/to-add.ts';
+export { firstPortOf } from './servers/write.ts';
 export type { TrialFinding } from './trial/model.ts';
 export { patchedBinding, patchedRecipe, withoutAsked, withoutGuessMarks } from './trial/patch.ts';
 export { runTrial, type StartOnce, type TrialResult } from './trial/trial.ts';

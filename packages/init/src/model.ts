@@ -14,6 +14,8 @@ export interface Guess {
   readonly kind?: 'declared' | 'observed' | 'suspected';
   readonly what: string;
   readonly because: string;
+  /** The id of the build step with which it stands or falls. Not shown. */
+  readonly step?: string;
 }
 
 /** A line of code may run only under a condition, or never. So what cites one is no more than a suspicion. */
@@ -31,6 +33,8 @@ export interface Doubt {
   readonly isUnsafe?: true;
   /** Until it is settled, the app or one of its parts is unlikely to work. */
   readonly isBlocking?: true;
+  /** For code that settles it, and not shown: a server by its title, or the file with services or a mount left out. */
+  readonly about?: { readonly server?: string; readonly servicesOf?: string; readonly mountOf?: string };
 }
 
 /** A variable whose value only the operator knows. */

@@ -56,8 +56,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: 'packages/host/src/cluster/images.ts', rule: 'write', because: 'records the image of each release' },
   { path: 'packages/router/src/given-route.ts', rule: 'write', because: 'writes the route of a router pod' },
   { path: 'packages/host/src/cluster/same-namespace.ts', rule: 'write', because: 'records the uid of a namespace' },
-  { path: `${drivers}/runtime/process/exec/psql.ts`, rule: 'write', because: 'gives psql a copy of the certificates' },
-  { path: `${drivers}/runtime/process/exec/psql.ts`, rule: 'recursive-delete', because: 'removes that copy' },
+  { path: `${drivers}/runtime/process/exec/sql-client.ts`, rule: 'write', because: 'copies certificates for psql' },
+  { path: `${drivers}/runtime/process/exec/sql-client.ts`, rule: 'recursive-delete', because: 'removes that copy' },
   { path: 'packages/router/src/access/access-log.ts', rule: 'write', because: 'keeps the access logs' },
   {
     path: `${drivers}/build/registry/blobs.ts`,

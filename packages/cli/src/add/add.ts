@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { type AdditionOrder, addition, chooseServer, freePort, RECIPE } from '@idunn/init';
+import { type AdditionOrder, addition, chooseServer, firstPortOf, freePort, RECIPE } from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
 import { shellQuoted } from '@idunn/install/shell';
 import { exists, makeOwnDirectory, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
@@ -14,6 +14,7 @@ import { readPrograms } from '../edge/repository.ts';
 import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import { targetIn, textAt } from '../init/again.ts';
+import { bindingFileOf } from '../init/drafts.ts';
 import { openWorkTree } from '../init/work-tree.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
@@ -25,9 +26,6 @@ export interface AddOptions extends UpOptions {
   readonly port?: number;
   readonly replace?: boolean;
 }
-
-/** A server's port is near its usual one, which a server of the machine may want. */
-const PORT_OFFSET = 10_000;
 
 /** `idunn add KIND`: starts the server first, so that the app's files change only once it runs. */
 export async function addServer(environment: Environment, app: string, server: NamedServer, options: AddOptions) {
@@ -45,48 +43,20 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const { environment, client, located, json, style } = context;
   const noDaemon = await offerDaemon(context, options);
   if (noDaemon !== null) return { ok: false, refusal: noDaemon };
-  const fileOf = (target: string): string => join(located.directory, 'bindings', `${target}.toml`);
-  const sent = environment.caller?.workTree;
-  const opened = environment.caller ? answered(sent) : await openWorkTree(environment);
-  const tree = opened.ok && opened.value && targetIn(opened.value.recipe) === app ? opened.value : null;
-  const secrets = await client.secrets(app);
-  if (!secrets.ok) return secrets;
-  const status = await client.status();
-  if (!status.ok) return status;
-  const { targets } = status.value;
-  const { admitted, down } = targets.find(({ target }) => target === app) ?? {};
-  const bindings = new Map<string, string>();
-  for (const one of (await boundTargets(located.directory)) ?? []) bindings.set(one, (await textAt(fileOf(one))) ?? '');
-  const programs = tree && (await readPrograms((name) => environment.variable(name)));
-  const order: AdditionOrder = {
-    ...named,
-    app,
-    bindings,
-    tree: tree && programs && { recipe: tree.recipe ?? '', facts: { ...tree.facts, ...programs } },
-    secrets: secrets.value.secrets.flatMap(({ name, version }) => (version ? name : [])),
-    variables: options.variable ?? [],
-    replace: options.replace === true,
-    running: targets.flatMap((one) => (one.admitted ? one.target : [])),
-  };
+  const fileOf = (target: string): string => bindingFileOf(located.directory, target);
+  const read = await readOrder(context, app, named, options);
+  if (!read.ok) return read;
+  const { order, tree, targets } = read.value;
   const chosen = chooseServer(order);
   if (!chosen.ok) return chosen;
   const { target, link, text, moved } = chosen.value;
-  const unsafe = moved && (await whyNotMoved(client, targets, moved));
-  if (unsafe) return unsafe;
-  const { title, port: usual, packaged } = SERVERS[named.kind];
-  if (packaged !== null && (named.version !== undefined || !(await exists(packaged.path)))) {
-    const reason = `${title} comes from the machine’s package, in its version, as ${packaged.path}`;
-    return declined(
-      'host-program-missing',
-      reason,
-      `${named.version ? 'Leave the version out. ' : ''}${packaged.remedy}`,
-    );
-  }
+  const obstacle = (moved && (await whyNotMoved(client, targets, moved))) ?? (await whyNotInstalled(named));
+  if (obstacle) return obstacle;
   const place = (name: string) => placeInFleet(environment, { fleet: located.directory, port: 0 }, name);
   const [own, theirs] = [await place(target), await place(app)];
   if (!own.ok) return own;
   if (!theirs.ok) return theirs;
-  const port = options.port ?? (await freePort(join(located.directory, 'bindings'), usual + PORT_OFFSET));
+  const port = options.port ?? (await freePort(join(located.directory, 'bindings'), firstPortOf(named)));
   const [user] = environment.root ? await chooseUsers(located.directory, target, false) : [];
   const { stateRoot } = own.value;
   const files = addition(order, { ...named, app, target, link, stateRoot, port, user }, theirs.value.stateRoot);
@@ -95,7 +65,7 @@ async function add(context: Context, app: string, named: NamedServer, options: A
 
   const written: string[] = [];
   const write = async (name: string, next: string, root: string): Promise<void> => {
-    const before = bindings.get(name);
+    const before = order.bindings.get(name);
     if (next === before) return;
     if (next.includes(`"${root}"`) && before?.includes(`"${root}"`) !== true) await makeOwnDirectory(root);
     await (before === undefined ? writeOnce(fileOf(name), next) : replaceFile(fileOf(name), next, true));
@@ -110,7 +80,7 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   if (exit === EXIT.done) exit = await up(shown, target, { ...options, ...(moved && { newState: true }) });
   if (exit === EXIT.going) return answered(exit);
   if (exit !== EXIT.done) {
-    const before = bindings.get(target);
+    const before = order.bindings.get(target);
     // A version that cannot start must not stay in the binding.
     if (before !== undefined && before !== text) await replaceFile(fileOf(target), before, false);
     const back = before === undefined ? `idunn remove ${target}` : `idunn up ${target}`;
@@ -126,8 +96,10 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const flag = located.by === '--fleet' ? ` --fleet ${shellQuoted(located.directory)}` : '';
   const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const pushes = !environment.caller && /^push = true/m.test(binding) ? ' --from .' : '';
+  const { admitted, down } = targets.find((one) => one.target === app) ?? {};
   // An app that has served starts on an empty database only at its operator's word.
   const startsEmpty = isNewDatabase && Boolean(admitted ?? down?.revision);
+  const { title } = SERVERS[named.kind];
   const notes = [
     ...files.value.notes,
     ...(startsEmpty ? [`The database is empty. idunn restore ${app} --from FILE loads a dump after the next up.`] : []),
@@ -141,16 +113,50 @@ async function add(context: Context, app: string, named: NamedServer, options: A
       : []),
   ];
   const yes = style.good(signsOf(style).yes);
-  if (json)
-    printJson(environment, { schema: 'idunn.add/v1', target: app, server: target, written, variables, notes, next });
-  else {
-    printLines(environment.out, [
-      '',
-      ...written.map((path) => `${yes} wrote ${path}`),
-      `${yes} ${title} runs as ${target}, and ${app} finds it in ${variables.join(', ')}`,
-      ...notes.map((note) => `  ${note}`),
-      ...(next.length === 0 ? [] : ['', style.bold('Next'), ...next.map((words) => `  ${words}`)]),
-    ]);
-  }
+  const lines = [
+    '',
+    ...written.map((path) => `${yes} wrote ${path}`),
+    `${yes} ${title} runs as ${target}, and ${app} finds it in ${variables.join(', ')}`,
+    ...notes.map((note) => `  ${note}`),
+    ...(next.length === 0 ? [] : ['', style.bold('Next'), ...next.map((words) => `  ${words}`)]),
+  ];
+  const report = { schema: 'idunn.add/v1', target: app, server: target, written, variables, notes, next };
+  if (json) printJson(environment, report);
+  else printLines(environment.out, lines);
   return answered(EXIT.done);
+}
+
+/** What the decisions need to know of the fleet, and of the app's work tree if the command was typed there. */
+async function readOrder(context: Context, app: string, named: NamedServer, options: AddOptions) {
+  const { environment, client, located } = context;
+  const sent = environment.caller?.workTree;
+  const opened = environment.caller ? answered(sent) : await openWorkTree(environment);
+  const tree = opened.ok && opened.value && targetIn(opened.value.recipe) === app ? opened.value : null;
+  const secrets = await client.secrets(app);
+  if (!secrets.ok) return secrets;
+  const status = await client.status();
+  if (!status.ok) return status;
+  const { targets } = status.value;
+  const bindings = new Map<string, string>();
+  for (const one of (await boundTargets(located.directory)) ?? [])
+    bindings.set(one, (await textAt(bindingFileOf(located.directory, one))) ?? '');
+  const programs = tree && (await readPrograms((name) => environment.variable(name)));
+  const order: AdditionOrder = {
+    ...named,
+    app,
+    bindings,
+    tree: tree && programs && { recipe: tree.recipe ?? '', facts: { ...tree.facts, ...programs } },
+    secrets: secrets.value.secrets.flatMap(({ name, version }) => (version ? name : [])),
+    variables: options.variable ?? [],
+    replace: options.replace === true,
+    running: targets.flatMap((one) => (one.admitted ? one.target : [])),
+  };
+  return answered({ order, tree, targets });
+}
+
+async function whyNotInstalled({ kind, version }: NamedServer): Promise<Answer<never> | null> {
+  const { title, packaged } = SERVERS[kind];
+  if (packaged === null || (version === undefined && (await exists(packaged.path)))) return null;
+  const reason = `${title} comes from the machine’s package, in its version, as ${packaged.path}`;
+  return declined('host-program-missing', reason, `${version ? 'Leave the version out. ' : ''}${packaged.remedy}`);
 }

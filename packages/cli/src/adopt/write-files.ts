@@ -7,9 +7,9 @@ import { addressOf, commandOf, decline, proposeFor, proposeStores, unsupported }
 import { placeInFleet } from '@idunn/install/setup';
 import { controlGroups } from '../doctor/programs.ts';
 import type { Environment } from '../edge/environment.ts';
-import { writeProposal } from '../init/init.ts';
 import type { InitReport } from '../init/render.ts';
 import { recipeIn } from '../init/work-tree.ts';
+import { writeProposal } from '../init/write-proposal.ts';
 import { setUpFleet } from '../setup/target-users.ts';
 import type { AdoptOptions } from './look.ts';
 

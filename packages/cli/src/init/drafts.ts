@@ -6,6 +6,7 @@ import {
   type BindingResources,
   type Facts,
   filesOf,
+  firstPortOf,
   freePort,
   type ProposedServer,
   quoted,
@@ -35,8 +36,8 @@ export interface ProposalPlace extends Pick<WorkTree, 'recipe' | 'recipes' | 'wr
 
 export type PartDraft = Extract<Awaited<ReturnType<typeof draftOf>>, { ok: true }>['value'];
 
-/** A server's route is at its usual port plus this, and a sibling's from `SIBLING_PORT` upwards. */
-const [SERVER_OFFSET, SIBLING_PORT] = [10_000, 8_180];
+/** Where the search for a sibling's port begins. */
+const SIBLING_PORT = 8_180;
 
 export const bindingFileOf = (fleet: string, target: string): string => join(fleet, 'bindings', `${target}.toml`);
 
@@ -59,7 +60,7 @@ export async function draftsOf(
       return declined('init-exists', reason, 'Give the app another name with --target.');
     }
     const isPromised = (port: number): boolean => drafts.some(({ fleet }) => fleet.port === port);
-    let port = (part.kind === 'server' ? SERVERS[part.wanted.kind].port + SERVER_OFFSET : SIBLING_PORT) - 1;
+    let port = (part.kind === 'server' ? firstPortOf(part.wanted) : SIBLING_PORT) - 1;
     do port = await freePort(join(directory, 'bindings'), port + 1);
     while (isPromised(port));
     const placed = await placeInFleet(environment, { fleet: directory, port }, part.target);
@@ -100,3 +101,5 @@ async function draftOf(proposal: AnyProposal | ProposedServer, place: ProposalPl
   const { doubts } = merged.value;
   return answered({ proposal, wiring, fleet, users, proposed, recipe, binding, missing, doubts, stores, hasState });
 }
+
+export const askedOf = ({ proposal }: PartDraft) => ('asked' in proposal ? (proposal.asked ?? []) : []);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { type Doubt, hasImage, type ImageService, imageBindingText, registrySecretOf, withImage } from '@idunn/init';
+import { hasImage, type ImageService, imageBindingText, registrySecretOf, speaksHttp, withImage } from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
 import { makeOwnDirectory, replaceFile, writeOnce } from '@idunn/install/system';
 import { refuse } from '../context.ts';
@@ -14,6 +14,7 @@ import { chooseUsers, createUsers, setUpFleet } from '../setup/target-users.ts';
 import { textAt } from './again.ts';
 import { checkNamesFree, domainDoubts, namesAuthority, withAuthority } from './domains.ts';
 import type { InitOptions } from './init.ts';
+import type { InitReport } from './render.ts';
 
 export interface ImageOptions extends InitOptions {
   readonly image: string;
@@ -24,15 +25,7 @@ export interface ImageOptions extends InitOptions {
   readonly forUp?: true;
 }
 
-interface ImageReport {
-  readonly target: string;
-  readonly written: boolean;
-  readonly files: readonly { readonly path: string; readonly text: string }[];
-  readonly doubts: readonly Doubt[];
-}
-
-/** The ports of mail, databases, caches and queues. */
-const NOT_HTTP = [25, 1_433, 1_883, 3_306, 4_222, 5_432, 5_672, 6_379, 11_211, 27_017];
+type ImageReport = Pick<InitReport, 'target' | 'written' | 'files' | 'doubts'>;
 
 /** `idunn init --image`: writes the binding of a ready-made image, or changes what the options name in it. */
 export async function initImage(environment: Environment, args: readonly string[], options: ImageOptions) {
@@ -124,7 +117,7 @@ async function bindImage(
 function serviceOf(facts: ImageSummary | null, options: ImageOptions, isRouted: boolean): Omit<ImageService, 'target'> {
   const { image, containerPort: port, volume: volumes = [], health, registryUser } = options;
   const isWeb = options.domain !== undefined || health !== undefined;
-  const isTcp = options.tcp === true || (!isWeb && NOT_HTTP.includes(port ?? facts?.port ?? 0));
+  const isTcp = options.tcp === true || (!isWeb && !speaksHttp(port ?? facts?.port ?? undefined));
   const isBackground = facts?.ports.length === 0 && port === undefined && !isRouted && !isWeb;
   return {
     image,

@@ -33,7 +33,7 @@ export function mysqlCommands(idunn: Command, environment: Environment, finish: 
     .addHelpText('after', SETUP_EXAMPLES)
     .action(async (named: string | undefined, _options, command: Command) => {
       const target = named ?? (await targetHere(environment, command));
-      const { setUpServer } = await import('../postgres/setup.ts');
+      const { setUpServer } = await import('../postgres/admin-login.ts');
       finish(await setUpServer('mysql', environment, target, command.optsWithGlobals()));
     });
   mysql

@@ -7,7 +7,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { fleetDirectory } from '../fleet/fleet-backup.ts';
 import { renderFleetRestore } from '../fleet/render-backup.ts';
-import { setUpAgain } from '../postgres/setup.ts';
+import { setUpAgain } from '../postgres/admin-login.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { setup } from '../setup/setup.ts';

@@ -33,7 +33,7 @@ export function postgresCommands(idunn: Command, environment: Environment, finis
     .addHelpText('after', SETUP_EXAMPLES)
     .action(async (named: string | undefined, _options, command: Command) => {
       const target = named ?? (await targetHere(environment, command));
-      const { setUpServer } = await import('./setup.ts');
+      const { setUpServer } = await import('./admin-login.ts');
       finish(await setUpServer('postgres', environment, target, command.optsWithGlobals()));
     });
   postgres

@@ -1,8 +1,9 @@
 // Which databases and Redis servers of a compose file are needed, and which service gets a login on each.
 import { SERVERS } from '@idunn/kernel';
 import type { Doubt, Proposal, ProposedServer, Wishes } from '../model.ts';
+import { serverSlot } from '../servers/variables.ts';
 import { gap } from './gaps.ts';
-import { type ComposeLogin, loginAt, slotOf } from './logins.ts';
+import { type ComposeLogin, loginAt } from './logins.ts';
 import { type ComposeMember, isNear, waitsFor } from './member.ts';
 import { imageOf, mentionsOf } from './roles.ts';
 import type { ComposeService } from './service.ts';
@@ -128,7 +129,7 @@ function loginGaps({ member, server, login }: Client, isTold: boolean, own: OwnA
     ...(!isDatabase && (!member.isContainer || (hadPassword && login.told.size > 0)) ? (['password'] as const) : []),
   ];
   const lacking = isTold ? [] : needed.filter((part) => !login.told.has(part));
-  const slots = lacking.map((part) => slotOf(part, kind, service.name)).join(', ');
+  const slots = lacking.map((part) => serverSlot(kind, service.name, part)).join(', ');
   const { name } = member.service;
   const what = `${name}: no variable tells it the ${lacking.join(', ')} for ${service.name}, which Idunn chooses`;
   const several = login.databases.size > 1 ? 'databases' : login.users.size > 1 && 'logins';

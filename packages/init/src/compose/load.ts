@@ -34,6 +34,8 @@ interface Scope {
   readonly steps: { count: number };
 }
 
+type Parsed = ReturnType<typeof documentOf>;
+
 /** Later files override the first. Throws if one is missing or malformed. */
 export function loadCompose(files: readonly string[], read: ComposeReader): ComposeProject {
   const directory = posix.dirname(files[0] ?? '');
@@ -60,8 +62,8 @@ function deeper(scope: Scope): Scope {
 function projectOf(files: readonly string[], directory: string, scope: Scope): ComposeTable {
   let project: ComposeTable = {};
   for (const file of files) {
-    const { data, replaced } = documentOf(file, scope);
-    const { include, services, ...rest } = data;
+    const document = documentOf(file, scope);
+    const { include, services, ...rest } = document.data;
     for (const entry of listed(include)) {
       const { path = entry, project_directory: own, env_file } = tableOf(entry);
       const at = (paths: unknown) => listed(paths).map((one) => pathFrom(directory, one));
@@ -69,8 +71,8 @@ function projectOf(files: readonly string[], directory: string, scope: Scope): C
       const variables = dotEnv(env_file ? at(env_file) : [posix.join(folder, '.env')], scope.read, scope.variables);
       project = merged(project, projectOf(at(path), folder, { ...deeper(scope), variables }));
     }
-    const whole = Object.keys(tableOf(services)).map((name) => [name, extended(file, name, directory, scope)]);
-    project = merged(replaced.reduce(without, project), { ...rest, services: Object.fromEntries(whole) });
+    const whole = Object.keys(tableOf(services)).map((name) => [name, extended(document, name, directory, scope)]);
+    project = merged(document.replaced.reduce(without, project), { ...rest, services: Object.fromEntries(whole) });
   }
   const services = Object.entries(tableOf(project['services'])).map(([name, one]) => [
     name,
@@ -84,15 +86,15 @@ const pathFrom = (directory: string, path: unknown): string => {
   return posix.isAbsolute(text) ? text : posix.join(directory, text);
 };
 
-function extended(file: string, name: string, directory: string, scope: Scope): ComposeTable {
-  const { data, replaced } = documentOf(file, scope);
+function extended(document: Parsed, name: string, directory: string, scope: Scope): ComposeTable {
+  const { file, data, replaced } = document;
   const written = tableOf(data['services'])[name];
   if (!isTable(written)) throw new Error(`${file} has no service ${name}, or it is empty`);
   const { extends: base, ...own } = longForm(written, (path) => pathFrom(directory, path));
   if (base === undefined) return own;
   const { service = base, file: other } = tableOf(base);
-  const from = other === undefined ? file : pathFrom(directory, other);
-  const inherited = extended(from, String(service), other ? posix.dirname(from) : directory, deeper(scope));
+  const from = other === undefined ? document : documentOf(pathFrom(directory, other), scope);
+  const inherited = extended(from, String(service), other ? posix.dirname(from.file) : directory, deeper(scope));
   const paths = replaced.flatMap(([, owner, ...path]) => (owner === name ? [path] : []));
   return merged(paths.reduce(without, inherited), own);
 }
@@ -135,7 +137,7 @@ function documentOf(file: string, { read, variables }: Scope) {
     },
   });
   // JSON refuses an alias that contains itself.
-  return { data: tableOf(JSON.parse(JSON.stringify(document.toJS()))), replaced };
+  return { file, data: tableOf(JSON.parse(JSON.stringify(document.toJS()))), replaced };
 }
 
 function without(table: ComposeTable, [key = '', ...rest]: readonly string[]): ComposeTable {

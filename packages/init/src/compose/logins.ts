@@ -1,6 +1,7 @@
 // Turns the variables that led to a database or Redis of a compose file into the slots of Idunn's server.
 import { SERVERS, type ServerProduct } from '@idunn/kernel';
-import { type LoginPart, loginSlot } from '../postgres/logins.ts';
+import { LOGIN_PARTS, type LoginPart, loginSlot } from '../postgres/logins.ts';
+import { serverSlot } from '../servers/variables.ts';
 import { comparable, type HostMention, mentionsOf } from './roles.ts';
 import type { ComposeService } from './service.ts';
 
@@ -14,6 +15,7 @@ export interface ComposeLogin {
   readonly users: ReadonlySet<string>;
 }
 
+/** Wider than those of `loginPartOf`, because here a name also has to stand near one that leads to the server. */
 const ENDINGS: Readonly<Record<LoginPart, string>> = {
   url: 'UR[LI]|DSN|CONNECTION_?STRING',
   host: 'HOST_?(?:NAME)?|SERVER|ADDR(?:ESS)?',
@@ -28,8 +30,8 @@ const partAt = (ending: string): LoginPart | undefined =>
 const NAME = new RegExp(`^(.*?[_.]|PG|DB)?(${Object.values(ENDINGS).join('|')})(_+FILE)?$`, 'i');
 const FAMILY = { postgres: 'POSTGRES(?:QL)?|PG', mysql: 'MYSQL|MARIADB' };
 
-export const slotOf = (part: LoginPart, kind: ServerProduct, link: string): string =>
-  SERVERS[kind].store === null ? `{dependency-${part === 'password' ? 'secret' : part}:${link}}` : loginSlot(part);
+/** Gives the slot for a part of the login, and notes that the program learns it in place of `old`. */
+type Slot = (part: LoginPart, old?: string) => string;
 
 /** With `isExpected`, a variable without a value also leads there, if its name says so. */
 export function loginAt(
@@ -38,71 +40,80 @@ export function loginAt(
   { environment, isContainer }: Pick<ComposeService, 'environment'> & { readonly isContainer: boolean },
   isExpected: boolean,
 ): ComposeLogin {
-  const { store } = SERVERS[kind];
-  const family = store === null ? 'REDIS|VALKEY' : `${FAMILY[store]}|DB|DATABASE|DATASOURCE|SQL`;
+  const isDatabase = SERVERS[kind].store !== null;
   const [values, told] = [new Map<string, string | null>(), new Set<LoginPart>()];
   const [databases, users] = [new Set<string>(), new Set<string>()];
-  const slot = (part: LoginPart, old = ''): string => {
-    told.add(part);
-    if (old !== '' && store !== null) (part === 'database' ? databases : part === 'user' ? users : null)?.add(old);
-    if (store !== null) return loginSlot(part);
-    if (part === 'url') return `redis://:${slot('password')}@${slot('host')}:${slot('port')}`;
-    if (part === 'user' || part === 'database') return part === 'user' ? old && 'default' : old;
-    return slotOf(part, kind, server.name);
+  const slot: Slot = (part, old = '') => {
+    for (const one of part === 'url' ? [part, ...LOGIN_PARTS] : [part]) told.add(one);
+    if (isDatabase && old !== '') (part === 'database' ? databases : part === 'user' ? users : null)?.add(old);
+    const isKept = !isDatabase && (part === 'database' || (part === 'user' && old === ''));
+    return isKept ? old : serverSlot(kind, server.name, part);
   };
+  const mentions = mentionsOf(server, environment);
+  for (const one of mentions) {
+    const value = rewritten(one, isDatabase, slot);
+    if (value !== undefined) values.set(one.variable, value);
+  }
+  const rest = mentions.length > 0 || isExpected ? [...environment].filter(([name]) => !values.has(name)) : [];
+  for (const { name, file, part, text } of partsByName(new Map(rest), mentions, server, kind)) {
+    if (file !== '') values.set(name + file, null);
+    values.set(name, slot(part, text));
+  }
+  // Only under its link's name has the server its usual port.
+  for (const [name, value] of isContainer && !told.has('port') ? values : [])
+    values.set(name, value?.replace(loginSlot('host'), `{dependency-host:${server.name}}`) ?? null);
+  return { values, told, databases, users };
+}
+
+/** A value that names the server, in slots: a host, a URL, or pairs of key and value. `undefined` for other text. */
+function rewritten({ port, before, after }: HostMention, isDatabase: boolean, slot: Slot): string | undefined {
+  const place = (): string => `${slot('host')}:${slot('port')}`;
   const parameters = (text: string): string =>
     text.replaceAll(/(?<=^|[?&;\s])(\w+(?: id)?)=([^&;\s]*)/gi, (all, key: string, old: string) => {
       const part = partAt(key);
       return part === undefined || part === 'host' ? all : `${key}=${slot(part, old)}`;
     });
-  const rewritten = ({ port, before, after }: HostMention): string | undefined => {
-    const place = (): string => `${slot('host')}:${slot('port')}`;
-    const [, scheme = '', old, call] = /^([\w+:-]+:\/\/)?(?:([^:]*).*@)?(tcp\()?$/s.exec(before) ?? [];
-    if (before + after === '') return port ? place() : slot('host');
-    if (scheme === '' && call === undefined) {
-      // Other than pairs of key and value, a text around the name is left as it is.
-      if (!/^(?:[\w :]+=[^;\s]*[;\s]+)*[\w :]+=$/.test(before)) return undefined;
-      return `${parameters(before)}${port ? place() : slot('host')}${parameters(after)}`;
-    }
-    const [, name, rest = ''] = /^\)?(?:\/([^?;]*))?(.*)/s.exec(after) ?? [];
-    const user = store === null ? '' : scheme.startsWith('jdbc') ? null : slot('user', old);
-    const login = user === null || scheme === 'tcp://' ? '' : `${user}:${slot('password')}@`;
-    const path = store === null && name === undefined ? '' : `/${slot('database', name)}`;
-    const url = `${scheme}${login}${call ? `tcp(${place()})` : place()}${path}${parameters(rest)}`;
-    return rest === '' && /^(?:postgres|mysql):\/\/$/.test(scheme) ? slot('url') : url;
-  };
-  const mentions = mentionsOf(server, environment);
-  for (const one of mentions) {
-    const value = rewritten(one);
-    if (value !== undefined) values.set(one.variable, value);
+  const [, scheme = '', old, call] = /^([\w+:-]+:\/\/)?(?:([^:]*).*@)?(tcp\()?$/s.exec(before) ?? [];
+  if (before + after === '') return port ? place() : slot('host');
+  if (scheme === '' && call === undefined) {
+    if (!/^(?:[\w :]+=[^;\s]*[;\s]+)*[\w :]+=$/.test(before)) return undefined;
+    return `${parameters(before)}${port ? place() : slot('host')}${parameters(after)}`;
   }
+  const [, name, rest = ''] = /^\)?(?:\/([^?;]*))?(.*)/s.exec(after) ?? [];
+  const user = !isDatabase ? '' : scheme.startsWith('jdbc') ? null : slot('user', old);
+  const login = user === null || scheme === 'tcp://' ? '' : `${user}:${slot('password')}@`;
+  const path = !isDatabase && name === undefined ? '' : `/${slot('database', name)}`;
+  const url = `${scheme}${login}${call ? `tcp(${place()})` : place()}${path}${parameters(rest)}`;
+  return rest === '' && /^(?:postgres|mysql):\/\/$/.test(scheme) ? slot('url') : url;
+}
+
+/** The variables whose names show a part of the server's login. `file` is an ending such as `_FILE`, or empty. */
+function partsByName(
+  rest: ComposeService['environment'],
+  mentions: readonly HostMention[],
+  server: ComposeService,
+  kind: ServerProduct,
+) {
+  const { store, port } = SERVERS[kind];
+  const family = store === null ? 'REDIS|VALKEY' : `${FAMILY[store]}|DB|DATABASE|DATASOURCE|SQL`;
+  const ofFamily = new RegExp(`(?:^|[_.])(?:${family})(?:[_.]+(?:HOST_|ROOT_)?)?$`, 'i');
   const prefixes = mentions.map(({ variable }) => NAME.exec(variable)?.[1]);
-  const own = new Set(['root', 'postgres', ...[...server.environment.values()].map(comparable)]);
-  const rest = mentions.length > 0 || isExpected ? [...environment].filter(([name]) => !values.has(name)) : [];
-  for (const [name, value] of rest) {
-    const [, usual = '', end = '', file] = NAME.exec(name) ?? [];
+  const own = new Set(['root', 'postgres', String(port), ...[...server.environment.values()].map(comparable)]);
+  return [...rest].flatMap(([name, value]) => {
+    const [, usual = '', end = '', file = ''] = NAME.exec(name) ?? [];
     const near = prefixes.find((one) => one && name.startsWith(one) && partAt((usual + end).slice(one.length)));
     const [prefix, ending] = near ? [near, (usual + end).slice(near.length)] : [usual, end];
     const [part, text] = [partAt(ending), comparable(value)];
-    const isOpen = value.text === '' || file !== undefined;
-    const isOfFamily = new RegExp(`(?:^|[_.])(?:${family})(?:[_.]+(?:HOST_|ROOT_)?)?$`, 'i').test(
-      prefix + (/^DB_|^DATABASE_/i.exec(ending) ?? ''),
-    );
+    if (part === undefined || (store === null && part === 'database')) return [];
+    const isOpen = value.text === '' || file !== '';
+    const isOfFamily = ofFamily.test(prefix + (/^DB_|^DATABASE_/i.exec(ending) ?? ''));
     const isForeign = /MONGO|INFLUX|CLICKHOUSE|TEST/i.test(name) || (store !== null && /REDIS/i.test(name));
     const belongs =
       part === 'url' || part === 'host'
         ? isOfFamily && isOpen && mentions.length === 0
-        : (prefix !== '' && prefixes.includes(prefix)) ||
-          (isOfFamily && (isOpen || own.has(text) || store === null || text === String(SERVERS[kind].port)));
-    if (part === undefined || !belongs || (isForeign && !prefixes.includes(prefix)) || (!store && part === 'database'))
-      continue;
-    if (file !== undefined) values.set(name, null);
-    values.set(name.slice(0, name.length - (file?.length ?? 0)), slot(part, text));
+        : (prefix !== '' && prefixes.includes(prefix)) || (isOfFamily && (isOpen || own.has(text) || store === null));
+    if (!belongs || (isForeign && !prefixes.includes(prefix))) return [];
     if (part === 'host') prefixes.push(prefix);
-  }
-  if (told.has('url')) for (const part of ['host', 'port', 'user', 'password', 'database'] as const) told.add(part);
-  // Only under its link's name has the server its usual port.
-  for (const [name, value] of isContainer && !told.has('port') ? values : [])
-    values.set(name, value?.replace(loginSlot('host'), `{dependency-host:${server.name}}`) ?? null);
-  return { values, told, databases, users };
+    return { name: name.slice(0, name.length - file.length), file, part, text };
+  });
 }

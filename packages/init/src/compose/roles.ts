@@ -32,7 +32,9 @@ const USUAL_PORTS: Readonly<Record<string, number>> = {
   '^(?:nginx|httpd|wordpress)(?::|$)': 80,
 };
 /** Well-known ports that carry no HTTP. */
-const STREAMS = [21, 22, 25, 53, 389, 443, 587, 993, 1_433, 1_883, 3_306, 5_432, 5_672, 6_379, 9_092, 25_565, 27_017];
+const STREAMS = [
+  21, 22, 25, 53, 389, 443, 587, 993, 1433, 1883, 3306, 4222, 5432, 5672, 6379, 9092, 11211, 25565, 27017,
+];
 
 export const imageOf = ({ image }: ComposeService): string => image?.text ?? '';
 export const speaksHttp = (port: number | undefined): boolean => !STREAMS.includes(port ?? 80);

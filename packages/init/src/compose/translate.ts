@@ -126,12 +126,10 @@ function withServers({ proposal, isLaptop }: OwnApp, kinds: readonly ServerProdu
     titles.some((one) => one !== 'Redis') && !proposal.postgres && proposeAny(facts, { ...wishes, hasServer: true });
   const base = again && again.ok && again.value.kind !== 'static' ? again.value : proposal;
   const { file } = deploymentOf(facts).platform ?? {};
-  const settled = [
-    `${file} also has `,
-    ...(isLaptop ? [] : [`${file} mounts `]),
-    ...titles.map((one) => `it uses a ${one} server`),
-  ];
-  const doubts = base.doubts.filter(({ what }) => !settled.some((one) => what.startsWith(one)));
+  const doubts = base.doubts.filter(({ about: { server = '', servicesOf, mountOf } = {} }) => {
+    const isOfFile = file !== undefined && (servicesOf === file || (mountOf === file && !isLaptop));
+    return !isOfFile && !titles.includes(server);
+  });
   // As every service of a server's compose file, it keeps its image's own users.
   const image = !isLaptop && file !== 'config/deploy.yml' && base.image;
   return { ...base, doubts, ...(image && { image: { ...image, needsRoot: true as const } }) };

@@ -129,6 +129,7 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
       ...lost.map(({ source, target }) => ({
         what: `${file} mounts ${source.shown} at ${target}, and Idunn does not`,
         remedy: 'If the app needs that, put it into the image, or add a [[workload.mount]] to the binding.',
+        about: { mountOf: file },
       })),
     ],
   };

@@ -44,7 +44,7 @@ export function leftOut({ platform, files }: ExistingDeployment, hasPostgres: bo
     const names = left.map(({ name, image }) => `${name} (${image})`).join(', ');
     const what = `${file} also has ${names}, which Idunn does not run`;
     const remedy = 'Run those that the app needs yourself, and give it their addresses with idunn env set.';
-    return left.length === 0 ? [] : { what, remedy };
+    return left.length === 0 ? [] : { what, remedy, about: { servicesOf: file } };
   });
   if (!isLaptop || platform.volumes === undefined) return services;
   const what = `${platform.file} is for development (${platform.laptop}), so its commands and variables are not used`;

@@ -5,7 +5,6 @@ import type { MergedSettings } from '../frameworks/index.ts';
 import {
   type BuildStep,
   declaredFact,
-  type Guess,
   type ProposedLaunch,
   type ProposedService,
   suspicion,
@@ -72,7 +71,8 @@ export function launched(
       (isSuspected === true ? suspicion : declaredFact)(said(service), because),
       ...assets.guesses,
       ...(image?.guesses ?? []),
-      ...built.guesses.filter((one) => !isReplaced(one, usual)),
+      // The Dockerfile's commands may have replaced a step.
+      ...built.guesses.filter(({ step }) => step === undefined || usual.some(({ id }) => id === step)),
       ...moved.guesses,
       ...settings.guesses,
       ...settings.generatedSecrets.map((name) =>
@@ -82,11 +82,6 @@ export function launched(
     doubts: [...started.doubts, ...(image?.doubts ?? []), ...assets.doubts, ...built.doubts, ...settings.doubts],
   };
 }
-
-/** Whether the guess is about a step of the stack's build that the Dockerfile's commands have replaced. */
-const isReplaced = ({ what }: Guess, steps: readonly BuildStep[]): boolean =>
-  (what.startsWith('step "build"') && !steps.some(({ id }) => id === 'build')) ||
-  (what.endsWith(' is built first') && !steps.some(({ id }) => id.startsWith('build-package-')));
 
 /** A build that loads the app finds its required variables set, and so needs no secret. */
 function placeholders(facts: Facts, { postgres, generatedSecrets }: MergedSettings): Record<string, string> {

@@ -81,7 +81,7 @@ export function serverDoubts(facts: Facts, stores: readonly Store[], hasPostgres
     signs.filter(({ name }) => name !== 'Redis').length <= 1;
   const hasSqlite = stores.some(({ kind }) => kind === 'sqlite');
   return signs
-    .filter(({ name }) => !said.some(({ what }) => what.startsWith(`it uses a ${name} server`)))
+    .filter(({ name }) => !said.some(({ about }) => about?.server === name))
     .filter(({ name, isDeclared }) => isOnly || (isDeclared && !(hasSqlite && name.includes('SQL'))))
     .map(serverDoubt)
     .concat(hasPostgres ? extensionDoubts(facts) : []);
@@ -103,13 +103,12 @@ export const serverDoubt = ({ name, because }: { readonly name: string; readonly
     'Run the server and its backups yourself, give its address with idunn env set, and migrate with idunn exec.' +
     (name === 'PostgreSQL' ? MANAGE : '') +
     (name === 'MySQL' || name === 'Redis' ? `\nOr let Idunn run it: idunn add ${name.toLowerCase()}.` : ''),
+  about: { server: name },
 });
 const MANAGE = '\nOr let Idunn manage the database: read its URL from DATABASE_URL, and run idunn init --postgres.';
 
 /** A release command would migrate that server, of which a rehearsal has no copy. */
 export const isDatabaseDoubt = ({ what }: Doubt): boolean => /^it uses a (?!Redis)\w+ server/.test(what);
-
-export const isPostgresDoubt = ({ remedy }: Doubt): boolean => remedy.endsWith(MANAGE);
 
 export const DECLARE = 'Declare it with --state files:DIRECTORY or --state sqlite:FILE; otherwise nothing is kept.';
 

@@ -3,7 +3,7 @@ import { findDependency } from '../guess/dependencies.ts';
 import { embedsWorkload } from '../guess/embedded.ts';
 import { readVariables } from '../guess/environment.ts';
 import { defaultsToSqlite } from '../guess/state.ts';
-import { isPostgresDoubt, serverSigns, sqliteSign } from '../guess/state-signs.ts';
+import { serverSigns, sqliteSign } from '../guess/state-signs.ts';
 import {
   declaredFact,
   type Guess,
@@ -106,7 +106,7 @@ export function withDatabase(proposal: Proposal, database: FoundDatabase | null,
     postgres: { id: POSTGRES_STORE, overlap: stores.length === 0 && protocolOf(health) === 'http' },
     variables: [...variables.filter(({ name }) => !names.includes(name)), ...database.variables],
     guesses: [...guesses, kept],
-    doubts: [...doubts.filter((one) => !isPostgresDoubt(one)), ...(stores.length === 0 ? [] : [waits])],
+    doubts: [...doubts.filter(({ about }) => about?.server !== 'PostgreSQL'), ...(stores.length === 0 ? [] : [waits])],
   };
 }
 

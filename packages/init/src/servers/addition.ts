@@ -4,9 +4,10 @@ import { majorOfServer, type NamedServer, otherMajor, parseServer, SERVERS } fro
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { parse } from 'smol-toml';
 import type { Facts } from '../facts.ts';
+import { withRecipe } from '../write/image.ts';
 import { sectionsOf, textOfSections, valueAt, withKey } from '../write/sections.ts';
 import { serverValue, serverVariables } from './variables.ts';
-import { serverBinding, type WantedServer, withServer, withServerStore } from './write.ts';
+import { serverBinding, type WantedServer, type WrittenServer, withServer, withServerStore } from './write.ts';
 
 export interface AdditionOrder extends NamedServer {
   readonly app: string;
@@ -33,16 +34,21 @@ export interface ChosenServer {
   readonly moved?: { readonly from: string; readonly to: string; readonly owners: readonly string[] };
 }
 
-const at = (text: string | undefined, ...path: readonly string[]): unknown => valueAt(parse(text ?? ''), path);
+export const at = (text: string | undefined, ...path: readonly string[]): unknown => valueAt(parse(text ?? ''), path);
 const entriesAt = (text: string, key: string): [string, unknown][] => Object.entries(Object(at(text, key)));
+export const isElsewhere = (binding: string): boolean =>
+  (at(binding, 'node') ?? 'local') !== 'local' || at(binding, 'region') !== undefined;
 
 /** The server that the app links to already, or the name of a new one. Throws for a binding that is no TOML. */
 export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
   const { app, kind, version, bindings, replace, running } = order;
   const binding = bindings.get(app);
   if (binding === undefined) return declined('target-unknown', `no binding has ${app}`, 'Run idunn init first.');
-  const isElsewhere = (at(binding, 'node') ?? 'local') !== 'local' || at(binding, 'region') !== undefined;
-  if (isElsewhere || at(binding, 'source', 'server') || at(binding, 'workload', 'driver') === 'static-release') {
+  if (
+    isElsewhere(binding) ||
+    at(binding, 'source', 'server') ||
+    at(binding, 'workload', 'driver') === 'static-release'
+  ) {
     const reason = `a server goes only beside an app on the daemon’s own machine, and ${app} is none`;
     return declined('feature-not-yet-supported', reason, 'Name the app with --to, or use a hosted server.');
   }
@@ -96,68 +102,58 @@ export interface Addition {
 export function addition(order: AdditionOrder, wanted: WantedServer, stateRoot: string): Answer<Addition> {
   const { app, kind, tree, replace } = order;
   const [before = '', server, link = kind] = [order.bindings.get(app), serverBinding(wanted), wanted.link];
-  const { store, target } = server;
-  const fallback = at(before, 'source', 'fallback', 'recipe') as string | undefined;
-  const recipe = tree?.recipe ?? fallback;
-  const stores = (at(recipe, 'state', 'store') ?? []) as readonly { id: string; kind: string }[];
+  const { store, target, text } = server;
   const other = Object.values(SERVERS).find(
-    (one) => store && one.store && one.store !== store && at(before, 'state', one.store),
+    (one) => one.store && one.store !== store && at(before, 'state', one.store),
   );
-  if (other) {
+  if (store !== null && other !== undefined) {
     const remedy = 'Take that store out of its recipe and binding first.';
     return declined('init-exists', `${app} has a ${other.title} store, and an app has one database server`, remedy);
   }
+  const recipe = tree?.recipe ?? (at(before, 'source', 'fallback', 'recipe') as string | undefined);
+  const stores = (at(recipe, 'state', 'store') ?? []) as readonly { id: string; kind: string }[];
   const id = stores.find((one) => one.kind === store)?.id ?? (stores.some((one) => one.id === 'db') ? kind : 'db');
-  const slot = store === null ? `{dependency-host:${link}}` : `{state-(?:url|host):${id}}`;
-  const isOurs = (value: unknown): boolean => new RegExp(slot.replace('{', '\\{')).test(JSON.stringify(value));
-  const bound = new Map(entriesAt(before, 'environment'));
-  const known = [...bound].filter(([, value]) => isOurs(value)).map(([name]) => name);
-  const found = known.length > 0 || tree === null ? {} : serverVariables(tree.facts, kind, link);
-  const isUnnamed = known.length + order.variables.length + Object.keys(found).length === 0;
-  const given = (isUnnamed ? [server.variable] : order.variables).map((one) => [one, serverValue(kind, link, one)]);
-  const variables = Object.entries<string>({ ...found, ...Object.fromEntries(given) }).map(
-    ([name, value]) => [name, store === null ? value : value.replaceAll(':db}', `:${id}}`)] as const,
-  );
-  const named = store === null ? undefined : at(before, 'state', store, 'secret');
-  const secret = typeof named === 'string' ? named : (store ?? undefined);
-  const isLinked = (name: unknown): boolean => name === undefined || name === target;
-  const table = secret === undefined ? undefined : at(before, 'secret', secret);
-  const taken = [
-    ...variables.flatMap(([name, value]) => ((bound.get(name) ?? value) === value ? [] : `the variable ${name}`)),
-    ...((table ? valueAt(table, ['server']) !== target : order.secrets.includes(secret ?? ''))
-      ? [`the secret ${secret}`]
-      : []),
-    ...(isLinked(at(before, 'link', link, 'service')) ? [] : [`the link ${link}`]),
-  ];
+  const { known, added, taken } = variablesOf(order, before, server, link, id);
+  const secret = store && String(at(before, 'state', store, 'secret') ?? store);
+  const table = secret && at(before, 'secret', secret);
+  const isNewDatabase = store !== null && valueAt(table, ['server']) !== target;
+  if (secret && (table ? isNewDatabase : order.secrets.includes(secret))) taken.push(`the secret ${secret}`);
+  if ((at(before, 'link', link, 'service') ?? target) !== target) taken.push(`the link ${link}`);
   if (taken.length > 0 && !replace) {
     const remedy = 'To use a new, empty server in its place, add --replace. Back up first: no data moves by itself.';
     return declined('init-exists', `${app} has a server already, in ${taken.join(' and ')}`, remedy);
   }
-  const names = variables.map(([name]) => name);
+  const names = Object.keys(added);
   const edited = recipe === undefined || store === null ? recipe : withServerStore(recipe, server, names, id);
-  let binding = withServer(before, server, Object.fromEntries(variables), stateRoot);
-  if (tree === null && fallback !== undefined && edited !== undefined) {
-    binding = binding.includes(`'''\n${fallback}'''`)
-      ? binding.replace(`'''\n${fallback}'''`, () => `'''\n${edited}'''`)
-      : textOfSections(withKey(sectionsOf(binding), 'source.fallback', 'recipe', edited, ''));
-  }
+  const linked = withServer(before, server, added, stateRoot);
+  const binding = tree === null && edited !== undefined ? withRecipe(linked, () => edited) : linked;
   const lines = `[[state.store]] with id = "${id}", kind = "${store}", and ${names.join()} in required_environment`;
-  const migrates = at(edited, 'release_command') ?? at(edited, 'migration') ?? at(binding, 'source', 'image');
-  const notes =
-    store === null || at(before, 'state', store) !== undefined
-      ? []
-      : [
-          ...(recipe === undefined ? [`The recipe needs ${lines}. In its repository, this command adds them.`] : []),
-          ...(migrates ? [] : ['If a command creates its tables, name it in the recipe: docs/guides/migrations.md.']),
-        ];
-  const isNewDatabase = store !== null && valueAt(table, ['server']) !== target;
-  const all = [...new Set([...known, ...names])];
-  return answered({
-    server: server.text,
-    binding,
-    recipe: tree && (edited ?? null),
-    variables: all,
-    notes,
-    isNewDatabase,
-  });
+  const notes = store === null || at(before, 'state', store) !== undefined ? [] : notesOn(edited, binding, lines);
+  const variables = [...new Set([...known, ...names])];
+  return answered({ server: text, binding, recipe: tree && (edited ?? null), variables, notes, isNewDatabase });
+}
+
+/** The variables that lead to the server already, those to add, and which of these have another value now. */
+function variablesOf(order: AdditionOrder, binding: string, server: WrittenServer, link: string, id: string) {
+  const [{ kind, tree }, { store }] = [order, server];
+  const slots = store === null ? [`{dependency-host:${link}}`] : [`{state-url:${id}}`, `{state-host:${id}}`];
+  const bound = new Map(entriesAt(binding, 'environment'));
+  const known = [...bound.keys()].filter((name) => slots.some((one) => JSON.stringify(bound.get(name)).includes(one)));
+  const found = known.length > 0 || tree === null ? {} : serverVariables(tree.facts, kind, link);
+  const isUnnamed = known.length + order.variables.length + Object.keys(found).length === 0;
+  const given = (isUnnamed ? [server.variable] : order.variables).map((one) => [one, serverValue(kind, link, one)]);
+  const values = Object.entries<string>({ ...found, ...Object.fromEntries(given) }).map(
+    ([name, value]) => [name, store === null ? value : value.replaceAll(':db}', `:${id}}`)] as const,
+  );
+  const taken = values.flatMap(([name, value]) => ((bound.get(name) ?? value) === value ? [] : `the variable ${name}`));
+  return { known, added: Object.fromEntries(values), taken };
+}
+
+/** What is left to do for an app's first database. `lines` are those that its recipe needs. */
+function notesOn(recipe: string | undefined, binding: string, lines: string): readonly string[] {
+  const migrates = at(recipe, 'release_command') ?? at(recipe, 'migration') ?? at(binding, 'source', 'image');
+  return [
+    ...(recipe === undefined ? [`The recipe needs ${lines}. In its repository, this command adds them.`] : []),
+    ...(migrates ? [] : ['If a command creates its tables, name it in the recipe: docs/guides/migrations.md.']),
+  ];
 }

@@ -6,20 +6,26 @@ import type { Facts } from '../facts.ts';
 import { readVariables } from '../guess/environment.ts';
 import { serverSigns } from '../guess/state-signs.ts';
 import type { Proposal } from '../model.ts';
-import { LOGIN_AND_PLACE, loginPartOf, loginSlot, loginsOf, partNamed } from '../postgres/logins.ts';
+import { LOGIN_AND_PLACE, type LoginPart, loginPartOf, loginSlot, loginsOf, partNamed } from '../postgres/logins.ts';
 
 type Variables = Readonly<Record<string, string>>;
+
+/** A part of the login at a server, in slots. */
+export function serverSlot(kind: ServerProduct, link: string, part: LoginPart): string {
+  if (SERVERS[kind].store !== null) return loginSlot(part);
+  const [host, port, password] = ['host', 'port', 'secret'].map((one) => `{dependency-${one}:${link}}`);
+  const url = `redis://:${password}@${host}:${port}`;
+  return { url, host, port, password, user: 'default', database: '0' }[part] ?? url;
+}
 
 /** The value of a variable, by the end of its name: a part of the login, or else the URL in the form of `example`. */
 export function serverValue(kind: ServerProduct, link: string, name: string, example: string | null = null): string {
   const part = partNamed(name.toUpperCase().split('_').at(-1) ?? '') ?? 'url';
-  if (SERVERS[kind].store !== null) {
-    const scheme = /^mysql(?:2|\+\w+)(?=:)/.exec(example ?? '')?.[0];
-    return part === 'url' && scheme ? `${scheme}://${LOGIN_AND_PLACE}` : loginSlot(part);
-  }
-  const [host, port, password] = ['host', 'port', 'secret'].map((one) => `{dependency-${one}:${link}}`);
-  const url = `redis://:${password}@${host}:${port}${/\/\d+$/.exec(example ?? '')?.[0] ?? ''}`;
-  return { url, host, port, password, user: 'default', database: '0' }[part] ?? url;
+  const slot = serverSlot(kind, link, part);
+  if (part !== 'url' || example === null) return slot;
+  if (SERVERS[kind].store === null) return slot + (/\/\d+$/.exec(example)?.[0] ?? '');
+  const scheme = /^mysql(?:2|\+\w+)(?=:)/.exec(example)?.[0];
+  return scheme ? `${scheme}://${LOGIN_AND_PLACE}` : slot;
 }
 
 /** The variables from which the sources or the deployment files take the address of such a server. */

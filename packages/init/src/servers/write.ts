@@ -4,7 +4,6 @@ import { type NamedServer, SERVER_PASSWORD, SERVERS } from '@idunn/kernel';
 import { stateText } from '../write/binding.ts';
 import { sectionsOf, textOfSections, valueIn, withItem, withKey, withSection, withTable } from '../write/sections.ts';
 import { comment, keyOf, listOf, paragraphs, quoted } from '../write/toml.ts';
-import { serverValue } from './variables.ts';
 
 export interface WantedServer extends NamedServer {
   /** The service that it is part of. */
@@ -26,9 +25,7 @@ export interface WrittenServer {
   readonly target: string;
   /** The server's binding. */
   readonly text: string;
-  /** Its URL, in slots, for a variable of the app. */
-  readonly url: string;
-  /** The app's usual variable for that URL. */
+  /** The app's usual variable for its URL. */
   readonly variable: string;
   /** The kind of store that the app's recipe needs. */
   readonly store: string | null;
@@ -38,6 +35,9 @@ export interface WrittenServer {
 
 /** The id of a new store in a server. */
 const STORE = 'db';
+
+/** Where the search for a server's port begins. A server of the machine may want the usual one. */
+export const firstPortOf = ({ kind }: NamedServer): number => SERVERS[kind].port + 10_000;
 
 export function serverBinding(wanted: WantedServer): WrittenServer {
   const { app, kind, link = kind, target = `${app}-${kind}`, clients = [], user } = wanted;
@@ -62,11 +62,9 @@ export function serverBinding(wanted: WantedServer): WrittenServer {
     `[route]\nprotocol = "tcp"\nlisten = { host = "127.0.0.1", port = ${wanted.port} }`,
   ]);
   const linked = { [`link.${keyOf(link)}`]: { service: target, port } };
-  if (store === null) {
-    return { target, text, url: serverValue(kind, link, 'URL'), variable: 'REDIS_URL', store, tables: linked };
-  }
+  if (store === null) return { target, text, variable: 'REDIS_URL', store, tables: linked };
   const tables = { ...linked, [`secret.${store}`]: { server: target }, state: { [store]: { secret: store } } };
-  return { target, text, url: `{state-url:${STORE}}`, variable: 'DATABASE_URL', store, tables };
+  return { target, text, variable: 'DATABASE_URL', store, tables };
 }
 
 /**
@@ -106,12 +104,8 @@ export function withServer(
 export function withServerStore(recipe: string, { store }: WrittenServer, variables: readonly string[], id = STORE) {
   let sections = sectionsOf(recipe);
   if (store !== null && !sections.some(({ name }) => valueIn(sections, name, 'kind') === store)) {
-    sections = withTable(
-      sectionsOf(recipe.replace(/^# No \[state\].*\n\n?/m, '')),
-      `state.store#${id}`,
-      { id, kind: store },
-      '',
-    );
+    const stateless = sectionsOf(recipe.replace(/^# No \[state\].*\n\n?/m, ''));
+    sections = withTable(stateless, `state.store#${id}`, { id, kind: store }, '');
   }
   for (const name of variables) sections = withItem(sections, 'service', 'required_environment', name, '');
   return textOfSections(sections);

@@ -3,9 +3,9 @@ import type { Facts } from '../facts.ts';
 import type { AnyProposal, Proposal, ProposedServer } from '../model.ts';
 import { serverBinding, withServer, withServerStore } from '../servers/write.ts';
 import { type BindingResources, bindingText } from './binding.ts';
-import { imageBindingText } from './image.ts';
+import { imageBindingText, withRecipe } from './image.ts';
 import { RECIPE, recipeText, tasksText } from './recipe.ts';
-import { sectionsOf, textOfSections, valueIn, withKey, withTable } from './sections.ts';
+import { sectionsOf, textOfSections, withKey, withTable } from './sections.ts';
 import { keyOf, paragraphs } from './toml.ts';
 
 interface ProposedFiles {
@@ -22,14 +22,8 @@ export function filesOf(proposal: AnyProposal | ProposedServer, facts: Facts, pl
   const none = { recipePath: null, recipe: '', missing: [] };
   if (proposal.kind === 'server')
     return { ...none, binding: serverBinding({ ...proposal.wanted, ...place, user: place.users?.[0] }).text };
-  const {
-    ready,
-    recipe: name,
-    partOf,
-    route,
-    links = {},
-    servers = [],
-  } = (proposal.kind === 'static' ? null : proposal.wiring) ?? {};
+  const wiring = proposal.kind === 'static' ? undefined : proposal.wiring;
+  const { ready, recipe: name, partOf, route, links = {}, servers = [] } = wiring ?? {};
   const written = servers.map((wanted) => serverBinding({ ...wanted, stateRoot: place.stateRoot, port: place.port }));
   const withStores = (recipe: string): string => written.reduce((text, one) => withServerStore(text, one, []), recipe);
   const recipePath = name === undefined ? RECIPE : RECIPE.replace('recipe', name);
@@ -46,14 +40,10 @@ export function filesOf(proposal: AnyProposal | ProposedServer, facts: Facts, pl
     if ('releaseCommand' in proposal) binding = withKey(binding, 'state', 'transition', 'migrate', '');
     return { ...none, binding: textOfSections(binding) };
   }
-  if (partOf !== undefined)
-    binding = withKey(
-      withKey(binding, '', 'part_of', partOf, ''),
-      'source',
-      'recipe',
-      posix.join(facts.prefix, recipePath),
-      '',
-    );
+  if (partOf !== undefined) {
+    binding = withKey(binding, '', 'part_of', partOf, '');
+    binding = withKey(binding, 'source', 'recipe', posix.join(facts.prefix, recipePath), '');
+  }
   if (route === null) {
     for (const key of ['port', 'protocol', 'routed']) recipe = withKey(recipe, 'service', key, null, '');
     binding = withKey(binding, 'workload', 'network', 'bridge', '').filter(
@@ -63,26 +53,11 @@ export function filesOf(proposal: AnyProposal | ProposedServer, facts: Facts, pl
   return { recipePath, recipe: textOfSections(recipe), binding: textOfSections(binding), missing };
 }
 
-function readyText(
-  proposal: Proposal,
-  image: string,
-  place: BindingResources,
-  withStores: (recipe: string) => string,
-): string {
+function readyText(proposal: Proposal, image: string, place: BindingResources, withStores: (text: string) => string) {
   const { wiring: { partOf, route = null, checksItself } = {}, image: { port, entrypoint } = {} } = proposal;
   const service = { ...proposal, image, protocol: route, port: port || undefined, entrypoint, partOf };
-  const text = imageBindingText(
-    {
-      ...service,
-      volumes: proposal.stores.map(({ mount = '' }) => mount),
-      health: checksItself ? undefined : proposal.health,
-      args: proposal.args.map(String),
-    },
-    place,
-  );
-  const sections = sectionsOf(text);
-  const plain = String(valueIn(sections, 'source.fallback', 'recipe'));
-  const recipe = withStores(paragraphs([plain.trimEnd(), ...tasksText(proposal)]));
-  if (text.includes(plain) && !recipe.includes("'''")) return text.replace(plain, () => recipe);
-  return textOfSections(withKey(sections, 'source.fallback', 'recipe', recipe, ''));
+  const volumes = proposal.stores.map(({ mount = '' }) => mount);
+  const health = checksItself ? undefined : proposal.health;
+  const text = imageBindingText({ ...service, volumes, health, args: proposal.args.map(String) }, place);
+  return withRecipe(text, (plain) => withStores(paragraphs([plain.trimEnd(), ...tasksText(proposal)])));
 }

@@ -1,6 +1,6 @@
-import { posix } from 'node:path';
 import { volumeStore } from '@idunn/kernel/text';
 import type { AskedVariable, ProposedHealth, Store, Variable } from '../model.ts';
+import { POSTGRES_STORE } from '../postgres/logins.ts';
 import {
   type BindingResources,
   environmentText,
@@ -10,7 +10,7 @@ import {
   routeText,
   stateText,
 } from './binding.ts';
-import { sectionsOf, type TomlSection, textOfSections, valueIn, withSection } from './sections.ts';
+import { sectionsOf, type TomlSection, textOfSections, valueIn, withKey, withSection } from './sections.ts';
 import { comment, listOf, paragraphs, quoted } from './toml.ts';
 
 /** What is known of a ready-made image. Each plan reads from the image what is left out here. */
@@ -88,6 +88,15 @@ function bindingWith(recipe: string, service: ImageService, place: BindingResour
   ]);
 }
 
+/** The binding with the recipe inside it changed. A literal string stays one where it can. */
+export function withRecipe(binding: string, change: (recipe: string) => string): string {
+  const sections = sectionsOf(binding);
+  const old = String(valueIn(sections, 'source.fallback', 'recipe'));
+  const [literal, recipe] = [`'''\n${old}'''`, change(old)];
+  if (binding.includes(literal) && !recipe.includes("'''")) return binding.replace(literal, () => `'''\n${recipe}'''`);
+  return textOfSections(withKey(sections, 'source.fallback', 'recipe', recipe, ''));
+}
+
 export function hasImage(binding: string): boolean {
   try {
     return valueIn(sectionsOf(binding), 'source', 'image') !== undefined;
@@ -104,10 +113,8 @@ export function withImage(binding: string, service: ImageService, place: Binding
   const ofStores = (key: string) =>
     recipe.flatMap((one) => (one.name.startsWith('state.store') ? [valueIn([one], one.name, key)] : []));
   // A volume that a plan has kept by itself must keep its directory.
-  const names = [...ofStores('id'), ...ofStores('path')];
-  const added = [...new Set(service.volumes)]
-    .filter((mount) => !ofStores('mount').includes(mount))
-    .reduce<MountedStore[]>((all, mount) => [...all, volumeStore(mount, [...names, ...all.map(({ id }) => id)])], []);
+  const mounts = [...new Set(service.volumes)].filter((mount) => !ofStores('mount').includes(mount));
+  const added = volumeStores(mounts, [...ofStores('id'), ...ofStores('path')]);
   const changed = overlaid(
     recipe.filter(({ name }) => name !== 'health' || service.health === undefined),
     sectionsOf(recipeOf(service, added)),
@@ -144,20 +151,12 @@ const lines = (...all: readonly (string | false | undefined)[]): string => all.f
 
 type MountedStore = Store & { readonly mount: string };
 
-/** A store for each directory of a container. */
-export function volumeStores(volumes: readonly string[]): readonly MountedStore[] {
-  const names = volumes.map((mount) =>
-    posix
-      .basename(mount)
-      .toLowerCase()
-      .replaceAll(/[^a-z0-9]+/g, '-'),
-  );
-  return volumes.map((mount, at) => {
-    const name = /[a-z][a-z0-9-]{0,30}[a-z0-9]/.exec(names[at] ?? '')?.[0] ?? 'data';
-    const id = name === names[at] && names.indexOf(name) === at && name !== 'db' ? name : `${name}-${at + 1}`;
-    return { id, kind: 'files', path: id, mount };
-  });
-}
+/** A store for each directory of a container, named as a plan would name it, and unlike all `taken` names. */
+export const volumeStores = (
+  volumes: readonly string[],
+  taken: readonly unknown[] = [POSTGRES_STORE],
+): readonly MountedStore[] =>
+  volumes.reduce<MountedStore[]>((all, one) => [...all, volumeStore(one, [...taken, ...all.map(({ id }) => id)])], []);
 
 function recipeOf({ port, entrypoint, args, asked = [], health }: ImageService, kept: readonly MountedStore[]): string {
   const stores = kept.map(({ id, mount }) =>

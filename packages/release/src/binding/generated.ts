@@ -4,7 +4,7 @@ import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { IMAGE_FORM, parseImageName } from '../package/reference.ts';
 
-/** The keys of `[source]` that replace the repository. `generated/generate.ts` gives each its source. */
+/** The keys of `[source]` that replace the repository. `generated/` gives each its source. */
 export const generatedShape = {
   image: z
     .string()

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { contractName, durationMs, port, secretName, target } from '../configuration/fields.ts';
-
-const LIST_LIMIT = 256;
+import { LIST_LIMIT } from '../configuration/limits.ts';
 
 const endpoint = z
   .string()

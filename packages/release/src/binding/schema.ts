@@ -8,10 +8,8 @@ import {
   environmentName,
   HOUR_MS,
   id,
-  isHostName,
   machinePath,
   objectId,
-  port,
   positive,
   program,
   ref,
@@ -21,6 +19,7 @@ import {
   timeZone,
   word,
 } from '../configuration/fields.ts';
+import { DAY_MS, LIST_LIMIT, list, MEBIBYTE } from '../configuration/limits.ts';
 import { span } from '../configuration/span.ts';
 import { tenantName } from '../fleet/tenants.ts';
 import { PROTECTIONS } from '../model/drivers.ts';
@@ -28,35 +27,16 @@ import { OWN_NODE } from '../model/graph.ts';
 import { REGISTRY_HOST_PATTERN } from '../package/reference.ts';
 import { PUSHED_ORIGIN, PUSHED_REF } from '../source/origin.ts';
 import { accessShape, origin } from './access.ts';
+import { cpuMillis, interpreter, network, runner } from './build-tables.ts';
 import { generatedShape } from './generated.ts';
 import { externalCapability, graphShape } from './graph.ts';
 import { packageShape } from './package.ts';
 import { prebuiltTable } from './prebuilt.ts';
-import { launchWordOrSecret, secretTable, wordOrSecret } from './secrets.ts';
+import { endpoint, route } from './route.ts';
+import { launchWordOrSecret, secretTable } from './secrets.ts';
 
-export const DEFAULT_HOLD_MS = 2_000;
-export const DEFAULT_HOLD_REQUESTS = 1_024;
 export const DEFAULT_REHEARSAL_MS = 30_000;
 export const DEFAULT_COPY_LIMIT_BYTES = 1_024 ** 3;
-
-const LIST_LIMIT = 256;
-const MEBIBYTE = 1_048_576;
-const list = <T extends z.ZodType>(item: T) => z.array(item).max(LIST_LIMIT).default([]);
-const DAY_MS = 24 * HOUR_MS;
-const routeName = z
-  .string()
-  .refine(
-    (text) => isHostName(text.replace(/^\*\./, '')),
-    'a host name in lower case, "*." in front for one label of any name',
-  );
-
-const pathPrefix = z
-  .string()
-  .max(256)
-  .regex(
-    /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+$/,
-    'a path such as "/api", of letters, digits and "-._~", without a last slash; for "/", leave prefixes out',
-  );
 
 const publicKey = z.string().refine(isPublicKey, 'a raw Ed25519 public key: 32 bytes in base64');
 
@@ -95,54 +75,6 @@ const source = z.strictObject({
 });
 
 const mount = z.strictObject({ source: absolutePath, destination: absolutePath, writable: z.boolean().default(false) });
-
-/** An external destination as `host:port`: a name or an IPv4 address, and exactly one port. */
-const place = z
-  .string()
-  .max(260)
-  .regex(/^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?:[1-9][0-9]{0,4}$/, 'host:port, the host in lower case')
-  .refine((text) => Number(text.split(':')[1]) <= 65_535, 'a port of at most 65535');
-
-const network = z.strictObject({
-  hosts: z.array(place).min(1).max(LIST_LIMIT),
-  connections: positive(1_024).default(32),
-  max_bytes: positive(Number.MAX_SAFE_INTEGER).default(4_096 * MEBIBYTE),
-});
-
-/** The kernel's smallest quota is a hundredth of a core. */
-const cpuMillis = z.int().min(10).max(1_000_000);
-
-const runnerMount = z.strictObject({ source: absolutePath, destination: absolutePath.optional() });
-
-const registry = z
-  .string()
-  .max(260)
-  .regex(/^[a-z0-9][a-z0-9.-]*(?::\d+)?(?:\/[a-z0-9][\w.-]*)*$/, 'a registry such as "docker.io", or "ghcr.io/acme"');
-
-const runner = z.strictObject({
-  kind: z.enum(['host-native', 'bubblewrap', 'container', 'dockerfile']),
-  /** With `container`: the image by digest. */
-  image: word.optional(),
-  /** With `dockerfile`: where its images may come from. */
-  registries: z.array(registry).max(LIST_LIMIT).optional(),
-  allowed_programs: z.record(program, machinePath).default({}),
-  environment: z.record(environmentName, wordOrSecret).default({}),
-  network: id.optional(),
-  mount: list(runnerMount),
-  devices: list(absolutePath),
-  memory_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
-  processes: positive(1_000_000).optional(),
-  cpu_millis: cpuMillis.optional(),
-});
-
-/** `path` for the host's own interpreter, `input` for one that is a pinned input of the recipe. */
-const interpreter = z.strictObject({
-  origin: z.enum(['host', 'input']).default('host'),
-  path: machinePath.optional(),
-  input: id.optional(),
-  /** Whether the interpreter may precompile a recipe's `[[compiled]]` files. */
-  compile: z.boolean().optional(),
-});
 
 /** The name of a user or group, never a numeric id. The machine resolves names to ids. */
 const accountName = z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_.-]{0,31}$/, 'the name of a user or group');
@@ -216,63 +148,6 @@ const workload = z.strictObject({
   root_allowed_for: id.optional(),
   mount: list(mount),
   devices: list(absolutePath),
-});
-
-const endpoint = z.strictObject({
-  host: z
-    .ipv4('an IPv4 address of the target’s machine')
-    .refine((host) => host !== '0.0.0.0', 'a single address of the target’s machine')
-    .default('127.0.0.1'),
-  from_port: port.optional(),
-  to_port: port.optional(),
-});
-
-const listen = z.strictObject({ host: z.string().min(1).max(255).default('127.0.0.1'), port });
-const keyPair = { certificate: absolutePath, key: absolutePath };
-
-const STICKY = 'true, false or "cookie:NAME"';
-
-const route = z.strictObject({
-  driver: z.enum(['router', 'haproxy', 'nginx', 'nginx-stream']).default('router'),
-  name: id.optional(),
-  protocol: z.enum(['http', 'tcp']).default('http'),
-  listen,
-  /** The host names that distinguish the route from others on the same address. */
-  names: list(routeName),
-  /** The path prefixes that distinguish the route from others with the same names. */
-  prefixes: z.array(pathPrefix).min(1).max(64).optional(),
-  strip_prefix: z.boolean().optional(),
-  sticky: z.union([z.boolean(), z.string().regex(/^cookie:[\w!#$%&'*+.^`|~-]{1,128}$/, STICKY)], STICKY).optional(),
-  tls: z
-    .strictObject({
-      acme: z.boolean().optional(),
-      certificate: absolutePath.optional(),
-      key: absolutePath.optional(),
-      more: z.array(z.strictObject(keyPair)).max(63).default([]),
-      http2: z.boolean().optional(),
-    })
-    .optional(),
-  redirect: listen.optional(),
-  proxy_protocol: z.boolean().default(false),
-  /** Peers whose forwarded headers are trusted. Defaults to every peer on loopback. */
-  trusted_proxies: z
-    .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'an IP address, or a range such as 10.0.0.0/8'))
-    .max(256)
-    .optional(),
-  idle_ms: durationMs(DAY_MS).default(HOUR_MS),
-  configuration: absolutePath.optional(),
-  firewall: z.boolean().default(false),
-  access_log: z.boolean().optional(),
-  hold_ms: durationMs(60_000).default(DEFAULT_HOLD_MS),
-  hold_requests: positive(100_000).default(DEFAULT_HOLD_REQUESTS),
-  hold_bytes: positive(1_024 * MEBIBYTE).default(16 * MEBIBYTE),
-  limits: z
-    .strictObject({
-      body_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
-      first_byte_ms: durationMs(DAY_MS).optional(),
-      connections: positive(1_000_000).optional(),
-    })
-    .optional(),
 });
 
 const limits = z.strictObject({

@@ -7,7 +7,15 @@ import type { SourceFacts } from '../model/source-facts.ts';
 import type { ResolvedSource, SourcePort } from '../ports/source-port.ts';
 import { FALLBACK_RECIPE, GENERATED_ORIGIN, GENERATED_RECIPE } from '../source/origin.ts';
 import { stagePaths } from '../source/stage-paths.ts';
-import type { GeneratedSource } from './generate.ts';
+
+/** What stands in for a commit, for a binding without a repository. */
+interface GeneratedSource {
+  /** What users see in place of a branch, such as `redis:7`. */
+  readonly name: string;
+  readonly recipe: string;
+  /** Texts by file name, without directories. One that begins with `#!` is executable. */
+  readonly files: Readonly<Record<string, string>>;
+}
 
 const isScript = (text: string): boolean => text.startsWith('#!');
 const blobOf = (text: string): Buffer => objectId('sha256', 'blob', Buffer.from(text));

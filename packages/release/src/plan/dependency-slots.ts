@@ -86,6 +86,16 @@ export function fillDependencies(
   return ok({ ...rest, launch, ...(left.length === 0 ? {} : { unasked: left }) });
 }
 
+/** Whether a word of the launch holds this slot. */
+export function hasSlot(launch: Plan['launch'], slot: string): boolean {
+  let isFound = false;
+  mapWords(launch, (word) => {
+    isFound ||= partsOf(word).some((part) => 'slot' in part && part.slot === slot);
+    return word;
+  });
+  return isFound;
+}
+
 const dependencyOf = ({ graph }: Plan, slot: string): PlannedDependency | undefined =>
   graph?.dependencies.find(({ capability }) => capability === SLOT.exec(slot)?.[2]);
 

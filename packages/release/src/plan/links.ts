@@ -10,7 +10,7 @@ import { containerOf } from '../model/drivers.ts';
 import { hasOwnNetwork, isLoopback, linkNameOf, type OpenDependency, type PlannedDependency } from '../model/graph.ts';
 import type { Plan, ProgramLink, SecretGrant } from '../model/plan.ts';
 import { traitsOf } from '../model/traits.ts';
-import type { Documents } from './dependency-slots.ts';
+import { type Documents, hasSlot } from './dependency-slots.ts';
 
 /** A link asks for no schema, so every release of its service meets it. A service cannot wait for itself. */
 export const linksOf = ({ link = {}, target }: Binding): readonly OpenDependency[] =>
@@ -68,7 +68,7 @@ function portOf({ link, address, capability }: PlannedDependency, { launch, stat
   if (link !== undefined) return link.port;
   const { network = 'host', port } = containerOf(launch) ?? {};
   if (!address || !isLoopback(address.host) || ['host', 'none'].includes(network)) return undefined;
-  const isAsked = JSON.stringify(launch).includes(`"dependency-host:${capability}"`);
+  const isAsked = hasSlot(launch, `dependency-host:${capability}`);
   return isAsked && address.port !== port && !traitsOf(state).isFencedByLogin ? address.port : undefined;
 }
 

@@ -1,5 +1,6 @@
 import type { BindingDocument } from '../binding/parse.ts';
-import { DEFAULT_HOLD_MS, DEFAULT_HOLD_REQUESTS, DEFAULT_REHEARSAL_MS } from '../binding/schema.ts';
+import { DEFAULT_HOLD_MS, DEFAULT_HOLD_REQUESTS } from '../binding/route.ts';
+import { DEFAULT_REHEARSAL_MS } from '../binding/schema.ts';
 import type { Plan, RouteContract } from '../model/plan.ts';
 import { SLOW_START_HOLD_MS } from './route.ts';
 

@@ -21,13 +21,10 @@ import {
   timeZone,
   word,
 } from '../configuration/fields.ts';
+import { LIST_LIMIT, list, MEBIBYTE } from '../configuration/limits.ts';
 import type { Path } from '../configuration/path.ts';
 import { DEPENDENCY_KINDS } from '../model/graph.ts';
 import { staticRelease } from './static-release.ts';
-
-const LIST_LIMIT = 256;
-const MEBIBYTE = 1_048_576;
-const list = <T extends z.ZodType>(item: T) => z.array(item).max(LIST_LIMIT).default([]);
 
 /** A runner profile as the recipe requests it. The binding chooses the runner that implements it. */
 const runner = z.strictObject({

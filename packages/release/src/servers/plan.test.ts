@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseServer } from '@idunn/kernel';
 import { parseBinding } from '../binding/parse.ts';
-import { generate } from '../generated/generate.ts';
 import type { PinnedTool } from '../model/plan.ts';
 import { compilePlan } from '../plan/compile.ts';
 import { sourceOf } from '../plan/secrets.ts';
@@ -9,6 +9,7 @@ import { checkServerSecret } from '../plan/server-store.ts';
 import * as documents from '../testing/documents.ts';
 import { withServerLogins } from './logins.ts';
 import { checkServerUse, whyOtherMajor } from './plan.ts';
+import { serverSource } from './source.ts';
 
 const { binding, docsExample, fleetOf, hostFacts, refusalOf, valueOf } = documents;
 
@@ -25,7 +26,7 @@ const GRANT = 'credential = [{ capability = "db", secret = "password", targets =
 
 function compile(server: string, more = '', uid = 1_000) {
   const own = binding(serverText(server, more));
-  const recipe = documents.recipe(valueOf(generate(own.binding)).recipe);
+  const recipe = documents.recipe(serverSource('db', parseServer(server) ?? assert.fail(server)).recipe);
   const [fleet, facts] = [fleetOf(own), documents.factsFor(recipe)];
   return compilePlan({ fleet, machine: 'local', binding: own, recipe, facts, hostFacts: hostFacts({ uid }) });
 }

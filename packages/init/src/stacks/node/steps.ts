@@ -62,11 +62,13 @@ export function npmSteps(
     const name = id === 'build' ? buildScript : id;
     const argv = scriptCommand(facts, manager, name, command);
     step(id, argv, id);
-    guesses.push(declaredFact(`step "${id}" runs ${argv.join(' ')}`, `package.json has scripts.${name}`));
+    const guess = declaredFact(`step "${id}" runs ${argv.join(' ')}`, `package.json has scripts.${name}`);
+    guesses.push(id === 'build' ? { ...guess, step: id } : guess);
   };
   for (const [index, { path }] of siblings.entries()) {
-    step(`build-package-${index + 1}`, commandOf(manager, ['run', 'build']), 'build', path);
-    guesses.push(declaredFact(`${path} is built first`, 'it is needed, and has scripts.build'));
+    const id = `build-package-${index + 1}`;
+    step(id, commandOf(manager, ['run', 'build']), 'build', path);
+    guesses.push({ ...declaredFact(`${path} is built first`, 'it is needed, and has scripts.build'), step: id });
   }
   if (build !== null) script('build', build);
   if (test !== null) script('test', test);

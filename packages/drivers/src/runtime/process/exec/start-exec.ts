@@ -23,8 +23,8 @@ import { readProcess, readTicket } from '../ticket.ts';
 import { viewWords } from '../writable/mounts.ts';
 import { prepareView } from '../writable/view.ts';
 import { commandWords, imageCommandWords } from './command.ts';
-import { preparePsql } from './psql.ts';
 import { commandIn, readOnlyWords } from './read-only.ts';
+import { prepareClient } from './sql-client.ts';
 import { type KeeperOrders, startKeeper } from './start-watchdog.ts';
 import { statePaths } from './state-paths.ts';
 import { type OpenedStreams, openFifos, openPipes } from './streams.ts';
@@ -78,7 +78,7 @@ export async function startCommand(
   const { activation } = request.activation;
   const files = processFiles(options.roots.runtime, activation);
   const main = readTicket(files);
-  if (request.psql) return startPsql(request, (main !== 'damaged' && main?.runs) || null, context, undo);
+  if (request.psql) return startClient(request, (main !== 'damaged' && main?.runs) || null, context, undo);
   const notServing = refused(refusal('exec-not-serving', `${target} is not running.`));
   if (main === null || main === 'damaged' || statusOf(main, files, machine.from) !== 'running') return notServing;
   const isolated = main.manager === undefined ? ok(false) : await (await context.managed()).isolates(main.manager);
@@ -126,20 +126,20 @@ export async function startCommand(
   return ok({ ...started.value, streams, isJoined });
 }
 
-/** psql needs no running program, and joins none: the server ends its session before the lease moves (P1). */
-async function startPsql(
+/** A client needs no running program, and joins none: the server ends its session before the lease moves (P1). */
+async function startClient(
   request: ExecOrders,
   serviceRuns: RunsAs | null,
   context: ExecContext,
   undo: (() => unknown)[],
 ): Promise<Outcome<StartedExec>> {
   const { run, launch, terminal, withLease } = request;
-  const psql = await preparePsql(request, serviceRuns, context.options, undo);
-  if (!psql.ok) return psql;
-  const { runs } = psql.value;
+  const client = await prepareClient(request, serviceRuns, context.options, undo);
+  if (!client.ok) return client;
+  const { runs } = client.value;
   const streams = (terminal && openTerminal(terminal, runs, context.options.timers)) ?? openPipes(runs);
   undo.push(() => streams.close());
-  const started = await startSandboxed(run, launch, { ...psql.value, stdio: streams.stdio }, context);
+  const started = await startSandboxed(run, launch, { ...client.value, stdio: streams.stdio }, context);
   return started.ok ? ok({ ...started.value, streams, isJoined: withLease }) : started;
 }
 

@@ -20,7 +20,7 @@ const SYSTEM = [
 ].flat();
 const NOBODY: RunsAs = { uid: 65_534, gid: 65_534, stateGid: null };
 
-export interface PsqlStart {
+export interface DatabaseClientStart {
   readonly words: LaunchWords;
   readonly sandbox: readonly string[];
   readonly runs: RunsAs | null;
@@ -31,12 +31,12 @@ export interface PsqlStart {
  * whoever may `exec` in a container must not get the machine by that. So it sees only the system's programs, and is
  * never root.
  */
-export async function preparePsql(
+export async function prepareClient(
   { run, state, activation: { activation }, command, withLease, terminal }: ExecOrders,
   serviceRuns: RunsAs | null,
   { logins, bubblewrap: configured = findBubblewrap }: ProcessDriverOptions,
   undo: (() => unknown)[],
-): Promise<Outcome<PsqlStart>> {
+): Promise<Outcome<DatabaseClientStart>> {
   if (!state || logins === undefined) throw new TypeError('a client needs a store in a server');
   const bubblewrap = pathOf(configured);
   if (bubblewrap === null) return lacking('bubblewrap');
