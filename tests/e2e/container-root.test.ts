@@ -4,7 +4,7 @@ import { appendFile, chown, glob, lstat, mkdir, readFile, rm, writeFile } from '
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { NO_DOCKER, startDocker } from './lib/docker.ts';
-import { makeFleet } from './lib/fleet.ts';
+import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { type ImageOptions, makeImage, NO_PODMAN, startPodman, writeImageArchive } from './lib/podman.ts';
 import { until } from './lib/until.ts';
 
@@ -201,11 +201,19 @@ test('Docker with userns-remap needs no grant', { skip: NO_DOCKER }, async (t) =
   assert.equal(await owner('note', 231_072), '33:33:644');
 });
 
-const DOCKERFILE = `FROM scratch
-ADD layer.tar /
-ENV PATH=/usr/bin:/bin
-COPY . /src
-RUN --mount=type=secret,id=token,required perl -e 'open(F, "/run/secrets/token"); print length <F>' >/length
+/** Commits a recipe that builds `app/Dockerfile`, and the files of an image beside that. */
+async function addDockerContext(fleet: Fleet): Promise<void> {
+  const context = join(fleet.repository, 'app');
+  await mkdir(context);
+  await makeImage(context, AS_ROOT);
+  await rm(join(context, 'root'), { recursive: true });
+  const image = 'image = { dockerfile = "app/Dockerfile", context = "app" }';
+  const recipe = RECIPE.replace(/\[\[artifact[^]*?(?=\[service)/, '').replace(/^image = .*/m, image);
+  await fleet.commit({ 'deployment/idunn/recipe.toml': recipe });
+}
+
+const PLAIN_DOCKERFILE = 'FROM scratch\nADD layer.tar /\nENV PATH=/usr/bin:/bin\nCOPY . /src\n';
+const DOCKERFILE = `${PLAIN_DOCKERFILE}RUN --mount=type=secret,id=token,required perl -e 'open(F, "/run/secrets/token"); print length <F>' >/length
 RUN --mount=type=secret,id=token,env=GIVEN echo \${#GIVEN} >>/length
 ENTRYPOINT ["/entrypoint"]
 CMD ["app"]
@@ -223,13 +231,8 @@ for (const [engine, skip, start, grant] of [
       (text) => `${text}[secret.token]\nfile = "${fleet.work}/token"
 [runner.dockerfile]\nkind = "dockerfile"\nenvironment = { TOKEN = { secret = "token" } }\n`,
     );
-    const context = join(fleet.repository, 'app');
-    await mkdir(context);
-    await makeImage(context, AS_ROOT);
-    await rm(join(context, 'root'), { recursive: true });
-    const image = 'image = { dockerfile = "app/Dockerfile", context = "app" }';
-    const recipe = RECIPE.replace(/\[\[artifact[^]*?(?=\[service)/, '').replace(/^image = .*/m, image);
-    await fleet.commit({ 'deployment/idunn/recipe.toml': recipe, 'app/Dockerfile': DOCKERFILE });
+    await addDockerContext(fleet);
+    await fleet.commit({ 'app/Dockerfile': DOCKERFILE });
     await up(...grant);
     assert.equal(await ask(), '33 /root 1');
     assert.equal(await said('exec', 'ghostlight', '--', 'perl', '-pe', '', '/length'), '1717\n');
@@ -240,3 +243,24 @@ for (const [engine, skip, start, grant] of [
     assert.match((await fleet.idunn('doctor')).out, /✔.*(?:Podman|Docker) \d/);
   });
 }
+
+test('Docker runs a built image without USER as the service’s user', { skip: NO_DOCKER }, async (t) => {
+  const { fleet, ask, up } = await serviceOn(t, () => startDocker(t));
+  await fleet.bind((text) => `${text}[runner.dockerfile]\nkind = "dockerfile"\n`);
+  await addDockerContext(fleet);
+  const dockerfile = (last: string) => fleet.commit({ 'app/Dockerfile': `${PLAIN_DOCKERFILE}${last}\n` });
+  const waysOn = /Docker maps no ids.*as games[^]*Podman.*idunn up ghostlight --allow-root/;
+  // Only the last layer lets the service's user write there.
+  await dockerfile('WORKDIR /src\nENTRYPOINT ["sh", "-c", "touch made && exec app"]');
+  assert.match(await up(), waysOn);
+  assert.equal(await ask('note'), '5 /root 1');
+  await fleet.commit({ 'README.md': 'A second release.' });
+  assert.doesNotMatch(await up(), /allow-root/);
+
+  await dockerfile('ENTRYPOINT ["/entrypoint"]\nCMD ["app"]');
+  const failed = await fleet.idunn('up', 'ghostlight');
+  assert.notEqual(failed.code, 0);
+  assert.match(failed.out, waysOn);
+  assert.doesNotMatch(await up('--allow-root'), /maps no ids/);
+  assert.equal(await ask('next'), '33 /root 1');
+});

@@ -103,6 +103,7 @@ export { pushPackage, type TransferProgress } from './package/transfer.ts';
 export { awaitsCarriedBuild, whyIncomplete } from './plan/choices.ts';
 export { compileAnyPlan, compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
+export { isBuiltImage } from './plan/dockerfile.ts';
 export { driverNamesOf, routeDriverOf } from './plan/driver-names.ts';
 export { errorPagesIn } from './plan/error-pages.ts';
 export {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { until } from '../../../tests/e2e/lib/until.ts';
 import { recordsAt } from '../real-apps/app.ts';
 import { commit } from '../real-apps/workspace.ts';
-import { firstUp, numberAt, type Stack } from './stack.ts';
+import { numberAt, type Stack } from './stack.ts';
 
 const DRAIN_LIMIT_MS = 900_000;
 
@@ -101,14 +101,14 @@ export const queue: Stack = {
     const files = { '/etc/passwd': 'root:x:0:0::/root:/bin/sh\n', '/etc/group': 'root:x:0:\n' };
     return { 'library/node:24': { librariesOf: [process.execPath], copies, files } };
   },
-  async deploy({ idunn, workspace, registry, port, engine }) {
+  async deploy({ idunn, workspace, registry, port }) {
     const dockerfile = `FROM ${registry}/library/node:24\n${BUILD}`;
     const files = { 'compose.yaml': COMPOSE, 'web.js': WEB, 'worker.js': WORKER, 'migrate.js': MIGRATE };
     for (const [path, text] of Object.entries({ ...files, Dockerfile: dockerfile })) await workspace.write(path, text);
     commit(workspace.directory, 'Write the shop');
     await idunn(['init', '--repository', workspace.directory, '--target', 'app', '--port', `${port}`]);
     commit(workspace.directory, 'Say how the app is deployed');
-    await idunn(firstUp(engine));
+    await idunn(['up', 'app']);
   },
   async upgrade({ idunn, workspace }) {
     await workspace.edit('migrate.js', (text) =>

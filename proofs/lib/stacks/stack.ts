@@ -32,7 +32,7 @@ export interface Stack {
   queued?(url: string): Promise<number>;
 }
 
-/** The first `up` of an image that starts as root. Docker cannot map the root of one container. */
+/** The first `up` of a ready-made image that starts as root. Docker cannot map the root of one container. */
 export const firstUp = (engine: Owner['engine']): string[] => [
   'up',
   'app',

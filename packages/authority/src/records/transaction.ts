@@ -120,6 +120,8 @@ export type StateOf<P extends DeployState['phase']> = Extract<DeployState, { pha
 
 export const WARNING_LIMIT = 8;
 /** Warnings for the operator. None of them fails the transaction. */
+/** Begins a warning that the first deployment has given already, so that only a failure repeats it. */
+export const POSSIBLE_CAUSE = 'A possible cause: ';
 export const warningsSchema = z.array(z.string().max(16_384)).max(WARNING_LIMIT).readonly();
 
 export const resultSchema = z.strictObject({

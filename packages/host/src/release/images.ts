@@ -1,4 +1,4 @@
-import { refused } from '@idunn/kernel';
+import { ok, refused } from '@idunn/kernel';
 import { containerOf, inLocalContainer, podContractOf, type ReleasePort } from '@idunn/release';
 import type { Containers } from '../runtime/containers.ts';
 
@@ -16,8 +16,11 @@ export const withImages = <Port extends ReleasePort>(containers: Containers, por
     progress({ step: 'image', text: typeof program.image === 'string' ? program.image : program.image.artifact });
     const had = await (await containers.images()).ensure(sealed.value.release, inLocalContainer(plan).launch, signal);
     if (had.ok && containerOf(plan.launch)?.root !== undefined) {
-      const runs = await (await containers.open()).images?.identity(plan.target, plan.launch, sealed.value.release);
-      if (runs?.ok === false) return runs;
+      const { images } = await containers.open();
+      let made = sealed.value;
+      const warn = (caveat: string): void => void (made = { ...made, caveat });
+      const runs = await images?.identity(plan.target, plan.launch, made.release, warn);
+      return runs?.ok === false ? runs : ok(made);
     }
     if (had.ok) return sealed;
     return isInPods ? refused({ ...had.refusal, reason: `${REHEARSED_HERE} ${had.refusal.reason}` }) : had;

@@ -38,7 +38,7 @@ export const release: CallRows<CarriedRelease> = {
   },
   seal: {
     args: z.tuple([plan]),
-    answer: outcome(sealedReleaseSchema.extend({ stepsMs: z.number() })),
+    answer: outcome(sealedReleaseSchema.extend({ stepsMs: z.number(), caveat: z.string().max(2_000).exactOptional() })),
     about: aboutPlan,
     fits: (sealed, [asked]) =>
       !sealed.ok ||

@@ -3,13 +3,18 @@ import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { ArtifactSpec, DockerfileGrant, PlannedStep, RunnerGrant } from '../model/plan.ts';
+import { type LaunchProgram, packagedOf } from '../model/program.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { DOCKERFILE, dockerfileOf, IMAGE_ARTIFACT, type Recipe } from '../recipe/schema.ts';
+import { mayBeRoot } from './managers/container.ts';
 import { compileNetwork } from './runners.ts';
 import { compileSecrets, withoutSecrets } from './secrets.ts';
 
 /** Where the step leaves the image, in the staged tree. */
 const ARCHIVE = '.idunn-image.tar';
+
+export const isBuiltImage = (program: LaunchProgram): boolean =>
+  program.kind === 'image' && packagedOf(program)?.artifact === IMAGE_ARTIFACT;
 
 /** I11: a recipe cannot grant itself access to the machine's container engine. */
 export function checkDockerfile(asked: RecipeDocument, { binding, document }: BindingDocument): readonly ConfigFault[] {
@@ -34,6 +39,7 @@ export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, i
   if (!isBuiltHere) return { ...build, artifacts };
   const { dockerfile: file, context, stage, args } = asked;
   const users = binding.workload.container_root && ({ hasOwnUsers: true } as const);
+  const root = mayBeRoot(binding) && ({ mayBeRoot: true } as const);
   const step: PlannedStep = {
     id: DOCKERFILE,
     stage: 'build',
@@ -42,7 +48,7 @@ export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, i
     cwd: '.',
     timeoutMs: asked.timeout_ms,
     outputLimitBytes: asked.output_limit_bytes,
-    dockerfile: { file, context, ...(stage === undefined ? {} : { stage }), args, ...users, archive: ARCHIVE },
+    dockerfile: { file, context, ...(stage === undefined ? {} : { stage }), args, ...users, ...root, archive: ARCHIVE },
   };
   return { runners: { ...build.runners, [DOCKERFILE]: grantOf(binding) }, steps: [...build.steps, step], artifacts };
 }

@@ -99,12 +99,15 @@ export interface ReleasePort {
     signal: AbortSignal,
     progress: ReleaseProgress,
   ): Promise<Outcome<{ readonly stage: Digest; readonly fetchMs: number }>>;
-  /** Runs the steps, digests and installs the artifacts, signs provenance, and writes the completion record last. */
+  /**
+   * Runs the steps, digests and installs the artifacts, signs provenance, and writes the completion record last.
+   * `caveat` says why this machine may fail to start the release.
+   */
   seal(
     plan: AnyPlan,
     signal: AbortSignal,
     progress: ReleaseProgress,
-  ): Promise<Outcome<SealedRelease & { readonly stepsMs: number }>>;
+  ): Promise<Outcome<SealedRelease & { readonly stepsMs: number; readonly caveat?: string }>>;
   /**
    * Reads what the source declares about the target's relations to other targets. Without this method, no target has
    * any.

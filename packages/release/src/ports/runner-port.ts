@@ -12,6 +12,8 @@ export interface RunRequest {
   readonly grant: RunnerGrant;
   /** The plan's `cacheClearedBy`. A container engine reuses no layer from before it. */
   readonly cacheClearedBy?: string | undefined;
+  /** The id of the user that the release will run as. */
+  readonly serviceUser?: number | undefined;
   /** Gives an entry of the tree to the step's user. A file whose owner is changed in another way is hashed again. */
   readonly changeOwner?: ChangeOwner | undefined;
 }

@@ -80,7 +80,7 @@ export function isIntactRecord(release: SealedRelease): boolean {
   const isIntact = ({ id, kind, digest: sealed, files }: SealedArtifact, at: number): boolean =>
     files === short[at]?.files ||
     [sealed, sealedArtifact(id, kind, short[at]?.files ?? []).digest].includes(sealedArtifact(id, kind, files).digest);
-  const digest = digestJson({ ...abridged(release), release: undefined, stepsMs: undefined });
+  const digest = digestJson({ ...abridged(release), release: undefined, stepsMs: undefined, caveat: undefined });
   return digest === release.release && release.artifacts.every(isIntact);
 }
 

@@ -53,9 +53,8 @@ export async function runSteps(
         const given = step.cache === undefined ? withCommit(grant, plan.source.commit) : grant;
         const request = { requestId: ports.ids.fresh('step'), stage: where, step, grant: given };
         const files = ports.keptStages?.filesOf(where);
-        const { cacheClearedBy } = plan;
-        const start = () =>
-          ports.runner.run({ ...request, cacheClearedBy, changeOwner: files?.changeOwner }, signal, say);
+        const ofPlan = { cacheClearedBy: plan.cacheClearedBy, serviceUser: plan.launch?.identity?.users[0].uid };
+        const start = () => ports.runner.run({ ...request, ...ofPlan, changeOwner: files?.changeOwner }, signal, say);
         const ran = await (ports.toolCaches?.lend(plan, where, start) ?? start());
         hasRun = true;
         files?.forgetNewest();

@@ -12,8 +12,8 @@ import {
 import type { SealedIncarnationRecord } from '../../records/content.ts';
 import { fencedMigration } from '../../records/migration.ts';
 import { type Deployable, deployableOf } from '../../records/replica.ts';
-import { type Admitted, servedSite } from '../../records/target.ts';
-import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { type Admitted, lastServed, servedSite } from '../../records/target.ts';
+import { POSSIBLE_CAUSE, type StateOf, type TransactionRecord } from '../../records/transaction.ts';
 import { standsAsAdmitted } from '../checks/admitted.ts';
 import { judgeClaim } from '../checks/claim.ts';
 import { passContracts } from '../checks/contracts.ts';
@@ -253,7 +253,9 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
   if (isPast(e, untilMs)) yield fail(outOfTime('The build did not finish in time.', plan, 'sealMs'));
   yield* passServingFiles(tx, e, state.plan);
   const what = 'the recipe’s steps and the seal';
-  const { release, stepsMs } = yield* attempt(e, { kind: 'seal', plan: state.plan }, { what, untilMs, failFast: true });
+  const sealed = yield* attempt(e, { kind: 'seal', plan: state.plan }, { what, untilMs, failFast: true });
+  const { release, stepsMs, caveat } = sealed;
+  const warnings = caveat && { warnings: [lastServed(e.target) === null ? caveat : POSSIBLE_CAUSE + caveat] };
   const expected = deriveExpected({ plan, planDigest: state.plan, sealed: release });
   if (!expected.ok) return yield fail(expected.refusal);
   const incarnation = incarnationKey(expected.value);
@@ -270,7 +272,7 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
   const target = withCandidate(e.target, release.release, plan);
   return persist(
     { ...state, subject: deployableOf({ ...release, plan: state.plan, incarnation }) },
-    { foreignMs: stepsMs, extra: [{ kind: 'incarnation', id: incarnation, value }], target },
+    { foreignMs: stepsMs, extra: [{ kind: 'incarnation', id: incarnation, value }], target, ...warnings },
   );
 }
 

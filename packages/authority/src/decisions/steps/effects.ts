@@ -90,7 +90,7 @@ export interface EffectShapes extends SiteEffectShapes {
     answers: Planned & { otherSecrets?: true };
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };
-  seal: { asks: { plan: Digest }; answers: { release: SealedRelease; stepsMs: number } };
+  seal: { asks: { plan: Digest }; answers: { release: SealedRelease; stepsMs: number; caveat?: string } };
   'check-release': { asks: { release: Digest; added: AddedFiles; round: string }; answers: ReleaseCheck };
   'compare-contracts': {
     asks: { old: IncarnationKey; subject: Deployable; allowed: Digest | null };

@@ -9,6 +9,7 @@ import {
   isInStages,
   isShared,
   PHASE_LOG_LIMIT,
+  POSSIBLE_CAUSE,
   type ResultRecord,
   type TransactionRecord,
   WARNING_LIMIT,
@@ -178,6 +179,7 @@ function concluded(
   foreignMs: number,
 ): ResultRecord {
   const durationMs = spanMs(tx.intakeAt, now);
+  const warnings = (tx.warnings ?? []).filter((one) => result.refusal !== null || !one.startsWith(POSSIBLE_CAUSE));
   return {
     outcome: result.outcome,
     incarnation: result.incarnation,
@@ -189,7 +191,7 @@ function concluded(
     refusal: result.refusal,
     ...migrationView(tx.migration),
     ...(tx.pause && { pause: tx.pause }),
-    ...(tx.warnings && { warnings: tx.warnings }),
+    ...(warnings.length > 0 && { warnings }),
   };
 }
 

@@ -59,8 +59,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     case 'seal': {
       const sealed = await machine.release.seal(await anyPlanOf(context, effect), signal, progress);
       if (!sealed.ok) return sealed;
-      const { stepsMs, ...release } = sealed.value;
-      return ok({ release, stepsMs });
+      const { stepsMs, caveat, ...release } = sealed.value;
+      return ok({ release, stepsMs, ...(caveat && { caveat }) });
     }
     case 'check-release':
       return (await machine.release.check?.(effect.release, effect.added, signal)) ?? unfit(effect);

@@ -4,7 +4,7 @@ import { messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idu
 import { backgroundWork } from '@idunn/kernel/helper';
 import type { DockerfileGrant } from '@idunn/release';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
-import { isRootUser } from '../../runtime/containers/image-user.ts';
+import { machineIds, rootOf } from '../../runtime/containers/root.ts';
 import { openEgress } from '../bubblewrap/egress/proxy.ts';
 import { makeRecord, removeRecord } from '../container-runner/record.ts';
 import type { StartedStep, StepContext } from '../runner/confinement.ts';
@@ -109,7 +109,7 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
 
 async function build(
   { request, tree, paths, signal }: RunContext,
-  { engine, labels, uid, isPodman }: BuildSurroundings & { readonly isPodman: boolean },
+  { engine, labels, isPodman }: BuildSurroundings & { readonly isPodman: boolean },
   { context, args, owner, secrets }: PreparedBuild,
   options: Readonly<Record<string, string>>,
   write: (text: string) => void,
@@ -125,9 +125,13 @@ async function build(
   if (!built.ok) return built;
   write('saving the image\n');
   const name = `idunn-${request.requestId}-files`;
-  const made = request.step.dockerfile?.hasOwnUsers === true ? await engine.image(built.value.id) : null;
+  const { hasOwnUsers, mayBeRoot } = request.step.dockerfile ?? {};
+  const security = hasOwnUsers && (await engine.knownSecurity());
+  if (security?.ok === false) return security;
+  const root = mayBeRoot ? 'unmapped' : 'mapped';
+  const asked = { target: name, root, user: request.serviceUser, startsAsRoot: true } as const;
   // With its own users, an image needs no layer that opens its files to the service's.
-  const isAsMade = made?.ok === true && ((isPodman && uid === 0) || isRootUser(made.value?.Config.User ?? ''));
+  const isAsMade = security !== undefined && rootOf(asked, security.value, machineIds()).ok;
   const last = isAsMade ? built : await openUp(engine, built.value.id, { name, labels, directory: paths.root, signal });
   if (!last.ok) return last;
   const saved = await saveImage(engine, last.value.id, join(tree, request.step.dockerfile?.archive ?? ''), signal);

@@ -120,9 +120,9 @@ export function createContainerManager(
     return rangeOf(launch) !== undefined || (security.ok && security.value.isRootless);
   }
 
-  const identity: ImagePrograms['identity'] = async (target, launch, release) => {
+  const identity: ImagePrograms['identity'] = async (target, launch, release, warn) => {
     const image = await images.ensure(release, launch);
-    return image.ok ? users.identityOf(target, image.value, launch) : image;
+    return image.ok ? users.identityOf(target, image.value, launch, warn) : image;
   };
 
   async function begin(start: Start): Promise<Outcome<string>> {

@@ -38,7 +38,7 @@ export function rootOf(
   // Such an engine makes its own user the root of each container.
   if (isRootless) return ok(null);
   const without = (because: string, remedy: string): Outcome<null> => {
-    const reason = `The image of ${target} starts as root, and that cannot be an ordinary user here: ${because}.`;
+    const reason = `The image of ${target} starts as root, which cannot be kept apart from the machine’s: ${because}.`;
     return startsAsRoot ? refused(refusal('container-root-unmapped', reason, { remedy })) : ok(null);
   };
   if (user === undefined) {

@@ -1,5 +1,5 @@
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { containerOf, type LaunchContract } from '@idunn/release';
+import { containerOf, isBuiltImage, type LaunchContract } from '@idunn/release';
 import { RANGE_IDS, type RangedIdentity } from '../../system/user/id-range.ts';
 import type { ContainerEngine } from './engine.ts';
 import { type ImageUser, imageUserOf, isRootUser, ROOT_USER } from './image-user.ts';
@@ -38,6 +38,7 @@ export function imageUsers(engine: ContainerEngine, Labels: Readonly<Record<stri
     target: string,
     image: SealedImage,
     launch: LaunchContract,
+    warn?: (text: string) => void,
   ): Promise<Outcome<RangedIdentity | undefined>> {
     const [root, own] = [containerOf(launch)?.root, launch.identity?.users[0]];
     if (root === undefined) return ok(launch.identity);
@@ -45,9 +46,19 @@ export function imageUsers(engine: ContainerEngine, Labels: Readonly<Record<stri
     if (!security.ok) return security;
     const startsAsRoot = isRootUser(image.Config.User ?? '');
     const first = rootOf({ target, root, user: own?.uid, startsAsRoot }, security.value, machineIds());
-    // The operator may now change the engine.
-    if (!first.ok) engine.forgetSecurity();
-    if (!first.ok || first.value === null || own === undefined) return first.ok ? ok(launch.identity) : first;
+    if (!first.ok) {
+      // Most Dockerfiles name no `USER` and need no root. Their last layer opens their files to the service's user.
+      const isBuilt = isBuiltImage(launch.program);
+      // The operator may now change the engine.
+      if (!isBuilt || warn) engine.forgetSecurity();
+      if (!isBuilt) return first;
+      const { reason, remedy } = first.refusal;
+      warn?.(
+        `${reason} So it runs as ${own?.name ?? 'Idunn’s user'}, which suits most apps.\nIf it needs root: ${remedy}`,
+      );
+      return ok(launch.identity);
+    }
+    if (first.value === null || own === undefined) return ok(launch.identity);
     const user = await userOf(image);
     if (!user.ok) return user;
     const [uid, gid] = [first.value.uid + user.value.uid, first.value.gid + user.value.gid];

@@ -56,7 +56,12 @@ export interface ImagePrograms {
     readonly streams: Attached['streams'];
   };
   /** Who the image runs as on this machine. Refuses one that would be the machine's root without that grant. */
-  identity(target: string, launch: LaunchContract, release: Digest): Promise<Outcome<WorkloadIdentity | undefined>>;
+  identity(
+    target: string,
+    launch: LaunchContract,
+    release: Digest,
+    warn?: (text: string) => void,
+  ): Promise<Outcome<WorkloadIdentity | undefined>>;
   /** The image's command and environment, overridden by the request's, and the image's digest. */
   program(request: StartRequest): Promise<Outcome<{ readonly words: LaunchWords; readonly marks: ImageMarks }>>;
 }

@@ -15,7 +15,7 @@ const networkOf = ({ service }: Recipe, { workload, link }: Binding): string =>
   (link && (service?.protocol === undefined || service.socket) ? 'bridge' : usualNetwork(service?.port));
 
 /** The grant names its service, so that a copy of the binding does not carry it to another. */
-const mayBeRoot = ({ target, workload }: Pick<Binding, 'target' | 'workload'>): boolean =>
+export const mayBeRoot = ({ target, workload }: Pick<Binding, 'target' | 'workload'>): boolean =>
   workload.container_root === 'unmapped' && workload.root_allowed_for === target;
 
 export const containerPlanning: ManagerPlanning<ContainerContract> = {
