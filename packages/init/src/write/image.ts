@@ -39,6 +39,12 @@ export interface ImageService {
   readonly partOf?: string | undefined;
 }
 
+const COLD_START = [
+  '# A new version has cold caches, and gets all requests that waited for it. It has this long to answer one more.',
+  '[deadlines]',
+  'route_ms = 60_000',
+].join('\n');
+
 const hostOf = (image: string): string => /^(localhost|[^/]*[.:][^/]*)\//.exec(image)?.[1] ?? 'docker.io';
 
 /** Named after the host, so that an image from another registry never gets the token of the one before. */
@@ -83,7 +89,7 @@ function bindingWith(recipe: string, service: ImageService, place: BindingResour
       user && `user = ${quoted(user)}`,
     ),
     RESTART_IF_HUNG,
-    ...(protocol === 'http' ? [REPLAY, ROLL_BACK] : []),
+    ...(protocol === 'http' ? [REPLAY, ROLL_BACK, COLD_START] : []),
     ...(protocol === null ? [] : ['[endpoint]', ...routeText(place, protocol === 'tcp')]),
   ]);
 }
