@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import type { Backups } from '@idunn/client';
+import { removeTree } from '@idunn/kernel/ownership';
 import { addAttended } from './lib/attended.ts';
 import { makeFleet } from './lib/fleet.ts';
 import { IS_ROOT } from './lib/users.ts';
@@ -77,6 +78,14 @@ route = { protocol = "tcp", listen = { port = ${port(17)} } }
     await idunn(0, 'backup', 'ghostlight', '--list'),
     /with queue.*\n.* replaced .* no .*\n.* manual .* yes /,
   );
+
+  await idunn(0, 'down', 'queue');
+  await removeTree(join(fleet.work, 'queue/server/data'));
+  const { out, err } = await fleet.idunn('up', 'queue');
+  assert.match(out + err, /The state of queue is gone/);
+  await idunn(0, 'restore', 'queue', '--from', snapshot);
+  await idunn(0, 'up', 'queue');
+  assert.equal(await redis('LLEN jobs'), ':1');
 
   assert.match(await idunn(0, 'down', 'ghostlight'), /Still running: queue, search\./);
   const removal = ['remove', 'ghostlight', '--confirm', 'ghostlight'];

@@ -107,3 +107,12 @@ test('only another major version is refused', () => {
   assert.match(why('postgres', '17.10', '18.1')?.remedy ?? '', /idunn add postgres 18 --to ghostlight --replace/);
   assert.notEqual(why('mysql', '8.0.33', '8.4.2'), null);
 });
+
+test('I15: the log of Redis must stay', () => {
+  const essentialOf = (server: string) => valueOf(compile(server)).state?.essential;
+  assert.deepEqual(['redis', 'redis:6', 'postgres'].map(essentialOf), [
+    'server/data/appendonlydir/appendonly.aof.manifest',
+    'server/data/appendonly.aof',
+    undefined,
+  ]);
+});

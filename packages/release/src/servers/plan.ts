@@ -24,7 +24,12 @@ export function checkServerUse({ binding, document }: BindingDocument, { uid }: 
 export function asServerPlan(plan: Plan, { source }: Binding): Plan {
   if (source.server === undefined || plan.health.kind !== 'attended') return plan;
   const probe = { kind: 'command', argv: [{ slot: READY_SLOT }] } as const;
-  return { ...plan, rehearsal: null, health: { ...plan.health, probe } };
+  const { kind, version } = parseServer(source.server) ?? {};
+  // The loss of a database is noticed by its app. Redis would start empty without its log, or from 7 on its list.
+  const log = Number.parseInt(version ?? '', 10) < 7 ? 'appendonly.aof' : 'appendonlydir/appendonly.aof.manifest';
+  const isAlone = kind !== undefined && SERVERS[kind].store === null;
+  const state = plan.state && { ...plan.state, ...(isAlone && { essential: `server/data/${log}` }) };
+  return { ...plan, state, rehearsal: null, health: { ...plan.health, probe } };
 }
 
 /** Refuses another major version while the old one still serves. The start script would refuse it after the stop. */

@@ -33,6 +33,8 @@ export const state = z.object({
   root: z.string(),
   /** The stores in the root. */
   stores: z.array(stateStore),
+  /** A file in a store, relative to the root, that the program never deletes. Without it, the data is gone. */
+  essential: z.exactOptional(z.string()),
   postgres: z.exactOptional(postgresStore),
   /** In MySQL or MariaDB. It has no `pooler` and no `overlap`, and its lease is a file in the state root. */
   mysql: z.exactOptional(postgresStore),

@@ -141,3 +141,17 @@ test('a stop that is recorded after the state was deleted leaves no marker', (t)
   markState(state, 'stopped');
   assert.equal(look().id, null);
 });
+
+test('an essential file that was there is missed, although its store is', (t) => {
+  const { state, uploads, look } = marked(t);
+  const named = { essential: 'uploads/logs/list' };
+  assert.deepEqual(look(named).lacks, []);
+  mkdirSync(join(uploads, 'logs'));
+  writeFileSync(join(uploads, 'logs/list'), 'one');
+  markState({ ...state, ...named }, 'update');
+  for (const _ of [1, 2]) assert.deepEqual(look(named).lacks, []);
+  rmSync(join(uploads, 'logs/list'));
+  assert.deepEqual(look(named).lacks, [`${uploads}/logs/list is missing`]);
+  markState({ ...state, ...named }, 'accept');
+  assert.deepEqual(look(named).lacks, []);
+});

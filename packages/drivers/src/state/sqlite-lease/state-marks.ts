@@ -31,6 +31,10 @@ interface LastLook {
   readonly isSettled: boolean;
 }
 
+/** The essential file is watched like a store, since a directory of files may well become empty. */
+const watchedIn = ({ stores, essential }: StateContract): StateContract['stores'] =>
+  essential === undefined ? stores : [...stores, { id: '', kind: 'files', path: essential }];
+
 /** Inspects state roots. An unchanged one costs one `stat` each for the root, the marker and every store. */
 export class StateLooks {
   readonly #last = new Map<string, LastLook>();
@@ -58,10 +62,11 @@ export class StateLooks {
  * A fingerprint that changes with anything relevant to the result, but not with database writes. `null` if the root is
  * missing.
  */
-function printOf({ root, stores }: StateContract): string | null {
+function printOf(state: StateContract): string | null {
+  const { root } = state;
   const top = statSync(root, { bigint: true, throwIfNoEntry: false });
   if (top?.isDirectory() !== true) return null;
-  const parts = [{ kind: 'marker', path: MARKER_FILE }, ...stores].map(({ kind, path }) => {
+  const parts = [{ kind: 'marker', path: MARKER_FILE }, ...watchedIn(state)].map(({ kind, path }) => {
     const status = statusOf(join(root, path));
     return [
       path,
@@ -81,11 +86,12 @@ interface Survey {
   readonly run: string;
 }
 
-function survey({ root, stores: declared }: StateContract): Survey {
+function survey(state: StateContract): Survey {
+  const { root } = state;
   const top = statSync(root, { bigint: true });
   const [marker, claim] = [readMarker(root), readClaimFile(root)];
   if (claim.kind === 'unknown' && marker === null) throw new Error(claim.because);
-  const local = declared.filter(({ kind }) => !isServerKind(kind));
+  const local = watchedIn(state).filter(({ kind }) => !isServerKind(kind));
   const epoch = claim.kind === 'seen' ? claim.value.highestEpoch : null;
   const run = `${identityOf(top, top)}@${epoch}`;
   const surveyed = { root, status: top, isInUse: marker?.run === run };
