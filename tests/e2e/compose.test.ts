@@ -61,11 +61,12 @@ async function project(t: TestContext, filesOf: (registry: string) => Readonly<R
     await writeFile(join(folder, path), content);
   }
   await fleet.daemon();
-  const done = async (...words: readonly string[]): Promise<void> => {
+  const done = async (...words: readonly string[]): Promise<string> => {
     const { code, out, err } = await fleet.idunn(...words);
     assert.equal(code, 0, `${words.join(' ')}: ${out}${err}`);
     assert.doesNotMatch(out, /old-one|unlikely to work/);
     t.diagnostic(`${words.join(' ')}\n${out}${err}`);
+    return out;
   };
   const init = () => done('init', '--repository', folder, '--port', new URL(fleet.url).port);
   const answer = () =>
@@ -93,6 +94,7 @@ test('a folder of ready images moves in with its files and its database', { skip
   await done('up', 'shop');
   assert.equal(await answer(), 'private\nold row\nold file\ndone\nfound\n');
   await done('backup', 'shop');
+  assert.match(await init(), /shop keeps its stored .*idunn secret set shop/s);
 });
 
 test('a repository with two builds goes live by init, a commit and up', { skip }, async (t) => {

@@ -196,7 +196,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     rule: 'timers',
     because: 'is a program that waits for its removal',
   },
-  { path: `${drivers}/runtime/process/gate/port-relay.ts`, rule: 'write', because: 'removes its own earlier socket' },
+  { path: `${drivers}/runtime/process/gate/port-relay.ts`, rule: 'write', because: 'moves its own socket' },
   {
     path: `${drivers}/runtime/process/gate/port-relay.ts`,
     rule: 'timers',

@@ -4,7 +4,7 @@ import { openContext } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import type { PartDraft } from './drafts.ts';
 
-/** Stores those that have no value yet, so a second run keeps one that was changed since. Names what it could not. */
+/** Stores those that have no value yet, so a second run keeps one that was changed since. Names the others. */
 export async function storeSecrets(
   environment: Environment,
   drafts: readonly PartDraft[],
@@ -22,6 +22,11 @@ export async function storeSecrets(
       .map(([name, value]) => ({ name, value: Buffer.from(value).toString('base64') }));
     const set =
       opened.ok && known.ok && secrets[0] ? await opened.value.client.setSecrets(proposal.target, { secrets }) : known;
+    const kept = values.map(([name]) => name).filter((name) => stored.includes(name));
+    if (kept.length > 0) {
+      const what = `${proposal.target} keeps its stored ${kept.join(', ')}, also if your files now have other values`;
+      doubts.push({ what, remedy: `To change one, run idunn secret set ${proposal.target} ${kept[0]}` });
+    }
     if (set.ok) continue;
     const names = secrets.map(({ name }) => name).join(', ');
     const what = `${proposal.target} lacks the secrets ${names}: ${set.refusal.reason}`;

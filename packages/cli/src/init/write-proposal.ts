@@ -60,7 +60,8 @@ export async function writeProposal(
     const created = createsUsers ? await createUsers(environment, fleet.directory, draft.proposal.target) : written;
     if (!created.ok) return created;
   }
-  const unstored = written.value ? await storeSecrets(environment, drafts, fleet.directory) : [];
+  const ofSecrets = written.value ? await storeSecrets(environment, drafts, fleet.directory) : [];
+  const lacksSecrets = ofSecrets.some(({ isBlocking }) => isBlocking);
   const checks = [];
   for (const draft of drafts) checks.push(await checkDraft(draft, place, written.value));
   const { start = null, lacksAuthority } = checks[0] ?? {};
@@ -81,7 +82,7 @@ export async function writeProposal(
     ...(differences.length > 0 && { differences }),
     ...(unchanged.length > 0 && { unchanged }),
     doubts: [
-      ...unstored,
+      ...ofSecrets,
       ...drafts.flatMap((one) => one.doubts),
       ...proposal.doubts.map(({ about: _about, ...shown }) => shown),
       ...lacking,
@@ -95,7 +96,7 @@ export async function writeProposal(
     state: paths.length === 0 ? null : fleet.stateRoot,
     ...(paths.length > 0 && { stores: paths }),
     ...(environment.caller && { onServer: true }),
-    ...(await nextCommands(environment, place, changed, drafts, unstored.length > 0, servers)),
+    ...(await nextCommands(environment, place, changed, drafts, lacksSecrets, servers)),
   };
   return answered(withoutPrivate(report, drafts));
 }

@@ -3,7 +3,7 @@ import { mkdtempDisposable, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ok } from '@idunn/kernel';
+import { ok, refusal, refused } from '@idunn/kernel';
 import { parseBinding } from '../binding/parse.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import { parseImageName } from '../package/reference.ts';
@@ -143,6 +143,14 @@ test('the digest that serves gives the same source again, without the registry o
   assert.deepEqual((await registry.planned(textOf(STATE + ROUTE, 'other:1'), NEW, facts)).facts, facts);
   assert.deepEqual((await registry.planned(textOf(STATE + ROUTE, 'acme/wiki'), undefined, facts)).facts, facts);
   assert.deepEqual(registry.asked, ['latest']);
+});
+
+test('without the registry, the remedy names the image that ran last', async () => {
+  const { planned } = registryWith({ Cmd: ['wiki'], ...exposing(80) });
+  const served = (await planned(textOf(ROUTE))).facts;
+  const port = { open: () => Promise.resolve(refused(refusal('registry-unreachable', 'No answer.'))) } as never;
+  const { remedy } = refusalOf(await resolveImage(port, { binding: binding(textOf(ROUTE)).binding, served }, signal));
+  assert.match(remedy, /idunn up wiki --ref b{12}$/);
 });
 
 test('a ref is a digest of the binding’s repository, unless the binding pins one', async () => {

@@ -80,7 +80,11 @@ export async function findImage(
   if (isTag) {
     const opened = await port.open(binding, repository, signal);
     const digest = opened.ok ? await opened.value.digestOf(tag ?? '') : opened;
-    return digest.ok ? found(digest.value) : digest;
+    if (digest.ok) return found(digest.value);
+    if (digest.refusal.code !== 'registry-unreachable' || served?.origin !== IMAGE_ORIGIN) return digest;
+    const last = `idunn up ${target} --ref ${served.commit.slice(0, 12)}`;
+    const remedy = `Repeat the command when the registry answers. The image that ran last needs none: ${last}`;
+    return refused(refusal(digest.refusal.code, digest.refusal.reason, { remedy }));
   }
   const serving = asked === undefined ? null : servedAs(asked);
   if (serving !== null) return ok(serving);

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { relayLoopback } from '../database-relay/pipe.ts';
@@ -79,8 +79,12 @@ async function carry(host: string): Promise<void> {
     });
     outside.pipe(inside).pipe(outside);
   });
-  rmSync(socket, { force: true });
-  await once(server.listen({ path: socket, backlog: BACKLOG }), 'listening');
+  // Between bind and listen the kernel refuses connections, which a probe takes for the death of this relay.
+  const unready = `${socket.slice(0, -1)}~`;
+  rmSync(unready, { force: true });
+  await once(server.listen({ path: unready, backlog: BACKLOG }), 'listening');
+  renameSync(unready, socket);
   await refused;
+  rmSync(socket, { force: true });
   server.close();
 }
