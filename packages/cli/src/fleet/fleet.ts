@@ -1,4 +1,4 @@
-import { type FleetEnding, fleetIdIn, OBSERVER, type Status } from '@idunn/client';
+import { type FleetEnding, fleetIdIn, OBSERVER, type Status, type TargetStatus } from '@idunn/client';
 import { applyChanges, removeUnit, unitState } from '@idunn/install/setup';
 import { installedUnit, isRunning, removeFleetFiles } from '@idunn/install/system';
 import { runBatch } from '../batches/batch.ts';
@@ -70,13 +70,8 @@ async function fleetDown(context: Context, status: Status, options: EndFleetOpti
     const instead = `idunn drain ${machine} beforehand would have moved them`;
     environment.err.write(`No other machine of the region starts ${own.join(', ')} once down; ${instead}.\n`);
   }
-  const code = await endTargets(
-    context,
-    status,
-    'down',
-    running.map(({ target }) => target),
-    options,
-  );
+  await cancelDeployments(context, status, 'down');
+  const code = await endTargets(context, 'down', running, options);
   if (code !== EXIT.done) return code;
   const ended = await stopPrograms(context, false, options);
   if (typeof ended === 'number') return ended;
@@ -96,19 +91,37 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
       remedy: `Run idunn drain ${machine}, or remove its services, and then idunn region leave.`,
     });
   }
-  const targets = status.targets.map(({ target }) => target).filter((target) => target !== OBSERVER);
+  const targets = status.targets.filter(({ target }) => target !== OBSERVER);
   const databases: string[][] = [];
   const kept: Leftover[] = [{ what: 'fleet-files', path: located.directory }];
-  for (const target of targets) {
+  const preview = async ({ target }: TargetStatus) => {
     const removal = await client.removal(target, { deleteState: false });
-    if (!removal.ok) return refuse(environment, json, removal.refusal);
+    if (!removal.ok) return removal.refusal;
     databases.push(...keptOnServer(removal.value));
     kept.push(...removal.value.leaves.filter(({ what }) => OUTLASTING.has(what)));
+    return null;
+  };
+  // A server that holds a database can be previewed and removed only after the service that owns it.
+  const servers: TargetStatus[] = [];
+  for (const one of targets) {
+    const why = await preview(one);
+    if (why?.code === 'provider-in-use') servers.push(one);
+    else if (why !== null) return refuse(environment, json, why);
   }
-  const details = [`Targets: ${targets.join(', ') || 'none'}`, ...renderLeftovers('It leaves:', kept, databases)];
+  const names = targets.map(({ target }) => target).join(', ');
+  const details = [`Targets: ${names || 'none'}`, ...renderLeftovers('It leaves:', kept, databases)];
   const unconfirmed = await confirmRemoval(context, status.fleet, details, options);
   if (unconfirmed !== null) return unconfirmed;
-  const code = await endTargets(context, status, 'remove', targets, options);
+  await cancelDeployments(context, status, 'remove');
+  const others = targets.filter((one) => !servers.includes(one));
+  // Optional dependencies give no order, and may form a cycle. Their credentials are in use until the users are down.
+  const isTangled = others.some(({ dependencies = [] }) => dependencies.some(({ kind }) => kind === 'optional'));
+  const running = others.filter(({ admitted }) => isTangled && admitted);
+  let code = await endTargets(context, 'down', running, options);
+  if (code === EXIT.done) code = await endTargets(context, 'remove', others, options);
+  if (code !== EXIT.done) return code;
+  for (const one of servers) await preview(one);
+  code = await endTargets(context, 'remove', servers, options);
   if (code !== EXIT.done) return code;
   const ended = await stopPrograms(context, true, options);
   if (typeof ended === 'number') return ended;
@@ -128,20 +141,22 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   return EXIT.done;
 }
 
-async function endTargets(
-  context: Context,
-  { batches = [] }: Status,
-  kind: 'down' | 'remove',
-  names: readonly string[],
-  options: EndFleetOptions,
-): Promise<number> {
-  // Cancel these batches, because they would start targets again, now or under the next daemon.
+/** These batches would start targets again, now or under the next daemon. */
+async function cancelDeployments(context: Context, { batches = [] }: Status, kind: 'down' | 'remove'): Promise<void> {
   for (const { id, title } of batches.filter(({ targets }) => targets.some((one) => one.kind === 'up'))) {
     const cancelled = await context.client.cancelBatch(id, `fleet ${kind}`);
     if (cancelled.ok) printLines(context.environment.err, [`Cancelled ${id}: ${title}.`]);
   }
-  if (names.length === 0) return EXIT.done;
-  const targets = names.map((target) => ({ target, ref: null }));
+}
+
+async function endTargets(
+  context: Context,
+  kind: 'down' | 'remove',
+  ending: readonly TargetStatus[],
+  options: EndFleetOptions,
+): Promise<number> {
+  if (ending.length === 0) return EXIT.done;
+  const targets = ending.map(({ target }) => ({ target, ref: null }));
   return runBatch(context, { kind, title: `fleet ${kind}`, targets }, options);
 }
 
