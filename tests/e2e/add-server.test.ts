@@ -23,8 +23,16 @@ test('idunn add starts a server that keeps its data, and no other major version'
   const add = async () => JSON.parse(await said(0, 'add', 'mariadb', '--to', 'ghostlight', '--json'));
   const sql = (text: string) => said(0, 'exec', server, '--', 'mariadb', '-u', 'idunn', '-N', '-e', text, 'idunn');
 
+  const refusal = async (...words: readonly string[]) => {
+    const { code, out, err } = await fleet.idunn('add', 'mariadb', '--to', 'ghostlight', ...words);
+    assert.notEqual(code, 0);
+    return out + err;
+  };
+
+  assert.match(await refusal('99'), /Leave the version out\.$/m);
   assert.partialDeepStrictEqual(await add(), { server, variables: ['DATABASE_URL'] });
   assert.deepEqual((await add()).written, []);
+  assert.match(await refusal('--replace'), /would keep its data/);
   await sql('CREATE TABLE kept AS SELECT 42');
   const password = (await said(0, 'exec', server, '--', 'printenv', 'PASSWORD')).trim();
   assert.ok(password !== '' && !execFileSync('ps', ['-eww', '-o', 'args'], { encoding: 'utf8' }).includes(password));

@@ -32,7 +32,7 @@ export { freePort, isFreePort, readMachine, stateRootOf } from './read-machine.t
 export { readSources } from './read-sources.ts';
 export { type AdditionOrder, addition, chooseServer } from './servers/addition.ts';
 export { type ServersToAdd, serversToAdd } from './servers/to-add.ts';
-export { firstPortOf } from './servers/write.ts';
+export { firstPortOf, serverBinding } from './servers/write.ts';
 export type { TrialFinding } from './trial/model.ts';
 export { patchedBinding, patchedRecipe, withoutAsked, withoutGuessMarks } from './trial/patch.ts';
 export { runTrial, type StartOnce, type TrialResult } from './trial/trial.ts';

@@ -1,6 +1,7 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { type AdditionOrder, addition, chooseServer, firstPortOf, freePort, RECIPE } from '@idunn/init';
+import { type AdditionOrder, addition, chooseServer, firstPortOf, freePort, RECIPE, serverBinding } from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
 import { shellQuoted } from '@idunn/install/shell';
 import { exists, makeOwnDirectory, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
@@ -49,17 +50,18 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const { order, tree, targets } = read.value;
   const chosen = chooseServer(order);
   if (!chosen.ok) return chosen;
-  const { target, link, text, moved } = chosen.value;
+  const { target, text, moved, unused } = chosen.value;
   const obstacle = (moved && (await whyNotMoved(client, targets, moved))) ?? (await whyNotInstalled(named));
   if (obstacle) return obstacle;
   const place = (name: string) => placeInFleet(environment, { fleet: located.directory, port: 0 }, name);
   const [own, theirs] = [await place(target), await place(app)];
   if (!own.ok) return own;
   if (!theirs.ok) return theirs;
-  const port = options.port ?? (await freePort(join(located.directory, 'bindings'), firstPortOf(named)));
+  const port = await freePort(join(located.directory, 'bindings'), firstPortOf(named));
   const [user] = environment.root ? await chooseUsers(located.directory, target, false) : [];
   const { stateRoot } = own.value;
-  const files = addition(order, { ...named, app, target, link, stateRoot, port, user }, theirs.value.stateRoot);
+  const usual = { ...chosen.value, kind: named.kind, app, stateRoot, port, user };
+  const files = addition(order, { ...usual, ...named, port: options.port ?? port }, theirs.value.stateRoot);
   if (!files.ok) return files;
   const { server, binding, recipe, variables, isNewDatabase } = files.value;
 
@@ -81,10 +83,12 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   if (exit === EXIT.going) return answered(exit);
   if (exit !== EXIT.done) {
     const before = order.bindings.get(target);
-    // A version that cannot start must not stay in the binding.
-    if (before !== undefined && before !== text) await replaceFile(fileOf(target), before, false);
-    const back = before === undefined ? `idunn remove ${target}` : `idunn up ${target}`;
-    const way = `Run the command again, or go back with ${back}.`;
+    const isNew = before === undefined || unused !== undefined;
+    // A version or port that cannot start must not stay in the binding, unless the only files are of that version.
+    if (before !== (text ?? server) && (!isNew || order.isUnused(target, unused ?? stateRoot)))
+      await replaceFile(fileOf(target), before ?? serverBinding(usual).text, false);
+    const back = isNew ? `idunn remove ${target}, and delete ${fileOf(target)}` : `idunn up ${target}`;
+    const way = `Correct that, and run the command again. To go back, run ${back}.`;
     const why = { code: 'provider-missing', reason: `${target} did not start, so ${app} is as it was`, remedy: way };
     refuse(environment, json, why);
     return answered(exit);
@@ -150,13 +154,22 @@ async function readOrder(context: Context, app: string, named: NamedServer, opti
     variables: options.variable ?? [],
     replace: options.replace === true,
     running: targets.flatMap((one) => (one.admitted ? one.target : [])),
+    port: options.port,
+    // A removed server has no record, and still has its files.
+    isUnused: (server, root) =>
+      !targets.some(({ target, admitted, down }) => target === server && (admitted ?? down?.revision)) &&
+      !existsSync(join(root, 'server/data')),
   };
   return answered({ order, tree, targets });
 }
 
 async function whyNotInstalled({ kind, version }: NamedServer): Promise<Answer<never> | null> {
   const { title, packaged } = SERVERS[kind];
-  if (packaged === null || (version === undefined && (await exists(packaged.path)))) return null;
+  if (packaged === null) return null;
+  const ways = [
+    ...(version ? ['Leave the version out.'] : []),
+    ...((await exists(packaged.path)) ? [] : [packaged.remedy]),
+  ];
   const reason = `${title} comes from the machine’s package, in its version, as ${packaged.path}`;
-  return declined('host-program-missing', reason, `${version ? 'Leave the version out. ' : ''}${packaged.remedy}`);
+  return ways.length === 0 ? null : declined('host-program-missing', reason, ways.join(' '));
 }

@@ -24,7 +24,7 @@ export function addCommand(idunn: Command, environment: Environment, finish: Fin
     .option('--to <service>', `the service that uses it ${OR_HERE}`, targetName)
     .option('--variable <name>', 'also set this variable; its ending, such as _HOST, says to what', collect)
     .option('--port <port>', 'a new server’s port on loopback (default: a free one)', portNumber)
-    .option('--replace', 'use a new, empty server in place of the one that the service has')
+    .option('--replace', 'leave a hosted server, or another major version, for an empty one')
     .addOption(reason)
     .addOption(plain)
     .addOption(verbose)

@@ -31,14 +31,15 @@ function add(more: Partial<AdditionOrder>) {
     variables: [],
     replace: false,
     running: [],
+    isUnused: () => false,
     bindings: new Map([['shop', BINDING]]),
     tree: { recipe: RECIPE, facts: factsOf({}) },
     ...more,
   };
   const chosen = chooseServer(order);
   if (!chosen.ok) throw new Error(`${chosen.refusal.reason} ${chosen.refusal.remedy}`);
-  const { target, link, text, moved } = chosen.value;
-  const files = addition(order, { ...order, target, link, stateRoot: `/srv/${target}`, port: 7_000 }, '/srv/shop');
+  const { target, text, moved } = chosen.value;
+  const files = addition(order, { ...order, ...chosen.value, stateRoot: `/srv/${target}`, port: 7_000 }, '/srv/shop');
   if (!files.ok) throw new Error(files.refusal.reason);
   const { binding, recipe, server } = files.value;
   const bindings = new Map([...order.bindings, ['shop', binding], [target, text ?? server]]);
@@ -89,6 +90,26 @@ test('a minor version changes the server, and a major one needs another director
   assert.deepEqual(add(move).moved?.owners, ['shop', 'blog']);
   const { bindings } = add({ ...again, version: '18', replace: true }).again;
   assert.match(bindings.get('shop-postgres') ?? '', /"postgres:18"[^]*root = "\/srv\/shop-postgres-18"/);
+});
+
+test('a server that has never run takes any version and port, in its own directory', () => {
+  const { again } = add({ version: '99' });
+  const { bindings } = add({ ...again, version: '8.8', port: 7_001, isUnused: () => true }).again;
+  assert.partialDeepStrictEqual(parse(bindings.get('shop-redis') ?? ''), {
+    source: { server: 'redis:8.8' },
+    state: { root: '/srv/shop-redis' },
+    route: { listen: { host: '127.0.0.1', port: 7_001 } },
+  });
+});
+
+test('--port and --replace are refused where they would do nothing', () => {
+  const { again } = add({});
+  assert.deepEqual(add({ ...again, port: 7_000 }).again, again);
+  assert.throws(() => add({ ...again, port: 7_001 }), /keeps its port 7000/);
+  assert.throws(() => add({ ...again, port: 7_001, version: '7', replace: true }), /keeps its port 7000/);
+  assert.throws(() => add({ ...again, replace: true }), /would keep its data/);
+  assert.throws(() => add({ ...again, replace: true, version: '8.8' }), /would keep its data/);
+  assert.deepEqual(add({ ...again, replace: true, isUnused: () => true }).again, again);
 });
 
 test('a server is proposed for a driver together with a variable', () => {

@@ -23,6 +23,10 @@ export interface AdditionOrder extends NamedServer {
   readonly replace: boolean;
   /** The fleet's services that run now. */
   readonly running: readonly string[];
+  /** The port that was asked for. */
+  readonly port?: number | undefined;
+  /** Whether a server has neither served nor made files in this state root. */
+  readonly isUnused: (target: string, root: string) => boolean;
 }
 
 export interface ChosenServer {
@@ -30,6 +34,8 @@ export interface ChosenServer {
   readonly link: string;
   /** Its binding, in the version that was asked for. `null` for a new server. */
   readonly text: string | null;
+  /** The state root of a server that has a binding, and has never run. */
+  readonly unused?: string;
   /** Another major version starts in an empty directory. `owners` have a store in the old one. */
   readonly moved?: { readonly from: string; readonly to: string; readonly owners: readonly string[] };
 }
@@ -41,7 +47,7 @@ export const isElsewhere = (binding: string): boolean =>
 
 /** The server that the app links to already, or the name of a new one. Throws for a binding that is no TOML. */
 export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
-  const { app, kind, version, bindings, replace, running } = order;
+  const { app, kind, version, bindings, replace, running, port } = order;
   const binding = bindings.get(app);
   if (binding === undefined) return declined('target-unknown', `no binding has ${app}`, 'Run idunn init first.');
   if (
@@ -61,8 +67,20 @@ export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
   if (text !== null && (own !== kind || (!linked && at(text, 'part_of') !== app))) {
     return declined('init-exists', `${target} is another service already`, `Rename it, or run idunn remove ${target}.`);
   }
-  if (text === null || version === undefined || old === null) return answered({ target, link, text });
-  const changed = withKey(sectionsOf(text), 'source', 'server', `${kind}:${version}`, '');
+  if (text === null) return answered({ target, link, text });
+  const [root, listen] = [String(at(text, 'state', 'root')), Object(at(text, 'route', 'listen'))];
+  let changed = sectionsOf(text);
+  if (version !== undefined) changed = withKey(changed, 'source', 'server', `${kind}:${version}`, '');
+  const isOtherPort = port !== undefined && port !== listen.port;
+  if (order.isUnused(target, root)) {
+    if (isOtherPort) changed = withKey(changed, 'route', 'listen', { ...listen, port }, '');
+    return answered({ target, link, text: textOfSections(changed), unused: root });
+  }
+  if (isOtherPort) {
+    const reason = `${target} keeps its port ${listen.port}, at which its clients and restores look for it`;
+    return declined('init-exists', reason, 'Leave out --port, which is for a server that has never run.');
+  }
+  if (version === undefined || old === null) return answered({ target, link, text });
   const [from, wanted] = [majorOfServer(kind, old), majorOfServer(kind, version)];
   // For MySQL, "8" is any of its major versions. Planning then compares the installed ones.
   const isSame = `${from}.`.startsWith(`${wanted}.`) || wanted.startsWith(`${from}.`);
@@ -79,7 +97,6 @@ export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
     return declined(code, `${user} still runs on ${target}`, `Run idunn down ${user}, and this command again.`);
   }
   // Its name, port and password stay, because a restore uses the login that the app's last plan had.
-  const root = String(at(text, 'state', 'root'));
   const moved = { from: root, to: `${root.replace(new RegExp(`-${from}$`), '')}-${wanted}`, owners };
   return answered({ target, link, text: textOfSections(withKey(changed, 'state', 'root', moved.to, '')), moved });
 }
@@ -99,7 +116,11 @@ export interface Addition {
 }
 
 /** The files with the server in them. Refused if the app would lose sight of data. Throws if an edit fails. */
-export function addition(order: AdditionOrder, wanted: WantedServer, stateRoot: string): Answer<Addition> {
+export function addition(
+  order: AdditionOrder,
+  wanted: WantedServer & ChosenServer,
+  stateRoot: string,
+): Answer<Addition> {
   const { app, kind, tree, replace } = order;
   const [before = '', server, link = kind] = [order.bindings.get(app), serverBinding(wanted), wanted.link];
   const { store, target, text } = server;
@@ -122,6 +143,10 @@ export function addition(order: AdditionOrder, wanted: WantedServer, stateRoot: 
   if (taken.length > 0 && !replace) {
     const remedy = 'To use a new, empty server in its place, add --replace. Back up first: no data moves by itself.';
     return declined('init-exists', `${app} has a server already, in ${taken.join(' and ')}`, remedy);
+  }
+  if (replace && taken.length === 0 && wanted.text !== null && !wanted.unused && !wanted.moved) {
+    const reason = `${target} would keep its data, because --replace empties a server only for another major version`;
+    return declined('init-exists', reason, 'Leave out --replace.');
   }
   const names = Object.keys(added);
   const edited = recipe === undefined || store === null ? recipe : withServerStore(recipe, server, names, id);

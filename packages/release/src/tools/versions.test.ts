@@ -20,4 +20,5 @@ test('a version is the newest that fits, else the nearest of its release line, e
   assert.match(chosen('python', '3.11'), /python = "3\.12\.2", the nearest.*Dockerfile/);
   assert.match(chosen('python', '3.14'), /the nearest/);
   assert.match(chosen('node', '98'), /node = "22\.17\.1"/);
+  assert.equal(chosen('redis', '99'), 'Take the nearest: idunn add redis 22.17.1');
 });

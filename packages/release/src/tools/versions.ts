@@ -1,4 +1,4 @@
-import { compareToolVersions, type Outcome, ok, refusal, refused, type ToolName } from '@idunn/kernel';
+import { compareToolVersions, type Outcome, ok, refusal, refused, SERVERS, type ToolName } from '@idunn/kernel';
 
 /** These change incompatibly with their second number, the others with their first. */
 const BY_MINOR: readonly ToolName[] = ['python', 'ruby', 'go', 'mysql'];
@@ -21,6 +21,8 @@ export function chooseVersion(name: ToolName, asked: string, offered: readonly s
   if (found !== undefined) return ok(found);
   const other = nearest(all);
   const change = other === undefined ? '' : `Write ${name} = "${other}", the nearest, under [tools] of the recipe. `;
-  const remedy = `${change}A Dockerfile can bring any version: idunn init --builder dockerfile --overwrite.`;
+  const forTool = `${change}A Dockerfile can bring any version: idunn init --builder dockerfile --overwrite.`;
+  const forServer = other ? `Take the nearest: idunn add ${name} ${other}` : 'Use a hosted server, or an image.';
+  const remedy = name in SERVERS ? forServer : forTool;
   return refused(refusal('host-program-missing', `${name} ${asked} cannot be had for this machine.`, { remedy }));
 }
