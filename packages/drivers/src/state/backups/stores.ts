@@ -1,3 +1,4 @@
+import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
 import type { Plan, ServerKind, StateContract, StateStore } from '@idunn/release';
 import { serverStoreOf } from '@idunn/release/traits';
@@ -9,6 +10,12 @@ export function stateOf({ state, target }: Plan): StateContract {
 
 /** The name of a server's dump in a backup. No store may have such a name. */
 export const dumpNameOf = (kind: ServerKind): string => `${OWN_FILES}${kind}.dump`;
+
+/** Not `nothing-to-back-up`, which a schedule passes over: the database may also have been lost. */
+export function noDatabase(target: string): Outcome<never> {
+  const remedy = `If ${target} has never run, there is nothing to back up yet. Otherwise see idunn status ${target}.`;
+  return refused(refusal('backup-failed', `${target} has no database on its server.`, { remedy }));
+}
 
 /** The stores of a backup. The dump is listed as one, so that an Idunn that cannot load it refuses the backup. */
 export function backedUpStores(state: StateContract): StateStore[] {

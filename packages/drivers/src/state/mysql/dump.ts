@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import { runProgram } from '@idunn/kernel/postgres';
-import { dumpNameOf } from '../backups/stores.ts';
+import { dumpNameOf, noDatabase } from '../backups/stores.ts';
 import { whyNoRoomForDump } from '../server/room.ts';
 import { bytesOf, type TableSize } from '../server/selection.ts';
 import type { SnapshotOrder, StoreSnapshot } from '../store/port.ts';
@@ -43,10 +43,12 @@ export async function runDump(
 /** Dumps the state's database as it was at one moment, and counts the rows of that dump. */
 export async function dumpDatabase(
   db: MysqlDatabase,
-  { work }: SnapshotOrder,
+  { work, about }: SnapshotOrder,
   path: string | undefined,
   signal: AbortSignal,
 ): Promise<Outcome<StoreSnapshot>> {
+  const found = await db.session.query('SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ?', [db.name]);
+  if (found.length === 0) return noDatabase(about.target);
   const version = await versionOf(db.session);
   const program = version.ok ? await findMysqlProgram('dump', version.value, path) : version;
   if (!program.ok) return program;

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { dumpNameOf } from '../backups/stores.ts';
+import { dumpNameOf, noDatabase } from '../backups/stores.ts';
 import { whyNoRoomForDump } from '../server/room.ts';
 import type { SnapshotOrder, StoreSnapshot } from '../store/port.ts';
-import { identifier, inSession } from './connection.ts';
+import { hasSqlState, identifier, inSession } from './connection.ts';
 import { countedDump } from './count-rows.ts';
 import { dumpDatabase } from './dump.ts';
 import { databaseOf } from './names.ts';
@@ -12,6 +12,7 @@ import { findPrograms, majorOf } from './programs.ts';
 
 /** How long a dump waits for a table that another session has locked against reading. */
 const LOCK_WAIT_MS = 60_000;
+const NO_DATABASE = '3D000';
 /** Close to the size of an uncompressed dump, which holds no indexes. */
 const TABLE_BYTES = `SET search_path = pg_catalog; SET lock_timeout = ${LOCK_WAIT_MS};
   SELECT sum(pg_table_size(oid))::float8 AS bytes FROM pg_class WHERE relkind = 'r'`;
@@ -36,11 +37,13 @@ export async function dumpState(
   const [directory, isPaused] = [join(work, 'dump'), !['manual', 'scheduled'].includes(about.kind)];
   const url = await servers.adminUrl(state, databaseOf(state));
   if (!url.ok) return url;
-  const { major, bytes, hidden } = await inSession(url.value, async (session) => ({
+  const found = await inSession(url.value, async (session) => ({
     major: await majorOf(session),
     bytes: (await session.query<{ bytes: number }>(TABLE_BYTES))[0]?.bytes ?? 0,
     hidden: await whyRowsHidden(session),
-  }));
+  })).catch((error: unknown) => (hasSqlState(error, NO_DATABASE) ? null : Promise.reject(error)));
+  if (found === null) return noDatabase(about.target);
+  const { major, bytes, hidden } = found;
   if (hidden !== null) return refused(hidden);
   const programs = await findPrograms(major, 'client');
   if (!programs.ok) return programs;
