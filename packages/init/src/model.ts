@@ -153,6 +153,8 @@ export interface ProposedWiring {
   readonly checksItself?: boolean;
   /** The name of its recipe, beside the app's. */
   readonly recipe?: string;
+  /** The machine's port at which it was reached so far. */
+  readonly published?: number | undefined;
   /** `null`: it has no port. */
   readonly route?: 'http' | 'tcp' | null;
   readonly servers?: readonly ProposedServer['wanted'][];

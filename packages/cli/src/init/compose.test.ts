@@ -9,7 +9,7 @@ const COMPOSE = `services:
   db: { image: "postgres:16" }
   wiki:
     image: acme/wiki:\${EDITION}
-    ports: ["8080:80"]
+    ports: ["81:80"]
     env_file: [.env, link.env, ../outside.env]
     environment: [DATABASE_URL=postgres://a:hush@db/wiki]
   search: { image: acme/search, expose: [7700] }
@@ -29,6 +29,7 @@ test('a folder with only a compose file is translated, and nothing outside it is
 
   const printed = await init('--print');
   assert.match(printed.out, /unlikely to work[^]*link\.env is missing[^]*outside\.env is missing[^]*Guessed/);
+  assert.match(printed.out, /served at 127.0.0.1:\d+, and no longer on port 81/);
   assert.doesNotMatch(printed.out, /hush|OUTSIDE/);
   assert.deepEqual(await readdir(fleet), ['fleet.toml']);
 

@@ -58,6 +58,14 @@ export const loopbackDoubt = (port: number): Doubt => ({
   remedy: 'For visitors, repeat init with --domain NAME --overwrite.',
 });
 
+/** Lower ports need a privilege. */
+export const FIRST_OPEN_PORT = 1_024;
+
+export const movedDoubt = (published: number, port: number): Doubt => ({
+  what: `it is served at 127.0.0.1:${port}, and no longer on port ${published}`,
+  remedy: 'Correct the variables that hold its address, or repeat init with --port or --domain, and --overwrite.',
+});
+
 /** What a certificate needs besides the binding. Only a person can agree to an authority's terms. */
 export function domainDoubts(domains: readonly string[], lacksAuthority: boolean, fleet: string): readonly Doubt[] {
   if (domains.length === 0) return [];

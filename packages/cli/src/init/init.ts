@@ -2,6 +2,7 @@ import { type Answer, answered, declined } from '@idunn/client';
 import {
   type AnyProposal,
   type Facts,
+  freePort,
   NO_START,
   propose,
   proposeAny,
@@ -26,7 +27,7 @@ import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { setUpFleet } from '../setup/target-users.ts';
 import { clusterChoicesIn, decidedIn, targetIn, textAt } from './again.ts';
-import { checkNamesFree, loopbackDoubt, withAuthority } from './domains.ts';
+import { checkNamesFree, FIRST_OPEN_PORT, loopbackDoubt, movedDoubt, withAuthority } from './domains.ts';
 import { bindingFileOf } from './drafts.ts';
 import { storesWithData } from './proposed.ts';
 import { type InitReport, renderInit } from './render.ts';
@@ -124,9 +125,12 @@ async function initialise(
   const kept = given.state === undefined ? await storesWithData(tree.recipe, stateRoot) : [];
   const proposal = withKeptStores(isElsewhere ? proposed.value : withTools(proposed.value, facts), kept);
   const { domain: domains = [] } = options;
+  const published = wiring?.published ?? 0;
+  const bindings = known.ok && published >= FIRST_OPEN_PORT && join(known.value.directory, 'bindings');
+  const isKept = bindings && (await freePort(bindings, published)) === published;
   const fleet = await placeInFleet(
     environment,
-    domains.length === 0 ? options : { port: 443, ...options },
+    domains.length === 0 ? { ...(isKept && { port: published }), ...options } : { port: 443, ...options },
     proposal.target,
   );
   if (!fleet.ok) return fleet;
@@ -141,6 +145,8 @@ async function initialise(
   const place = { ...tree, facts: { ...facts, commit }, fleet: placed, createsUsers, again, flags } as const;
   const isUnreachable = environment.caller !== undefined && domains.length === 0 && options.host === undefined;
   const doubts = [...proposal.doubts, ...(isUnreachable ? [loopbackDoubt(placed.port)] : [])];
+  if (published > 0 && published !== placed.port && domains.length === 0 && options.port === undefined)
+    doubts.push(movedDoubt(published, placed.port));
   return writeProposal(environment, { ...proposal, doubts }, place, options.print === true);
 }
 

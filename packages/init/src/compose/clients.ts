@@ -77,7 +77,8 @@ export function clientsOf(
     for (const member of store === null || candidates.length === 0 || own?.isLaptop ? [] : near) {
       if (!member.isContainer || candidates.some((one) => one.member === member)) continue;
       const login = loginAt(server.service, server.kind, { environment: new Map(), isContainer: true }, false);
-      const hasFiles = member.dockerfile !== undefined || member.service.mounts.some(({ type }) => type === 'bind');
+      const isBound = member.service.mounts.some(({ type }) => type === 'bind');
+      const hasFiles = member.port === undefined && (member.dockerfile !== undefined || isBound);
       clients.push({ member, server, login, isAdmitted: false, doubts: [], hasFiles });
     }
   }
@@ -88,7 +89,7 @@ function keepsDataElsewhere(store: string, isCalled: boolean, { postgres }: Wish
   if (store === 'postgres' && postgres === false) return true;
   if (own === null || own.proposal.postgres !== undefined) return own !== null && store !== 'postgres';
   const hasSqlite = own.proposal.stores.some(({ kind }) => kind === 'sqlite');
-  return (own.isLaptop || !isCalled) && (store === 'postgres' || hasSqlite);
+  return !isCalled && (store === 'postgres' || hasSqlite);
 }
 
 /** Who can use a server now, where that differs from what the file allowed. */

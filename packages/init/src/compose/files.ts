@@ -3,10 +3,15 @@ import { posix } from 'node:path';
 import { decodeText } from '@idunn/kernel';
 import { COMPOSE_FILES } from '../declared/files.ts';
 import type { Facts, SourceText } from '../facts.ts';
+import { envFileOf, valueOf } from './interpolate.ts';
 import { type ComposeProject, type ComposeReader, type ComposeText, loadCompose } from './load.ts';
 
 /** In the order in which Compose looks for them. */
 const USUAL_COMPOSE_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
+const FOR_A_SERVER = /(?:^|[/.-])(?:prod|production|deploy)\.ya?ml$/;
+const SERVER_FOLDER = /(?:^|\/)\.?(?:prod|production|deploy(?:ments?)?|docker)\/[^/]*$/;
+/** The files of variables that programs and their builds load by themselves. */
+const ENV_FILES = ['.env', '.env.local', '.env.production', '.env.production.local'];
 const READ = { files: 200, fileBytes: 256 * 1024 };
 
 /** What the operator's own `init` asks for. Without it, nothing is read that Git does not track. */
@@ -25,26 +30,37 @@ export const composeReader =
     return tracked ? { ...tracked, isTracked: true } : compose?.texts.find((one) => one.path === path);
   };
 
-/** The first file of each project that may describe the app. */
+/** The first file of each project that may describe the app. Beside Compose's default file, only a server's counts. */
 export function composeEntries(facts: Pick<Facts, 'texts' | 'compose'>): readonly SourceText[] {
   const [read, [chosen] = []] = [composeReader(facts), facts.compose?.chosen];
   if (chosen !== undefined) return [read(chosen) ?? { path: chosen, text: '' }];
-  const untracked = USUAL_COMPOSE_FILES.flatMap((path) => read(path) ?? []).filter(({ isTracked }) => !isTracked);
-  return [...facts.texts.filter(({ path }) => COMPOSE_FILES.test(path)), ...untracked.slice(0, 1)];
+  const defaultIn = (folder: string) => USUAL_COMPOSE_FILES.flatMap((name) => read(posix.join(folder, name)) ?? [])[0];
+  const top = defaultIn('.');
+  const counts = (path: string): boolean =>
+    (FOR_A_SERVER.test(path) || (defaultIn(posix.dirname(path))?.path ?? path) === path) &&
+    (top === undefined || (path.includes('/') ? SERVER_FOLDER.test(path) : path !== top.path));
+  return [...(top ? [top] : []), ...facts.texts.filter(({ path }) => COMPOSE_FILES.test(path) && counts(path))];
 }
 
-/** A file that is not whole overrides its base. An override file in Git is for laptops, and one outside it is not. */
+/** As Compose reads it, with `COMPOSE_FILE` or its override. A server's file that is not whole overrides its base. */
 export function projectAt(file: string, read: ComposeReader, chosen: readonly string[] = []): ComposeProject {
   if (chosen.length > 0) return loadCompose(chosen, read);
+  const dotEnv = USUAL_COMPOSE_FILES.includes(file) ? read('.env') : undefined;
+  const named = valueOf((dotEnv && envFileOf(dotEnv, new Map()).get('COMPOSE_FILE')) ?? '').text;
+  if (named !== '') return loadCompose(named.split(':').map(posix.normalize), read);
   const overrides = ['yml', 'yaml'].map((ending) => file.replace(/ya?ml$/, `override.${ending}`));
-  const own = overrides.filter((path) => baseOf(file) === file && read(path)?.isTracked === false);
+  const own = overrides.filter((path) => baseOf(file) === file && read(path));
   try {
     return loadCompose([file, ...own.slice(0, 1)], read);
   } catch (error) {
-    if (baseOf(file) === file || read(baseOf(file)) === undefined) throw error;
+    if (!FOR_A_SERVER.test(file) || baseOf(file) === file || read(baseOf(file)) === undefined) throw error;
     return loadCompose([baseOf(file), file], read);
   }
 }
+
+/** Where a build, or a service with a mounted directory, may find a file of variables. */
+export const envFilesIn = (path: string): readonly string[] =>
+  /\.env[\w.]*$/.test(path) ? [posix.normalize(path)] : ENV_FILES.map((name) => posix.join(path, name));
 
 /** Loads each project again until it asks for no further file. */
 export async function readComposeTexts(
@@ -57,6 +73,7 @@ export async function readComposeTexts(
   const known = composeReader({ texts, compose });
   const wanted = new Set([...compose.chosen, ...USUAL_COMPOSE_FILES]);
   const read: ComposeReader = (path) => known(path) ?? void wanted.add(path);
+  const probed = new Set<string>();
   for (let done = 0; done < Math.min(wanted.size, READ.files); ) {
     for (const path of [...wanted].slice(done, READ.files)) {
       done += 1;
@@ -68,11 +85,20 @@ export async function readComposeTexts(
     }
     for (const { path } of composeEntries({ texts, compose })) {
       try {
-        projectAt(path, read, compose.chosen);
+        for (const { build, mounts } of projectAt(path, read, compose.chosen).services) {
+          if (build === undefined) continue;
+          wanted.add(posix.join(build.context, '.dockerignore')).add(`${build.dockerfile}.dockerignore`);
+          const places = [build.context, ...mounts.flatMap(({ type, source }) => (type === 'bind' ? source.text : []))];
+          for (const one of places.flatMap(envFilesIn)) probed.add(one);
+        }
       } catch {
         // A file may be missing only so far. The proposal names a fault that remains.
       }
     }
   }
+  // Of these, it only matters that they exist.
+  for (const path of request === undefined ? [] : [...probed].slice(0, READ.files))
+    if (!posix.isAbsolute(path) && !known(path) && !isTracked(path) && (await readFile(path, READ.fileBytes)))
+      compose.texts.push({ path, text: '', isTracked: false });
   return compose;
 }

@@ -12,7 +12,7 @@ import { type ComposeMount, type ComposeService, tableOf } from './service.ts';
 /** Carried over, or without a meaning once Idunn runs the service and keeps its log. */
 const CARRIED = new RegExp(
   '^(?:x-.*|image|command|entrypoint|environment|env_file|depends_on|ports|expose|volumes|restart|profiles|labels|' +
-    'container_name|hostname|networks|pull_policy|logging|init|tty|stdin_open|develop|' +
+    'container_name|networks|pull_policy|logging|init|tty|stdin_open|develop|' +
     'build(?:\\.(?:context|home|dockerfile|target|args))?|' +
     'healthcheck(?:\\.(?:test|disable|(?:start_)?interval|timeout|retries))?|deploy(?:\\.restart_policy)?)$',
 );
@@ -25,6 +25,7 @@ const REMEDIES: readonly (readonly [keys: RegExp, isBlocking: boolean, remedy: s
   [/^(?:secrets|configs)$/, true, 'Give the value with idunn env set --secret, or the file by a [[workload.mount]].'],
   [/^(?:working_dir|volumes_from|build\..*|p\w+_st\w+)$/, true, 'Put that into a Dockerfile, or into its command.'],
   [/^(?:links|external_links|extra_hosts)$/, false, 'For each name that it calls, write a [link.NAME] or an address.'],
+  [/^hostname$/, false, 'It has another host name. If it names its data after that, as RabbitMQ does, fix the name.'],
   [/^user$/, false, 'It runs as the image’s user. To change that, build an image with USER.'],
   [
     /^(?:mem|cpu|pids_|ulimits|deploy\.resources)/,
@@ -150,7 +151,8 @@ export function serverGaps(service: ComposeService, target: string): readonly Do
     ...command.flatMap(({ shown }) => shown.match(/(?<=^|\s)--[\w-]+|^[\w.]+(?==)/g) ?? []),
     ...[...environment.keys()].filter((key) => own.test(key) && !login.test(key)),
     ...Object.keys(written).filter(
-      (key) => key === 'entrypoint' || (!CARRIED.test(key) && !/^(?:secrets|stop_grace_period|shm_size)$/.test(key)),
+      (key) =>
+        key === 'entrypoint' || (!CARRIED.test(key) && !/^(?:secrets|stop_grace_period|shm_size|hostname)$/.test(key)),
     ),
   ].filter((key) => !/^--(?:requirepass|appendonly|save)$/.test(key) && (evicts || key !== '--maxmemory-policy'));
   const chosen = `${name}: ${service.image?.shown ?? 'its build'} becomes ${title} ${usual ?? 'from this machine'}`;
@@ -175,19 +177,16 @@ export function serverGaps(service: ComposeService, target: string): readonly Do
   ].filter((one) => one !== false);
 }
 
-export const projectGaps = (
-  { files, top, inactive, services }: ComposeProject,
-  { tracked }: Facts,
-): readonly Doubt[] => [
+export const projectGaps = ({ files, top, inactive, services }: ComposeProject): readonly Doubt[] => [
+  ...(inactive.length === 0 && services.length > 1 && services.every(({ profiles }) => profiles[0])
+    ? [gap('the services of all profiles are translated', 'To choose, write COMPOSE_PROFILES=NAME into .env.')]
+    : []),
   ...inactive.map(({ name, profiles }) =>
     gap(
       `${name} is left out, as its profile is off`,
       `If you run it, write COMPOSE_PROFILES=${profiles[0]} into .env.`,
     ),
   ),
-  ...tracked
-    .filter((path) => path.replace('.override.', '.') === files[0] && !files.includes(path))
-    .map((path) => gap(`${path} is not applied`, `If the server has it, add --compose ${files[0]} --compose ${path}.`)),
   ...['volumes', 'networks'].flatMap((kind) =>
     Object.entries(tableOf(top[kind])).flatMap(([name, settings]) => {
       const keys = Object.keys(tableOf(settings)).filter((key) => /^(?:external|driver_opts|internal|ipam)$/.test(key));

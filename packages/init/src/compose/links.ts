@@ -16,7 +16,7 @@ export function linksOf(member: ComposeMember, members: readonly ComposeMember[]
     const isCalled = members.some((one) => mentionsOf(worker, one.environment).length > 0);
     const what = `no service finds ${worker.name} by that name: it becomes a worker, which has no port`;
     const remedy = 'If one calls it, run it as a service of its own, and give the caller a [link.NAME] to that.';
-    if (isCalled || !WORKER.test(worker.name)) doubts.push(gap(what, remedy, isCalled));
+    if (isCalled || !WORKER.test(worker.name)) doubts.push(gap(what, remedy, isCalled || waitsFor(member, worker)));
   }
   for (const other of members.filter((one) => isNear(member, one))) {
     const { name, aliases } = other.service;

@@ -111,7 +111,8 @@ function withEnvFiles(service: ComposeTable, { read, variables }: Scope): Compos
   });
   for (const [name, value] of Object.entries(tableOf(service['environment'])))
     values.set(name, value ?? variables.get(name) ?? unsetMark(name));
-  return { ...service, environment: Object.fromEntries(values), env_file: missing };
+  const passed = Object.entries(tableOf(service['environment'])).flatMap(([name, one]) => (one === null ? name : []));
+  return { ...service, environment: Object.fromEntries(values), env_file: missing, 'x-passed': passed };
 }
 
 /** The interpolated file with every scalar as text, and the paths that are tagged `!reset` or `!override`. */

@@ -16,6 +16,8 @@ const PROXY = /(?:^|\/)(?:traefik|caddy|caddy-docker-proxy|nginx-proxy|[\w-]*(?:
 const HELPER = /adminer|p(?:g|hpmy)admin|mail(?:hog|pit|catcher|dev)|mongo|rabbit|elastic|minio|watchtower|\bdb\b/;
 /** By its name, nobody calls it. */
 export const WORKER = /work|beat|queue|sched|cron|job|sidekiq|celery|consumer|housekeep/;
+/** By its name, or the last word of its command, it ends. */
+const CHORE = /(?:^|[/:_-])(?:init|seed(?:er|s)?|setup|migrat[a-z]+|prestart|release)(?:$|[._-])/;
 /** The ports of images that files seldom name, since only other services call them. */
 const USUAL_PORTS: Readonly<Record<string, number>> = {
   mongo: 27_017,
@@ -53,7 +55,7 @@ export const isReadyApp = (one: ComposeService): boolean =>
   one.build === undefined && !isProxy(one) && serverIn(one) === null && !HELPER.test(`${one.name} ${imageOf(one)}`);
 
 const sourceOf = ({ build, image }: ComposeService): string =>
-  build === undefined ? (image?.text ?? '') : [build.context, build.dockerfile, build.stage].join(' ');
+  build === undefined ? (image?.text ?? '') : JSON.stringify({ ...build, args: [...build.args] });
 
 /** The services that run the build or image of `leader` with a command of their own. */
 export const tasksBeside = (leader: ComposeService, services: readonly ComposeService[]): readonly ComposeService[] =>
@@ -65,19 +67,33 @@ export const tasksBeside = (leader: ComposeService, services: readonly ComposeSe
       (sourceOf(one) === sourceOf(leader) || (!one.build && imageOf(one) === imageOf(leader))),
   );
 
-const lineOf = ({ entrypoint = [], command = [] }: ComposeService): string =>
+export const lineOf = ({ entrypoint = [], command = [] }: ComposeService): string =>
   [...entrypoint, ...command].map(({ text }) => text).join(' ');
 
-export const runsOnce = (one: ComposeService, services: readonly ComposeService[]): boolean =>
-  (/^(?:no|none|false)$/.test(one.restart) && one.ports.length === 0 && !/work|beat|queue|sched/.test(one.name)) ||
-  services.some(({ dependsOn }) => dependsOn.get(one.name) === 'service_completed_successfully');
+export const isPermanent = ({ restart, written }: ComposeService): boolean =>
+  /^(?:always|unless-stopped|any)$/.test(restart) || (restart === '' && 'deploy' in written);
 
 /** A worker that migrates before it starts is still a worker. */
-export const releaseAmong = (tasks: readonly ComposeService[], services: readonly ComposeService[]) =>
-  tasks.find(
-    (one) =>
-      /^(?:migrat|prestart|release)/.test(one.name) || (migrates(lineOf(one)) && !/^always|^unless/.test(one.restart)),
-  ) ?? tasks.find((one) => runsOnce(one, services));
+const lastCommand = (one: ComposeService): string =>
+  lineOf(one)
+    .trim()
+    .split(/&&|[;\n](?!$)/)
+    .at(-1) ?? '';
+
+export function runsOnce(one: ComposeService, services: readonly ComposeService[]): boolean {
+  if (services.some(({ dependsOn }) => dependsOn.get(one.name) === 'service_completed_successfully')) return true;
+  if (isPermanent(one) || one.ports.length > 0) return false;
+  if (services.some((other) => other !== one && mentionsOf(one, other.environment).length > 0)) return false;
+  const isOff = /^(?:no|none|false)$/.test(one.restart) && !/work|beat|queue|sched|cron/.test(one.name);
+  return (
+    isOff || CHORE.test(one.name) || migrates(lastCommand(one)) || CHORE.test(lastCommand(one).replace(/.*\s/, ''))
+  );
+}
+
+export function releaseAmong(tasks: readonly ComposeService[], services: readonly ComposeService[]) {
+  const once = tasks.filter((one) => runsOnce(one, services));
+  return once.find((one) => /migrat|prestart|release/.test(one.name) || migrates(lineOf(one))) ?? once[0];
+}
 
 /** The port that a proxy was told, by a label or a variable. */
 function proxiedPort({ labels, environment }: ComposeService): number | undefined {

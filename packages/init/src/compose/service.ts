@@ -12,6 +12,8 @@ export interface ComposePort {
   readonly protocol: string;
   /** Others than the file's services could reach it. */
   readonly isPublished: boolean;
+  /** The machine's port, if the file names one. */
+  readonly published: number | undefined;
 }
 
 export interface ComposeMount {
@@ -83,8 +85,9 @@ function portsOf(written: unknown, isPublished: boolean): readonly ComposePort[]
   const { target, protocol: own = 'tcp' } = tableOf(written);
   const short = isTable(written) ? `${textOf(target)}/${textOf(own)}` : textOf(written);
   const [, from, to, protocol = 'tcp'] = /(?:^|:)(\d+)(?:-(\d+))?(?:\/(\w+))?$/.exec(short.trim()) ?? [];
+  const published = Number(textOf(tableOf(written)['published']) || /(\d+):[^:]+$/.exec(short)?.[1]) || undefined;
   // A range counts by its ends.
-  return [from ?? [], to ?? []].flat().map((one) => ({ target: Number(one), protocol, isPublished }));
+  return [from ?? [], to ?? []].flat().map((one) => ({ target: Number(one), protocol, isPublished, published }));
 }
 
 const wordsOf = (value: unknown): readonly ComposeValue[] | undefined =>
@@ -128,6 +131,8 @@ export function serviceOf(name: string, service: ComposeTable) {
     entrypoint: wordsOf(service['entrypoint']),
     command: wordsOf(service['command']),
     environment: valuesOf(service['environment']),
+    /** The variables that it gets only if they are set outside. */
+    passed: listed(service['x-passed']),
     missingEnvFiles: listed(service['env_file']).map((one) => String(tableOf(one)['path'])),
     labels: valuesOf(service['labels']),
     profiles: listed(service['profiles']).map(textOf),

@@ -267,7 +267,9 @@ test('a refusal names a compose file that was passed over, and only sources need
   const answerTo = async (files: Files, ref = '') =>
     JSON.stringify(proposeWithParts({ ...(await factsOf(files)), ref }, WISHES));
   const ready = compose('one: { image: a/b }', 'two: { image: a/c }');
-  const passed = { ...ready, 'dev/compose.yml': 'services: { web: { build: . } }' };
+  const build = 'services: { web: { build: . } }';
+  assert.match(await answerTo({ ...ready, 'dev/compose.yml': build }, 'refs/heads/main'), /^\{"ok":true/);
+  const passed = { ...ready, 'docker/compose.yml': build };
   assert.match(await answerTo(passed, 'refs/heads/main'), /"ok":false.*add --compose compose\.yml/);
   assert.match(await answerTo(ready), /^\{"ok":true/);
   for (const files of [NODE, { ...NODE, ...ready }, { ...BUILT, ...compose('web: { build: . }') }])
@@ -319,4 +321,70 @@ test('a build without a port gets no check that cannot fail', async () => {
   });
   const { health, service } = services['shop-job'].recipe;
   assert.deepEqual([health.kind, health.argv, service.protocol], ['process', undefined, undefined]);
+});
+
+test('the default file and its override are read, and no file for maintenance', async () => {
+  const other = (keys: string) => `services: { shop: { ${keys} } }`;
+  const files = { ...compose('shop: { image: a/b, command: web }'), 'compose.control.yml': other('command: upgrade') };
+  const { services, doubts } = await translated({ ...files, 'compose.override.yml': other('environment: [A=b]') });
+  assert.deepEqual([services.shop.recipe.service.args, services.shop.environment.A], [['web'], 'b']);
+  assert.match(doubts, /read compose.yml with compose.override.yml, and not compose.control.yml/);
+  const named = await translated(files, { '.env': 'COMPOSE_FILE=compose.yml:compose.control.yml' });
+  assert.deepEqual(named.services.shop.recipe.service.args, ['upgrade']);
+  const override = 'services: { web: { command: nodemon } }';
+  const built = await translated({ ...BUILT, ...compose('web: { build: . }'), 'compose.override.yml': override });
+  assert.match(built.doubts, /read compose.yml, and not compose.override.yml/);
+});
+
+test('a service that loses its image or its command is named, also in a laptop’s file', async () => {
+  const Dockerfile = `FROM alpine AS shop\n${IMAGE}`;
+  const ready = await translated({ ...NODE, Dockerfile, ...compose('shop: { image: "a/shop:1" }') });
+  assert.equal(ready.app.image?.stage, undefined);
+  assert.match(ready.doubts, /does not run a\/shop:1/);
+  const front = await translated({ ...BUILT, ...compose('app: { image: a/b, ports: [80] }', 'nginx: { build: . }') });
+  assert.equal(front.services.shop.source.image, 'a/b');
+  const laptop = compose('web: { build: ., command: nodemon }', 'worker: { build: ., command: work }');
+  const { app, blocking } = await translated({ Dockerfile: 'FROM node', ...laptop });
+  assert.match(blocking, /web is not started by nodemon[^]*worker .* is not translated/);
+  assert.equal(app.guesses.find(({ what }) => what.includes('base image'))?.kind, 'suspected');
+});
+
+test('only a restart policy makes a worker certain, and a chore runs once', async () => {
+  const { app, services, doubts } = await translated(
+    compose(
+      'app: { image: a/b, ports: ["3000:80"], volumes: ["a:/data"] }',
+      'app-init: { image: a/b, command: prepare, restart: on-failure }',
+      'jobs: { image: a/b, command: jobs, restart: always }',
+      'queue: { image: a/b, command: "sh -c \'rake migrate && rake work\'" }',
+    ),
+  );
+  assert.deepEqual([services.shop.recipe.release_command.args, app.wiring?.published], [['prepare'], 3_000]);
+  const workers = app.guesses.filter(({ what }) => what.includes('a worker')).map(({ kind }) => kind);
+  assert.deepEqual(workers, ['declared', 'suspected']);
+  assert.match(doubts, /if queue exits/);
+});
+
+test('a file of variables that only Compose’s build or mount has is named', async () => {
+  const files = { ...BUILT, ...compose('web: { build: . }') };
+  const untracked = { '.env.local': 'A=hush' };
+  assert.match((await translated(files, untracked)).doubts, /web has the file .env.local/);
+  const ignored = { ...files, '.dockerignore': '.env*' };
+  assert.doesNotMatch((await translated(ignored, untracked)).doubts, /has the file/);
+  const mounted = { ...ignored, ...compose('web: { build: ., volumes: [".:/srv"] }') };
+  assert.match((await translated(mounted, untracked)).doubts, /web has the file .env.local/);
+});
+
+test('no guess replaces a server of the file, or ticks a variable that the file does not set', async () => {
+  const code = { 'server.js': 'require("sqlite3"); open(process.env.DATABASE_URL || "sqlite:///a.db")' };
+  const web = 'web: { build: ., environment: [DATABASE_URL=mysql://a:b@db/c] }';
+  const { app, services } = await translated(
+    { ...BUILT, ...code, ...compose(web, DATABASE) },
+    {},
+    { builder: 'stack' },
+  );
+  assert.deepEqual([services.shop.environment.DATABASE_URL, app.stores], ['{state-url:db}', []]);
+  const unset = compose('web: { build: . }', 'db: { image: postgres }');
+  const { doubts } = await translated({ ...BUILT, 'server.js': 'process.env.DATABASE_URL', ...unset });
+  assert.match(doubts, /does not set: DATABASE_URL/);
+  assert.deepEqual((await translated(compose('app: { image: a/b, environment: [AI_TOKEN] }'))).app.asked, []);
 });

@@ -15,13 +15,14 @@ import {
 } from '../model.ts';
 import { isWithin } from '../paths.ts';
 import { proposeAny, targetName } from '../propose.ts';
+import { accounted, filesRead } from './account.ts';
 import { accessGaps, type ComposeServer, clientsOf, type OwnApp } from './clients.ts';
 import { composeEntries } from './files.ts';
 import { gap, holdsData, keyGaps, mountGaps, portGaps, projectGaps, serverGaps } from './gaps.ts';
 import { unsetMark, valueOf } from './interpolate.ts';
 import type { ComposeProject } from './load.ts';
 import { type ComposeMember, idOf, memberOf, proposalOf, withTasks } from './member.ts';
-import { imageOf, isProxy, isPublic, isReadyApp, rankOf, runsOnce, serverIn, tasksBeside } from './roles.ts';
+import { imageOf, isProxy, isPublic, isReadyApp, rankOf, runsOnce, serverIn, tasksBeside, WORKER } from './roles.ts';
 import { type ComposeMount, type ComposeService, serviceOf } from './service.ts';
 import { withVariables } from './variables.ts';
 
@@ -57,7 +58,11 @@ function proposeWhole(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
   const isServer = /^(?:db|database|postgres|mysql|maria|mongo|redis)/.test(service?.name ?? '');
   // A tool's Dockerfile, such as that of a profile that is off, must not replace the app's ready image.
   const taken = dockerfiles.find(({ path }) => own.ok && 'image' in own.value && path === own.value.image?.dockerfile);
-  const isOfTool = taken && (!taken.isOfApp || project.inactive.some(({ build }) => build?.dockerfile === taken.path));
+  const others = [
+    ...project.inactive,
+    ...project.services.filter((one) => service && imageOf(one) !== imageOf(service)),
+  ];
+  const isOfTool = taken && (!taken.isOfApp || others.some(({ build }) => build?.dockerfile === taken.path));
   const isReady = isChosen || (isOfTool && wishes.builder === undefined && project.services.some(isReadyApp));
   const isBuilt = service?.build === undefined ? own.ok && !isReady : !isServer;
   if (facts.commit !== '' && (isBuilt || wishes.start.length > 0 || wishes.builder === 'stack')) {
@@ -70,6 +75,7 @@ function proposeWhole(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
 
 function translated(facts: Facts, wishes: Wishes, project: ComposeProject, own: OwnApp | null): Answer<AnyProposal> {
   const [file = ''] = project.files;
+  const followed = project.files.join(' --compose ');
   const name = typeof project.top['name'] === 'string' ? valueOf(project.top['name']).shown : '';
   const target = own?.proposal.target ?? wishes.target ?? targetName(name.includes('$') ? '' : name, facts);
   const { members, servers, left } = sorted(facts, project, target, own);
@@ -89,7 +95,8 @@ function translated(facts: Facts, wishes: Wishes, project: ComposeProject, own: 
       : proposalOf(member, facts, file, member.partOf ? null : wishes);
     const hasDatabase = kinds.some((kind) => SERVERS[kind].store !== null);
     const whole = ours?.isLaptop ? first : withTasks(first, member, ours !== null, hasDatabase);
-    return withVariables(whole, member, { file, members, clients }, ours);
+    const wired = withVariables(whole, member, { file, members, clients }, ours);
+    return file === 'config/deploy.yml' ? wired : accounted(wired, member, ours, followed, facts);
   }) as [Proposal, ...Proposal[]];
   const all = [app, ...siblings];
   const running = used.map(({ service, ...wanted }): ProposedServer => {
@@ -100,20 +107,26 @@ function translated(facts: Facts, wishes: Wishes, project: ComposeProject, own: 
   });
   const lacksEngine = facts.engine?.answers !== true && all.some((one) => one.wiring?.ready);
   const unused = [...left, ...servers.filter((one) => !used.includes(one)).map(({ service }) => service)];
+  const isRun = (server?: string): boolean =>
+    server === 'MongoDB' && members.some(({ service }) => /mongo(?!-express)/.test(imageOf(service)));
   const doubts = [
     ...(lacksEngine
       ? [gap('no container engine answers', 'Start Podman or Docker: docs/guides/containers.md.', true)]
       : []),
-    ...all.flatMap((one) => one.doubts),
+    ...filesRead(project, facts),
+    ...all.flatMap((one) => one.doubts).filter(({ about }) => !isRun(about?.server)),
     ...unused.map((one) => unusedGap(one, project, members[0]?.service.name, own)),
     ...used.flatMap((one) => [...serverGaps(one.service, one.target), ...accessGaps(one, clients)]),
-    ...(own?.isLaptop ? [] : [...projectGaps(project, facts), ...memberGaps(members, all, used, facts)]),
+    ...(own?.isLaptop ? [] : [...projectGaps(project), ...memberGaps(members, all, used, facts)]),
   ];
   const guesses = used.map(({ service, target: server, kind }) =>
     declaredFact(`${service.name} becomes ${server}, a new and empty ${SERVERS[kind].title} server`, `${file} has it`),
   );
   const parts = [...running, ...siblings];
-  return answered({ ...app, guesses: [...all.flatMap((one) => one.guesses), ...guesses], doubts, parts });
+  const { service, port } = members[0];
+  const published = own?.isLaptop ? undefined : service.ports.find((one) => one.target === port)?.published;
+  const wiring = { ...app.wiring, published };
+  return answered({ ...app, wiring, guesses: [...all.flatMap((one) => one.guesses), ...guesses], doubts, parts });
 }
 
 /** The app's own proposal once it has these servers, without the doubts that the translation settles or repeats. */
@@ -160,9 +173,9 @@ function sorted(facts: Facts, { services }: ComposeProject, target: string, own:
   const members: ComposeMember[] = [];
   for (const leader of own === null ? leaders : [own.service, ...leaders]) {
     if (members.length > 0 && !rest.includes(leader)) continue;
-    const tasks = tasksBeside(leader, rest);
+    const tasks = own?.isLaptop ? [] : tasksBeside(leader, rest);
     rest = rest.filter((one) => one !== leader && !tasks.includes(one));
-    const member = memberOf(leader, own?.isLaptop ? [] : tasks, services, facts, target, members.length === 0);
+    const member = memberOf(leader, tasks, services, facts, target, members.length === 0);
     members.push(own?.service === leader ? withKnown(member, own, facts) : member);
   }
   return { members, servers, left: rest };
@@ -195,7 +208,10 @@ function unusedGap(
   }
   const what = `${service.name} (${service.image?.shown ?? `built from ${service.build?.context}`}) is not translated`;
   const isNeeded = services.some(({ dependsOn }) => dependsOn.has(service.name));
-  if (own?.isLaptop) return gap(what, `If the server runs ${files[0]} as it is, add --compose ${files[0]}.`);
+  if (own?.isLaptop) {
+    const remedy = `If the server runs the file as it is, add --compose ${files.join(' --compose ')}.`;
+    return gap(what, remedy, WORKER.test(service.name) || own.service.dependsOn.has(service.name));
+  }
   if (serverIn(service) !== null)
     return gap(`${what}: the app keeps its data elsewhere`, 'If it needs one, use idunn add.');
   if (runsOnce(service, services))

@@ -1,7 +1,9 @@
 // What becomes of each variable of a compose service: a slot, a value, a stored secret, or a question.
 import { SERVERS } from '@idunn/kernel';
 import { EXAMPLE_VALUE } from '../declared/documents.ts';
-import { type AskedVariable, declaredFact, type Proposal, type Variable } from '../model.ts';
+import { COMPOSE_FILES } from '../declared/files.ts';
+import { storeNamedBy } from '../guess/state.ts';
+import { type AskedVariable, declaredFact, type Proposal, suspicion, type Variable } from '../model.ts';
 import type { ComposeClient, OwnApp } from './clients.ts';
 import { gap } from './gaps.ts';
 import type { ComposeValue } from './interpolate.ts';
@@ -13,6 +15,7 @@ import { isSecretValue } from './secrets.ts';
 const NOTES = {
   open: ['has no value for', 'Give those that it needs with idunn env set.'],
   dropped: ['does not get', 'Give those that it needs with idunn env set.'],
+  added: ['also gets what its file does not set:', 'If one of them is wrong, delete it in the binding.'],
   odd: ['cannot get a variable that is named', 'Use the program’s other spelling, or pass it as an argument.'],
   local: ['has localhost in', 'If that should be a public name or the machine, change it with idunn env set.'],
   carried: [
@@ -49,6 +52,7 @@ export function withVariables(
     variables.set(name, { name, value: isSecret ? '' : value, why: `as in ${file}`, isSecret });
     if (isSecret) secrets[name] = value;
   };
+  const hasDatabase = clients.some(({ isAdmitted, server }) => isAdmitted && SERVERS[server.kind].store !== null);
   const wired = new Set(values.keys());
   for (const [name, value] of values) set(name, value);
   for (const { server, login, isAdmitted, doubts: gaps } of clients) {
@@ -59,7 +63,7 @@ export function withVariables(
       if (!isAdmitted && isLogin && gaps.some(({ isBlocking }) => isBlocking))
         asked.set(name, { name, why: 'it gets no login of Idunn’s', isSecret: true });
       // The app's own proposal knows the form that its driver takes.
-      if (isAdmitted && !JSON.stringify(variables.get(name) ?? '').includes('{state-')) set(name, value);
+      if (isAdmitted && !/\{state-(?!path|root)/.test(JSON.stringify(variables.get(name) ?? ''))) set(name, value);
     }
   }
   const isShared = (name: string, value: ComposeValue): boolean =>
@@ -73,9 +77,17 @@ export function withVariables(
     const { text, unset, isPrivate } = value;
     const isSecret = isSecretValue(name, value);
     const isKept = unset === undefined && (isPrivate || text === '' ? text !== '' || !isSecret : isShared(name, value));
-    if (own !== null && !isKept && !(isSecret && text !== '' && variables.get(name)?.value === text)) {
+    const guessed = variables.get(name);
+    const isSqlite = proposal.stores.some(
+      ({ id, kind }) => kind === 'sqlite' && guessed && storeNamedBy(guessed) === id,
+    );
+    const isGiven = text !== '' && ((isSecret && guessed?.value === text) || (hasDatabase && isSqlite));
+    if (asked.has(name) && isSecret && text !== '')
+      asked.set(name, { name, why: 'its value in Git is public', isSecret });
+    if (own !== null && !isKept && !isGiven) {
       if (unset === undefined && !variables.has(name) && !asked.has(name)) notes.push(['dropped', name]);
-    } else if (unset === 'optional' && text === '' && !isSecret) notes.push(['open', name]);
+    } else if (unset === 'optional' && text === '' && (!isSecret || member.service.passed.includes(name)))
+      notes.push(['open', name]);
     else if (unset !== undefined || (!isKept && EXAMPLE_VALUE.test(text)))
       asked.set(name, { name, why: `${file} has no real value for it`, isSecret });
     else {
@@ -84,6 +96,20 @@ export function withVariables(
       if (/localhost|127\.0\.0\.1|host\.docker\./.test(text)) notes.push(['local', name]);
     }
   }
+  const isTaken = own !== null && !own.isLaptop && member.isContainer && COMPOSE_FILES.test(file);
+  const added = [...variables.keys()].filter((name) => isTaken && !member.service.environment.has(name));
+  notes.push(...added.map((name) => ['added', name] as const));
+  // What the app's own proposal said of a variable, or of the SQLite file that it led to, ends with its value.
+  const replaced = proposal.variables.filter((one) => variables.get(one.name) !== one);
+  const leadsTo = (id: string, all: Iterable<Variable>): boolean => [...all].some((one) => storeNamedBy(one) === id);
+  const gone = proposal.stores.filter(
+    ({ id, kind }) => hasDatabase && kind === 'sqlite' && leadsTo(id, replaced) && !leadsTo(id, variables.values()),
+  );
+  const guesses = proposal.guesses.flatMap((one) => {
+    const words = one.what.split(/,? /);
+    if (replaced.some(({ name }) => name === words[0]) || gone.some(({ path }) => words.includes(path))) return [];
+    return added.some((name) => words.includes(name)) ? suspicion(one.what, one.because) : one;
+  });
   for (const [kind, same] of Map.groupBy(notes, ([one]) => one)) {
     const [what, remedy] = NOTES[kind];
     doubts.push(
@@ -97,11 +123,12 @@ export function withVariables(
   return {
     ...proposal,
     variables: [...variables.values()],
+    stores: proposal.stores.filter((one) => !gone.includes(one)),
     asked: [...asked.values()],
     open: proposal.open.filter(({ name }) => !variables.has(name)),
     wiring: { ...proposal.wiring, servers, links, secrets },
     guesses: [
-      ...proposal.guesses,
+      ...guesses,
       ...(stored
         ? [declaredFact(`${member.target} gets ${stored} as secrets`, 'each is a password, or not in Git')]
         : []),

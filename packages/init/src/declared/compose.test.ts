@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { composed, declared, IMAGE, NODE, namesOf, proposed, STACK } from '../testing/declared.ts';
+import { proposeWithParts } from '../compose/translate.ts';
+import { composed, declared, factsOf, IMAGE, NODE, namesOf, proposed, STACK, WISHES } from '../testing/declared.ts';
 import { doubtsOf, loginsOf, variableOf } from '../testing/proposed.ts';
 
 test("a laptop's compose file gives no variables, and a server's file beats it", async () => {
@@ -100,8 +101,10 @@ test("the only service is the app, and a laptop's file gives its volumes and is 
   });
   for (const proposal of [await proposed(files), await proposed(files, STACK)]) {
     assert.partialDeepStrictEqual(proposal.stores, [{ id: 'data' }]);
-    assert.match(doubtsOf(proposal), /compose.dev.yml.*compose.yml is for development/s);
+    assert.match(doubtsOf(proposal), /compose.yml is for development/);
   }
+  const whole = proposeWithParts(await factsOf(files), WISHES);
+  assert.match(JSON.stringify(whole), /read compose.yml, and not compose.dev.yml/);
   const tool = await declared({ 'compose.yml': 'services: { mail: { image: acme/mail, volumes: [a:/data] } }' });
   assert.deepEqual(tool.volumes, []);
 });

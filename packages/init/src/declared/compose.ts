@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { composeReader, projectAt } from '../compose/files.ts';
 import { type ComposeValue, settled } from '../compose/interpolate.ts';
+import { type ComposeProject, loadCompose } from '../compose/load.ts';
 import { imageOf, portsOf, releaseAmong, runsOnce, tasksBeside } from '../compose/roles.ts';
 import { publicValue, publicWords, wholeCommand } from '../compose/secrets.ts';
 import type { ComposeMount, ComposeService } from '../compose/service.ts';
@@ -29,7 +30,18 @@ const WAITS = /^.{0,200}?(?:wait-for|\/dev\/tcp|pg_isready|nc -z).*?(?:\bdone\s*
 export function readCompose(file: string, text: string, facts: Facts): DeploymentFile | null {
   const isChosen = facts.compose?.chosen[0] !== undefined;
   if (!isChosen && !/compose[^/]*$/.test(file) && !/^services:/m.test(text)) return null;
-  const project = projectAt(file, composeReader(facts), facts.compose?.chosen);
+  const read = composeReader(facts);
+  const project = projectAt(file, read, facts.compose?.chosen);
+  const whole = appOf(file, text, facts, project);
+  const override = project.files.find((path) => path.includes('.override.') && read(path)?.isTracked);
+  // An override in Git that turns the app into a laptop's is not the server's.
+  const isForLaptops = override !== undefined && whole?.service !== undefined && whole.laptop !== undefined;
+  const alone = isForLaptops ? appOf(file, text, facts, loadCompose([file], read)) : null;
+  return alone?.service && alone.laptop === undefined ? alone : whole;
+}
+
+function appOf(file: string, text: string, facts: Facts, project: ComposeProject): DeploymentFile | null {
+  const isChosen = facts.compose?.chosen[0] !== undefined;
   const { services } = project;
   const rank = ({ name, ports, build }: ComposeService): number =>
     Number(!BESIDE.test(name)) * 8 +

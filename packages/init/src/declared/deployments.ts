@@ -65,16 +65,21 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
   const heroku = read(/^app\.json$/, readAppJson);
   const rivals = [...others.filter((one) => !isBase(one)), ...(server ? heroku : [])].map(({ file }) => file);
   const platform = server ?? platforms.find(({ build }) => build) ?? platforms[0] ?? null;
+  const about = platform?.project && COMPOSE_FILES.test(platform.file) ? { servicesOf: platform.file } : {};
   if (rivals.length > 0) {
     doubts.push({
       what: `is ${server?.file} the deployment to carry over? It was taken, and not ${rivals.join(', ')}`,
       remedy:
         'If another one holds, compare it with the recipe and the binding, or name a compose file with --compose.',
+      ...(heroku.length === 0 && { about }),
     });
   }
-  const unused = platforms.filter((one) => one !== platform && one.laptop !== undefined).map(({ file }) => file);
+  const unused = platforms.flatMap(({ file, laptop }) =>
+    laptop === undefined || file === platform?.file || platform?.project?.files.includes(file) ? [] : file,
+  );
   const { what } = notFollowed(`what is for development (${unused.join(', ')})`);
-  if (unused.length > 0) doubts.push({ what, remedy: 'If the server runs one of them, name it with --compose.' });
+  if (unused.length > 0)
+    doubts.push({ what, remedy: 'If the server runs one of them, name it with --compose.', about });
   // Spring's settings are read with the framework. Here only a malformed file is named.
   read(/\/resources\/application[\w-]*\.ya?ml$/, (_, text) => yamlOf(text) && null);
   // An example in another folder is that of another program.
@@ -107,9 +112,12 @@ const isOfApp = (path: string): boolean => !FOR_OTHERS.test(path.replace(ENV_EXA
 
 const EXAMPLE = /\bexamples?\b/g;
 
+const isPlain = (file: string): boolean => FOR_PRODUCTION.test(file) || (baseOf(file) === file && !file.includes('/'));
+
 /** Among variants, one whose database Idunn can provide comes first, and an example last. */
 const distance = ({ file, others = [] }: DeploymentFile): number =>
-  Number(others.some(({ image }) => /mysql|mariadb|mongo|mssql/.test(image))) * 2 + Number(!isOfApp(file));
+  Number(!isPlain(file) && others.some(({ image }) => /mysql|mariadb|mongo|mssql/.test(image))) * 2 +
+  Number(!isOfApp(file));
 
 const TOO_LONG = `a line is longer than ${COMMAND_CHARACTERS} characters`;
 

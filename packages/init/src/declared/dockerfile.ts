@@ -27,6 +27,8 @@ export interface FoundDockerfile {
   readonly stage: string | undefined;
   readonly args: ReadonlyMap<string, string>;
   readonly registries: readonly string[];
+  /** What it copies from its context. */
+  readonly copied?: readonly string[];
   /** `null` if the file is malformed. */
   readonly image: Described | null;
   /** A deployment file names it, or it builds the inspected directory. Otherwise it may be another program's. */
@@ -59,16 +61,12 @@ export function dockerfilesOf(facts: Facts, platform: DeploymentFile | null): re
     .slice(0, CANDIDATES)
     .map(({ path, text }) => {
       const { laptop, start, build: own = {} } = (path === named && platform) || {};
-      // The project publishes the stage that is named like its ready image.
-      const stage = own.stage ?? stagesOf(text).find((name) => platform?.image?.includes(`/${name}:`));
       // A laptop's stage and arguments are for development.
-      return examine(
-        facts,
-        path,
-        text,
-        laptop === undefined ? { ...own, stage } : { context: own.context },
-        laptop ? undefined : start,
-      );
+      if (laptop !== undefined) return examine(facts, path, text, { context: own.context }, undefined);
+      // The project publishes the stage that is named like its ready image, if that starts something.
+      const stage = own.stage ?? stagesOf(text).find((name) => platform?.image?.includes(`/${name}:`));
+      const found = examine(facts, path, text, { ...own, stage }, start);
+      return stage === own.stage || found.image?.command ? found : examine(facts, path, text, own, start);
     })
     .toSorted((one, other) => score(other) - score(one));
 }
@@ -123,7 +121,8 @@ function examine(
     const isOfApp =
       isPlain || isOnlyApp || (context === '.' && copied.some((one) => one === '.' || MANIFEST.test(one)));
     const registries = [...new Set(bases.map(({ registry }) => registry))];
-    return { ...found, context, stage, registries, image, isOfApp, isForDevelopment, obstacle, isTranslatable: !fault };
+    const all = { ...found, context, stage, registries, copied, image };
+    return { ...all, isOfApp, isForDevelopment, obstacle, isTranslatable: !fault };
   } catch (error) {
     if (!(error instanceof DockerfileFault)) throw error;
     return { ...found, obstacle: `${path}:${error.line}: ${error.message}` };

@@ -8,7 +8,15 @@ import { readVariables } from '../guess/environment.ts';
 import { reachedBy } from '../guess/reach.ts';
 import { isDatabaseDoubt, serverDoubts } from '../guess/state-signs.ts';
 import { withUploads } from '../guess/uploads.ts';
-import { type AnyProposal, type Doubt, declaredFact, type Guess, type Proposal, type Wishes } from '../model.ts';
+import {
+  type AnyProposal,
+  type Doubt,
+  declaredFact,
+  type Guess,
+  type Proposal,
+  suspicion,
+  type Wishes,
+} from '../model.ts';
 import { decidePostgres, withDatabase } from '../postgres/database.ts';
 import { storesOf } from '../stores.ts';
 import { databasesOf } from './databases.ts';
@@ -137,6 +145,7 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
           where: wishes.start.length > 0 ? 'your command' : service?.file,
         }
       : (image.command ?? { value: 'the command of its base image', where: `no CMD in ${dockerfile.path}` });
+  const isUnstarted = words.length === 0 && !entrypoint && image.command === null;
   const chosen = service?.build?.dockerfile === dockerfile.path ? `${service.file} names it` : 'Git tracks it';
   const ofRoot = needOfRoot(facts, image, start.value);
   const guesses: Guess[] = [
@@ -144,7 +153,7 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
       `it is built from ${stage === undefined ? '' : `the stage ${stage} of `}${dockerfile.path}`,
       `${chosen}; --builder stack builds without it`,
     ),
-    declaredFact(`it is started by ${start.value}`, start.where ?? ''),
+    (isUnstarted ? suspicion : declaredFact)(`it is started by ${start.value}`, start.where ?? ''),
     ...(ofRoot === null ? [] : [declaredFact('it starts as root, of its container only', `its start runs ${ofRoot}`)]),
   ];
   const hasServer = postgres !== null || wishes.hasServer === true;

@@ -74,7 +74,7 @@ export function loginsOf(facts: Facts): readonly Variable[] {
   }
   const parts = new Set<LoginPart>();
   const read = [...all.values()].flatMap(({ name, where, fallback }) => {
-    const isUrl = /^(?:jdbc:)?postgres(?:ql)?[+:]/.test(fallback ?? '') && !name.includes('TEST');
+    const isUrl = /^(?:jdbc:)?postgres(?:ql)?(?:\+\w+)?:(?!\/*$)/.test(fallback ?? '') && !name.includes('TEST');
     const part = isUrl ? 'url' : loginPartOf(name.toUpperCase().replaceAll('__', '_').replace(own, ''));
     if (part === null) return [];
     parts.add(part);

@@ -4,8 +4,8 @@ import { join, sep } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Ignoring, ignoring } from '@idunn/kernel/dockerfile';
 import { type Pack, pack } from 'tar-stream';
-import { type Ignoring, ignoring } from './ignore.ts';
 
 /** The name of the rewritten Dockerfile in the context. */
 export const BUILD_FILE = '.idunn-dockerfile';

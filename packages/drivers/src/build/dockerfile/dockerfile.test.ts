@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { originsOf, readDockerfile } from '@idunn/kernel/dockerfile';
+import { ignoring, originsOf, readDockerfile } from '@idunn/kernel/dockerfile';
 import { builderOptions } from './anchor.ts';
 import { grantedImages } from './base-images.ts';
 import { NeedsNetwork } from './flags.ts';
-import { ignoring } from './ignore.ts';
 import { homeOf, openedEntry } from './open-up.ts';
 import { rewrite } from './rewrite.ts';
 import { traceReader } from './trace.ts';
