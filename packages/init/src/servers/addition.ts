@@ -122,7 +122,7 @@ export function addition(
   stateRoot: string,
 ): Answer<Addition> {
   const { app, kind, tree, replace } = order;
-  const [before = '', server, link = kind] = [order.bindings.get(app), serverBinding(wanted), wanted.link];
+  const [before = '', server, link] = [order.bindings.get(app), serverBinding(wanted), wanted.link];
   const { store, target, text } = server;
   const other = Object.values(SERVERS).find(
     (one) => one.store && one.store !== store && at(before, 'state', one.store),
@@ -135,7 +135,7 @@ export function addition(
   const stores = (at(recipe, 'state', 'store') ?? []) as readonly { id: string; kind: string }[];
   const id = stores.find((one) => one.kind === store)?.id ?? (stores.some((one) => one.id === 'db') ? kind : 'db');
   const { known, added, taken } = variablesOf(order, before, server, link, id);
-  const secret = store && String(at(before, 'state', store, 'secret') ?? store);
+  const secret = store && ((at(before, 'state', store, 'secret') as string | undefined) ?? store);
   const table = secret && at(before, 'secret', secret);
   const isNewDatabase = store !== null && valueAt(table, ['server']) !== target;
   if (secret && (table ? isNewDatabase : order.secrets.includes(secret))) taken.push(`the secret ${secret}`);
