@@ -12,7 +12,7 @@ export { forks } from './guess/health.ts';
 export { isInterpreter } from './guess/interpreted.ts';
 export { NO_START } from './guess/start.ts';
 export { storesIn, withKeptStores } from './kept-stores.ts';
-export type { ProposedLaunch } from './model.ts';
+export type { ProposedLaunch, ProposedWiring } from './model.ts';
 export {
   type AnyProposal,
   type AskedVariable,

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
 import {
   type AnyProposal,
