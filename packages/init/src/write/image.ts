@@ -39,9 +39,12 @@ export interface ImageService {
   readonly partOf?: string | undefined;
 }
 
-const COLD_START = [
-  '# A new version has cold caches, and gets all requests that waited for it. It has this long to answer one more.',
+const DEADLINES = [
   '[deadlines]',
+  '# The old version has as long to finish its requests as docker stop gives it.',
+  'relinquish_ms = 10_000',
+  'handover_ms = 20_000',
+  '# A new version has cold caches, and gets all requests that waited for it. It has this long to answer one more.',
   'route_ms = 60_000',
 ].join('\n');
 
@@ -89,7 +92,7 @@ function bindingWith(recipe: string, service: ImageService, place: BindingResour
       user && `user = ${quoted(user)}`,
     ),
     RESTART_IF_HUNG,
-    ...(protocol === 'http' ? [REPLAY, ROLL_BACK, COLD_START] : []),
+    ...(protocol === 'http' ? [REPLAY, ROLL_BACK, DEADLINES] : []),
     ...(protocol === null ? [] : ['[endpoint]', ...routeText(place, protocol === 'tcp')]),
   ]);
 }
