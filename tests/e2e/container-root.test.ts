@@ -213,7 +213,8 @@ async function addDockerContext(fleet: Fleet): Promise<void> {
 }
 
 const PLAIN_DOCKERFILE = 'FROM scratch\nADD layer.tar /\nENV PATH=/usr/bin:/bin\nCOPY . /src\n';
-const DOCKERFILE = `${PLAIN_DOCKERFILE}RUN --mount=type=secret,id=token,required perl -e 'open(F, "/run/secrets/token"); print length <F>' >/length
+const DOCKERFILE = `${PLAIN_DOCKERFILE}
+RUN --mount=type=secret,id=token,required perl -e 'open(F, "/run/secrets/token"); print length <F>' >/length
 RUN --mount=type=secret,id=token,env=GIVEN echo \${#GIVEN} >>/length
 ENTRYPOINT ["/entrypoint"]
 CMD ["app"]
