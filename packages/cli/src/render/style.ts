@@ -99,6 +99,6 @@ export function healthMark(health: TargetHealth, style: Style, hasNoCheck = fals
     case 'down':
       return '- down';
     case 'never-run':
-      return style.dim(`${signs.never} not deployed`);
+      return style.dim(`${signs.never} never run`);
   }
 }

@@ -8,7 +8,7 @@ export const HEALTH_WORDS: Readonly<Record<TargetHealth, string>> = {
   unknown: 'unknown',
   deploying: 'deploying',
   down: 'down',
-  'never-run': 'not deployed',
+  'never-run': 'never run',
   healthy: 'healthy',
 };
 

@@ -135,7 +135,7 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   else if (down && transaction === null) {
     const title = timed(`Taken down by ${down.actor}`, down.since, down.reason ? ':' : '');
     add({ title, text: down.reason, children: deploy });
-  } else if (status.health === 'never-run' && !first) add({ title: 'Not deployed', children: deploy });
+  } else if (status.health === 'never-run' && !first) add({ title: 'Never deployed', children: deploy });
   else if (isNotUp(status) && !first) {
     add({ tone: 'bad', title: 'Not up:', text: 'no deployment got through. Open it to see why.', children: deploy });
   }
