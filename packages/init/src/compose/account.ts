@@ -10,7 +10,7 @@ import { composeReader, envFilesIn } from './files.ts';
 import { gap } from './gaps.ts';
 import type { ComposeProject } from './load.ts';
 import { type ComposeMember, idOf } from './member.ts';
-import { isPermanent } from './roles.ts';
+import { isPermanent, isRival } from './roles.ts';
 import { publicWords } from './secrets.ts';
 
 const RESTARTS = 'If it is meant to end, put its command into [release_command] or a [[job]] instead.';
@@ -26,6 +26,12 @@ export function filesRead({ files }: ComposeProject, facts: Facts): readonly Dou
   return isPlain || !COMPOSE_FILES.test(files[0] ?? '')
     ? []
     : [gap(`init read ${files.join(' with ')}${others}`, remedy)];
+}
+
+export function choiceGaps([app, ...siblings]: readonly ComposeMember[], isOwn: boolean): readonly Doubt[] {
+  const rivals = siblings.flatMap(({ service }) => (app && isRival(service, app.service, isOwn) ? service.name : []));
+  const what = `is ${app?.service.name} the app? It was taken, and not ${rivals.join(', ')}`;
+  return rivals[0] ? [gap(what, 'To take another, publish only its ports, and run idunn init --overwrite.')] : [];
 }
 
 /** Names each service of a member that lacks its own image, entrypoint or command, or may end. */
@@ -45,10 +51,17 @@ export function accounted(proposal: Proposal, member: ComposeMember, own: OwnApp
   const start = [...(proposal.image?.entrypoint ?? []), ...proposal.args.filter((one) => typeof one === 'string')].join(
     ' ',
   );
-  if (line !== '' && (own?.isLaptop || (proposal.image && !start.endsWith(line.replace(/^\S*sh -c /, '').trim())))) {
+  if (
+    line !== '' &&
+    (own?.isLaptop || (proposal.image && !start.trim().endsWith(line.replace(/^\S*sh -c /, '').trim())))
+  ) {
     const isIdle = proposal.image !== undefined && start === '' && !member.dockerfile?.image?.command;
     const what = `${name} is not started by ${line.replaceAll(/\s+/g, ' ')}${isIdle ? ', and has no CMD' : ''}`;
     doubts.push(gap(what, own?.isLaptop ? choose : 'Compare that with args in its recipe.', isIdle));
+  }
+  if (member.front && !own?.isLaptop) {
+    const what = `the settings of ${member.front.name} were not read: ${name}’s port and protocol are unconfirmed`;
+    doubts.push(gap(what, 'See where they lead. The app must speak HTTP, not uwsgi or FastCGI, on its recipe’s port.'));
   }
   const running = workers.filter((one) => proposal.processes.some(({ id }) => id.startsWith(idOf(one.name))));
   for (const task of tasks) {
@@ -60,10 +73,10 @@ export function accounted(proposal: Proposal, member: ComposeMember, own: OwnApp
     if (isTaken && service.entrypoint && !task.entrypoint)
       doubts.push(gap(`${task.name} gets the entrypoint of ${name}`, 'Correct its command in the recipe.', true));
   }
-  const mayEnd = [...running, ...(member.partOf && member.port === undefined ? [service] : [])]
+  const mayEnd = [...running, ...(!member.isUsed || (member.partOf && member.port === undefined) ? [service] : [])]
     .filter((one) => !isPermanent(one))
     .map((one) => one.name);
-  const what = `if ${mayEnd.join(' or ')} exits, Idunn starts it again, which its file does not ask for`;
+  const what = `if ${mayEnd.join(' or ')} is a tool that exits, Idunn starts it again, which its file does not ask for`;
   if (mayEnd.length > 0) doubts.push(gap(what, RESTARTS));
   const isOpen = (said: string): boolean =>
     mayEnd.some((one) => said.startsWith(`${one} becomes `) || said.startsWith(`the process ${idOf(one)} `));

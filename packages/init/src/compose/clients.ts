@@ -30,7 +30,8 @@ const SETTINGS = /^\/(?:var\/www(?:\/html)?|app|bitnami.*|etc\/.*)$|\/conf(?:ig)
 
 const REREAD =
   'It must read the login from variables at each start. Set those to {state-user:db}, {state-password:db} and ' +
-  '{state-database:db}. Nextcloud reads NC_dbuser, NC_dbpassword and NC_dbname.';
+  '{state-database:db}.';
+const NEXTCLOUD = ' Nextcloud reads NC_dbuser, NC_dbpassword and NC_dbname.';
 
 const mayBeLocked = ({ written }: ComposeService): boolean =>
   /requirepass|aclfile|\.conf\b|(?:REDIS|VALKEY)_PASSWORD/.test(JSON.stringify(written));
@@ -113,7 +114,8 @@ function sharedGap({ member, server, login }: Client, owner: Client | undefined)
     : `${name} also uses ${database}, but a service has only one database`;
   const remedy = `If it needs that, make a login on ${server.target} yourself, and give it with idunn env set.`;
   // One that does not wait for it, as the owner does, may only share a file of variables.
-  const isBystander = owner && waitsFor(owner.member, server.service) && !waitsFor(member, server.service);
+  const isOther = owner && (imageOf(member.service) || name) !== imageOf(owner.member.service);
+  const isBystander = isOther && waitsFor(owner.member, server.service) && !waitsFor(member, server.service);
   return gap(what, remedy, login.told.has('password') && !isBystander);
 }
 
@@ -136,6 +138,7 @@ function loginGaps({ member, server, login }: Client, isTold: boolean, own: OwnA
   const several = login.databases.size > 1 ? 'databases' : login.users.size > 1 && 'logins';
   const merged = `${name} uses several ${several} of ${service.name}, and all its variables now lead to one`;
   const saves = SAVES_LOGIN.test(imageOf(member.service));
+  const reread = REREAD + (imageOf(member.service).includes('nextcloud') ? NEXTCLOUD : '');
   const maySave = member.service.mounts.some(({ target, isReadOnly }) => !isReadOnly && SETTINGS.test(target));
   const saved = `${name} ${saves ? 'saves' : 'may save'} its login for ${service.name} in a file, but Idunn changes it`;
   return [
@@ -143,6 +146,6 @@ function loginGaps({ member, server, login }: Client, isTold: boolean, own: OwnA
       ? [gap(what, `Under [environment] of its binding, set the variables that it reads to ${slots}.`, true)]
       : []),
     ...(several && !own?.isLaptop ? [gap(merged, 'See that one is enough, or make the other yourself.', true)] : []),
-    ...(isDatabase && (saves || (maySave && !member.service.build)) ? [gap(saved, REREAD, saves)] : []),
+    ...(isDatabase && (saves || (maySave && !member.service.build)) ? [gap(saved, reread, saves)] : []),
   ];
 }

@@ -24,10 +24,11 @@ export interface ComposeRequest {
 export const baseOf = (file: string): string => file.replace(/(?<=compose)[.-][\w.-]+(?=\.ya?ml$)/, '');
 
 export const composeReader =
-  ({ texts, compose }: Pick<Facts, 'texts' | 'compose'>): ComposeReader =>
+  ({ texts, compose, changed }: Pick<Facts, 'texts' | 'compose' | 'changed'>): ComposeReader =>
   (path) => {
     const tracked = texts.find((one) => one.path === path);
-    return tracked ? { ...tracked, isTracked: true } : compose?.texts.find((one) => one.path === path);
+    const file = tracked ? { ...tracked, isTracked: true } : compose?.texts.find((one) => one.path === path);
+    return file && changed?.includes(path) ? { ...file, isChanged: true } : file;
   };
 
 /** The first file of each project that may describe the app. Beside Compose's default file, only a server's counts. */

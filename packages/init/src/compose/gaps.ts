@@ -7,7 +7,7 @@ import { isWithin } from '../paths.ts';
 import type { ComposeProject } from './load.ts';
 import { imageOf, isProxy, mentionsOf, serverIn } from './roles.ts';
 import { HIDDEN, publicValue, wholeCommand } from './secrets.ts';
-import { type ComposeMount, type ComposeService, tableOf } from './service.ts';
+import { type ComposeMount, type ComposeService, listed, tableOf } from './service.ts';
 
 /** Carried over, or without a meaning once Idunn runs the service and keeps its log. */
 const CARRIED = new RegExp(
@@ -62,8 +62,10 @@ export function keyGaps({ name, written, missingEnvFiles, build, ...words }: Com
     Object.keys(tableOf(written[key])).map((one) => `${key}.${one}`),
   );
   const startsSoon = /^(?:[1-5]?\ds|60s|1m)$/.test(String(tableOf(written['healthcheck'])['start_period']));
+  const hasAlias = listed(written['links']).some((link) => new Set(String(link).split(':')).size > 1);
+  const idle = [startsSoon && 'healthcheck.start_period', !hasAlias && 'links'];
   const left = [...Object.keys(written), ...inner].filter(
-    (key) => !CARRIED.test(key) && written[key] !== 'false' && !(key === 'healthcheck.start_period' && startsSoon),
+    (key) => !CARRIED.test(key) && written[key] !== 'false' && !idle.includes(key),
   );
   const outside = {
     command: [...(words.entrypoint ?? []), ...(words.command ?? [])],
@@ -143,7 +145,7 @@ export function serverGaps(service: ComposeService, target: string): readonly Do
   const shell = store === null ? 'Write to it as the app does' : `Run them once with idunn ${store} shell`;
   const login =
     /_(?:USER(?:NAME)?|PASS(?:WORD)?|DB|DATABASE|HOST|PORT)(?:_FILE)?$|^(?:PGDATA|PGUSER|P[UG]ID)$|AUTH_METHOD/;
-  const own = { postgres: /^(?:POSTG|PG|TZ)/, mysql: /^(?:MYSQL|MARIA|TZ)/, none: /^(?:REDIS|VALKEY)/ }[
+  const own = { postgres: /^(?:POSTG|PG|TZ|DB_EXT)/, mysql: /^(?:MYSQL|MARIA|TZ)/, none: /^(?:REDIS|VALKEY)/ }[
     store ?? 'none'
   ];
   const evicts = command.some(({ text }) => /allkeys-|volatile-/.test(text));

@@ -6,7 +6,7 @@ export interface ComposeValue {
   readonly text: string;
   /** With `${NAME}` in place of each private or unset variable. */
   readonly shown: string;
-  /** Part of it comes from a file of variables that Git does not track. */
+  /** Part of it comes from a file of variables that Git does not track, or that has changed since. */
   readonly isPrivate: boolean;
   /** Part of it comes from a variable that nothing sets. With `required`, Compose would refuse to start. */
   readonly unset?: 'optional' | 'required';
@@ -70,7 +70,7 @@ const QUOTED = String.raw`"((?:\\[^]|[^"\\])*)"|'((?:\\[^]|[^'\\])*)'`;
 const ASSIGNMENT = new RegExp(String.raw`\s*(?:#.*|${NAME}(?:[=:][ \t]*(?:${QUOTED}|(?![ \t"'])(.*))|$)|$)`, 'my');
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', $: '$$', '"': '"', '\\': '\\' };
 
-const SETTING = /(?:^|_)(?:TZ|TIME_?ZONE|LANG(?:UAGE)?|LOCALE|LEVEL|VERSION|TAG|PORT|P[UG]ID|ENV|MODE|TIMEOUT)$/i;
+const SETTING = /(?:^|_)(?:TZ|TIME_?ZONE|LANG(?:UAGE)?|LOCALE|LEVEL|VERSION|TAG|PORT|P[UG]ID|ENV|MODE|TIMEOUT|SIZE)$/i;
 
 /** What is no secret wherever it stands: a switch, or one word under a name such as `TZ`. */
 const isPlainSetting = (name: string, value: string): boolean =>
@@ -79,7 +79,7 @@ const isPlainSetting = (name: string, value: string): boolean =>
 
 /** A `.env` or an `env_file`, as compose-go's dotenv reads it. A fault never quotes the line. */
 export function envFileOf(
-  { path, text, isTracked }: { readonly path: string; readonly text: string; readonly isTracked: boolean },
+  { path, text, ...git }: Readonly<{ path: string; text: string; isTracked: boolean; isChanged?: boolean }>,
   outer: ComposeVariables,
   isRaw = false,
 ): ComposeVariables {
@@ -87,7 +87,7 @@ export function envFileOf(
   const put = (name: string, value: string): void => {
     const { text: plain, unset } = valueOf(value);
     const hidden = mark(name, Buffer.from(plain).toString('hex')) + (unset ? unsetMark(name) : '');
-    own.set(name, isTracked || plain === '' || isPlainSetting(name, value) ? value : hidden);
+    own.set(name, (git.isTracked && !git.isChanged) || plain === '' || isPlainSetting(name, value) ? value : hidden);
   };
   if (isRaw) {
     for (const [, name = '', value = ''] of text.matchAll(/^[ \t]*([^\s#=]+)=(.*)/gm)) put(name, value);

@@ -2,7 +2,7 @@
 import type { Doubt, ProposedLink } from '../model.ts';
 import { gap } from './gaps.ts';
 import { type ComposeMember, isNear, waitsFor } from './member.ts';
-import { mentionsOf, WORKER } from './roles.ts';
+import { isFront, mentionsOf, WORKER } from './roles.ts';
 import { isSecretValue } from './secrets.ts';
 
 /** A member's links, and the new value of each variable that cannot keep a sibling's name and port. */
@@ -27,12 +27,12 @@ export function linksOf(member: ComposeMember, members: readonly ComposeMember[]
       const what = `${isSelf ? 'no service can' : `${service.name} cannot`} reach ${name}: nothing names its port`;
       const remedy = 'If it has one, add it under expose, and run idunn init --overwrite.';
       if (isNeeded || (isSelf && member.partOf && !WORKER.test(name)))
-        doubts.push(gap(what, remedy, mentions.length > 0));
+        doubts.push(gap(what, remedy, mentions.length > 0 || (isNeeded && isFront(service))));
       continue;
     }
     // Its code or a file of settings may name any service of its networks.
     if (!isNeeded && (!isContainer || (isSelf && member.tasks.length + mentions.length === 0))) continue;
-    // A container cannot have a link on its own port, and a process gets the route's address.
+    // Only a link to itself, by which its workers call it, may have a container's own port.
     const isMoved = !isContainer || (!isSelf && other.port === member.port);
     const port = isContainer && isMoved ? (other.port % 50_000) + 10_000 : other.port;
     const wait = !isSelf && waitsFor(member, other.service) && !waitsFor(other, service);

@@ -1,6 +1,6 @@
 // Puts the files of a compose project together, by chapters 5, 13 and 14 of https://github.com/compose-spec.
 import { posix } from 'node:path';
-import { isNode, isPair, parseDocument, visit } from 'yaml';
+import { type Document, isNode, isPair, parseDocument, visit } from 'yaml';
 import { isTable } from '../write/sections.ts';
 import { type ComposeVariables, envFileOf, interpolate, unsetMark, valueOf } from './interpolate.ts';
 import { type ComposeService, type ComposeTable, listed, longForm, serviceOf, tableOf } from './service.ts';
@@ -10,6 +10,8 @@ export interface ComposeText {
   readonly path: string;
   readonly text: string;
   readonly isTracked: boolean;
+  /** It differs from what Git has. */
+  readonly isChanged?: boolean;
 }
 
 /** Answers `undefined` for a file that is missing, or lies outside the repository. */
@@ -24,8 +26,8 @@ export interface ComposeProject {
   readonly top: ComposeTable;
 }
 
-/** How deep `include` and `extends` may nest, and how many files and bases they may lead to. */
-const LIMITS = { depth: 16, steps: 1_000 };
+/** How deep `include` and `extends` may nest, how many files and bases they may lead to, and lines to indent. */
+const LIMITS = { depth: 16, steps: 1_000, indented: 64 };
 
 interface Scope {
   readonly read: ComposeReader;
@@ -41,7 +43,14 @@ export function loadCompose(files: readonly string[], read: ComposeReader): Comp
   const directory = posix.dirname(files[0] ?? '');
   const variables = dotEnv([posix.join(directory, '.env')], read, new Map());
   const { services, ...top } = projectOf(files, directory, { read, variables, depth: 0, steps: { count: 0 } });
-  const all = Object.entries(tableOf(services)).map(([name, one]) => serviceOf(name, tableOf(one)));
+  const links = Object.values(tableOf(services)).flatMap((one) => listed(tableOf(one)['links']).map(String));
+  const networks = Object.entries(tableOf(top['networks'])).map(([key, one]) => [tableOf(one)['name'], key]);
+  const all = Object.entries(tableOf(services)).map(([name, one]) =>
+    serviceOf(name, tableOf(one), [
+      ...links.flatMap((link) => (link.startsWith(`${name}:`) ? link.slice(name.length + 1) : [])),
+      ...networks.flat().flatMap((network) => (typeof network === 'string' ? `${name}.${network}` : [])),
+    ]),
+  );
   if (all.length === 0) throw new Error('it has no services');
   const chosen = valueOf(variables.get('COMPOSE_PROFILES') ?? '').text.split(/\s*,\s*/);
   const on = all.filter(({ profiles }) => !profiles[0] || [...profiles, '*'].some((one) => chosen.includes(one)));
@@ -115,11 +124,22 @@ function withEnvFiles(service: ComposeTable, { read, variables }: Scope): Compos
   return { ...service, environment: Object.fromEntries(values), env_file: missing, 'x-passed': passed };
 }
 
+/** Compose lets a quoted value go on at any indentation, and YAML does not. Indenting it changes no value. */
+function parsed(text: string, left = LIMITS.indented): Document {
+  const document = parseDocument(text, { merge: true, uniqueKeys: false, logLevel: 'error' });
+  const [fault] = document.errors;
+  if (fault?.code !== 'MISSING_CHAR' || left === 0) return document;
+  const [before, after] = [text.slice(0, fault.pos[0]), text.slice(fault.pos[0])];
+  const indented = after.replace(/^\s*\n/, `$&${' '.repeat(80)}`);
+  const again = indented === after ? document : parsed(before + indented, left - 1);
+  return again.errors.length === 0 ? again : document;
+}
+
 /** The interpolated file with every scalar as text, and the paths that are tagged `!reset` or `!override`. */
 function documentOf(file: string, { read, variables }: Scope) {
   const { text } = read(file) ?? {};
   if (text === undefined) throw new Error(`${file} is missing, too large, or outside the repository`);
-  const document = parseDocument(text, { merge: true, uniqueKeys: false, logLevel: 'error' });
+  const document = parsed(text);
   const [fault] = document.errors;
   if (fault !== undefined) throw new Error(`${fault.message.split(/:?\n/)[0]} of ${file}`);
   const replaced: string[][] = [];

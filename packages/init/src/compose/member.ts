@@ -1,15 +1,25 @@
 // One service of Idunn's from a service of a compose file and the tasks beside it, without its variables.
 
 import { dockerfilesOf } from '../declared/dockerfile.ts';
-import { pathOf } from '../declared/index.ts';
+import { isPlainCheck, pathOf } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { ANY_ANSWER } from '../guess/health.ts';
-import { declaredFact, type Proposal, type ProposedHealth, type Wishes } from '../model.ts';
+import { declaredFact, type Proposal, type ProposedHealth, suspicion, type Wishes } from '../model.ts';
 import { isWithin } from '../paths.ts';
 import { volumeStores } from '../write/image.ts';
 import { gap, holdsData } from './gaps.ts';
 import type { ComposeValue } from './interpolate.ts';
-import { isPublic, mentionsOf, portsOf, releaseAmong, runsOnce, speaksHttp } from './roles.ts';
+import {
+  isFront,
+  isPublic,
+  isUsed,
+  mentionsOf,
+  portsOf,
+  releaseAmong,
+  runsOnce,
+  showsHttp,
+  speaksHttp,
+} from './roles.ts';
 import { HIDDEN, publicValue, publicWords, wholeCommand } from './secrets.ts';
 import type { ComposeService } from './service.ts';
 
@@ -45,16 +55,22 @@ export function memberOf(
   const further = tasks
     .flatMap(({ environment }) => [...environment])
     .filter(([key, value]) => !isPlain(key, value, services));
+  const port = portsOf(service, callers, isApp || isUsed(service, services))[0] ?? dockerfile?.image?.ports[0]?.value;
   return {
     service,
     tasks,
+    isUsed: isApp || isUsed(service, services),
+    isPortNamed: portsOf(service, services).some((one) => one === port),
+    isHttp: showsHttp(service, port, services),
+    /** The proxy through which alone visitors reached the app. */
+    front: isApp && !isPublic(service) ? services.find(isFront) : undefined,
     release,
     workers: tasks.filter((one) => one !== release && !runsOnce(one, services)),
     target: isApp ? app : idOf(`${app}-${name}`),
     partOf: isApp ? undefined : app,
     dockerfile,
     environment: new Map([...further, ...service.environment]) as ComposeService['environment'],
-    port: portsOf(service, callers)[0] ?? dockerfile?.image?.ports[0]?.value,
+    port,
     isContainer: true as boolean,
     /** `null`: it reaches all. */
     networks: 'network_mode' in service.written ? null : [service, ...tasks].flatMap(({ networks }) => networks),
@@ -75,7 +91,7 @@ const isPlain = (name: string, value: ComposeValue, services: readonly ComposeSe
 /** `wishes` are given for the app. */
 export function proposalOf(member: ComposeMember, facts: Facts, file: string, wishes: Wishes | null): Proposal {
   const { service, tasks, target, dockerfile, port = wishes && dockerfile ? 8_080 : undefined } = member;
-  const isServed = wishes !== null || (port !== undefined && isPublic(service));
+  const isServed = wishes !== null || (member.isHttp && isPublic(service));
   const route = isServed && speaksHttp(port) && !wishes?.tcp ? 'http' : isServed || port !== undefined ? 'tcp' : null;
   const mounted = [service, ...tasks].flatMap(({ mounts }) =>
     mounts.filter((one) => holdsData(one, facts)).map((one) => one.target),
@@ -86,7 +102,8 @@ export function proposalOf(member: ComposeMember, facts: Facts, file: string, wi
   const check = service.healthcheck ?? [];
   const [whole, line] = [wholeCommand(check), publicWords(check).join(' ')];
   const argv = whole[0] || service.healthcheck === null ? whole : dockerfile?.image?.healthcheck?.argv;
-  const path = route === 'http' ? (wishes?.health ?? pathOf(line.includes(HIDDEN) ? '' : line)) : undefined;
+  const isPath = !line.includes(HIDDEN) && isPlainCheck(line);
+  const path = route === 'http' ? (wishes?.health ?? pathOf(isPath ? line : '')) : undefined;
   const usual: ProposedHealth =
     route === 'http' ? { kind: 'http', path: '/', status: ANY_ANSWER } : { kind: route ?? 'process' };
   const own: ProposedHealth | undefined =
@@ -98,6 +115,11 @@ export function proposalOf(member: ComposeMember, facts: Facts, file: string, wi
   const source = dockerfile?.path ?? service.image?.shown;
   const place = port === undefined ? 'its image’s port' : `port ${port}`;
   const name = `${service.name} becomes ${target}`;
+  const unsure = [
+    route !== null && !member.isPortNamed && `${file} names no port for it`,
+    route === 'http' && !member.isHttp && !wishes?.health && 'nothing shows that it speaks HTTP; if not, use --tcp',
+    member.front && `${member.front.name} stood before it`,
+  ].find(Boolean);
   return {
     kind: 'dockerfile',
     name: target,
@@ -138,9 +160,9 @@ export function proposalOf(member: ComposeMember, facts: Facts, file: string, wi
       ...(dockerfile && member.partOf && { recipe: idOf(`part-${service.name}`) }),
     },
     guesses: [
-      declaredFact(
+      (unsure ? suspicion : declaredFact)(
         `${name}, from ${source}, ${route === null ? 'without a port' : `with ${route.toUpperCase()} on ${place}`}`,
-        `${file} has it`,
+        unsure || `${file} has it`,
       ),
       ...volumes.map((mount) => declaredFact(`all that ${target} writes to ${mount} is kept`, `${file} names it`)),
     ],

@@ -35,11 +35,13 @@ const USUAL_PORTS: Readonly<Record<string, number>> = {
 };
 /** Well-known ports that carry no HTTP. */
 const STREAMS = [
-  21, 22, 25, 53, 389, 443, 587, 993, 1433, 1883, 3306, 4222, 5432, 5672, 6379, 9092, 11211, 25565, 27017,
+  21, 22, 25, 53, 389, 443, 587, 993, 1433, 1883, 3306, 4222, 4317, 5432, 5672, 6379, 9092, 11211, 25565, 27017, 50051,
 ];
+const WEB_PORTS = [80, 3000, 5000, 8000, 8080];
 
 export const imageOf = ({ image }: ComposeService): string => image?.text ?? '';
 export const speaksHttp = (port: number | undefined): boolean => !STREAMS.includes(port ?? 80);
+const isHelper = (one: ComposeService): boolean => HELPER.test(`${one.name} ${imageOf(one)}`);
 export const isProxy = (one: ComposeService): boolean => one.build === undefined && PROXY.test(imageOf(one));
 
 /** `version` is the major version of the tag, if Idunn has that. */
@@ -52,7 +54,7 @@ export function serverIn(service: ComposeService): NamedServer | null {
 }
 
 export const isReadyApp = (one: ComposeService): boolean =>
-  one.build === undefined && !isProxy(one) && serverIn(one) === null && !HELPER.test(`${one.name} ${imageOf(one)}`);
+  one.build === undefined && !isProxy(one) && serverIn(one) === null && !isHelper(one);
 
 const sourceOf = ({ build, image }: ComposeService): string =>
   build === undefined ? (image?.text ?? '') : JSON.stringify({ ...build, args: [...build.args] });
@@ -106,13 +108,42 @@ export const isPublic = ({ ports, labels, environment }: ComposeService): boolea
   ports.some(({ isPublished }) => isPublished) ||
   [...labels.keys(), ...environment.keys()].some((name) => /^traefik\..*\.rule$|^caddy|^VIRTUAL_HOST$/.test(name));
 
-/** The higher, the more likely it is what the file is about. */
-export const rankOf = (one: ComposeService, services: readonly ComposeService[]): number =>
+/** A web server that visitors reach. Where it leads is in settings of its own. */
+export const isFront = (one: ComposeService): boolean =>
+  /nginx|caddy|httpd|proxy|traefik|envoy/.test(`${one.name} ${imageOf(one)}`) &&
+  isPublic(one) &&
+  (one.build !== undefined || one.mounts.some(({ target }) => /^\/(?:etc|usr\/local)\/(?!localtime)/.test(target)));
+
+export const isUsed = (one: ComposeService, services: readonly ComposeService[]): boolean =>
+  isPublic(one) ||
+  isPermanent(one) ||
+  services.some((by) => by !== one && (by.dependsOn.has(one.name) || mentionsOf(one, by.environment).length > 0));
+
+/** A compose file declares a port, and seldom its protocol. */
+export function showsHttp(one: ComposeService, port: number | undefined, services: readonly ComposeService[]): boolean {
+  const check = one.healthcheck?.map(({ text }) => text).join(' ') ?? '';
+  const calls = services.flatMap(({ environment }) => mentionsOf(one, environment));
+  return (
+    (port !== undefined && [...WEB_PORTS, proxiedPort(one)].includes(port)) ||
+    new RegExp(`(?:http://|curl |wget )[^;|&]*:${port}\\b`).test(check) ||
+    calls.some((call) => call.port === port && call.before.endsWith('http://'))
+  );
+}
+
+/** It could be the app too. If the repository builds that, only another build could. */
+export const isRival = (one: ComposeService, app: ComposeService, isOwn: boolean): boolean =>
+  !isHelper(one) && !isFront(one) && (isOwn ? !!one.build && isPublic(one) : isPublic(one) || !isPublic(app));
+
+/** The higher, the more likely it is what the file of the project `app` is about. */
+export const rankOf = (one: ComposeService, services: readonly ComposeService[], app: string): number =>
   [
-    !HELPER.test(`${one.name} ${imageOf(one)}`) && !runsOnce(one, services),
+    !isHelper(one) && !runsOnce(one, services),
     isPublic(one),
     one.ports.some(({ target, protocol }) => protocol === 'tcp' && speaksHttp(target)),
     one.command === undefined,
+    `${one.name} ${imageOf(one)}`.includes(app),
+    portsOf(one, []).some((port) => showsHttp(one, port, services)),
+    services.some((other) => imageOf(other) === imageOf(one) && other.dependsOn.has(one.name)),
     services.every((other) => isProxy(other) || !other.dependsOn.has(one.name)),
   ].reduce((sum, holds) => sum * 2 + Number(holds), 0);
 
@@ -130,7 +161,9 @@ export interface HostMention {
 export const comparable = ({ text, shown, unset }: ComposeValue): string => (unset ? shown : text);
 
 export function mentionsOf(to: ComposeService, environment: ComposeService['environment']): readonly HostMention[] {
-  const hosts = to.hosts.map((host) => host.replaceAll(/\W/g, '\\$&')).join('|');
+  const names = to.hosts.map((host) => host.replaceAll(/\W/g, '\\$&'));
+  // Compose also knows it as NAME.PROJECT_NETWORK and PROJECT-NAME-1.
+  const hosts = `(?:${names.join('|')})(?:\\.[\\w-]+_[\\w-]+)?|[\\w-]+[-_]${names[0]}[-_]1`;
   const pattern = new RegExp(
     `(?<=(://|@|tcp\\(|(?:host|server|source)=)|^|[,\\s"])(${hosts})(?::(\\d+|\\$\\{\\w+\\}))?(?=$|[/,;)?\\s"'])`,
     'gi',
@@ -140,7 +173,7 @@ export function mentionsOf(to: ComposeService, environment: ComposeService['envi
     // `DB_TYPE=postgres` names no host.
     const isAddress = /HOST|SERVER|ADDR|ENDPOINT|UR[LI]$|NODES?$|SEEDS|UPSTREAM/i.test(variable);
     const found = [...text.matchAll(pattern)].find(([, lead, , port]) => lead ?? port ?? isAddress);
-    if (found === undefined || /ALLOWED|TRUSTED|ORIGINS|NO_PROXY/i.test(variable)) return [];
+    if (found === undefined || /ALLOWED|TRUSTED|ORIGINS|NO_PROXY|EMAIL$/i.test(variable)) return [];
     const [whole, , host = '', port] = found;
     const [before, after] = [text.slice(0, found.index), text.slice(found.index + whole.length)];
     return { variable, host, port: Number(port) || (/^http:\/\/$/.test(before) ? 80 : undefined), before, after };
@@ -148,11 +181,11 @@ export function mentionsOf(to: ComposeService, environment: ComposeService['envi
 }
 
 /** Its TCP ports in its container, the likeliest first. Where other services call it, theirs come before its own. */
-export function portsOf(service: ComposeService, callers: readonly ComposeService[]): readonly number[] {
+export function portsOf(service: ComposeService, callers: readonly ComposeService[], mayGuess = false) {
   const called = callers.flatMap(({ environment }) => mentionsOf(service, environment)).map(({ port }) => port);
   const own = service.ports.flatMap(({ target, protocol }) => (protocol === 'tcp' ? target : []));
   const usual = Object.entries(USUAL_PORTS).find(([name]) => new RegExp(name).test(imageOf(service)))?.[1];
-  const isUsual = usual !== undefined && (own.length === 0 || (callers.length > 0 && own.includes(usual)));
+  const isUsual = usual !== undefined && (own.length === 0 ? mayGuess : callers.length > 0 && own.includes(usual));
   const all = [...called, proxiedPort(service), isUsual ? usual : undefined, ...own.filter(speaksHttp), ...own];
   return [...new Set(all)].filter((port) => port !== undefined);
 }

@@ -4,13 +4,13 @@ import { type ComposeValue, settled } from './interpolate.ts';
 
 export const HIDDEN = 'PASSWORD_LEFT_OUT';
 const NAMES = '(?:pass(?:word)?|pwd|secret|token|key)';
-const IN_WORD = new RegExp(`(?<=${NAMES}=|-${NAMES} |://[^\\s/:]*:(?=\\S+@))(?![-/$]|true|false)[^\\s@&]+`, 'gi');
+const IN_WORD = new RegExp(`(?<=${NAMES}=|-${NAMES} |://[^\\s/:]*:(?=\\S+@))(?![-/$]|"\\$|true|false)[^\\s@&]+`, 'gi');
 
 export const isSecretValue = (name: string, { text, isPrivate }: ComposeValue): boolean =>
   isPrivate ||
-  variable(name, text).isSecret ||
+  (variable(name, text).isSecret && !(name.endsWith('_FILE') && text.startsWith('/'))) ||
   /(?:password|pwd|secret|token)\W{0,4}[=:]|:[^/]*@tcp\(/i.test(text) ||
-  (/(?:^|_)(?:PASS(?:PHRASE)?|PWD?|KEY|SALT|AUTH|DSN)$/i.test(name) && !isSetting(name, text));
+  (/(?:^|_)(?:PASS(?:PHRASE)?|PWD?|KEY|SALT|AUTH|DSN|COOKIE|COMMUNITY)$/i.test(name) && !isSetting(name, text));
 
 /** `null` for a value that a recipe cannot hold. */
 export const publicValue = (name: string, value: ComposeValue): string | null =>

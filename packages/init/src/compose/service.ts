@@ -102,8 +102,8 @@ const splitWords = (line: string): readonly string[] =>
 const valuesOf = (table: unknown): ComposeValues =>
   new Map(Object.entries(tableOf(table)).map(([name, one]) => [name, valueOf(spelled(one ?? unsetMark(name)))]));
 
-/** `service` is in the long form. Throws if a key has the wrong shape. */
-export function serviceOf(name: string, service: ComposeTable) {
+/** `service` is in the long form. `further` are names that the rest of the file gives it. Throws for a wrong shape. */
+export function serviceOf(name: string, service: ComposeTable, further: readonly string[] = []) {
   const { image, build, healthcheck, networks, container_name, hostname, deploy } = service;
   if (image === undefined && build === undefined) throw new Error(`${name} has neither an image nor a build`);
   if (!HOST.test(name)) throw new Error('the name of a service may have only letters, digits, and . _ -');
@@ -116,7 +116,9 @@ export function serviceOf(name: string, service: ComposeTable) {
   return {
     name,
     /** The names by which the others reach it. */
-    hosts: [...new Set([name, ...[container_name, hostname, ...aliases].map(textOf)])].filter((one) => HOST.test(one)),
+    hosts: [...new Set([name, ...[container_name, hostname, ...aliases, ...further].map(textOf)])].filter((one) =>
+      HOST.test(one),
+    ),
     aliases: [container_name, ...aliases].flatMap((one) => settled(valueOf(spelled(one ?? '')))?.match(HOST) ?? []),
     image: image === undefined ? undefined : valueOf(spelled(image)),
     build:

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'smol-toml';
-import type { Wishes } from '../model.ts';
+import type { Proposal, Wishes } from '../model.ts';
 import { factsOf, IMAGE, NODE, WISHES } from '../testing/declared.ts';
 import { doubtsOf, type Files } from '../testing/proposed.ts';
 import { filesOf } from '../write/files.ts';
@@ -361,7 +361,7 @@ test('only a restart policy makes a worker certain, and a chore runs once', asyn
   assert.deepEqual([services.shop.recipe.release_command.args, app.wiring?.published], [['prepare'], 3_000]);
   const workers = app.guesses.filter(({ what }) => what.includes('a worker')).map(({ kind }) => kind);
   assert.deepEqual(workers, ['declared', 'suspected']);
-  assert.match(doubts, /if queue exits/);
+  assert.match(doubts, /if queue is a tool that exits/);
 });
 
 test('a file of variables that only Compose’s build or mount has is named', async () => {
@@ -387,4 +387,90 @@ test('no guess replaces a server of the file, or ticks a variable that the file 
   const { doubts } = await translated({ ...BUILT, 'server.js': 'process.env.DATABASE_URL', ...unset });
   assert.match(doubts, /does not set: DATABASE_URL/);
   assert.deepEqual((await translated(compose('app: { image: a/b, environment: [AI_TOKEN] }'))).app.asked, []);
+});
+
+const ticksOf = ({ guesses }: Pick<Proposal, 'guesses'>): string =>
+  guesses.flatMap(({ kind, what }) => (kind === 'declared' ? what : [])).join('\n');
+
+test('HTTP and a port are ticked only on evidence, and a tool gets no port', async () => {
+  const { app, services, doubts } = await translated(
+    compose(
+      'app: { image: a/b, ports: [1234], depends_on: [kv], environment: [A=http://api:81] }',
+      'api: { image: a/mailhog, ports: [81] }',
+      'log: { image: a/minio, ports: [514] }',
+      'kv: { image: memcached }',
+      'cli: { image: "wordpress:cli" }',
+    ),
+  );
+  assert.match(ticksOf(app), /^api .* HTTP on port 81\nlog .* TCP on port 514$/);
+  assert.deepEqual([services['shop-kv'].recipe.service.port, services['shop-cli'].route], [11_211, undefined]);
+  assert.match(doubts, /if cli is a tool that exits/);
+  const front = 'proxy: { image: nginx, ports: [80], volumes: ["./a.conf:/etc/nginx/a.conf"] }';
+  const built = await translated({ ...BUILT, ...compose('web: { build: . }', front) });
+  assert.doesNotMatch(ticksOf(built.app), /3000/);
+  assert.match(built.doubts, /web’s port and protocol are unconfirmed/);
+});
+
+test('the app is the service with a web port, and the choice is said', async () => {
+  const { services, doubts, blocking } = await translated(
+    compose(
+      `log: { image: a/b, ports: [514], depends_on: [web], ${LOGIN} }`,
+      `web: { image: a/b, ports: [8000], depends_on: [db], ${LOGIN} }`,
+      DATABASE,
+    ),
+  );
+  assert.equal(services.shop.recipe.service.port, 8_000);
+  assert.match(doubts, /is web the app\? It was taken, and not log/);
+  assert.match(blocking, /log shares db with web/);
+});
+
+test('an image gets no step that its file does not run, and keeps its URL’s query and its whole check', async () => {
+  const check = ['curl', '-H', 'Host: a', 'http://localhost:3000/up'];
+  const { services, doubts } = await translated({
+    ...BUILT,
+    'package.json': '{"scripts":{"start":"node server.js","migrate":"knex migrate:latest"},"dependencies":{"pg":"8"}}',
+    'server.js': 'process.env.DATABASE_URL',
+    ...compose(
+      'web: { build: ., environment: ["DATABASE_URL=postgres://a:b@db/c?schema=blog"],',
+      `  healthcheck: { test: ${JSON.stringify(['CMD', ...check])} } }`,
+      'db: { image: postgres }',
+    ),
+  });
+  const { recipe, environment } = services.shop;
+  assert.deepEqual([recipe.release_command, recipe.health.argv], [undefined, check]);
+  assert.match(doubts, /migrate does not run, since compose.yml does not run it/);
+  assert.match(environment.DATABASE_URL, /\{state-database:db\}\?schema=blog$/);
+});
+
+test('each of Compose’s names for a host is rewritten or named, and a sender’s name is none', async () => {
+  const of = (variable: string) =>
+    translated(
+      compose(
+        `app: { image: a/b, ports: [80], links: ["db:sql"], environment: ['${variable}'] }`,
+        `${DATABASE}\nnetworks: { default: { name: net } }`,
+      ),
+    );
+  for (const host of ['db.net', 'db.shop_default', 'shop-db-1', 'shop_db_1', 'sql'])
+    assert.equal((await of(`U=mysql://a:b@${host}/c`)).services.shop.environment.U, '{state-url:db}', host);
+  assert.match((await of('J={"url":"mysql://db/c"}')).blocking, /keeps its old login for a database in J/);
+  assert.deepEqual(Object.keys((await of('SERVER_EMAIL=App <a@b.c>')).services.shop.link), ['db']);
+});
+
+test('a quoted value may go on at any indentation, and a file that cannot be read blocks', async () => {
+  const lines = ['app:', '  image: a/b', '  environment:', "    A: '{", '  b', '', "    }'", '    C: d'];
+  assert.deepEqual((await translated(compose(...lines))).services.shop.environment, { A: '{ b\n}', C: 'd' });
+  assert.match((await translated({ ...BUILT, ...compose("web: 'a") })).blocking, /compose.yml is not used/);
+});
+
+test('an uncommitted value and a cookie are secrets, and the path of a secret is none', async () => {
+  const command = ['sh', '-c', 'PASS="$(cat /a)" run'];
+  const keys = 'env_file: .env, environment: [ERLANG_COOKIE=a, SNMP_COMMUNITY=b, PASSWORD_FILE=/run/secrets/c]';
+  const facts = await factsOf({
+    '.env': 'A=hush',
+    ...compose(`app: { image: a/b, ${keys}, command: ${JSON.stringify(command)} }`),
+  });
+  const answer = proposeWithParts({ ...facts, changed: ['.env'] }, WISHES);
+  assert.ok(answer.ok && answer.value.kind !== 'static');
+  assert.deepEqual(Object.keys(answer.value.wiring?.secrets ?? {}), ['A', 'ERLANG_COOKIE', 'SNMP_COMMUNITY']);
+  assert.deepEqual(answer.value.args, command);
 });

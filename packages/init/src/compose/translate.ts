@@ -15,7 +15,7 @@ import {
 } from '../model.ts';
 import { isWithin } from '../paths.ts';
 import { proposeAny, targetName } from '../propose.ts';
-import { accounted, filesRead } from './account.ts';
+import { accounted, choiceGaps, filesRead } from './account.ts';
 import { accessGaps, type ComposeServer, clientsOf, type OwnApp } from './clients.ts';
 import { composeEntries } from './files.ts';
 import { gap, holdsData, keyGaps, mountGaps, portGaps, projectGaps, serverGaps } from './gaps.ts';
@@ -29,6 +29,8 @@ import { withVariables } from './variables.ts';
 const PUBLISH = 'For visitors, change [route] in its binding: docs/guides/routes.md.';
 const DETACHED = 'the repository is on no branch (a detached HEAD)';
 const BRANCH = 'Run git switch -c BRANCH, and then idunn init again.';
+/** An image of a server, by the first letters of that server's title. */
+const RUNS = /(?:mongo|postg|rabbi)(?!.*(?:express|admin|backup|export|rest))/;
 const FPM = 'Take a variant of its image that has a web server.';
 
 /** The proposal of `proposeAny` with the rest of its deployment, or else that of a file of ready images. */
@@ -108,12 +110,14 @@ function translated(facts: Facts, wishes: Wishes, project: ComposeProject, own: 
   const lacksEngine = facts.engine?.answers !== true && all.some((one) => one.wiring?.ready);
   const unused = [...left, ...servers.filter((one) => !used.includes(one)).map(({ service }) => service)];
   const isRun = (server?: string): boolean =>
-    server === 'MongoDB' && members.some(({ service }) => /mongo(?!-express)/.test(imageOf(service)));
+    members.some(({ service }) => server && RUNS.exec(imageOf(service))?.[0] === server.slice(0, 5).toLowerCase());
   const doubts = [
     ...(lacksEngine
       ? [gap('no container engine answers', 'Start Podman or Docker: docs/guides/containers.md.', true)]
       : []),
+    ...(own === null ? deploymentOf(facts).doubts.filter(({ isBlocking }) => isBlocking) : []),
     ...filesRead(project, facts),
+    ...choiceGaps(members, own !== null),
     ...all.flatMap((one) => one.doubts).filter(({ about }) => !isRun(about?.server)),
     ...unused.map((one) => unusedGap(one, project, members[0]?.service.name, own)),
     ...used.flatMap((one) => [...serverGaps(one.service, one.target), ...accessGaps(one, clients)]),
@@ -169,7 +173,7 @@ function sorted(facts: Facts, { services }: ComposeProject, target: string, own:
   const fronts = own !== null || rest.some((one) => !isProxy(one));
   const leaders = rest
     .filter((one) => hasSiblings && mayRun(one) && !(fronts && isProxy(one)) && !runsOnce(one, services))
-    .toSorted((one, other) => rankOf(other, services) - rankOf(one, services));
+    .toSorted((one, other) => rankOf(other, services, target) - rankOf(one, services, target));
   const members: ComposeMember[] = [];
   for (const leader of own === null ? leaders : [own.service, ...leaders]) {
     if (members.length > 0 && !rest.includes(leader)) continue;
@@ -254,7 +258,7 @@ function memberGaps(
         ...mountGaps(one, isKept),
         ...portGaps(one, groups.flat(), one === service ? port : undefined),
         ...(partOf && one === service && isPublic(one)
-          ? [gap(`${one.name} was public, and now listens only on loopback`, PUBLISH)]
+          ? [gap(`${one.name} was published, and now has another port, on loopback`, PUBLISH)]
           : []),
         ...(!partOf && /[-:]fpm/.test(imageOf(one)) ? [gap(`${one.name} speaks FastCGI, not HTTP`, FPM, true)] : []),
       ]);

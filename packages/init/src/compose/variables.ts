@@ -16,6 +16,7 @@ const NOTES = {
   open: ['has no value for', 'Give those that it needs with idunn env set.'],
   dropped: ['does not get', 'Give those that it needs with idunn env set.'],
   added: ['also gets what its file does not set:', 'If one of them is wrong, delete it in the binding.'],
+  unwired: ['keeps its old login for a database in', 'Write it with slots such as {state-user:db} in its binding.'],
   odd: ['cannot get a variable that is named', 'Use the program’s other spelling, or pass it as an argument.'],
   local: ['has localhost in', 'If that should be a public name or the machine, change it with idunn env set.'],
   carried: [
@@ -56,14 +57,20 @@ export function withVariables(
   const wired = new Set(values.keys());
   for (const [name, value] of values) set(name, value);
   for (const { server, login, isAdmitted, doubts: gaps } of clients) {
-    if (!isAdmitted) links[server.link] = { service: server.target, port: SERVERS[server.kind].port };
+    const { port, store } = SERVERS[server.kind];
+    const mentions = mentionsOf(server.service, member.environment);
+    for (const host of isAdmitted ? [] : [server.link, ...mentions.map((one) => one.host)])
+      links[host] = { service: server.target, port };
+    for (const { variable } of isAdmitted && store !== null && !own?.isLaptop ? mentions : [])
+      if (!login.values.has(variable)) notes.push(['unwired', variable]);
     for (const [name, value] of [...login.values].filter(([key]) => !wired.has(key))) {
       const isLogin = /\{state-(?:url|user|password)/.test(value ?? '');
       if (isAdmitted || isLogin) wired.add(name);
       if (!isAdmitted && isLogin && gaps.some(({ isBlocking }) => isBlocking))
         asked.set(name, { name, why: 'it gets no login of Idunn’s', isSecret: true });
-      // The app's own proposal knows the form that its driver takes.
-      if (isAdmitted && !/\{state-(?!path|root)/.test(JSON.stringify(variables.get(name) ?? ''))) set(name, value);
+      // The app's own proposal knows the form that its driver takes, but not the file's parameters.
+      const isKnown = /\{state-(?!path|root)/.test(JSON.stringify(variables.get(name) ?? ''));
+      if (isAdmitted && (!isKnown || /[?&](?!sslmode=)\w+=[^{]/.test(value ?? ''))) set(name, value);
     }
   }
   const isShared = (name: string, value: ComposeValue): boolean =>
@@ -81,11 +88,12 @@ export function withVariables(
     const isSqlite = proposal.stores.some(
       ({ id, kind }) => kind === 'sqlite' && guessed && storeNamedBy(guessed) === id,
     );
-    const isGiven = text !== '' && ((isSecret && guessed?.value === text) || (hasDatabase && isSqlite));
+    const isGiven =
+      text !== '' && ((isSecret ? guessed?.value === text : asked.has(name)) || (hasDatabase && isSqlite));
     if (asked.has(name) && isSecret && text !== '')
       asked.set(name, { name, why: 'its value in Git is public', isSecret });
     if (own !== null && !isKept && !isGiven) {
-      if (unset === undefined && !variables.has(name) && !asked.has(name)) notes.push(['dropped', name]);
+      if (unset === undefined && text !== '' && !variables.has(name) && !asked.has(name)) notes.push(['dropped', name]);
     } else if (unset === 'optional' && text === '' && (!isSecret || member.service.passed.includes(name)))
       notes.push(['open', name]);
     else if (unset !== undefined || (!isKept && EXAMPLE_VALUE.test(text)))
@@ -113,7 +121,11 @@ export function withVariables(
   for (const [kind, same] of Map.groupBy(notes, ([one]) => one)) {
     const [what, remedy] = NOTES[kind];
     doubts.push(
-      gap(`${member.service.name} ${what} ${same.map(([, name]) => name).join(', ')}`, remedy, kind === 'odd'),
+      gap(
+        `${member.service.name} ${what} ${same.map(([, name]) => name).join(', ')}`,
+        remedy,
+        kind === 'odd' || kind === 'unwired',
+      ),
     );
   }
   const servers = clients

@@ -49,7 +49,7 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
           if (commands.some((one = '') => one.length > COMMAND_CHARACTERS)) throw new Error(TOO_LONG);
           return found ?? [];
         } catch (error) {
-          doubts.push(unusable(path, faultOf(error)));
+          doubts.push(unusable(path, faultOf(error), paths === COMPOSE_FILES));
           return [];
         }
       });
@@ -125,9 +125,10 @@ const TOO_LONG = `a line is longer than ${COMMAND_CHARACTERS} characters`;
 const rank = (path: string): number =>
   path.split('/').length * 100 + path.length - Number(FOR_PRODUCTION.test(path)) * 1_000;
 
-const unusable = (file: string, why: string): Doubt => ({
+const unusable = (file: string, why: string, isCompose = false): Doubt => ({
   what: `${file} is not used: ${why}`,
   remedy: 'Correct it and run idunn init again, or add what it says to the recipe and the binding.',
+  ...((isCompose || COMPOSE_FILES.test(file)) && { isBlocking: true }),
 });
 
 const readProcfile: Reader = (file, text, facts) => {

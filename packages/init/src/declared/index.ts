@@ -116,6 +116,10 @@ const COMPUTED_PORT = /(?<=:)(?:["'\\]+ *\+[^+]*\+ *["'\\]+|\{[^}]*\})(?=\/)/g;
 /** What follows a URL to which nothing is appended. */
 const URL_END = /^(?:$|[\s;|&)]|["'`\\]+(?!["'`\\$]| *[+%]))/;
 
+/** It sends no header, login or body, asks only once, and does not look at the answer. So its path says it all. */
+export const isPlainCheck = (check: string): boolean =>
+  !/\s-\w*[HuXd]\b|header|--(?:http-)?(?:user|password|data|request)|\S@|&&|\b(?:grep|jq)\b|:\/\/.*:\/\//s.test(check);
+
 /** The path that a health check asks for, if it speaks HTTP and its URL can be read whole. */
 export function pathOf(written: string): string | undefined {
   const check = written.replaceAll(COMPUTED_PORT, '0');

@@ -27,6 +27,10 @@ export function findingsOf(
   return { dockerfile, image, service: places[0] ?? null, declared: merged([...files, ...places]) };
 }
 
+/** A server's compose file says how the image is run. */
+export const isComposed = ({ service }: Findings): boolean =>
+  service?.project !== undefined && service.file !== 'config/deploy.yml';
+
 /** A declared command that does more than serve, and that a build by the stack could not take over. */
 export function unusedStart({ start, processes }: DeclaredDeployment, { guesses }: AnyProposal): readonly Doubt[] {
   const doesMore = start !== null && start.where !== 'Procfile' && /&&|\b(?:uwsgi|supervisord)\b/.test(start.value);

@@ -1,10 +1,10 @@
 import { type Described, tcpPort } from '../declared/described.ts';
-import { LOCAL_URL, pathOf } from '../declared/index.ts';
+import { isPlainCheck, LOCAL_URL, pathOf } from '../declared/index.ts';
 import type { Stated } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
 import { ACCEPTS_CONNECTIONS, ANY_ANSWER, guessHost, namedHealth } from '../guess/health.ts';
-import { type Doubt, declaredFact, type Guess, type ProposedHealth, type Wishes } from '../model.ts';
-import type { Findings } from './find.ts';
+import { type Doubt, declaredFact, type Guess, type ProposedHealth, suspicion, type Wishes } from '../model.ts';
+import { type Findings, isComposed } from './find.ts';
 import type { Known } from './known.ts';
 
 /** Base images that listen on a port which the Dockerfile does not mention. */
@@ -53,7 +53,10 @@ export function portOf(found: Findings, image: Described): Reasoned<number> {
     return { value: FALLBACK_PORT, guesses: [], doubts: [{ what, remedy }] };
   }
   const { value } = chosen;
-  const guess = declaredFact(`it listens on port ${value}, in a network of its own`, `${chosen.where} says so`);
+  // Compose ignores EXPOSE, so a wrong one goes unnoticed.
+  const isOpen = isComposed(found) && chosen.where !== where && hints.every((one) => one.value !== value);
+  const what = `it listens on port ${value}, in a network of its own`;
+  const guess = (isOpen ? suspicion : declaredFact)(what, `${isOpen ? 'only ' : ''}${chosen.where} says so`);
   const doubt = {
     what: `it has the ports ${ports.join(', ')}, and only ${value} is served`,
     remedy: 'To serve another one, correct port in the recipe.',
@@ -75,11 +78,9 @@ export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings 
   const host = guessHost(facts)?.host;
   const http = { kind: 'http', ...(host && { host }) } as const;
   const own = check && pathOf(check.value);
-  const named = namedHealth(
-    wishes,
-    found.declared.healthPath ?? (own ? { ...check, value: own } : null),
-    settings.health,
-  );
+  const path = found.declared.healthPath ?? (own ? { ...check, value: own } : null);
+  const isMore = isComposed(found) && check !== null && !isPlainCheck(check.value);
+  const named = isMore ? namedHealth(wishes, null) : namedHealth(wishes, path, settings.health);
   if (named !== undefined) {
     const guess = declaredFact(`${named.value.path} answers while it is healthy`, named.because);
     return { value: { ...http, ...named.value }, guesses: [guess], doubts: [] };

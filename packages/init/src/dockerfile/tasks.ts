@@ -12,6 +12,7 @@ import { plainWords } from '../guess/split-command.ts';
 import type { FoundStart } from '../guess/start.ts';
 import { ALONE, type Started } from '../guess/started.ts';
 import type { Doubt, Proposal } from '../model.ts';
+import { isComposed } from './find.ts';
 import type { Known } from './known.ts';
 
 /** An image's programs are found only through such a tool if its own command uses it. */
@@ -109,6 +110,11 @@ function releaseCommandOf(
   const argv = [...runner, program === 'rails' ? 'bin/rails' : program, ...rest];
   const isAway = image.appDirectory !== image.workingDirectory;
   const words = isAway ? ['sh', '-c', `cd ${image.appDirectory} && exec ${lineOf(argv)}`] : argv;
+  if (isComposed(known.found)) {
+    const what = `${lineOf(argv)} does not run, since ${known.found.service?.file} does not run it`;
+    const remedy = `To run it in every deployment, add [release_command] with args = ${JSON.stringify(words)}.`;
+    return { found: null, doubts: [{ what, remedy: `${remedy} See docs/guides/migrations.md.` }] };
+  }
   const isSuspected = known.settings.releaseCommand?.isSuspected === true;
   return { found: { started: inImage(words), because: usual.because, isSuspected }, doubts: [] };
 }
