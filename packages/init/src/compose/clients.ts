@@ -112,7 +112,8 @@ function sharedGap({ member, server, login }: Client, owner: Client | undefined)
   const what = owner
     ? `${name} shares ${database} with ${owner.member.service.name}, but a store belongs to one service`
     : `${name} also uses ${database}, but a service has only one database`;
-  const remedy = `If it needs that, make a login on ${server.target} yourself, and give it with idunn env set.`;
+  const renamed = owner ? ` The database has a new name, which idunn plan ${owner.member.target} shows.` : '';
+  const remedy = `If it needs that, make a login on ${server.target}, and give it with idunn env set.${renamed}`;
   // One that does not wait for it, as the owner does, may only share a file of variables.
   const isOther = owner && (imageOf(member.service) || name) !== imageOf(owner.member.service);
   const isBystander = isOther && waitsFor(owner.member, server.service) && !waitsFor(member, server.service);

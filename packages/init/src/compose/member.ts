@@ -85,7 +85,7 @@ export const isNear = ({ networks }: ComposeMember, other: Pick<ComposeMember, '
 
 const isPlain = (name: string, value: ComposeValue, services: readonly ComposeService[]): boolean =>
   publicValue(name, value) !== null &&
-  !/DB|DATABASE|SQL|POSTGRES|REDIS/i.test(name) &&
+  (!/DB|DATABASE|SQL|POSTGRES|REDIS/i.test(name) || /^(?:true|false|yes|no|on|off)$/i.test(value.text)) &&
   !services.some((one) => mentionsOf(one, new Map([[name, value]])).length > 0);
 
 /** `wishes` are given for the app. */

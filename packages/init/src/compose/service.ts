@@ -73,7 +73,8 @@ function mountForm(written: unknown, at: (path: unknown) => string): ComposeTabl
   const short =
     target === undefined ? { target: first } : { source: first, target, read_only: `${/\bro\b/.test(mode)}` };
   const { source = '', ...mount }: ComposeTable = isTable(written) ? written : short;
-  const { text, shown, isPrivate, unset } = valueOf(String(source));
+  // A shell always sets PWD, and Compose is run in the file's folder.
+  const { text, shown, isPrivate, unset } = valueOf(String(source).replace(unsetMark('PWD'), '.'));
   const type = mount['type'] ?? (/^[./~]|^[A-Z]:/.test(text) && !unset ? 'bind' : 'volume');
   const path =
     type === 'bind' && !/^[/~]|^[A-Z]:/.test(text) ? `./${at(text)}`.replace(/^\.\/(?=\.\.?(?:\/|$))/, '') : text;

@@ -474,3 +474,21 @@ test('an uncommitted value and a cookie are secrets, and the path of a secret is
   assert.deepEqual(Object.keys(answer.value.wiring?.secrets ?? {}), ['A', 'ERLANG_COOKIE', 'SNMP_COMMUNITY']);
   assert.deepEqual(answer.value.args, command);
 });
+
+test('a second service on a database is asked for its name, and a worker’s switch or a script is no tick', async () => {
+  const login = 'DB_HOST=db, DB_NAME=c, DB_USER=a, DB_PASSWORD=b';
+  const { app, services, blocking } = await translated({
+    'wait-for': 'sleep 1',
+    ...compose(
+      `web: { image: a/b, ports: [8000], environment: [${login}], volumes: ["\${PWD}/wait-for:/bin/wait-for"] }`,
+      `jobs: { image: a/b, command: work, restart: always, environment: [${login}, NO_DB_MIGRATIONS=true] }`,
+      `stream: { image: a/c, expose: [4000], environment: [${login}] }`,
+      'db: { image: "postgres:16", environment: [POSTGRES_DB=c, POSTGRES_USER=a, POSTGRES_PASSWORD=b] }',
+    ),
+  });
+  const stream = app.parts?.find(({ target }) => target === 'shop-stream') as Proposal;
+  assert.deepEqual(stream.asked?.map(({ name }) => name).toSorted(), ['DB_NAME', 'DB_PASSWORD', 'DB_USER']);
+  assert.equal(services.shop.environment.NO_DB_MIGRATIONS, undefined);
+  assert.match(blocking, /not its own NO_DB_MIGRATIONS[^]*wait-for|wait-for[^]*not its own NO_DB_MIGRATIONS/);
+  assert.doesNotMatch(JSON.stringify(services.shop.recipe), /wait-for/);
+});

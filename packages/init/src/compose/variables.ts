@@ -64,7 +64,7 @@ export function withVariables(
     for (const { variable } of isAdmitted && store !== null && !own?.isLaptop ? mentions : [])
       if (!login.values.has(variable)) notes.push(['unwired', variable]);
     for (const [name, value] of [...login.values].filter(([key]) => !wired.has(key))) {
-      const isLogin = /\{state-(?:url|user|password)/.test(value ?? '');
+      const isLogin = /\{state-(?:url|user|password|database)/.test(value ?? '');
       if (isAdmitted || isLogin) wired.add(name);
       if (!isAdmitted && isLogin && gaps.some(({ isBlocking }) => isBlocking))
         asked.set(name, { name, why: 'it gets no login of Idunn’s', isSecret: true });
