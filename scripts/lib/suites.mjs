@@ -234,6 +234,7 @@ export const STARTS_NODES = /^tests\/cluster\/(?!ladder\.)|^proofs\/cluster-/;
 export const EXCLUSIVE = {
   'the ports that init picks':
     /^tests\/(?:package\/install|e2e\/(?:init|your-service|guides))|^packages\/cli\/src\/init\//,
+  'the ports of servers': /^tests\/e2e\/(?:compose|add-server)\.|^proofs\/stacks\./,
   'the control groups of sandboxed steps': /^packages\/drivers\/src\/build\/(?:bubblewrap|runner)\//,
   'the bundled command': /^tests\/package\//,
 };
