@@ -1,6 +1,7 @@
 // For work on the page.
 //   look.ts serve [SOCKET]        serves the built page for a scratch fleet's socket, or for a demo fleet
 //   look.ts shoot PREFIX URL...   writes screenshots in both themes and at a phone's width, and prints what axe finds
+//   look.ts jobs GROUP [FOLDER]   does one group of the proof's jobs, with screenshots; in full with IDUNN_PAGE_FULL=1
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { demoFleet } from './demo.ts';
@@ -9,7 +10,8 @@ import { preview, relayTo } from './preview.ts';
 const [verb, first, ...urls] = process.argv.slice(2);
 if (verb === 'serve') await serve(first);
 else if (verb === 'shoot' && first !== undefined) await shoot(first);
-else throw new Error('usage: look.ts serve [SOCKET] | look.ts shoot PREFIX URL...');
+else if (verb === 'jobs' && first !== undefined) await doJobs(first, urls[0]);
+else throw new Error('usage: look.ts serve [SOCKET] | look.ts shoot PREFIX URL... | look.ts jobs GROUP [FOLDER]');
 
 async function serve(socket: string | undefined): Promise<void> {
   const ends: (() => Promise<void>)[] = [];
@@ -51,4 +53,12 @@ async function shoot(prefix: string): Promise<void> {
     await page.close();
   }
   await browser.close();
+}
+
+async function doJobs(group: string, directory: string | undefined): Promise<void> {
+  const { runJobs } = await import('./jobs/run.ts');
+  const browser = await (await import('./browser.ts')).launchBrowser();
+  const quick = process.env['IDUNN_PAGE_FULL'] === undefined;
+  const { report, ...result } = await runJobs(group, browser, quick, directory).finally(() => browser.close());
+  console.log({ ...result, violations: Object.values(report).flatMap(({ violations }) => violations) });
 }

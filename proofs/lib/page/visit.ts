@@ -23,8 +23,8 @@ export const VIEWS = {
 } as const;
 
 /** Runs `idunn open`, which relays the page until the scope ends. Answers its link. */
-export async function linkOf({ command, directory }: Fleet, scope: Scope): Promise<string> {
-  const words = [command, '--fleet', directory, 'open', '--print'];
+export async function linkOf({ command, directory }: Fleet, scope: Scope, ...options: string[]): Promise<string> {
+  const words = [command, '--fleet', directory, 'open', '--print', ...options];
   const open = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'ignore'] });
   const closed = once(open, 'close');
   scope.after(async () => void (open.kill(), await closed));
@@ -49,6 +49,8 @@ export async function firstView({ page, settled }: Tab, link: string) {
   };
 }
 
+const PHONE = { width: 390, height: 844 };
+
 export type AxeReport = Record<string, Awaited<ReturnType<typeof axe>>>;
 
 /** Runs axe on what the page shows, in both themes. With a directory it also takes screenshots. */
@@ -57,7 +59,11 @@ export async function inspect(page: Page, name: string, report: AxeReport, direc
     await page.emulateMedia({ colorScheme });
     report[`${name}-${colorScheme}`] = await axe(page);
     if (directory === undefined) continue;
+    const wide = page.viewportSize() ?? PHONE;
     await page.screenshot({ path: join(directory, `${name}-${colorScheme}.png`), fullPage: name === 'fleet' });
+    await page.setViewportSize(PHONE);
+    await page.screenshot({ path: join(directory, `${name}-${colorScheme}-phone.png`) });
+    await page.setViewportSize(wide);
   }
 }
 

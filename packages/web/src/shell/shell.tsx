@@ -14,6 +14,12 @@ const TABS = [
   { path: '/ladder', title: 'Environments', View: lazy(() => import('../views/ladder/ladder.tsx')) },
   { path: '/machines', title: 'Machines', View: lazy(() => import('../views/machines/machines.tsx')) },
   { path: '/activity', title: 'Activity', View: lazy(() => import('../views/activity/activity.tsx')) },
+  {
+    path: '/notifications',
+    title: 'Notifications',
+    View: lazy(() => import('../views/notifications/notifications.tsx')),
+  },
+  { path: '/people', title: 'People', View: lazy(() => import('../views/people/people.tsx')) },
 ];
 const SERVICE = '/services/:target';
 const VIEWS = [

@@ -1,4 +1,11 @@
+import type { TargetStatus } from '@idunn/client';
 import type { ReactNode } from 'react';
+
+export interface TabProps {
+  readonly status: TargetStatus;
+  /** Changes when a deployment or restart of the service begins or ends. */
+  readonly version: string;
+}
 
 export const serviceLink = (target: string, query: Readonly<Record<string, string>> = {}): string =>
   `/services/${target}${Object.keys(query).length === 0 ? '' : `?${new URLSearchParams(query).toString()}`}`;

@@ -1,4 +1,4 @@
-import type { BatchAnswer, TargetStatus } from '@idunn/client';
+import type { BatchAnswer } from '@idunn/client';
 import { writersText } from '@idunn/client/database-words';
 import { podsText } from '@idunn/client/words';
 import { SERVER_NAMES, serverStoreOf } from '@idunn/schemas/traits';
@@ -7,19 +7,20 @@ import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
 import { Ago, Digest, Duration, Refusal } from '../../components/index.ts';
 import { useFleet } from '../../live/index.ts';
-import { serviceLink, Table, Tag, words } from './bits.tsx';
-import { Outcome } from './transaction.tsx';
+import { serviceLink, Table, type TabProps, Tag, words } from './bits.tsx';
+import { Builds } from './builds.tsx';
 
 const State = ({ is, good }: { readonly is: string; readonly good: string }) => (
   <Tag tone={is === good ? 'good' : 'warn'}>{is}</Tag>
 );
 
 /** The parts that only some targets have. */
-export function Details({ status }: { readonly status: TargetStatus }) {
+export default function Details({ status }: TabProps) {
   const { target, queued, replicas, pods, admitted, jobs, dependencies, route } = status;
   const server = serverStoreOf(status);
   return (
     <>
+      <Builds status={status} />
       <Table
         title="Queued"
         rows={queued}
@@ -129,11 +130,7 @@ export function Batches({ target, linked }: { readonly target: string; readonly 
           ),
           After: ({ after }) => after.join(', '),
           State: ({ state: is, outcome, refusal }) =>
-            words(
-              outcome ? <Outcome outcome={outcome} /> : <Tag tone="info">{is}</Tag>,
-              refusal?.reason,
-              refusal?.remedy,
-            ),
+            words(outcome ? <Tag>{outcome}</Tag> : <Tag tone="info">{is}</Tag>, refusal?.reason, refusal?.remedy),
         }}
       />
       {state !== 'ended' && (

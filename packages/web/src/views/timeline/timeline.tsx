@@ -1,0 +1,5 @@
+import type { TabProps } from '../service/bits.tsx';
+
+export default function Timeline(_: TabProps) {
+  return null;
+}
