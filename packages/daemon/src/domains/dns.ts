@@ -1,0 +1,54 @@
+import { Resolver } from 'node:dns/promises';
+import { isIPv6 } from 'node:net';
+
+export interface DnsCheck {
+  /** `here`: every address is this server's. `missing`: the name has none. `unknown`: anything else. */
+  readonly verdict: 'here' | 'missing' | 'unknown';
+  readonly addresses: readonly string[];
+  /** What was found, and which record to create, in sentences. */
+  readonly detail: string;
+}
+
+const LOOKUP = { timeout: 1_500, tries: 2 };
+/** Loopback, link-local, and the ranges of RFC 1918, 6598 and 4193. */
+const PRIVATE =
+  /^(?:(?:10|127|169\.254|192\.168|172\.(?:1[6-9]|2\d|3[01])|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\.|f[c-e]|::1$)/;
+
+/**
+ * Compares a name's records with `own`, the addresses of the server's interfaces. It asks DNS and not /etc/hosts, which
+ * visitors do not see. `listenHost` is where the router listens for the name. Never throws.
+ */
+export async function checkDns(
+  name: string,
+  own: readonly string[],
+  listenHost = '0.0.0.0',
+  resolver: Pick<Resolver, 'resolve4' | 'resolve6'> = new Resolver(LOOKUP),
+): Promise<DnsCheck> {
+  // No DNS server is asked for such a name (RFC 6761, 6.3).
+  if (name.endsWith('.localhost')) {
+    return { verdict: 'unknown', addresses: [], detail: `${name} leads each visitor to their own computer.` };
+  }
+  const answers = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)]);
+  const addresses = answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
+  const failure = answers
+    .flatMap((one) => (one.status === 'rejected' ? String((one.reason as NodeJS.ErrnoException).code) : []))
+    .find((code) => code !== 'ENOTFOUND' && code !== 'ENODATA');
+  const served = own.filter((address) => [address, '::', isIPv6(address) ? '::' : '0.0.0.0'].includes(listenHost));
+  const open = served.filter((address) => !PRIVATE.test(address));
+  const best = open.find((address) => !isIPv6(address)) ?? open[0] ?? 'the server’s public address';
+  const record = `an ${isIPv6(best) ? 'AAAA' : 'A'} record that points to ${best}`;
+  const result = (verdict: DnsCheck['verdict'], detail: string): DnsCheck => ({ verdict, addresses, detail });
+  if (failure !== undefined) return result('unknown', `Looking up ${name} failed (${failure}). It needs ${record}.`);
+  if (addresses.length === 0) return result('missing', `${name} has no address in DNS. Create ${record}.`);
+  const found = `${name} points to ${addresses.join(', ')}`;
+  const others = addresses.filter((address) => !served.includes(address));
+  if (others.length === 0) {
+    const isPrivate = addresses.some((address) => PRIVATE.test(address));
+    return result('here', `${found}, which is this server${isPrivate ? ', but only in its private network' : ''}.`);
+  }
+  const advice = others.every((address) => own.includes(address))
+    ? `Idunn listens on ${listenHost}, and not on ${others.join(', ')}. Delete that record, or listen on "::".`
+    : `Idunn cannot tell whether ${others.length < addresses.length ? others.join(', ') : 'that'} leads to this ` +
+      `server. Behind NAT or a proxy such as Cloudflare it may. Otherwise keep only ${record}.`;
+  return result('unknown', `${found}. ${advice}`);
+}
