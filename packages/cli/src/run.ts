@@ -5,13 +5,15 @@ import { leaveServer, refuse } from './context.ts';
 import type { Environment } from './edge/environment.ts';
 import { EXIT } from './exit.ts';
 import { fullName } from './program/here.ts';
+import { commandAt, withService } from './program/infer.ts';
 import { withOwnCommand } from './program/other-tools.ts';
 import { program } from './program/program.ts';
 import { socketOption } from './program/tenant.ts';
 import { ANSWERED, hostOption } from './remote/program.ts';
 
 /** Runs the command line and returns the exit code. Nothing is done before all arguments are validated (F6). */
-export async function run(environment: Environment): Promise<number> {
+export async function run(typed: Environment): Promise<number> {
+  const environment = { ...typed };
   let code: number = EXIT.done;
   const finish = (result: number): void => {
     code = result;
@@ -38,6 +40,7 @@ export async function run(environment: Environment): Promise<number> {
     command.showHelpAfterError(`${words} --help shows the usage.`);
   }
   try {
+    environment.argv = await withService(idunn, typed, wholeFleet(typed.argv));
     await idunn.parseAsync(wholeFleet(environment.argv), { from: 'user' });
     return code;
   } catch (error) {
@@ -52,13 +55,9 @@ export async function run(environment: Environment): Promise<number> {
   }
 }
 
-const GLOBAL_WITH_VALUE: ReadonlySet<string | undefined> = new Set(['--fleet', '--host', '--socket']);
-
 /** The command's name, unless help is asked for: that may list every command. */
 const commandIn = (argv: readonly string[]): string | undefined =>
-  argv.includes('--help') || argv.includes('-h')
-    ? undefined
-    : argv.find((word, at) => !word.startsWith('-') && !GLOBAL_WITH_VALUE.has(argv[at - 1]));
+  argv.includes('--help') || argv.includes('-h') ? undefined : argv[commandAt(argv)];
 
 /** A file that the system refuses to read or write is not a bug in Idunn, so show a remedy instead of a stack trace. */
 const unusable = ({ message }: Error) => refusal('files-unusable', message);

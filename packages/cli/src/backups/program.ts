@@ -1,10 +1,16 @@
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { backupPath, momentName, targetName } from '../program/arguments.ts';
+import { OR_HERE } from '../program/here.ts';
 import { type Finish, reason, withCommandOptions } from '../program/options.ts';
 import { noPreconditions } from '../program/preconditions.ts';
 
-const WHAT = 'a service; use --fleet instead for Idunn’s own records, keys and configuration';
+const WHAT = `a service ${OR_HERE}; use --fleet instead for Idunn’s own records, keys and configuration`;
+
+function restoredName(text: string): string {
+  if (/[./]/.test(text)) throw new InvalidArgumentError('Name a backup with --from: idunn restore --from FILE');
+  return targetName(text);
+}
 
 /**
  * True if `--fleet` follows the command, with or without a directory, and no target is given. Any mixture is a usage
@@ -45,7 +51,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
     )
     .addOption(new Option('--list', 'list the backups in the service’s backup directory').conflicts(['to', 'reason']))
     .addOption(
-      new Option('--verify <file>', 'check only a backup’s digests, and load nothing').conflicts([
+      new Option('--verify <file>', 'check only a backup’s checksums, and load nothing').conflicts([
         'to',
         'list',
         'reason',
@@ -74,7 +80,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
     idunn
       .command('restore')
       .description('replace a service’s data by a backup that you choose, and restart it; the old data is kept')
-      .argument('[target]', WHAT, targetName)
+      .argument('[target]', WHAT, restoredName)
       .addOption(new Option('--whole-fleet').hideHelp())
       .option('--confirm <name>', 'with --fleet: the fleet’s id, to replace records and keys that are here')
       .option(

@@ -57,7 +57,7 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
   });
   const fleet = idunn.command('fleet').description('end the whole fleet, with its daemon and helpers');
   for (const [verb, what] of [
-    ['down', 'take every service down, then end the observer, the helpers and the daemon'],
+    ['down', 'take every service down, then end the daemon and its helpers'],
     ['remove', 'remove every service, end the fleet and delete Idunn’s files; data and backups stay'],
   ] as const) {
     const ending = fleet

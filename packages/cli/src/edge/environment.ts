@@ -65,6 +65,16 @@ export const sinkOf = (
   },
 });
 
+/** Without its directory, a command could take another fleet or service than the one that was meant. */
+function workingDirectory(): string {
+  try {
+    return process.cwd();
+  } catch {
+    process.stderr.write('error: the current directory no longer exists. Change to another with cd, and try again.\n');
+    return process.exit(1);
+  }
+}
+
 /** The environment of the real process. */
 export function processEnvironment(): Environment {
   // If the reader closes the pipe (`idunn history | head`), exit without a stack trace.
@@ -74,7 +84,7 @@ export function processEnvironment(): Environment {
   });
   return {
     argv: process.argv.slice(2),
-    directory: process.cwd(),
+    directory: workingDirectory(),
     home: homedir(),
     user: ownUser(),
     root: process.geteuid?.() === 0,

@@ -1,7 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { portNumber, targetName } from '../program/arguments.ts';
-import { OR_HERE, targetHere } from '../program/here.ts';
 import { type Finish, reason } from '../program/options.ts';
 
 const SETUP_EXAMPLES = `
@@ -24,15 +23,14 @@ export function mysqlCommands(idunn: Command, environment: Environment, finish: 
   mysql
     .command('setup')
     .description('let Idunn create a service’s database on this machine’s MySQL or MariaDB server')
-    .argument('[target]', `a service ${OR_HERE}`, targetName)
+    .argument('<target>', 'a service', targetName)
     .option('--socket <file>', 'the server’s socket, if it is not the usual one')
     .addOption(new Option('--sql', 'store the URL, and print the SQL for you to run').conflicts('socket'))
     .option('--port <port>', 'with --sql: the server’s port (default: 3306)', portNumber)
     .option('--replace', 'replace a stored URL')
     .addOption(reason)
     .addHelpText('after', SETUP_EXAMPLES)
-    .action(async (named: string | undefined, _options, command: Command) => {
-      const target = named ?? (await targetHere(environment, command));
+    .action(async (target: string, _options, command: Command) => {
       const { setUpServer } = await import('../postgres/admin-login.ts');
       finish(await setUpServer('mysql', environment, target, command.optsWithGlobals()));
     });

@@ -1,7 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { collect, portNumber, targetName } from '../program/arguments.ts';
-import { OR_HERE, targetHere } from '../program/here.ts';
 import { type Finish, reason } from '../program/options.ts';
 
 const SETUP_EXAMPLES = `
@@ -24,15 +23,14 @@ export function postgresCommands(idunn: Command, environment: Environment, finis
   postgres
     .command('setup')
     .description('let Idunn create a service’s database on this machine’s PostgreSQL server')
-    .argument('[target]', `a service ${OR_HERE}`, targetName)
+    .argument('<target>', 'a service', targetName)
     .option('--port <port>', 'the server’s port, if there are several (default with --sql: 5432)', portNumber)
     .option('--socket-directory <directory>', 'where the server has its socket (default: /run/postgresql)')
     .addOption(new Option('--sql', 'store the URL, and print the SQL for you to run').conflicts('socketDirectory'))
     .option('--replace', 'replace a stored URL, and the password of an existing role')
     .addOption(reason)
     .addHelpText('after', SETUP_EXAMPLES)
-    .action(async (named: string | undefined, _options, command: Command) => {
-      const target = named ?? (await targetHere(environment, command));
+    .action(async (target: string, _options, command: Command) => {
       const { setUpServer } = await import('./admin-login.ts');
       finish(await setUpServer('postgres', environment, target, command.optsWithGlobals()));
     });

@@ -1,45 +1,40 @@
 import { type Command, Help, type Option } from 'commander';
+import type { Environment } from '../edge/environment.ts';
 
-/** The commands as `idunn --help` lists them, the everyday ones first. */
-export const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
-  'Everyday:': [
-    'init',
-    'try',
-    'up',
-    'status',
-    'logs',
-    'rollback',
-    'restart',
-    'env',
-    'secret',
-    'exec',
-    'maintenance',
-    'open',
-  ],
-  'Deployments:': ['plan', 'history', 'cancel', 'expire', 'rollout', 'release', 'freeze', 'hold'],
+/** `idunn --help` lists only these. */
+const EVERYDAY: Readonly<Record<string, readonly string[]>> = {
+  'Deploy:': ['setup', 'init', 'up', 'rollback', 'restart'],
+  'Look:': ['status', 'logs', 'history', 'open', 'doctor'],
+  'Change:': ['env', 'domain', 'add', 'exec', 'backup', 'restore'],
+};
+
+/** The commands as `idunn help --all` lists them. One that is missing here stands under "Other". */
+const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
+  ...EVERYDAY,
+  'Deployments:': ['try', 'plan', 'cancel', 'expire', 'rollout', 'release', 'freeze', 'hold'],
   'Services and their data:': [
+    'secret',
+    'maintenance',
+    'password',
     'scale',
     'job',
     'certificate',
-    'add',
     'postgres',
     'mysql',
-    'backup',
-    'restore',
     'offsite',
     'down',
     'remove',
     'adopt',
   ],
-  'Troubleshooting:': ['doctor', 'incidents', 'notify', 'inspect', 'verify', 'graph', 'takeover'],
-  'The server:': ['setup', 'daemon', 'upgrade', 'update', 'relocate', 'fleet'],
-  'Access:': ['access', 'session', 'key', 'authorize'],
+  'Troubleshooting:': ['incidents', 'notify', 'inspect', 'verify', 'graph', 'takeover'],
+  'The server:': ['daemon', 'upgrade', 'update', 'relocate', 'fleet'],
+  'Access:': ['dashboard', 'people', 'access', 'session', 'key', 'authorize'],
   'Several machines:': ['machine', 'region', 'drain', 'move', 'rebalance'],
   'Environments:': ['ladder', 'bundle'],
   'Help:': ['completion', 'help'],
 };
 
-const CLOSING = `
+const FIRST_STEPS = `
 First steps:
   idunn setup --host USER@SERVER  in a repository: put Idunn on its server
   idunn init --domain NAME        describe the repository's service
@@ -47,8 +42,10 @@ First steps:
   idunn up                        deploy the repository's newest commit
   idunn status                    show each service's health and URL
 
-idunn COMMAND --help shows a command's arguments and options.
-In arguments, flags, files and JSON, a service is called a target.
+In a repository, commands need no service name.
+idunn COMMAND --help shows a command's arguments and options.`;
+
+const CONVENTIONS = `In arguments, flags, files and JSON, a service is called a target.
 The fleet is --fleet, else IDUNN_FLEET, else what .idunn.toml here or above
 names, else ~/.config/idunn, else /etc/idunn. The server is --host, else
 IDUNN_HOST, else git config idunn.host unless a fleet is named.
@@ -64,8 +61,15 @@ const groupOf = (name: string): string | undefined =>
   Object.keys(HELP_GROUPS).find((heading) => HELP_GROUPS[heading]?.includes(name));
 
 /** Call this after all commands are added, because a command added later would inherit these settings. */
-export function groupHelp(idunn: Command): void {
-  idunn.addHelpText('after', CLOSING).configureHelp({
+export function groupHelp(idunn: Command, environment: Environment): void {
+  const isAll = (): boolean => environment.argv.includes('--all');
+  const isListed = (heading: string): boolean => isAll() || heading === 'Options:' || heading in EVERYDAY;
+  idunn.helpCommand('help [command]', 'show a command’s help, or with --all list every command');
+  idunn.addHelpText(
+    'after',
+    () => `${FIRST_STEPS}\n${isAll() ? CONVENTIONS : 'idunn help --all lists every command.'}`,
+  );
+  idunn.configureHelp({
     ...idunn.configureHelp(),
     subcommandTerm: (command) => command.name(),
     visibleCommands(command) {
@@ -74,6 +78,9 @@ export function groupHelp(idunn: Command): void {
     },
     // By default, Commander orders the groups in the order in which the commands were added.
     groupItems: <T extends Command | Option>(_added: T[], visible: T[], headingOf: (item: T) => string) =>
-      Map.groupBy(visible, headingOf),
+      Map.groupBy(
+        visible.filter((item) => isListed(headingOf(item))),
+        headingOf,
+      ),
   });
 }

@@ -2,17 +2,18 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 
-/** The suffix for the description of an argument that `targetHere` can supply. */
-export const OR_HERE = '(default: the service of the recipe in this repository)';
+/** In the description of a command's first argument, it makes `withService` supply that argument. */
+export const OR_HERE = '(default: this directory’s service)';
 
 export const fullName = (command: Command): string =>
   command.parent === null ? command.name() : `${fullName(command.parent)} ${command.name()}`;
 
 /** Finds the target for a command that names none. Exits with a usage error unless there is exactly one. */
-export async function targetHere(environment: Environment, command: Command): Promise<string> {
+export async function targetHere(environment: Environment, command: Command, from = '.'): Promise<string> {
   const { recipesHere } = await import('../edge/recipes.ts');
-  const { from = '.' } = command.opts<{ from?: string }>();
-  const { targets = [], unreadable = [] } = (await recipesHere(resolve(environment.directory, from))) ?? {};
+  // The directory on a server says nothing about what a laptop's command means.
+  const found = environment.caller ? null : await recipesHere(resolve(environment.directory, from));
+  const { targets = [], unreadable = [] } = found ?? {};
   const [only, ...others] = targets;
   if (only !== undefined && others.length === 0 && unreadable.length === 0) return only;
   const example = `${fullName(command)} ${only ?? 'SERVICE'}`;

@@ -42,7 +42,8 @@ import {
   wholeNumber,
 } from './arguments.ts';
 import { groupHelp } from './help.ts';
-import { OR_HERE, targetHere } from './here.ts';
+import { OR_HERE } from './here.ts';
+import { allowInference } from './infer.ts';
 import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './options.ts';
 import { noPreconditions } from './preconditions.ts';
 
@@ -55,7 +56,7 @@ const { version } = JSON.parse(manifest) as { readonly version: string };
  */
 export function program(environment: Environment, finish: Finish, wanted?: string): Command {
   const idunn = new Command('idunn')
-    .description('Deploys exact builds of stateful services, and never allows two writers.')
+    .description('Deploys your apps to your own server, and keeps their data safe.')
     .option('--fleet <directory>', 'the directory that holds fleet.toml')
     .option('--json', 'print JSON: one document, or one object per line')
     .version(version, '--version', 'print the version')
@@ -77,12 +78,8 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   const upCommand = withCommandOptions(
     idunn
       .command('up')
-      .description('deploy the newest commit that the binding allows, for services or profiles')
-      .argument(
-        '[target-or-profile]',
-        `a service, or profile:NAME; missing dependencies come first ${OR_HERE}`,
-        subjectName,
-      )
+      .description('deploy: build, try on a copy, migrate, start, switch')
+      .argument('<target-or-profile>', 'a service, or profile:NAME; missing dependencies come first', subjectName)
       .addArgument(more)
       .option('--ref <ref>', 'a commit that the binding’s ref contains, or that ref itself')
       .addOption(artifactOption())
@@ -108,10 +105,9 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
       )
       .option('--time-zone <zone>', 'the zone of --at, such as Europe/Oslo (default: this machine’s)')
       .addOption(verbose),
-  ).action(async (named: string | undefined, others: string[], _options, command: Command) => {
+  ).action(async (first: string, others: string[], _options, command: Command) => {
     const { at, timeZone } = command.opts<{ at?: string; timeZone?: string }>();
     if (timeZone !== undefined && at === undefined) command.error('error: --time-zone needs --at');
-    const first = named ?? (await targetHere(environment, command));
     const subjects = [first, ...others];
     if (isSeveral(subjects) || at !== undefined) {
       onlyForOne(
@@ -135,11 +131,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   idunn
     .command('plan')
     .description('print what up or rollback would do and how it differs from what runs; change nothing')
-    .argument(
-      '[target-or-profile]',
-      `a service; of several, or of profile:NAME, the order is printed ${OR_HERE}`,
-      subjectName,
-    )
+    .argument('<target-or-profile>', 'a service; of several, or of profile:NAME, the order is printed', subjectName)
     .addArgument(more)
     .option('--ref <ref>', 'a commit that the binding’s ref contains, or that ref itself')
     .addOption(
@@ -150,8 +142,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .addOption(
       new Option('--to <build>', 'preview a rollback to this release').argParser(retainedName).conflicts('ref'),
     )
-    .action(async (named: string | undefined, others: string[], _options, command: Command) => {
-      const first = named ?? (await targetHere(environment, command));
+    .action(async (first: string, others: string[], _options, command: Command) => {
       const subjects = [first, ...others];
       if (isSeveral(subjects)) {
         onlyForOne(command, 'artifact', 'rollback', 'to');
@@ -179,7 +170,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     });
   idunn
     .command('history')
-    .description('show what happened to the fleet, a service or an operation: who asked, why, and the outcome')
+    .description('show what happened, who did it, and how it ended')
     .argument('[subject]', 'a service or an operation’s id')
     .option('-n, --limit <entries>', 'show only the newest N lines', wholeNumber)
     .option('--machine <name>', 'in a region, ask this machine instead of the one that runs the service', machineName)
@@ -191,7 +182,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   idunn
     .command('logs')
     .description('show the logs of a service’s most recent start')
-    .argument('[target]', `a service ${OR_HERE}`, targetName)
+    .argument('<target>', 'a service', targetName)
     .option('-f, --follow', 'keep printing new lines')
     .option('-n, --lines <lines>', 'show only the last N lines', wholeNumber)
     .option('--since <when>', 'show every start from then on: 30s, 10m, 2h, 7d, or a date and time', momentName)
@@ -208,8 +199,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .addOption(
       new Option('--access', 'show the requests of its route instead').conflicts(['process', 'replica', 'previous']),
     )
-    .action(async (named: string | undefined, { access }: { access?: boolean }, command: Command) => {
-      const target = named ?? (await targetHere(environment, command));
+    .action(async (target: string, { access }: { access?: boolean }, command: Command) => {
       if (access === true) {
         const { accessLog } = await import('../logs/access-log.ts');
         return finish(await accessLog(environment, target, command.optsWithGlobals()));
@@ -219,10 +209,10 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     });
   idunn
     .command('exec')
-    .description('run a command, or a shell, as a service’s process runs; its data is read-only')
+    .description('run a command or a shell in a service, with its data read-only')
     .argument('<target>', 'a service', targetName)
     .argument('[command...]', 'after --: the command; a shell without one')
-    .option('--with-lease', 'let it write the data, as one of the serving processes; fencing ends it')
+    .option('--with-lease', 'let it write the data, as the live version does; the next deployment or restart ends it')
     .addOption(reason)
     .action(async (target: string, words: string[], _options, command: Command) => {
       const { execute } = await import('../exec/exec.ts');
@@ -231,7 +221,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   idunn
     .command('inspect')
     .description('show the details of a service, operation or release, and why a deployment failed')
-    .argument('<id>', 'a service, batch:ID, or any id or commit that Idunn prints, whole or short')
+    .argument('[id]', `a service, batch:ID, or any id or commit that Idunn prints, whole or short ${OR_HERE}`)
     .action(async (id: string, _options, command: Command) => {
       if (isBatchId(id)) {
         const { aboutBatch } = await import('../batches/batch.ts');
@@ -263,13 +253,12 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   withCommandOptions(
     idunn
       .command('restart')
-      .description('start a new process of the running release and switch to it')
-      .argument('[target-or-profile]', `a service, or profile:NAME; dependencies go first ${OR_HERE}`, subjectName)
+      .description('start a new process of the live version and switch to it')
+      .argument('<target-or-profile>', 'a service, or profile:NAME; dependencies go first', subjectName)
       .addArgument(more)
       .addOption(parallel)
       .addOption(verbose),
-  ).action(async (named: string | undefined, others: string[], _options, command: Command) => {
-    const first = named ?? (await targetHere(environment, command));
+  ).action(async (first: string, others: string[], _options, command: Command) => {
     const subjects = [first, ...others];
     if (isSeveral(subjects)) {
       const { batchCommand } = await import('../batches/batch.ts');
@@ -279,14 +268,14 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     finish(await restart(environment, first, command.optsWithGlobals()));
   });
   for (const [kind, what] of [
-    ['cancel', 'cancel an operation before it has fenced the old version, or a batch'],
-    ['expire', 'time out the current phase now (from warming to route-observed)'],
+    ['cancel', 'cancel a deployment while the old version is still live, or a batch'],
+    ['expire', 'stop waiting for a deployment’s start or switch, as if its time were up'],
   ] as const) {
     withCommandOptions(
       idunn
         .command(kind)
         .description(what)
-        .argument('<transaction>', 'its id, as idunn status shows it, or its service'),
+        .argument('[operation]', `its id, as idunn status shows it, or its service ${OR_HERE}`),
     ).action(async (transaction: string, _options, command: Command) => {
       if (kind === 'cancel' && isBatchId(transaction)) {
         noPreconditions(command, 'a batch');
@@ -297,7 +286,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
       finish(await withdraw(environment, kind, transaction, command.optsWithGlobals()));
     });
   }
-  if (idunn.commands.some((command) => command.name() === wanted)) return idunn;
+  if (idunn.commands.some((command) => command.name() === wanted)) return allowInference(idunn);
   setupCommand(idunn, environment, finish);
   downCommands(idunn, environment, finish);
   for (const kind of ['freeze', 'hold'] as const) stopCommands(idunn, environment, finish, kind);
@@ -312,7 +301,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     });
   idunn
     .command('doctor')
-    .description('check the machine and the fleet for problems, and whether they are ready for production')
+    .description('check the server and its services for problems')
     .action(async (_options, command: Command) => {
       const { doctor } = await import('../doctor/doctor.ts');
       finish(await doctor(environment, command.optsWithGlobals()));
@@ -339,8 +328,8 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   accessCommands(idunn, environment, finish);
   ladderCommands(idunn, environment, finish);
   completionCommands(idunn, environment, finish);
-  groupHelp(idunn);
-  return idunn;
+  groupHelp(idunn, environment);
+  return allowInference(idunn);
 }
 
 const STOPPED = { freeze: 'deployments', hold: 'restarts' } as const;
@@ -355,7 +344,7 @@ function stopCommands(idunn: Command, environment: Environment, finish: Finish, 
     const command = stop
       .command(verb)
       .description(what)
-      .argument('[target]', 'a service; use --fleet instead for all services', targetName)
+      .argument('[target]', `a service ${OR_HERE}; use --fleet instead for all services`, targetName)
       .addOption(new Option('--whole-fleet').hideHelp())
       .option('--store <file>', 'use this record file directly, without a fleet or a daemon')
       .option('--target-id <id>', 'with --store: the record’s service', targetName)

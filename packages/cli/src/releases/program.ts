@@ -2,7 +2,6 @@ import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { packageCommands } from '../packages/program.ts';
 import { retainedName, targetName } from '../program/arguments.ts';
-import { OR_HERE, targetHere } from '../program/here.ts';
 import { allowBreakingOption, type Finish, verbose, withCommandOptions } from '../program/options.ts';
 import { lifeCommands } from './life-program.ts';
 
@@ -11,7 +10,7 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
     idunn
       .command('rollback')
       .description('go back to an earlier release and its settings, without a build')
-      .argument('[target]', `a service ${OR_HERE}`, targetName)
+      .argument('<target>', 'a service', targetName)
       .option(
         '--to <build>',
         'a build, commit or release from idunn release list (default: the previous release)',
@@ -19,8 +18,7 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
       )
       .addOption(allowBreakingOption())
       .addOption(verbose),
-  ).action(async (named: string | undefined, _options, command: Command) => {
-    const target = named ?? (await targetHere(environment, command));
+  ).action(async (target: string, _options, command: Command) => {
     const { rollback } = await import('../deploy/rollback.ts');
     finish(await rollback(environment, target, command.optsWithGlobals()));
   });

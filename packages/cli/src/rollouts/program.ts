@@ -32,7 +32,7 @@ export function rolloutCommands(idunn: Command, environment: Environment, finish
   );
   for (const [verb, what] of VERBS) {
     const one = add(verb, what);
-    if (verb === 'advance') one.option('--all', 'skip every stage that is left, and hand over');
+    if (verb === 'advance') one.option('--all', 'skip every stage that is left, and switch');
     if (verb === 'abort') withTransactionOptions(one);
     else one.addOption(reason).addOption(operation);
     withPreconditions(one)
@@ -42,7 +42,7 @@ export function rolloutCommands(idunn: Command, environment: Environment, finish
         finish(await steer(environment, verb, target, command.optsWithGlobals()));
       });
   }
-  const back = add('rollback', 'after a promotion, go back to the previous release, without stages');
+  const back = add('rollback', 'after the switch, go back to the previous release, without stages');
   withCommandOptions(back.addOption(allowBreakingOption())).action(
     async (target: string, _options, command: Command) => {
       const { rollback } = await import('../deploy/rollback.ts');

@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { targetName } from '../program/arguments.ts';
-import { OR_HERE, targetHere } from '../program/here.ts';
 import { type Finish, reason } from '../program/options.ts';
 
 export function maintenanceCommands(idunn: Command, environment: Environment, finish: Finish): void {
@@ -15,10 +14,9 @@ export function maintenanceCommands(idunn: Command, environment: Environment, fi
     maintenance
       .command(verb)
       .description(what)
-      .argument('[target]', `a service ${OR_HERE}`, targetName)
+      .argument('<target>', 'a service', targetName)
       .addOption(reason)
-      .action(async (named: string | undefined, _options, command: Command) => {
-        const target = named ?? (await targetHere(environment, command));
+      .action(async (target: string, _options, command: Command) => {
         const { setMaintenance } = await import('./maintenance.ts');
         finish(await setMaintenance(environment, target, verb === 'on', command.optsWithGlobals()));
       });

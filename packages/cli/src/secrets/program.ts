@@ -3,6 +3,7 @@ import { SECRET_NAME, SECRET_NAME_RULE } from '@idunn/kernel/text';
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { targetName } from '../program/arguments.ts';
+import { OR_HERE } from '../program/here.ts';
 import { type Finish, reason, withTransactionOptions } from '../program/options.ts';
 import type * as Commands from './secret.ts';
 
@@ -78,8 +79,8 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
   withTransactionOptions(
     secret
       .command('rotate')
-      .description('replace a value and hand over to a process that has it, or replace the machine’s key')
-      .argument('[target]', 'a service', targetName)
+      .description('replace a value and switch to a process that has it, or replace the machine’s key')
+      .argument('[target]', `a service ${OR_HERE}`, targetName)
       .argument('[name]', 'the name of the secret')
       .allowExcessArguments()
       // A repeat with the same operation id would store another value without restarting again.

@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
-import { isTargetName, targetName } from '../program/arguments.ts';
-import { OR_HERE, targetHere } from '../program/here.ts';
+import { targetName } from '../program/arguments.ts';
 import { detach, type Finish, plain, reason, timeout, verbose } from '../program/options.ts';
 import type * as Commands from './env.ts';
 
@@ -28,19 +27,12 @@ const withChangeOptions = (command: Command): Command =>
 
 /** An invalid argument is reported by its position, because it may be a password (F30). */
 function checkNames(command: Command, names: readonly string[]): void {
+  if (names.length === 0) command.error(`error: missing required argument '${command.registeredArguments[1]?.name()}'`);
   const wrong = names.findIndex((name) => !NAME.test(name));
   if (wrong !== -1) command.error(`error: variable ${wrong + 1}: ${NAME_RULE}`);
   const twice = names.find((name, at) => names.indexOf(name) !== at);
   if (twice !== undefined) command.error(`error: ${twice} is given twice`);
   if (names.some((name) => name.startsWith('IDUNN_'))) command.error('error: names with IDUNN_ first belong to Idunn');
-}
-
-/** A first argument that cannot be a target's name, such as `A=b` or `LOG_LEVEL`, is a variable. */
-async function targetAndWords(environment: Environment, command: Command): Promise<[string, string[]]> {
-  const [first = '', ...rest] = command.args;
-  const words = isTargetName(first) ? rest : command.args;
-  if (words.length === 0) command.error(`error: missing required argument '${command.registeredArguments[1]?.name()}'`);
-  return [isTargetName(first) ? first : await targetHere(environment, command), words];
 }
 
 export function envCommands(idunn: Command, environment: Environment, finish: Finish): void {
@@ -51,12 +43,11 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
   withChangeOptions(
     env
       .command('set')
-      .description('set variables, and deploy the commit that serves with them')
-      .argument('[target]', `a service ${OR_HERE}`)
+      .description('set variables, and deploy the live commit with them')
+      .argument('<target>', 'a service', targetName)
       .argument('[variables...]', 'NAME=VALUE; with --secret, a NAME alone reads its value from standard input')
       .option('--secret', 'store the values encrypted, and never show them'),
-  ).action(async (_target, _words, { secret }: { secret?: boolean }, command: Command) => {
-    const [target, words] = await targetAndWords(environment, command);
+  ).action(async (target: string, words: string[], { secret }: { secret?: boolean }, command: Command) => {
     const variables = words.map((word) => {
       const at = word.indexOf('=');
       return at === -1 ? { name: word } : { name: word.slice(0, at), value: word.slice(at + 1) };
@@ -76,11 +67,10 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
   withChangeOptions(
     env
       .command('unset')
-      .description('remove variables, and deploy the commit that serves without them')
-      .argument('[target]', `a service ${OR_HERE}`)
+      .description('remove variables, and deploy the live commit without them')
+      .argument('<target>', 'a service', targetName)
       .argument('[names...]', 'names of variables'),
-  ).action(async (_target, _names, _options, command: Command) => {
-    const [target, names] = await targetAndWords(environment, command);
+  ).action(async (target: string, names: string[], _options, command: Command) => {
     checkNames(command, names);
     const variables = names.map((name) => ({ name, value: null }));
     finish(await (await commands()).changeVariables(environment, target, variables, command.optsWithGlobals()));
@@ -88,9 +78,8 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
   env
     .command('list')
     .description('list the variables, and which are not deployed yet; a secret shows only its name')
-    .argument('[target]', `a service ${OR_HERE}`, targetName)
-    .action(async (named: string | undefined, _options, command: Command) => {
-      const target = named ?? (await targetHere(environment, command));
+    .argument('<target>', 'a service', targetName)
+    .action(async (target: string, _options, command: Command) => {
       finish(await (await commands()).listVariables(environment, target, command.optsWithGlobals()));
     });
 }

@@ -1,0 +1,106 @@
+import { type Argument, Command, Option } from 'commander';
+import type { Environment } from '../edge/environment.ts';
+import { isTargetName } from './arguments.ts';
+import { fullName, OR_HERE, targetHere } from './here.ts';
+
+/** These stop a service, or replace or delete something of it. So they say which service they took. */
+const DESTRUCTIVE = / (?:down|remove|restore|takeover|rotate|dismiss|cancel|expire|abort|move|engage|import)$/;
+/** With one of these options, a command concerns no service. */
+const WITHOUT_SERVICE = /^idunn (?:.* --wholeFleet|(?:freeze|hold) .* --store|secret rotate --key)$/;
+const GLOBAL_WITH_VALUE: ReadonlySet<string | undefined> = new Set(['--fleet', '--host', '--socket']);
+
+/** The position of the next command or subcommand, or -1. */
+export const commandAt = (argv: readonly string[], from = 0): number =>
+  argv.findIndex((word, at) => at >= from && !word.startsWith('-') && !GLOBAL_WITH_VALUE.has(argv[at - 1]));
+
+/** Lets every command that requires a service first take it from the directory. Other commands opt in by `OR_HERE`. */
+export function allowInference(command: Command): Command {
+  const [first] = command.registeredArguments;
+  if (first?.required && /^(?:target|service|target-or-profile)$/.test(first.name())) {
+    first.argOptional().description += ` ${OR_HERE}`;
+  }
+  command.commands.forEach(allowInference);
+  return command;
+}
+
+/**
+ * Returns the command line with the directory's service put in, so that the parser and a server get the full form.
+ * A line that is complete as typed stays as it is. `words` is the line as the parser will get it.
+ */
+export async function withService(
+  idunn: Command,
+  environment: Environment,
+  words: readonly string[],
+): Promise<readonly string[]> {
+  const { argv } = environment;
+  let [command, end]: [Command | undefined, number] = [idunn, 0];
+  while (command !== undefined && command.commands.length > 0) {
+    end = commandAt(words, end) + 1;
+    const name = words[end - 1];
+    command = command.commands.find((one) => one.name() === name);
+  }
+  const [first, ...rest] = command?.registeredArguments ?? [];
+  if (command === undefined || !first?.description.includes(OR_HERE)) return argv;
+  const [name, tail] = [fullName(command), words.slice(end)];
+  const typed = readWords(command, tail);
+  if (typed === null || words.slice(0, end).some((word) => /^(?:-h|--help|--version|--whole-fleet)$/.test(word)))
+    return argv;
+  const { operands, options } = typed;
+  if (Object.keys(options).some((option) => WITHOUT_SERVICE.test(`${name} --${option}`))) return argv;
+  if (/^idunn (?:backup|restore)$/.test(name) && 'fleet' in options) return argv;
+
+  const [word] = operands;
+  const isComplete = word !== undefined && fits([first, ...rest], operands);
+  if (rest[0]?.description.startsWith('after --') && word !== undefined) {
+    if (!tail.includes('--') || operands.length >= tail.length - tail.indexOf('--')) return argv;
+    // `exec -- SERVICE COMMAND` is a released form.
+    const { recipesHere } = await import('../edge/recipes.ts');
+    const { targets = [] } = (await recipesHere(environment.directory, 'all')) ?? {};
+    if (isComplete && (targets.length === 0 || targets.includes(word))) return argv;
+  } else {
+    // `secret set NAME VALUE` must reach its command, which says how to give a value.
+    const isVariable = name.startsWith('idunn secret ') && /^[A-Z][A-Z\d_]*(?:=|$)/.test(word ?? '');
+    if (isComplete || !(isVariable || fits(rest, operands))) return argv;
+  }
+
+  const service = await targetHere(
+    environment,
+    command,
+    /^idunn (?:up|plan)$/.test(name) ? options['from'] : undefined,
+  );
+  // `job run shop` lacks its job, and not its service.
+  if (word === service) return argv;
+  if (DESTRUCTIVE.test(name) || (isTargetName(word ?? '') && !tail.includes('--'))) {
+    environment.err.write(`Service: ${service} (from this directory)\n`);
+  }
+  return argv.toSpliced(end, 0, service);
+}
+
+/** Separates options from arguments, without effects. `null` if the parser will answer with an error, help or version. */
+function readWords(command: Command, words: string[]): { operands: string[]; options: Record<string, string> } | null {
+  const reader = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
+  for (let one: Command | null = command; one !== null; one = one.parent) {
+    for (const { flags, long } of one.options) {
+      if (!reader.options.some((known) => known.long === long)) reader.addOption(new Option(flags));
+    }
+  }
+  try {
+    const { operands, unknown } = reader.parseOptions(words);
+    return unknown.length > 0 || 'version' in reader.opts() ? null : { operands, options: reader.opts() };
+  } catch {
+    return null;
+  }
+}
+
+/** Whether the words have the number and the form of these arguments. */
+function fits(declared: readonly Argument[], words: readonly string[]): boolean {
+  const last = declared.at(-1);
+  if (declared.slice(words.length).some(({ required }) => required)) return false;
+  if (words.length > declared.length && !last?.variadic) return false;
+  try {
+    for (const [at, word] of words.entries()) (declared[at] ?? last)?.parseArg?.(word, undefined);
+    return true;
+  } catch {
+    return false;
+  }
+}
