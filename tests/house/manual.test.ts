@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { existsSync, globSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { commandsOf, type Fence, fencesOf, pages } from '../../proofs/lib/manual/blocks.ts';
 import { CHAPTERS } from '../../proofs/lib/manual/chapters.ts';
 import { FOLLOWED, NOT_RUN, OWN_TOOLS } from '../../proofs/lib/manual/elsewhere.ts';
@@ -81,6 +82,17 @@ function idunnWords(line: string): readonly string[][] {
 
 const wholeFleet = await imported<(words: readonly string[]) => string[]>('cli/src/run.ts', 'wholeFleet');
 
+const withService = await imported<(idunn: Command, environment: object, words: string[]) => Promise<string[]>>(
+  'cli/src/program/infer.ts',
+  'withService',
+);
+
+/** The reader's repository, from which a command takes its service. */
+const directory = mkdtempSync(join(tmpdir(), 'idunn-manual-'));
+after(() => rmSync(directory, { recursive: true }));
+for (const inner of ['.git', 'deployment/idunn']) mkdirSync(join(directory, inner), { recursive: true });
+writeFileSync(join(directory, 'deployment/idunn/recipe.toml'), 'target = "notes"');
+
 /** What the parser of `idunn` says against the words; nothing acts. */
 async function objection(words: readonly string[]): Promise<string | null> {
   const disarm = (command: Command): void => {
@@ -92,7 +104,10 @@ async function objection(words: readonly string[]): Promise<string | null> {
   disarm(parser);
   // --host is taken off before the parser sees the words.
   const own = words.includes('--host') ? words.toSpliced(words.indexOf('--host'), 2) : words;
-  return parser.parseAsync(wholeFleet(own), { from: 'user' }).then(() => null, String);
+  const argv = wholeFleet(own);
+  return withService(parser, { argv, directory, err: { write: () => {} } }, argv)
+    .then((full) => parser.parseAsync(full, { from: 'user' }))
+    .then(() => null, String);
 }
 
 test('the parser of idunn takes every command of the manual', async () => {
