@@ -111,7 +111,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
       ask('getBatch', { of: id, query: { after: wait?.after }, signal: wait?.signal }),
     cancelBatch: (id: string, reason?: string) => ask('cancelBatch', { of: id, body: { reason } }),
     transaction: call('getTransaction'),
-    history: (query: { subject?: string; limit?: number; before?: number }) => ask('getHistory', { query }),
+    history: (query: { subject?: string; limit?: number; before?: number; brief?: boolean }) =>
+      ask('getHistory', { query }),
     logs: (target: string, query: { lines?: number; activation?: string }) => ask('getLog', { of: target, query }),
     /** Lines as they are written, until `signal` aborts or the log ends. */
     followLogs: (target: string, { lines, signal }: { lines?: number; signal: AbortSignal }) =>

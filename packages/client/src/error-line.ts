@@ -6,18 +6,22 @@ const ERROR = /error|exception|fatal|panic/i;
 /** A frame of a stack trace, or what a package manager says after the program has ended. */
 const NOISE = /^\s|^npm |^Node\.js v|^idunn: |^$/;
 
-/** The line of the program's output that most likely says what went wrong. */
-export function errorLineOf({
-  reason,
-  detail,
-}: Pick<RefusalAnswer, 'reason'> & { readonly detail?: unknown }): string | undefined {
+type Failure = Pick<RefusalAnswer, 'reason'> & { readonly detail?: unknown };
+
+/** The program's output that a refusal carries. */
+export function outputIn({ reason, detail }: Failure): string[] {
   const outputOf = (value: unknown, name = ''): unknown[] => {
     if (Array.isArray(value)) return OUTPUT.test(name) ? value : [];
     return Object.entries(typeof value === 'object' ? (value ?? {}) : {}).flatMap(([key, one]) => outputOf(one, key));
   };
   // A migration's output is quoted in the reason.
   const quoted = [...reason.matchAll(/^ {2}\| (.*)$/gm)].map(([, line]) => line);
-  const lines = [...quoted, ...outputOf(detail)].map(String);
+  return [...quoted, ...outputOf(detail)].map(String);
+}
+
+/** The line of the program's output that most likely says what went wrong. */
+export function errorLineOf(failure: Failure): string | undefined {
+  const lines = outputIn(failure);
   const telling = lines.filter((line) => !NOISE.test(line));
   return telling.findLast((line) => ERROR.test(line)) ?? telling.at(-1) ?? lines.findLast((line) => ERROR.test(line));
 }

@@ -207,5 +207,5 @@ export { matchesAny, SENTENCES } from './sentences.ts';
 /** What a machine of a region has measured. */
 export const roomText = (room: { readonly freeMemoryBytes: number; readonly freeDiskBytes: number | null }): string =>
   `${bytes(room.freeMemoryBytes)} memory${room.freeDiskBytes === null ? '' : `, ${bytes(room.freeDiskBytes)} disk`}`;
-export { errorLineOf } from './error-line.ts';
+export { errorLineOf, outputIn } from './error-line.ts';
 export { howToKeep, refusedWrite } from './writes-text.ts';

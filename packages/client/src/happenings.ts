@@ -15,13 +15,14 @@ export interface Happening {
   readonly transaction: string | null;
 }
 
-type Body = Readonly<Record<string, unknown>>;
+export type Body = Readonly<Record<string, unknown>>;
 type Entries = readonly [HistoryEntryAnswer, ...HistoryEntryAnswer[]];
 type Summary = Partial<Happening> & Pick<Happening, 'what' | 'outcome'>;
 
-const objectIn = (value: unknown): Body => (typeof value === 'object' && value !== null ? (value as Body) : {});
-const bodyOf = (entry: HistoryEntryAnswer | undefined): Body => objectIn(entry?.body);
-const text = (value: unknown): string => (typeof value === 'string' || typeof value === 'number' ? String(value) : '');
+export const objectIn = (value: unknown): Body => (typeof value === 'object' && value !== null ? (value as Body) : {});
+export const bodyOf = (entry: HistoryEntryAnswer | undefined): Body => objectIn(entry?.body);
+export const text = (value: unknown): string =>
+  typeof value === 'string' || typeof value === 'number' ? String(value) : '';
 const words = (...all: readonly string[]): string => all.filter((word) => word !== '').join(' ');
 /** An entry holds either the whole refusal or just its code. */
 const codeIn = ({ refusal }: Body): string => text(refusal) || text(objectIn(refusal)['code']);
@@ -84,7 +85,7 @@ function folded(all: readonly Happening[]): readonly Happening[] {
 }
 
 /** Entries with the same key belong to the same happening. */
-function keyOf(entry: HistoryEntryAnswer): string {
+export function keyOf(entry: HistoryEntryAnswer): string {
   const { transaction, run, incident, request } = bodyOf(entry);
   const begins = entry.kind === 'continuity.restart' || (entry.kind === 'command.accepted' && !isWithdrawal(request));
   const id = begins || STEPS.test(entry.kind) ? transaction : (run ?? incident);
@@ -92,7 +93,8 @@ function keyOf(entry: HistoryEntryAnswer): string {
 }
 
 /** A request about a transaction that another request began. */
-const isWithdrawal = (request: unknown): boolean => 'transaction' in objectIn(request) || 'verb' in objectIn(request);
+export const isWithdrawal = (request: unknown): boolean =>
+  'transaction' in objectIn(request) || 'verb' in objectIn(request);
 
 /** For a rollout, only Idunn's own verdicts get a line. An operator's action already has one as a command. */
 function isQuiet(entry: HistoryEntryAnswer): boolean {

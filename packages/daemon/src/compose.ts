@@ -150,6 +150,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     if (event.event === 'outcome' && event.outcome === 'admitted') backups.uploader.deployed();
     if (event.event === 'outcome' && ['admitted', 'done'].includes(event.outcome)) backups.scheduler.look();
     tried.hear(event);
+    drivers.deploymentLogs.hear(event);
     notify.hear(event);
     events.append(event);
     telemetry.hear(event);
@@ -163,6 +164,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     backups: backups.parts,
     offsite: backups.offsite,
     usage: sampler,
+    deploymentLogs: drivers.deploymentLogs,
     writes: (target: string, activation?: string) =>
       writeNotes(drivers.hosts.on(engine.machineOf(target)), context.machine.timers, target, activation),
     drafting: { context, drivers },

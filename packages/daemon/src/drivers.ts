@@ -47,6 +47,7 @@ import { admitBindings } from './fleet/admit-bindings.ts';
 import { generateSecrets } from './generated-secrets.ts';
 import { admittedNodes } from './graph/admitted.ts';
 import { retireSigners } from './keys/retirement.ts';
+import { DeploymentLogs } from './logs/deployment-logs.ts';
 import { whoseLog } from './logs/whose-log.ts';
 import { MACHINE } from './machine.ts';
 import type { Agents } from './machines/agents.ts';
@@ -70,6 +71,7 @@ export interface Drivers {
   readonly readSecret: (secret: SecretGrant) => Promise<Outcome<Buffer>>;
   readonly source: GitSource;
   readonly subjects: CommitSubjects;
+  readonly deploymentLogs: DeploymentLogs;
   readonly usage: UsageStore;
   readonly authorizations: AuthorizationStore;
   readonly builds: BuildShelf;
@@ -281,6 +283,9 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
     authorizations,
     builds,
     packages,
+    deploymentLogs: new DeploymentLogs(join(directories.state, 'deployment-logs'), (err) =>
+      context.log.warn({ err }, 'the log of a deployment could not be written'),
+    ),
     usage: new UsageStore(join(directories.state, 'usage'), (err) =>
       context.log.warn({ err, part: 'usage' }, 'the history of a service could not be written or read'),
     ),

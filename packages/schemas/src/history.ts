@@ -22,6 +22,10 @@ export const history = z.object({
   fleet: z.string(),
   /** Newest first. */
   entries: z.array(historyEntry),
+  /** With `brief`: the first line of each commit's message, where it is still known. */
+  commitSubjects: z.exactOptional(z.record(z.string(), z.string())),
+  /** With `brief`: the `before` of the next page, or `null` at the history's beginning. */
+  next: z.exactOptional(z.int().nullable()),
 });
 
 export type HistoryEntryAnswer = z.infer<typeof historyEntry>;

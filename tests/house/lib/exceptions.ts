@@ -68,6 +68,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${replication}/packages/files.ts`, rule: 'write', because: 'keeps what came with packages' },
   { path: `${daemon}/new-service/add.ts`, rule: 'write', because: 'makes the directories of a new service' },
   { path: `${replication}/packages/region-key.ts`, rule: 'write', because: 'keeps and forgets the keys of a region' },
+  { path: `${daemon}/logs/deployment-logs.ts`, rule: 'write', because: 'keeps the output of deployments' },
   { path: `${daemon}/usage/store.ts`, rule: 'write', because: 'keeps the history of each service' },
   { path: `${daemon}/region/rewrite-file.ts`, rule: 'write', because: 'rewrites fleet.toml and policies' },
   { path: `${release}/carry/transfer.ts`, rule: 'write', because: 'receives builds from an agent or the daemon' },

@@ -1,8 +1,8 @@
 import type { BatchAnswer, BatchPlan, BatchTarget } from '@idunn/client';
+import { STAGE_WIDTH } from '@idunn/client/steps';
 import type { TransactionProgress } from '../follow/progress.ts';
 import { noteLines, seconds, shortCommit } from '../follow/stage-outcome.ts';
 import { stepText } from '../follow/stage-reporter.ts';
-import { STAGE_WIDTH } from '../follow/stages.ts';
 import { ordinaryText, waitLines } from '../follow/waits.ts';
 import { ago, dateTimeOf, duration, plural, short, span } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';

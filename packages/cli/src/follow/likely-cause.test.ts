@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { likelyCause } from './likely-cause.ts';
+import { likelyCause } from '@idunn/client/steps';
 
 const causeOf = (code: string, line: string): string =>
   likelyCause({ code, reason: '', remedy: '', detail: { exit: { code: 1, signal: null }, log: ['a', line] } }) ?? '';

@@ -9,7 +9,7 @@ import type {
   TransactionAnswer,
   WaitNoteAnswer,
 } from '@idunn/client';
-import { advance, NO_STAGE_HISTORY, type StageHistory } from './stages.ts';
+import { advance, NO_STAGE_HISTORY, type StageHistory } from '@idunn/client/steps';
 
 export interface PhaseLine {
   readonly phase: string;

@@ -1,8 +1,7 @@
 import type { OutcomeEvent } from '@idunn/client';
 import { mayHaveRun } from '@idunn/client/database-words';
-import { matchesAny, SENTENCES } from '@idunn/client/words';
+import { notesOf, seconds, waitedText } from '@idunn/client/steps';
 import { replicasHeadline } from '../down/render-replicas.ts';
-import { duration, plural } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import { type Style, signsOf } from '../render/style.ts';
@@ -11,29 +10,14 @@ import { warningLines } from './outcome.ts';
 import type { TransactionProgress } from './progress.ts';
 import { failedRequestLines } from './requests.ts';
 
-/** Rounded to a tenth of a second, which is precise enough for a deployment. */
-export const seconds = (ms: number): string =>
-  ms < 59_950 ? `${(Math.max(ms, 100) / 1_000).toFixed(1)} s` : duration(Math.max(ms, 60_000));
+export { seconds };
 
 export const shortCommit = (revision: string): string => revision.slice(0, 7);
 
-const { note: NOTE } = SENTENCES;
-/** Notes that only explain a phase. Every other note is for the user. */
-const OF_A_PHASE = [NOTE.notApplicable, NOTE.nothingLeaves, NOTE.retained, NOTE.stamp];
-const WITHOUT_NOTES = /^(?:aborting|returning)$/;
-/** Omitted, because the expected pause next to it says the same in plainer words. */
-const WRITE_GAP = NOTE.writeGap;
-const WARNINGS = [NOTE.unasked, NOTE.willFail];
-
 /** The warnings and forecasts of a deployment so far. */
 export function noteLines({ phases }: TransactionProgress, style: Style, only?: 'warnings'): string[] {
-  return phases.flatMap(({ phase, note: whole }) => {
-    const note = whole
-      ?.split('; ')
-      .filter((part) => !WRITE_GAP.test(part))
-      .join('; ');
-    if (!note || matchesAny(note, OF_A_PHASE) || WITHOUT_NOTES.test(phase)) return [];
-    if (matchesAny(note, WARNINGS)) return [`  ${style.note(`! ${printable(note)}`)}`];
+  return notesOf(phases).flatMap(({ note, isWarning }) => {
+    if (isWarning) return [`  ${style.note(`! ${printable(note)}`)}`];
     return only === undefined ? [`    ${printable(note)}`] : [];
   });
 }
@@ -91,8 +75,8 @@ function headline({ stageHistory, request = 'up' }: TransactionProgress, event: 
 
 /** Reports the requests that were held or failed during the deployment. */
 function requestLines(event: OutcomeEvent, style: Style): string[] {
-  const { held, failed, longestHoldMs, measured } = event.requests;
+  const { held, failed, measured } = event.requests;
   if (measured === false) return [];
   if (failed > 0) return failedRequestLines(event).map((line) => `  ${style.note(line)}`);
-  return held === 0 ? [] : [`  ${plural(held, 'request')} waited up to ${seconds(longestHoldMs)}; none failed.`];
+  return held === 0 ? [] : [`  ${waitedText(event.requests)}`];
 }

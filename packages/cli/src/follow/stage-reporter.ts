@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { SENTENCES } from '@idunn/client/words';
+import { isNotable, type PassedStage, passedStages, STAGE_WIDTH } from '@idunn/client/steps';
 import type { Environment } from '../edge/environment.ts';
 import { abridged, plural, span, stageText } from '../render/format.ts';
 import { printable } from '../render/print.ts';
@@ -10,13 +10,9 @@ import { liveArea } from './live-area.ts';
 import { renderWait } from './phases.ts';
 import { fold, type Reported, type Reporter, type TransactionProgress } from './progress.ts';
 import { noteLines, seconds, stageOutcome } from './stage-outcome.ts';
-import { type PassedStage, passedStages, STAGE_WIDTH, type StageName } from './stages.ts';
 import { waitLines } from './waits.ts';
 
 const FRAME_MS = 100;
-/** These stages usually finish immediately. They keep a line only if they fail or are slow. */
-const ROUTINE: ReadonlySet<StageName> = new Set(['plan', 'slow requests']);
-const NOTABLE_MS = 3_000;
 const DOING: Readonly<Record<string, string>> = { rollback: 'Rolling back', restart: 'Restarting' };
 
 /** Finished stages stay on the screen. The current stage is redrawn in place below them. */
@@ -48,9 +44,7 @@ export function stageReporter(environment: Environment, start: TransactionProgre
         passedStages(before.stageHistory, null).length,
       );
       const noted = noteLines(before, style);
-      // Only what was tried gets a tick.
-      const isUntried = progress.phases.some(({ note }) => SENTENCES.note.notReplayed.test(note ?? ''));
-      const shown = passed.filter((stage) => isNotable(stage) && !(isUntried && stage.name === 'real requests'));
+      const shown = passed.filter((stage) => isNotable(stage, progress.phases));
       const lasting = [
         ...shown.map((stage) => passedLine(stage, style)),
         ...noteLines(progress, style).filter((line) => !noted.includes(line)),
@@ -63,9 +57,6 @@ export function stageReporter(environment: Environment, start: TransactionProgre
     end: stopFrames,
   };
 }
-
-const isNotable = ({ name, hasFailed, tookMs }: PassedStage): boolean =>
-  !ROUTINE.has(name) || hasFailed || tookMs >= NOTABLE_MS;
 
 function passedLine({ name, tookMs, hasFailed }: PassedStage, style: Style): string {
   const sign = hasFailed ? style.bad(signsOf(style).no) : style.good(signsOf(style).yes);

@@ -1,28 +1,15 @@
 import type { WaitNoteAnswer } from '@idunn/client';
+import { ordinaryWait } from '@idunn/client/steps';
 import { matchesAny, SENTENCES } from '@idunn/client/words';
-import { abridged, span } from '../render/format.ts';
+import { span } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 
-const { wait: WAIT, endsAlone } = SENTENCES;
+const { wait: WAIT } = SENTENCES;
 
-/** Plain descriptions of the waits that every deployment has. An empty text means that the stage name is enough. */
-const ORDINARY: readonly (readonly [readonly RegExp[], string])[] = [
-  [[WAIT.plan], 'reading the commit and its recipe'],
-  [[WAIT.tree, WAIT.seal, WAIT.replay], ''],
-  [[WAIT.rehearsal], 'starting the new version on a copy of the data'],
-  [[WAIT.migrationRehearsal], 'migrating a copy of the data, and starting the new version on it'],
-  [[WAIT.backup], 'backing up the data'],
-  [[WAIT.firstReading, WAIT.firstPresence, WAIT.active], 'waiting until it is healthy'],
-  [[WAIT.acknowledgement, WAIT.receipt], 'confirming its health'],
-  [[WAIT.observerStart], 'waiting for the daemon to finish its own start'],
-];
-
-/** Describes a wait that needs no operator. Returns `null` for any other wait. */
-export function ordinaryText({ what, remedy }: WaitNoteAnswer): string | null {
-  if (WAIT.pods.test(what)) return printable(what.slice(what.indexOf(': ') + 2));
-  const known = ORDINARY.find(([patterns]) => matchesAny(what, patterns))?.[1];
-  return known ?? (matchesAny(remedy, Object.values(endsAlone)) ? `waiting for ${printable(abridged(what))}` : null);
+export function ordinaryText(wait: WaitNoteAnswer): string | null {
+  const text = ordinaryWait(wait);
+  return text && printable(text);
 }
 
 /** Most waits with a deadline end within this time. */

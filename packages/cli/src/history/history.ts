@@ -1,11 +1,12 @@
 import { WHOLE_FLEET } from '@idunn/authority';
-import type { Answer, Client, History, HistoryEntryAnswer } from '@idunn/client';
+import type { Client, History } from '@idunn/client';
 import { happeningsOf } from '@idunn/client/happenings';
+import { readUntil, timelineOf } from '@idunn/client/timeline';
 import { type CommonOptions, clientOf, openContext, refuse, show, wasForwarded } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { regionHomes } from '../region/homes.ts';
 import { printLines } from '../render/print.ts';
-import { renderHappenings, renderHistory } from './render.ts';
+import { renderHappenings, renderHistory, renderTimeline } from './render.ts';
 
 export interface HistoryOptions extends CommonOptions {
   readonly limit?: number;
@@ -14,9 +15,6 @@ export interface HistoryOptions extends CommonOptions {
 }
 
 const LINES_DEFAULT = 30;
-const PAGE_ENTRIES = 1_000;
-/** The short form reads at most this many pages. */
-const PAGES_LIMIT = 20;
 
 /** `idunn history [SUBJECT]`: the history of the fleet, or of one target or transaction. */
 export async function history(
@@ -32,9 +30,11 @@ export async function history(
   // A user who names a transaction wants its steps.
   const isFull = full || json || /^(?:tx-)?[0-9a-f]{8,32}$/.test(subject ?? '');
   const lines = limit ?? LINES_DEFAULT;
+  const { terminal } = environment.out;
+  const linesOf = (read: History) => (terminal ? timelineOf(read, subject) : happeningsOf(read.entries));
   const answer = await (isFull
     ? client.history({ ...of, ...(limit === undefined ? {} : { limit }) })
-    : readBack(client, of, lines));
+    : readBack(client, { ...of, ...(terminal && { brief: true }) }, (read) => linesOf(read).length >= lines));
   if (answer.ok && subject !== undefined && options.machine === undefined && !wasForwarded(environment)) {
     const home = (await regionHomes(client)).get(subject);
     if (home) printLines(environment.err, [`${home} does not answer, so these are only this machine’s records.`]);
@@ -50,25 +50,13 @@ export async function history(
     const again = { ...options, full, ...(limit !== undefined && { limit }) };
     if (meant !== undefined && meant !== subject) return history(environment, meant, again);
   }
-  return show(opened.value, Promise.resolve(answer), (value) =>
-    isFull
-      ? renderHistory(value, style)
-      : renderHappenings(happeningsOf(value.entries).slice(-lines), style, environment.out.terminal),
-  );
+  return show(opened.value, Promise.resolve(answer), (value) => {
+    if (isFull) return renderHistory(value, style);
+    return terminal
+      ? renderTimeline(timelineOf(value, subject).slice(0, lines), style)
+      : renderHappenings(happeningsOf(value.entries).slice(-lines), style);
+  });
 }
 
-/** Reads older pages until the entries cover `lines` happenings, or the history ends. */
-async function readBack(client: Client, of: { readonly subject?: string }, lines: number): Promise<Answer<History>> {
-  const entries: HistoryEntryAnswer[] = [];
-  for (let pages = 1; ; pages++) {
-    const before = entries.at(-1)?.sequence;
-    const page = await client.history({ ...of, limit: PAGE_ENTRIES, ...(before === undefined ? {} : { before }) });
-    if (!page.ok) return page;
-    // An older daemon ignores `before` and returns the first page again.
-    const older = page.value.entries.filter(({ sequence }) => before === undefined || sequence < before);
-    entries.push(...older);
-    if (older.length < PAGE_ENTRIES || pages === PAGES_LIMIT || happeningsOf(entries).length >= lines) {
-      return { ok: true, value: { ...page.value, entries } };
-    }
-  }
-}
+const readBack = (client: Client, of: Parameters<Client['history']>[0], isEnough: (read: History) => boolean) =>
+  readUntil((page) => client.history({ ...of, ...page }), isEnough);

@@ -1,7 +1,9 @@
 import type { History, HistoryEntryAnswer } from '@idunn/client';
 import type { Happening } from '@idunn/client/happenings';
+import { wentWell } from '@idunn/client/steps';
+import { commitText, type TimelineEntry } from '@idunn/client/timeline';
 import { printable } from '../render/print.ts';
-import type { Style } from '../render/style.ts';
+import { type Style, signsOf } from '../render/style.ts';
 import { fit, table } from '../render/table.ts';
 
 /** The longest body shown on a line. --json has the full body. */
@@ -11,32 +13,50 @@ const BODY_CHARACTERS = 160;
 const WHAT_COLUMNS = 48;
 
 /** One line for each thing that happened, oldest first. A script gets the outcomes and actors as JSON names them. */
-export function renderHappenings(happenings: readonly Happening[], style: Style, isTerminal: boolean): string[] {
+export function renderHappenings(happenings: readonly Happening[], style: Style): string[] {
   if (happenings.length === 0) return ['Nothing has happened yet.'];
   const rows = happenings.map(({ at, subject, what, who, outcome, why, transaction }) => [
     style.dim(`${at.slice(0, 10)} ${at.slice(11, 19)}`),
     subject,
     style.bold(fit(printable(what), WHAT_COLUMNS)),
-    printable(isTerminal && who === 'continuity' ? 'idunn' : who),
-    printable(isTerminal ? outcomeText(outcome, transaction) : outcome),
+    printable(who),
+    printable(outcome),
     // `inspect` and `cancel` take this id. It is omitted for successful transactions.
-    [printable(why), transaction === null || WELL.has(outcome) ? '' : style.dim(transaction)].join('  ').trim(),
+    [printable(why), transaction === null || wentWell(outcome) ? '' : style.dim(transaction)].join('  ').trim(),
   ]);
-  const head = ['when (UTC)', isTerminal ? 'service' : 'target', 'what', 'who', 'outcome', 'why'].map((word) =>
-    style.dim(word),
-  );
-  const failed = happenings.findLast(({ transaction, outcome }) => transaction !== null && outcome.includes(': '));
-  const hint = failed && isTerminal ? ['', `idunn inspect ${failed.transaction} shows why it failed.`] : [];
-  return [...table([head, ...rows]).map((line) => line.trimEnd()), ...hint];
+  const head = ['when (UTC)', 'target', 'what', 'who', 'outcome', 'why'].map((word) => style.dim(word));
+  return table([head, ...rows]).map((line) => line.trimEnd());
 }
 
-const WELL: ReadonlySet<string> = new Set(['admitted', 'restored', 'unchanged', 'done']);
-
-function outcomeText(outcome: string, transaction: string | null): string {
-  // Outside a transaction, only a build is admitted.
-  if (transaction === null) return outcome === 'admitted' ? 'allowed' : outcome;
-  if (outcome === 'admitted' || outcome === 'restored') return 'done';
-  return outcome.startsWith('in ') ? 'in progress' : outcome;
+/** The page's timeline, oldest first. */
+export function renderTimeline(entries: readonly TimelineEntry[], style: Style): string[] {
+  if (entries.length === 0) return ['Nothing has happened yet.'];
+  const { yes, no, wait } = signsOf(style);
+  const signs = {
+    good: style.good(yes),
+    bad: style.bad(no),
+    warn: style.note('!'),
+    running: style.note(wait),
+    plain: ' ',
+  };
+  const rows = entries
+    .toReversed()
+    .flatMap(({ at, service, who, tone, title, detail, reason, ...entry }) => [
+      [
+        style.dim(`${at.slice(0, 10)} ${at.slice(11, 16)}`),
+        service ?? '',
+        printable(who),
+        signs[tone],
+        `${style.bold(fit(printable(title), BODY_CHARACTERS))} ${fit(printable(commitText(entry)), WHAT_COLUMNS)}`,
+      ],
+      ...[detail, reason].flatMap((line) =>
+        line ? [['', '', '', '', style.dim(fit(printable(line), BODY_CHARACTERS))]] : [],
+      ),
+    ]);
+  const head = ['when (UTC)', 'service', 'who', '', 'what'].map((word) => style.dim(word));
+  const failed = entries.find(({ transaction, tone }) => transaction !== undefined && tone === 'bad');
+  const hint = failed ? ['', `idunn inspect ${failed.transaction} shows why it failed.`] : [];
+  return [...table([head, ...rows]).map((line) => line.trimEnd()), ...hint];
 }
 
 /** Every entry, oldest first. */

@@ -1,5 +1,5 @@
 import type { DeepReadonly, Fault, RefusalAnswer } from '@idunn/client';
-import { likelyCause } from '../follow/likely-cause.ts';
+import { likelyCause } from '@idunn/client/steps';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 

@@ -1,8 +1,8 @@
 import type { Status, TargetStatus } from '@idunn/client';
 import { OBSERVER } from '@idunn/client';
+import { stageAt } from '@idunn/client/steps';
 import { podsText } from '@idunn/client/words';
 import { shortCommit } from '../follow/stage-outcome.ts';
-import { stageAt } from '../follow/stages.ts';
 import { ordinaryText, waitLines } from '../follow/waits.ts';
 import { ago, brokenLinks, shownHealth } from '../render/format.ts';
 import { printable } from '../render/print.ts';

@@ -47,6 +47,7 @@ import type { TrialOrder } from '../backups/trials.ts';
 import type { CertificateParts } from '../certificates/compose.ts';
 import type { ExecService } from '../exec/service.ts';
 import type { GraphViews } from '../graph/view.ts';
+import type { DeploymentLogs } from '../logs/deployment-logs.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
 import type { Poller } from '../polling/poller.ts';
 import type { RegionParts } from '../region/slot.ts';
@@ -176,6 +177,7 @@ export interface ApiParts {
     follow(transaction: string): () => void;
   };
   readonly polling?: Pick<Poller, 'statusOf'>;
+  readonly deploymentLogs?: Pick<DeploymentLogs, 'read'>;
   readonly usage: Pick<Sampler, 'history' | 'lastHour' | 'symptomOf'>;
   writes?(
     target: string,

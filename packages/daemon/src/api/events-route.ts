@@ -14,7 +14,7 @@ const UNREAD_LIMIT_BYTES = 4 * 1024 * 1024;
 /** `GET /v1/events`: server-sent events. A client that reconnects misses none. */
 export function eventsRoute(
   server: FastifyInstance,
-  parts: Pick<ApiParts, 'engine' | 'requester' | 'watching'>,
+  parts: Pick<ApiParts, 'engine' | 'requester' | 'watching' | 'deploymentLogs'>,
   log: EventLog,
 ): void {
   const open = new Set<ServerResponse>();
@@ -45,14 +45,17 @@ export function eventsRoute(
     // The query may have had only the first digits.
     transaction = snapshot?.id ?? transaction;
     const stream = beginEvents(reply);
-    if (snapshot !== null && earlier !== null) stream.write(`event: output\ndata: ${JSON.stringify(earlier)}\n\n`);
+    const kept = snapshot && output === 'steps' ? parts.deploymentLogs?.read(snapshot.target, snapshot.id) : null;
+    if (snapshot !== null && (kept ?? earlier))
+      stream.write(`event: output\ndata: ${JSON.stringify(kept ?? earlier)}\n\n`);
     if (snapshot !== null) stream.write(`event: snapshot\ndata: ${JSON.stringify(transactionAnswerOf(snapshot))}\n\n`);
     const tell = (numbered: NumberedEvent): void => {
       if (!wanted(numbered)) return;
       stream.write(`id: ${numbered.id}\ndata: ${JSON.stringify(numbered.event)}\n\n`);
       if (stream.writableLength > UNREAD_LIMIT_BYTES) stream.destroy();
     };
-    for (const numbered of missed ?? early) tell(numbered);
+    // The kept log has the early lines already.
+    for (const numbered of missed ?? early) if (!kept || numbered.event.event !== 'progress') tell(numbered);
     const unsubscribe = log.subscribe(tell);
     // A look at the dashboard must not silence the notice of a failure.
     const isCommand = rights === undefined || rights === 'tenant';

@@ -15,6 +15,7 @@ import { adoptionRoute } from './adoption-route.ts';
 import { invalid, send } from './answer.ts';
 import { artifactsRoute } from './artifacts-route.ts';
 import { backupRoutes } from './backup-routes.ts';
+import { commitSubjectsOf, historyPage } from './brief-history.ts';
 import { certificateRoutes } from './certificate-routes.ts';
 import type { ApiParts } from './deps.ts';
 import { checkCommand, endingRoutes } from './ending-routes.ts';
@@ -124,8 +125,10 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     return ok(transactionAnswerOf(view));
   });
   serve('getHistory', {}, async ({ query, request }) => {
-    const entries = (await parts.history(query)).filter(({ subject }) => subject !== WHOLE_FLEET || !isGuest(request));
-    return ok(historyOf((await parts.version()).fleet, entries));
+    const { entries: all, ...paging } = await historyPage(parts, query);
+    const entries = all.filter(({ subject }) => subject !== WHOLE_FLEET || !isGuest(request));
+    const view = historyOf((await parts.version()).fleet, entries);
+    return ok({ ...view, ...paging, ...(query.brief === 'true' && commitSubjectsOf(parts, entries)) });
   });
   serve('inspect', {}, ({ params, request }) =>
     inspect(parts, params.id, visitors.get(request.raw)?.rights !== 'tenant' && !isGuest(request)),

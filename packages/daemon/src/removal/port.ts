@@ -14,6 +14,7 @@ import { hostUnlessRemoved, lacksServerUrl, type StateDrivers, stateToLock, whyN
 interface RemovalDrivers extends StateDrivers {
   readonly packages: { readonly store: Pick<Drivers['packages']['store'], 'goneElsewhere'> };
   readonly routeSettings?: Pick<Drivers['routeSettings'], 'forget'>;
+  readonly deploymentLogs?: Pick<Drivers['deploymentLogs'], 'remove'>;
   readonly usage?: Pick<Drivers['usage'], 'remove'>;
   readonly subjects?: Pick<Drivers['subjects'], 'forget'>;
 }
@@ -46,6 +47,7 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       await removeOnHosts(context, drivers, target);
       for (const kind of ['freeze', 'hold'] as const) await removeTree(stopFile(directories.state, kind, target));
       drivers.subjects?.forget(target);
+      await drivers.deploymentLogs?.remove(target);
       await drivers.usage?.remove(target);
       await drivers.routeSettings?.forget(target);
       await context.secrets.removeAll(target, by);

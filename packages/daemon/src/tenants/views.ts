@@ -4,6 +4,7 @@ import { historyQuery, incidentsQuery, statusQuery } from '@idunn/schemas/shapes
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { readQuery, send } from '../api/answer.ts';
+import { commitSubjectsOf } from '../api/brief-history.ts';
 import type { ApiParts } from '../api/deps.ts';
 import { readFleetStatus, readTargets } from '../api/status.ts';
 import { historyOf } from '../api/views.ts';
@@ -72,7 +73,8 @@ export function tenantViews(
       found.sort((a, b) => b.sequence - a.sequence).splice(limit);
     }
     const entries = found.filter(({ subject }) => own.has(subject));
-    return ok(historyOf((await parts.version()).fleet, entries));
+    const answer = historyOf((await parts.version()).fleet, entries);
+    return ok({ ...answer, ...(query.brief === 'true' && commitSubjectsOf(parts, entries)) });
   });
   view('/v1/incidents', incidentsQuery, async (subjects, { all }) => {
     const incidents: Incidents['incidents'] = [];

@@ -17,7 +17,7 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['state', /^(?:adoptions|freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],
   ['cache', /^(?:fingerprints|subjects|transfers|last-builds|tool-caches)$/],
   ['logs', /^router\.access$/],
-  ['state', /^(?:route-settings|reserve|usage|notify\.json(?:\..+)?)$/],
+  ['state', /^(?:route-settings|reserve|usage|deployment-logs|notify\.json(?:\..+)?)$/],
   ['releases', /^set-aside$/],
   ['runtime', /^copiers$/],
   ['state', /^region-copies$/],

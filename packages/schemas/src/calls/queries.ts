@@ -23,6 +23,8 @@ const subject = z.exactOptional(z.string());
 
 export const historyQuery = z.object({
   subject,
+  /** `true`: only the entries that a timeline needs, with the subjects of their commits. */
+  brief: z.exactOptional(z.enum(['true', 'false'], 'true or false')),
   limit: whole(1, HISTORY_LIMIT).default(HISTORY_DEFAULT),
   before: z.exactOptional(
     z
@@ -70,7 +72,7 @@ export const eventsQuery = z.object({
   target: text,
   /** `true`: also the region's events, which a reader from before regions could not parse. */
   region: text,
-  /** `true`: the transaction's progress so far comes before its snapshot. */
+  /** `true`: the transaction's progress so far comes before its snapshot. `steps`: its kept log, with the waits. */
   output: text,
 });
 

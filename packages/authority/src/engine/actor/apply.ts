@@ -225,7 +225,10 @@ function historyOf(tx: TransactionRecord, next: TransactionRecord, decision: Per
   const about = { transaction: tx.id, target: tx.target };
   const { state } = next;
   const subject = 'subject' in state ? state.subject : state.phase === 'flipping' ? state.site : null;
-  const tried = subject === null ? {} : { revision: subject.revision };
+  // A build that fails never gets a subject, so only its plan names its commit.
+  const planned = decision.extra?.map(({ value }) => value).find((value) => value?.schema === 'idunn.plan-record/v1');
+  const tried =
+    subject === null ? { ...(planned && { commit: planned.plan.source.commit }) } : { revision: subject.revision };
   const lines = decision.entered.map(({ phase, note }) =>
     draft('transaction.phase', { ...about, phase, note: note ?? null, ...tried }),
   );

@@ -1,5 +1,5 @@
-import type { EventAnswer, OutcomeEvent, WaitNoteAnswer } from '@idunn/client';
-import { matchesAny, SENTENCES } from '@idunn/client/words';
+import type { EventAnswer, OutcomeEvent, WaitNoteAnswer } from '@idunn/schemas';
+import { matchesAny, SENTENCES } from '../format.ts';
 
 /** The user-facing stages, in the order in which a deployment can pass through them. */
 const STAGES = [
@@ -134,4 +134,14 @@ export function passedStages({ stages, failed }: StageHistory, outcome: OutcomeE
     const hasFailed = isCause || (name === 'roll back' && outcome?.outcome !== 'rolled-back');
     return endMs === null ? [] : [{ name, tookMs: Math.max(0, endMs - atMs), hasFailed }];
   });
+}
+
+/** These stages usually finish immediately. They keep a line only if they fail or are slow. */
+const ROUTINE: ReadonlySet<StageName> = new Set(['plan', 'slow requests']);
+const NOTABLE_MS = 3_000;
+
+/** Whether a finished stage keeps a line. Only what was tried gets a tick. */
+export function isNotable({ name, hasFailed, tookMs }: PassedStage, phases: Known['phases']): boolean {
+  if (name === 'real requests') return !phases.some(({ note }) => SENTENCES.note.notReplayed.test(note ?? ''));
+  return !ROUTINE.has(name) || hasFailed || tookMs >= NOTABLE_MS;
 }

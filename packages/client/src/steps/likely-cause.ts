@@ -1,5 +1,6 @@
-import type { DeepReadonly, RefusalAnswer } from '@idunn/client';
-import { refusedWrite } from '@idunn/client/words';
+import type { RefusalAnswer } from '@idunn/schemas';
+import type { DeepReadonly } from '@idunn/schemas/answer';
+import { refusedWrite } from '../format.ts';
 
 const OF_A_START = /^(?:candidate-exited|rehearsal-failed)$/;
 const OF_A_STEP = /^step-failed$/;

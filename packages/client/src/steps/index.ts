@@ -1,0 +1,3 @@
+export { likelyCause } from './likely-cause.ts';
+export * from './stages.ts';
+export * from './step-text.ts';

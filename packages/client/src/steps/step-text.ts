@@ -1,0 +1,78 @@
+import type { OutcomeEvent, WaitNoteAnswer } from '@idunn/schemas';
+import { abridged, duration, matchesAny, plural, SENTENCES } from '../format.ts';
+
+/** Rounded to a tenth of a second, which is precise enough for a deployment. */
+export const seconds = (ms: number): string =>
+  ms < 59_950 ? `${(Math.max(ms, 100) / 1_000).toFixed(1)} s` : duration(Math.max(ms, 60_000));
+
+const { note: NOTE, wait: WAIT, endsAlone } = SENTENCES;
+/** Notes that only explain a phase. Every other note is for the user. */
+const OF_A_PHASE = [NOTE.notApplicable, NOTE.nothingLeaves, NOTE.retained, NOTE.stamp];
+const WITHOUT_NOTES = /^(?:aborting|returning)$/;
+/** Omitted, because the expected pause next to it says the same in plainer words. */
+const WRITE_GAP = NOTE.writeGap;
+const WARNINGS = [NOTE.unasked, NOTE.willFail];
+
+/** The warnings and forecasts of a deployment so far. */
+export function notesOf(
+  phases: readonly { readonly phase: string; readonly note: string | null }[],
+): { readonly note: string; readonly isWarning: boolean }[] {
+  return phases.flatMap(({ phase, note: whole }) => {
+    const note = whole
+      ?.split('; ')
+      .filter((part) => !WRITE_GAP.test(part))
+      .join('; ');
+    if (!note || matchesAny(note, OF_A_PHASE) || WITHOUT_NOTES.test(phase)) return [];
+    return [{ note, isWarning: matchesAny(note, WARNINGS) }];
+  });
+}
+
+/** Plain descriptions of the waits that every deployment has. An empty text means that the stage name is enough. */
+const ORDINARY: readonly (readonly [readonly RegExp[], string])[] = [
+  [[WAIT.plan], 'reading the commit and its recipe'],
+  [[WAIT.tree, WAIT.seal, WAIT.replay], ''],
+  [[WAIT.rehearsal], 'starting the new version on a copy of the data'],
+  [[WAIT.migrationRehearsal], 'migrating a copy of the data, and starting the new version on it'],
+  [[WAIT.backup], 'backing up the data'],
+  [[WAIT.firstReading, WAIT.firstPresence, WAIT.active], 'waiting until it is healthy'],
+  [[WAIT.acknowledgement, WAIT.receipt], 'confirming its health'],
+  [[WAIT.observerStart], 'waiting for the daemon to finish its own start'],
+];
+
+/** Describes a wait that needs no operator. Returns `null` for any other wait. */
+export function ordinaryWait({ what, remedy }: WaitNoteAnswer): string | null {
+  if (WAIT.pods.test(what)) return what.slice(what.indexOf(': ') + 2);
+  const known = ORDINARY.find(([patterns]) => matchesAny(what, patterns))?.[1];
+  return known ?? (matchesAny(remedy, Object.values(endsAlone)) ? `waiting for ${abridged(what)}` : null);
+}
+
+/** The requests that the router refused or cut during the switch, or whose clients gave up. */
+export const failedRequests = ({ requests }: Pick<OutcomeEvent, 'requests'>): number =>
+  requests.measured === false ? 0 : requests.failed;
+
+/** One sentence for each cause of failed requests, with the setting that bounds it. */
+export function failedRequestLines(event: Pick<OutcomeEvent, 'requests' | 'target' | 'pause'>): string[] {
+  if (failedRequests(event) === 0) return [];
+  const { failed, cut = 0, full = 0, abandoned = 0 } = event.requests;
+  const file = `bindings/${event.target}.toml`;
+  const hold = event.pause === undefined ? 'the hold' : `the hold of ${duration(event.pause.holdMs)}`;
+  const drain = 'rollout.drain_ms or deadlines.relinquish_ms';
+  const causes: [number, string][] = [
+    [failed - cut - full - abandoned, `no process answered within ${hold}. See route.hold_ms in ${file}`],
+    [full, `too many were waiting already. Raise route.hold_requests and route.hold_bytes in ${file}`],
+    [cut, `the process was stopped before it had answered. Raise ${drain} in ${file}`],
+    [abandoned, 'the client gave up during the pause. Shorten the start or migration, or let clients wait longer'],
+  ];
+  return causes.flatMap(([count, why]) => (count > 0 ? [`${plural(count, 'request')} failed: ${why}.`] : []));
+}
+
+export const waitedText = ({ held, longestHoldMs }: OutcomeEvent['requests']): string =>
+  `${plural(held, 'request')} waited up to ${seconds(longestHoldMs)}; none failed.`;
+
+/** What a phase's note says about the real requests that were tried on the copy. */
+export function replayIn(notes: readonly (string | null)[]): { text: string; tried: number; failed: number } | null {
+  const found = /^tried (\d+) real requests? on the copy(?:, and (\d+) failed)?[^;\n]*/m.exec(notes.join('\n'));
+  return found && { text: found[0], tried: Number(found[1]), failed: Number(found[2] ?? 0) };
+}
+
+export const wentWell = (outcome: string): boolean => ['admitted', 'restored', 'unchanged', 'done'].includes(outcome);

@@ -1,0 +1,158 @@
+import type { HistoryEntryAnswer, TransactionResultAnswer } from '@idunn/schemas';
+import { abridged, bytes, errorLineOf, plural, span } from '../format.ts';
+import { bodyOf, type Happening, isWithdrawal, objectIn, text } from '../happenings.ts';
+import { replayIn, wentWell } from '../steps/step-text.ts';
+
+export interface Description {
+  readonly title: string;
+  readonly tone: 'good' | 'warn' | 'bad' | 'running' | 'plain';
+  /** What was checked, or after a failure the app's own error. */
+  readonly detail?: string | undefined;
+  readonly transaction?: string;
+  readonly commit?: string | undefined;
+  /** When a deployment or rollback went live. */
+  readonly liveAtMs?: number;
+  /** The file of a backup. */
+  readonly backup?: string;
+}
+
+/** Titles by the kind of an entry. `{name}` is a field of its body. */
+const TITLES: Readonly<Record<string, string>> = {
+  'variable.set': 'Set the variable {name}',
+  'variable.unset': 'Removed the variable {name}',
+  'secret.set': 'Set the secret {name}',
+  'secret.removed': 'Removed the secret {name}',
+  'maintenance.on': 'Turned maintenance on',
+  'maintenance.off': 'Turned maintenance off',
+  'freeze.engaged': 'Froze deployments',
+  'freeze.cleared': 'Allowed deployments again',
+  'hold.engaged': 'Put restarts on hold',
+  'hold.cleared': 'Allowed restarts again',
+  'binding.granted': 'Added the service',
+  'binding.failed': 'Could not add the service',
+  'backup.opened': 'Opened a copy of a backup',
+  'certificate.asked': 'Ordered a certificate for {name}',
+  'release.admitted': 'Allowed a build again',
+  'session.opened': 'Logged in',
+};
+
+/** For each kind of request: its noun, and its title while it runs and once it is done. */
+const OPERATIONS: Readonly<Record<string, readonly [string, string, string]>> = {
+  deploy: ['Deployment', 'Deploying', 'Deployed'],
+  rollback: ['Rollback', 'Rolling back to', 'Rolled back to'],
+  restart: ['Restart', 'Restarting', 'Restarted'],
+  restore: ['Restore', 'Restoring a backup', 'Restored a backup'],
+  down: ['Taking down', 'Taking down', 'Taken down'],
+  remove: ['Removal', 'Removing', 'Removed'],
+  scale: ['Scaling', 'Scaling', 'Scaled'],
+  arrive: ['Move', 'Moving here', 'Moved here'],
+  leave: ['Move', 'Moving away', 'Moved away'],
+};
+const SAME_AS: Readonly<Record<string, string>> = { up: 'deploy', takeover: 'deploy', continuity: 'restart' };
+const FAILURES: Readonly<Record<string, string>> = {
+  rejected: 'refused',
+  cancelled: 'cancelled',
+  'rolled-back': 'failed and was undone',
+  'operator-required': 'is stuck',
+};
+const TRIALS: Readonly<Record<string, Description>> = {
+  verified: { title: 'Tried a restore: the app started on it', tone: 'good' },
+  loaded: { title: 'Tried a restore: the data loaded', tone: 'plain' },
+  failed: { title: 'Tried a restore: it failed', tone: 'bad' },
+};
+
+const capital = (words: string): string => words.charAt(0).toUpperCase() + words.slice(1);
+
+/** `login:ada/page:grace` is Grace, whom Ada let in. */
+export const nameOfActor = (actor: string): string =>
+  /^(?:idunn|continuity|watch|poll|policy|region)$/.test(actor)
+    ? 'Idunn'
+    : actor.replace(/^.*?\/page:|^(?:user|login|person):|\/page$/g, '');
+
+export function operationTitle(kind: string, result: TransactionResultAnswer | null): Description {
+  const [noun = capital(kind), doing = noun, done = noun] = OPERATIONS[SAME_AS[kind] ?? kind] ?? [];
+  if (result === null) return { title: doing, tone: 'running' };
+  const { outcome, refusal } = result;
+  if (outcome === 'unchanged') return { title: `${noun} changed nothing`, tone: 'plain' };
+  if (wentWell(outcome)) return { title: done, tone: 'good' };
+  const how = refusal?.code.includes('rehearsal') ? 'stopped on the copy' : (FAILURES[outcome] ?? 'failed');
+  return { title: `${noun} ${how}`, tone: outcome === 'cancelled' ? 'plain' : 'bad' };
+}
+
+/** `group` has all entries about one thing, newest first. */
+export function describe(
+  first: HistoryEntryAnswer,
+  group: readonly HistoryEntryAnswer[],
+  { what, outcome, transaction }: Happening,
+): Description {
+  const body = bodyOf(first);
+  if (isWithdrawal(body['request']))
+    return { title: `Asked to ${what.replace(/^rollout (\w+)/, '$1 the rollout')}`, tone: 'plain' };
+  if (transaction !== null) return { ...describeOperation(first, group), transaction };
+  const tone = /^(?:failed|timed-out|broken|may be lost)/.test(outcome.split(', then ').at(-1) ?? '') ? 'bad' : 'plain';
+  switch (first.kind) {
+    case 'backup.taken':
+      return {
+        title: 'Backed up',
+        tone,
+        detail: text(body['bytes']) && bytes(Number(body['bytes'])),
+        backup: text(body['file']),
+      };
+    case 'backup-trial.ended':
+      return { title: 'Could not try a restore', tone: 'warn', ...TRIALS[outcome], detail: text(body['because']) };
+    case 'job.asked':
+    case 'job.ended':
+      return {
+        title: `${/^(?:asked|skipped)/.test(outcome) ? 'Asked for' : 'Ran'} the ${what}`,
+        tone,
+        detail: outcome === 'asked' ? '' : outcome,
+      };
+    case 'exec.started':
+      return { title: what.replace('exec', 'Ran'), tone, detail: outcome };
+    case 'incident.opened': {
+      const [title, detail] = [
+        `Incident: ${text(body['code'])
+          .replace(/^(?:admitted|continuity)-/, '')
+          .replaceAll('-', ' ')}`,
+        abridged(text(body['detail'])),
+      ];
+      if (outcome === 'open') return { title, tone: 'bad', detail };
+      return { title, tone: 'warn', detail: `over after ${span((group[0] ?? first).atMs - first.atMs)}: ${detail}` };
+    }
+    default: {
+      const title = TITLES[first.kind]?.replaceAll(/\{(\w+)\}/g, (_, field: string) => text(body[field])).trim();
+      return { title: title ?? capital(`${what}: ${outcome}`), tone };
+    }
+  }
+}
+
+function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEntryAnswer[]): Description {
+  const { kind = 'restart', replicas } = objectIn(bodyOf(first)['request']);
+  const end = group.find((entry) => entry.kind === 'transaction.outcome');
+  const result = (end?.body ?? null) as TransactionResultAnswer | null;
+  const isWell = result !== null && wentWell(result.outcome);
+  // A failure's outcome names the commit that goes on serving.
+  const bodies = group.filter((entry) => isWell || entry.kind === 'transaction.phase').map(bodyOf);
+  const isOfCode = kind === 'up' || kind === 'rollback' || kind === 'takeover';
+  const commit = isOfCode
+    ? bodies.map((body) => text(body['revision'] ?? body['commit'])).findLast(Boolean)
+    : undefined;
+  const heading = { ...operationTitle(text(kind), result), commit };
+  if (end === undefined || result === null) return heading;
+  const { refusal, requests, outcome } = result;
+  if (refusal) return { ...heading, detail: errorLineOf(refusal) ?? abridged(refusal.reason) };
+  const replay = replayIn(bodies.map((body) => text(body['note'])));
+  const { held, failed } = requests.measured === false ? { held: 0, failed: 0 } : requests;
+  const facts = [
+    replicas !== undefined && `to ${plural(Number(replicas), 'replica')}`,
+    replay &&
+      `tried on a copy with ${plural(replay.tried, 'real request')}${replay.failed > 0 ? `, of which ${replay.failed} failed` : ''}`,
+    held + failed > 0 && `${replay ? held : plural(held, 'request')} waited, ${failed || 'none'} failed`,
+  ];
+  return {
+    ...heading,
+    ...(failed + (replay?.failed ?? 0) > 0 && { tone: 'warn' }),
+    ...(isOfCode && outcome === 'admitted' && { liveAtMs: end.atMs }),
+    detail: facts.filter(Boolean).join('; '),
+  };
+}

@@ -1,0 +1,93 @@
+import type { History, HistoryEntryAnswer } from '@idunn/schemas';
+import type { Answer } from '@idunn/schemas/answer';
+import { OBSERVER } from '../fleet/observer-target.ts';
+import { bodyOf, happeningsOf, keyOf, objectIn, text } from '../happenings.ts';
+import { type Description, describe, nameOfActor } from './describe.ts';
+
+export { nameOfActor, operationTitle } from './describe.ts';
+
+/** One thing that happened, in the words of the page and the terminal. */
+export interface TimelineEntry extends Description {
+  readonly sequence: number;
+  readonly at: string;
+  /** `null` if it concerns all services. */
+  readonly service: string | null;
+  readonly who: string;
+  readonly reason: string;
+  readonly commitSubject?: string | undefined;
+}
+
+const WHOLE_FLEET = '_fleet';
+const HOUSEKEEPING =
+  /^(?:transaction\.(?!outcome)|target\.admitted|continuity\.waiting|backup\.deleted|release\.collected|link\.|session\.(?!opened))/;
+const OF_EVERY_SERVICE = /^(?:freeze|hold|upgrade|fleet)\./;
+/** These phases name the commit, or say what was tried. */
+const TELLING_PHASES = /^(?:planned|sealed|expected-published|flipping)$/;
+const LIMITS = { entries: 1_000, pages: 20 } as const;
+
+/** Whether the timeline of one subject, or of all, needs this entry. */
+export function isOnTimeline(
+  { kind, subject, actor, body }: Pick<HistoryEntryAnswer, 'kind' | 'subject' | 'actor'> & { readonly body: unknown },
+  of?: string,
+): boolean {
+  const { phase, commit, outcome, replica } = objectIn(body);
+  if (subject !== of && (subject === OBSERVER || (of !== undefined && !OF_EVERY_SERVICE.test(kind)))) return false;
+  if (kind === 'transaction.phase') return commit !== undefined || TELLING_PHASES.test(text(phase));
+  // The first replica's entry stands for the others.
+  if (kind === 'command.accepted') return replica === undefined && !subject.includes('~');
+  return !HOUSEKEEPING.test(kind) && !(kind === 'job.ended' && actor === 'schedule' && outcome === 'succeeded');
+}
+
+/** Newest first. Omits anything that began before the entries. */
+export function timelineOf(history: Pick<History, 'entries' | 'commitSubjects'>, of?: string): TimelineEntry[] {
+  const entries = history.entries.filter((entry) => isOnTimeline(entry, of));
+  // A deployment's backup is one of its steps.
+  const ofDeployments = new Set(entries.flatMap((entry) => objectIn(bodyOf(entry)['migration'])['backup'] ?? []));
+  const all = [...Map.groupBy(entries, keyOf).values()].flatMap((group): TimelineEntry[] => {
+    const [happening] = happeningsOf(group);
+    const first = group.at(-1);
+    if (happening === undefined || first === undefined) return [];
+    const description = describe(first, group, happening);
+    if (ofDeployments.has(description.backup ?? '')) return [];
+    const { at, subject, who, why: reason } = happening;
+    const service = subject === WHOLE_FLEET ? null : subject.replace(/~\d+$/, '');
+    const commitSubject = history.commitSubjects?.[description.commit ?? ''];
+    return [{ sequence: first.sequence, at, service, who: nameOfActor(who), reason, commitSubject, ...description }];
+  });
+  return folded(all.toSorted((a, b) => b.sequence - a.sequence));
+}
+
+/** What Idunn repeats by itself, such as an hourly backup or the restarts of a crash loop, is one entry. */
+function folded(all: readonly TimelineEntry[]): TimelineEntry[] {
+  let stretch = 0;
+  const runs = Map.groupBy(all, ({ who, service, title, tone, commit, reason, liveAtMs }) => {
+    const isRoutine = (who === 'Idunn' || who === 'schedule') && liveAtMs === undefined;
+    return isRoutine ? JSON.stringify([stretch, service, title, tone, commit, reason]) : ++stretch;
+  });
+  return [...runs.values()].flatMap((run) =>
+    run.slice(0, 1).map((one) => (run.length === 1 ? one : { ...one, title: `${one.title} (${run.length} times)` })),
+  );
+}
+
+export const commitText = ({ commit = '', commitSubject = '' }: Partial<TimelineEntry>): string =>
+  `${commit.replace('sha256:', '').slice(0, 7)} ${commitSubject}`.trim();
+
+/** Reads ever older pages of the history until it has enough, or the history ends. Then `next` is `null`. */
+export async function readUntil(
+  read: (page: { limit: number; before?: number }) => Promise<Answer<History>>,
+  isEnough: (history: History) => boolean,
+  limit: number = LIMITS.entries,
+): Promise<Answer<History>> {
+  let all: History | undefined;
+  for (let pages = 1; ; pages++) {
+    const before = all?.next ?? undefined;
+    const page = await read({ limit, ...(before !== undefined && { before }) });
+    if (!page.ok) return page;
+    // An older daemon ignores `before` and returns the first page again.
+    const older = page.value.entries.filter(({ sequence }) => before === undefined || sequence < before);
+    const { next = older[limit - 1]?.sequence ?? null } = page.value;
+    const commitSubjects = { ...all?.commitSubjects, ...page.value.commitSubjects };
+    all = { ...page.value, entries: [...(all?.entries ?? []), ...older], commitSubjects, next };
+    if (next === null || pages === LIMITS.pages || isEnough(all)) return { ok: true, value: all };
+  }
+}

@@ -1,0 +1,50 @@
+import type { Answer, History } from '@idunn/client';
+import { commitText, readUntil, timelineOf } from '@idunn/client/timeline';
+import { useEffect, useMemo, useState } from 'react';
+import { get } from '../../api.ts';
+
+const DAY_MS = 86_400_000;
+/** A deployment has about six entries in a brief history. */
+const PAGE = { perLine: 8, limit: 1_000 } as const;
+
+/** The timeline of one subject or of all, with at least `lines` entries, and back to `sinceMs`. */
+export function useTimeline(subject: string | undefined, version: unknown, lines: number, sinceMs: number = Infinity) {
+  const [last, setLast] = useState<{ subject: string | undefined; answer: Answer<History> }>();
+  useEffect(() => {
+    const gone = new AbortController();
+    const read = ({ limit, before }: { limit: number; before?: number }) => {
+      const query = {
+        brief: 'true',
+        limit: `${limit}`,
+        ...(subject && { subject }),
+        ...(before && { before: `${before}` }),
+      };
+      return get<History>(`/v1/history?${new URLSearchParams(query)}`, gone.signal);
+    };
+    const isEnough = (history: History): boolean =>
+      (history.entries.at(-1)?.atMs ?? Infinity) <= sinceMs && timelineOf(history, subject).length >= lines;
+    void readUntil(read, isEnough, Math.min(lines * PAGE.perLine || PAGE.limit, PAGE.limit)).then(
+      (answer) => gone.signal.aborted || setLast({ subject, answer }),
+    );
+    return () => gone.abort();
+  }, [subject, version, lines, sinceMs]);
+  const answer = last?.subject === subject ? last?.answer : undefined;
+  const entries = useMemo(() => (answer?.ok ? timelineOf(answer.value, subject) : null), [answer]);
+  const hasMore = answer?.ok === true && (answer.value.next !== null || (entries?.length ?? 0) > lines);
+  return { entries, hasMore, refusal: answer?.ok === false ? answer.refusal : null };
+}
+
+/** The deployments and rollbacks that went live since `sinceMs`, oldest first. */
+export function useDeployments(
+  target: string,
+  sinceMs: number,
+  version: string,
+): readonly { atMs: number; label: string }[] {
+  // Whole days, so that a moving window does not read the history again.
+  const { entries } = useTimeline(target, version, 0, (Math.floor(sinceMs / DAY_MS) - 1) * DAY_MS);
+  const live = (entries ?? []).filter(({ liveAtMs = -1 }) => liveAtMs >= sinceMs).toReversed();
+  return useMemo(
+    () => live.map((entry) => ({ atMs: entry.liveAtMs ?? 0, label: `${entry.title} ${commitText(entry)}` })),
+    [entries, live.length],
+  );
+}
