@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { name, reasonShape } from './command.ts';
+import { backupFile, name, reasonShape } from './command.ts';
 import { digest, instant } from './common.ts';
 
 /** An absolute path on the target's machine. */
@@ -7,9 +7,12 @@ const path = z.string().startsWith('/').max(4_096);
 
 /** `to` is a new file, or a directory for one. Without it the backup goes to the target's backup directory. */
 export const backupRequest = z.strictObject({ target: name, to: z.exactOptional(path), ...reasonShape });
-export const checkBackupRequest = z.strictObject({ target: name, file: path });
+export const checkBackupRequest = z.strictObject({ target: name, file: backupFile });
 /** Without a file, the newest backup. */
 export const chosenBackupRequest = checkBackupRequest.partial({ file: true });
+
+/** `loaded`: the data came back whole, but the program was not started. `not-tried` says nothing of the backup. */
+const trialOutcome = z.enum(['verified', 'loaded', 'failed', 'not-tried']);
 
 /** One backup file and the contents of its manifest. */
 export const backup = z.object({
@@ -43,6 +46,8 @@ export const backup = z.object({
   parts: z.exactOptional(z.array(z.object({ target: z.string(), file: z.string().nullable() }))),
   /** In a listing: whether the bucket held it at the last upload. Absent without `[offsite]`, or while unknown. */
   offsite: z.exactOptional(z.boolean()),
+  /** In a listing: its last trial, if the service's recent history has one. */
+  trial: z.exactOptional(z.object({ triedAt: instant, outcome: trialOutcome, reason: z.string().nullable() })),
 });
 
 export const backups = z.object({
@@ -62,8 +67,7 @@ export const backupTrial = z.object({
   file: z.string(),
   takenAt: instant.nullable(),
   triedAt: instant,
-  /** `loaded`: the data came back whole, but the program was not started. `not-tried` says nothing of the backup. */
-  outcome: z.enum(['verified', 'loaded', 'failed', 'not-tried']),
+  outcome: trialOutcome,
   /** Why it is not verified. */
   reason: z.string().nullable(),
   /** The commit of the release that it was tried with. */

@@ -37,6 +37,12 @@ const retained = z
   .regex(/^(?:(?:[a-z0-9-]{1,63}@)?sha256:)?[0-9a-f]{4,64}$/, 'a release is named by 4 to 64 hexadecimal digits')
   .nullable();
 
+/** An absolute path on the service's machine, or the id of one of its own backups, which is the file's name. */
+export const backupFile = z
+  .string()
+  .max(4_096)
+  .refine((text) => /^\/|^[a-z0-9-]+_[^/]+$/.test(text), 'an absolute path, or the name of a listed backup');
+
 const sha256 = z.templateLiteral(['sha256:', z.string().regex(/^[0-9a-f]{64}$/)]);
 
 /** A prebuilt artifact, identified by its file's digest. `url` is `null` if it was uploaded. */
@@ -69,11 +75,10 @@ export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...asked, kind: z.literal('up'), ref: z.string().min(1).max(255).nullable(), ...choices }),
   z.strictObject({ ...asked, kind: z.literal('takeover'), confirm: z.string().min(1).max(255) }),
   z.strictObject({ ...asked, kind: z.literal('restart') }),
-  /** `file` is an absolute path on the daemon's machine. */
   z.strictObject({
     ...asked,
     kind: z.literal('restore'),
-    file: z.string().startsWith('/').max(4_096),
+    file: backupFile,
     /** If the PostgreSQL server still has the state's database, it stays, and only the files are restored. */
     keepsDatabase: z.exactOptional(z.literal(true)),
     /** The backup may be of this other service. */

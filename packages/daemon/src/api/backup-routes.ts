@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { API_HEADER, API_VERSION } from '@idunn/client';
 import type { FastifyInstance } from 'fastify';
+import { withBackupPath } from '../backups/own-backup.ts';
 import { NOT_CONFIGURED } from '../offsite/settings.ts';
 import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, serving } from './serve.ts';
@@ -15,10 +16,18 @@ export function backupRoutes(
   const { backups, offsite } = parts;
   const serve = serving(server, parts);
   serve('backUp', { knows: knowsAtHome }, async ({ body, by, signal }) => backups.take(body, await by(), signal));
-  serve('verifyBackup', { knows }, ({ body, signal }) => backups.check(body.target, body.file, signal));
-  serve('tryBackup', { knows }, async ({ body, by, signal }) => backups.try({ ...body, by: await by() }, signal));
+  serve('verifyBackup', { knows }, async ({ body, signal }) => {
+    const found = await withBackupPath(parts, body);
+    return found.ok ? backups.check(body.target, found.value.file, signal) : found;
+  });
+  serve('tryBackup', { knows }, async ({ body, by, signal }) => {
+    const found = await withBackupPath(parts, body);
+    return found.ok ? backups.try({ ...found.value, by: await by() }, signal) : found;
+  });
   serve('openBackup', { knows }, async ({ body, by, signal, reply }) => {
-    const ended = await backups.open({ ...body, by: await by() }, signal, async (opened, ending) => {
+    const found = await withBackupPath(parts, body);
+    if (!found.ok) return found;
+    const ended = await backups.open({ ...found.value, by: await by() }, signal, async (opened, ending) => {
       reply.hijack();
       const headers = { 'content-type': 'application/x-ndjson', connection: 'close', [API_HEADER]: API_VERSION };
       reply.raw.writeHead(200, headers).write(`${JSON.stringify(opened)}\n`);

@@ -2,6 +2,7 @@ import { hasNoProcess, WHOLE_FLEET } from '@idunn/authority';
 import type { Problem } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, fastify, LogController } from 'fastify';
+import { withBackupPath } from '../backups/own-backup.ts';
 import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
 import { execRoutes } from '../exec/routes.ts';
 import { machineChecks } from '../machines/checks.ts';
@@ -107,7 +108,9 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   serve('command', {}, async ({ body, by, signal }) => {
     const known = 'target' in body ? await knows(body.target) : ok('known' as const);
     const named = 'transaction' in body ? await parts.engine.transaction(body.transaction) : null;
-    const command = { ...body, ...(named && { transaction: named.id }), ...(await by()) };
+    const found = body.kind === 'restore' && known.ok ? await withBackupPath(parts, body) : ok(body);
+    if (!found.ok) return found;
+    const command = { ...found.value, ...(named && { transaction: named.id }), ...(await by()) };
     const checked = await checkCommand(parts, command, known);
     if (!checked.ok) return checked;
     const untried = command.kind === 'up' ? await parts.whyUntried?.(command, signal) : null;

@@ -15,6 +15,7 @@ import type { OffsiteUploader } from '../offsite/uploader.ts';
 import { BackupKeeper } from './manager.ts';
 import { BackupScheduler } from './scheduler.ts';
 import { scheduledSettings } from './settings.ts';
+import { trialsByFile } from './trial-record.ts';
 import { BackupTrials } from './trials.ts';
 import { partsOfBackup } from './with-parts.ts';
 
@@ -109,6 +110,7 @@ export function composeBackups(
       if (!listed.ok) return listed;
       const { schedule, keep } = settings;
       const snapshots = await keeper.snapshotsOf(target);
+      const tried = await trialsByFile(context.store, target, trials.statusOf(target));
       const nextMs = schedule === null ? null : nextTime(schedule, machine.clock.wallMs());
       const nextAt = nextMs === null ? null : new Date(nextMs).toISOString();
       return ok({
@@ -118,7 +120,12 @@ export function composeBackups(
         schedule: schedule === null ? null : { ...schedule, keep, nextAt },
         backups: listed.value.backups.map((one) => {
           const isThere = uploader.holds(basename(one.file));
-          return { ...answerOf(one, snapshots), ...(isThere === null ? {} : { offsite: isThere }) };
+          const trial = tried.get(one.file);
+          return {
+            ...answerOf(one, snapshots),
+            ...(trial && { trial }),
+            ...(isThere === null ? {} : { offsite: isThere }),
+          };
         }),
         unreadable: [...listed.value.unreadable],
       });

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { RecordKey, RecordKind } from '@idunn/kernel';
+import type { RecordKey, RecordKind, RecordStore } from '@idunn/kernel';
 import { backupTrial } from '@idunn/schemas';
 import { z } from 'zod';
 
@@ -39,6 +39,26 @@ export function recordAfter(before: TrialRecord | undefined, last: TrialRecord['
     offsite: { identical: null, failed: failure('The off-site copy', offsite?.reason), 'not-tried': remote }[copy],
   };
   return { schema: 'idunn.backup-trial-record/v1', target, last, failures };
+}
+
+type TrialSummary = Pick<TrialRecord['last'], 'triedAt' | 'outcome' | 'reason'>;
+const RECENT_ENTRIES = 1_000;
+
+/** The last trial of each file. One that could not run does not replace a result (I10). */
+export async function trialsByFile(
+  store: Pick<RecordStore, 'history'>,
+  subject: string,
+  last: TrialRecord['last'] | undefined,
+): Promise<ReadonlyMap<string, TrialSummary>> {
+  const trials = new Map<string, TrialSummary>();
+  if (last) trials.set(last.file, { triedAt: last.triedAt, outcome: last.outcome, reason: last.reason });
+  const recent = await store.history({ subject, newestFirst: true, limit: RECENT_ENTRIES });
+  for (const { kind, atMs, body } of recent.toReversed()) {
+    const { file, outcome, because = null } = Object(body);
+    if (kind !== 'backup-trial.ended' || (outcome === 'not-tried' && trials.has(file))) continue;
+    trials.set(file, { triedAt: new Date(atMs).toISOString(), outcome, reason: because });
+  }
+  return trials;
 }
 
 /** Whether a scheduled backup of this time is to be tried. So trials run at the hour that was chosen for backups. */

@@ -23,6 +23,13 @@ const isOneOf = (value: unknown, ...words: readonly string[]): boolean => words.
 const bringsArtifacts = (asked: unknown): boolean => Object.hasOwn(asked ?? {}, 'artifacts');
 const targetsIn = ({ targets }: Fields): readonly (Fields | null)[] => (Array.isArray(targets) ? targets : []);
 
+/** A backup's id is a name, which the daemon looks up among the service's own. `more` are the other allowed fields. */
+function ofOwnBackup(asked: Routed, ...more: readonly string[]): Need {
+  const { target, file = '', ...rest } = asked.body;
+  const isId = typeof file === 'string' && !file.includes('/');
+  return isId && Object.keys(rest).every((field) => more.includes(field)) ? stewardOf(target) : null;
+}
+
 /** Every route that a session may call, and the role that it needs. All else is refused. */
 export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need | Promise<Need>)>> = {
   'GET /v1/version': 'view',
@@ -73,6 +80,8 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/releases/:build/admit': 'operate',
   'POST /v1/job-runs': ofBody,
   'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
+  'POST /v1/backups/verify': ofOwnBackup,
+  'POST /v1/backups/try': ofOwnBackup,
   // A steward may only set a new freeze or hold. Clearing or replacing one would overrule the operator.
   'POST /v1/stops': (asked) =>
     asked.body['state'] === 'engaged' && asked.body['since'] === null ? ofBody(asked) : 'operate',
@@ -98,6 +107,7 @@ async function ofCommand(asked: Routed): Promise<Need> {
     // A further replica has the record TARGET~N.
     return stewardOf(target?.replace(/~\d+$/, ''));
   }
+  if (kind === 'restore') return ofOwnBackup(asked, 'kind', 'operationId', 'reason', 'expect');
   if ('newState' in asked.body || 'withoutUndo' in asked.body || 'triedCommit' in asked.body) return null;
   if (kind === 'takeover' || ('allowBreaking' in asked.body && isOneOf(kind, 'up', 'rollback'))) {
     return bringsArtifacts(asked.body) ? null : 'operate';

@@ -1,0 +1,67 @@
+import type { Answer, OperationReceiptAnswer, RefusalAnswer, TransactionAnswer } from '@idunn/client';
+import { useSyncExternalStore } from 'react';
+import { get, post } from '../api.ts';
+import { after } from '../clock.ts';
+import { newOperationId, UNCERTAIN } from '../components/form.tsx';
+import { Refusal } from '../components/index.ts';
+
+const LOOK_AGAIN_MS = 400;
+const SEND_ATTEMPTS = 25;
+
+/** Where a job of several requests stands. Its tone is `info` while it runs. */
+export interface Task {
+  readonly tone: 'info' | 'good' | 'warn' | 'bad';
+  readonly text: string;
+  readonly refusal?: RefusalAnswer;
+}
+export type Report = (text: string) => void;
+
+const tasks = new Map<string, Task>();
+const readers = new Set<() => void>();
+const subscribe = (reader: () => void) => (readers.add(reader), () => void readers.delete(reader));
+
+export const useTask = (key: string): Task | undefined => useSyncExternalStore(subscribe, () => tasks.get(key));
+
+/** A task outlives its view, but not the page. So the browser asks before it closes the page. */
+export function startTask(key: string, work: (report: Report) => Promise<Task>): void {
+  const show = (task: Task): void => {
+    tasks.set(key, task);
+    for (const reader of readers) reader();
+  };
+  const running = new AbortController();
+  addEventListener('beforeunload', (event) => event.preventDefault(), { signal: running.signal });
+  void work((text) => show({ tone: 'info', text }))
+    .finally(() => running.abort())
+    .then(show);
+}
+
+export const TaskNotice = ({ task }: { readonly task: Task | undefined }) =>
+  task && (
+    <div className="stack" role="status">
+      <p className={`notice ${task.tone}`}>{task.text}</p>
+      {task.refusal && <Refusal refusal={task.refusal} />}
+    </div>
+  );
+
+const pause = (): Promise<void> => new Promise((resolve) => void after(LOOK_AGAIN_MS, resolve));
+
+/** Sends a command, and waits for its end. `isOpen`: it may yet take effect, or has done so in part. */
+export async function runCommand(command: object): Promise<Answer<TransactionAnswer> & { readonly isOpen?: boolean }> {
+  const body = { ...command, operationId: newOperationId() };
+  const send = () => post<OperationReceiptAnswer>('/v1/commands', body);
+  let receipt = await send();
+  for (let attempt = 1; !receipt.ok && UNCERTAIN.has(receipt.refusal.code); attempt += 1) {
+    if (attempt === SEND_ATTEMPTS) return { ...receipt, isOpen: true };
+    receipt = await pause().then(send);
+  }
+  if (!receipt.ok) return receipt;
+  for (; ; await pause()) {
+    const read = await get<TransactionAnswer>(`/v1/transactions/${receipt.value.transaction}`);
+    if (!read.ok && !UNCERTAIN.has(read.refusal.code)) return { ...read, isOpen: true };
+    if (!read.ok || read.value.result === null) continue;
+    const { outcome, refusal } = read.value.result;
+    if (['admitted', 'restored', 'unchanged', 'done'].includes(outcome)) return read;
+    const ended = { code: outcome, reason: 'It did not finish.', remedy: 'The timeline shows why.' };
+    return { ok: false, refusal: refusal ?? ended, isOpen: outcome === 'operator-required' || outcome === 'waiting' };
+  }
+}

@@ -1,0 +1,50 @@
+import { useRef, useState } from 'react';
+import { startTask } from '../../actions/task.tsx';
+import { FormDialog } from '../../components/form.tsx';
+import { Ago } from '../../components/index.ts';
+import { checkRestore, type Restore, restore } from './restore.ts';
+
+/** Names the task of a service's backups. `useTask` with this key gives a restore's progress and outcome. */
+export const backupTask = (target: string): string => `backups ${target}`;
+
+export const timeText = (at: string): string =>
+  new Date(at).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
+
+/** Restores one of the service's listed backups. `withCode` is the first choice, which the person can change. */
+export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClose: () => void }) {
+  const { target, admitted } = first.status;
+  const { revision, takenAt, file, parts = [], flaws } = first.backup;
+  const [wantsCode, setWantsCode] = useState(first.withCode);
+  const isOtherCode = admitted?.revision !== revision;
+  const request = { ...first, withCode: wantsCode && isOtherCode };
+  // Whoever closes the dialog during the checks has withdrawn the request.
+  const shown = useRef<HTMLParagraphElement>(null);
+  return (
+    <FormDialog
+      title={`Restore the data of ${target}`}
+      submitLabel="Restore"
+      confirmName={target}
+      command={['restore', target, '--from', file, ...(request.withCode ? ['--with-code'] : [])]}
+      send={() => checkRestore(request)}
+      onDone={() => shown.current && startTask(backupTask(target), (report) => restore(request, report))}
+      onClose={onClose}
+    >
+      <p className="notice bad" ref={shown}>
+        <span>
+          {target} loses everything that it has stored since {timeText(takenAt)} (<Ago at={takenAt} />
+          ). {admitted && 'It stops while the data is replaced.'}
+        </span>
+      </p>
+      <p>Idunn first keeps the present data as a backup “Before a restore”. Restore that one to undo this.</p>
+      {parts.length > 0 && <p>Not restored with it: {parts.map((part) => part.target).join(', ')}.</p>}
+      {flaws.length > 0 && <p className="notice warn">This backup is not exact: {flaws.join('; ')}</p>}
+      {isOtherCode && (
+        <label>
+          <input type="checkbox" checked={wantsCode} onChange={(event) => setWantsCode(event.target.checked)} /> Also
+          deploy the code that was live then, <code>{revision.slice(0, 7)}</code>. Without it, no migration runs on the
+          old data.
+        </label>
+      )}
+    </FormDialog>
+  );
+}
