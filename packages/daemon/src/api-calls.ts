@@ -216,6 +216,7 @@ export function apiParts(
     subjectsOf: (digits) => subjectsOf(store, digits),
     history: (options) => readHistory(store, engine, options),
     incidents: async (options) => [...(await readIncidents(store, engine, options))],
+    hasLadder: () => fleet.last.fleet.ladder !== undefined,
     ladder: sharedRead(async () => {
       const { ladder } = (await fleet.read()).fleet;
       return readLadder(ladder, machine.clock, (words) => runCommand(words, machine.account.environment));

@@ -331,6 +331,8 @@ export const status = z.object({
   batches: z.exactOptional(z.array(batchAnswer)),
   /** Omitted on a machine that is not in a region. */
   region: z.exactOptional(regionAnswer),
+  /** Set if fleet.toml names a ladder. */
+  hasLadder: z.exactOptional(z.literal(true)),
   /** The machines that have an agent. Omitted if there are none. */
   machines: z.exactOptional(z.array(machineAnswer)),
 });

@@ -185,6 +185,7 @@ export interface ApiParts {
   ): Promise<readonly { readonly detail: string; readonly remedy: string }[]>;
   readonly region?: RegionParts;
   readonly machines?: MachineParts;
+  hasLadder?(): boolean;
   ladder(): Promise<Outcome<LadderAnswer>>;
   readonly logs: LogReader;
   readonly changeStop: ChangeStop;

@@ -119,6 +119,7 @@ export async function readFleetStatus(
       .filter(({ subject }) => subject === WHOLE_FLEET)
       .map(({ code, subject, since, detail, remedy }) => ({ code, subject, since, detail, remedy })),
     ...(await openBatches(parts.engine.batches)),
+    ...(parts.hasLadder?.() && { hasLadder: true as const }),
     ...(region === null ? {} : { region }),
     ...(machines.length === 0 ? {} : { machines }),
   };

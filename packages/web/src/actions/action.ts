@@ -1,7 +1,7 @@
 import { short } from '@idunn/client/words';
 
 export type Action =
-  | { readonly kind: 'up' | 'restart' | 'scale' | 'down'; readonly target: string }
+  | { readonly kind: 'up' | 'restart' | 'scale' | 'down' | 'maintenance' | 'end-maintenance'; readonly target: string }
   /** `to` is a release; without it, the previous one. */
   | { readonly kind: 'rollback'; readonly target: string; readonly to?: string }
   | { readonly kind: 'cancel' | 'expire'; readonly target: string; readonly transaction: string }
@@ -27,6 +27,8 @@ const LABELS = {
   restart: 'Restart',
   scale: 'Scale',
   down: 'Take down',
+  maintenance: 'Start maintenance',
+  'end-maintenance': 'End maintenance',
   cancel: 'Cancel',
   expire: 'Expire',
   pause: 'Pause',
@@ -35,26 +37,26 @@ const LABELS = {
   abort: 'Abort',
   revoke: 'Revoke',
   retire: 'Retire',
-  admit: 'Admit again',
+  admit: 'Allow again',
   'cancel-batch': 'Cancel batch',
   drain: 'Drain',
   'end-drain': 'End drain',
   move: 'Move',
-  freeze: 'Freeze',
+  freeze: 'Freeze deployments',
   hold: 'Hold restarts',
 };
 
 export function labelOf(action: Action): string {
   if (!('verb' in action)) return LABELS[action.kind];
-  if (action.verb === 'clear') return `Clear ${action.target === null ? 'fleet ' : ''}${action.kind}`;
-  return LABELS[action.kind] + (action.target === null ? ' (fleet)' : '');
+  if (action.verb === 'clear') return `Clear ${action.target === null ? 'global ' : ''}${action.kind}`;
+  return LABELS[action.kind];
 }
 
 export function subjectOf(action: Action): string {
   if ('build' in action) return `build ${short(action.build)}`;
   if ('machine' in action) return action.machine;
   if ('service' in action) return action.service;
-  return 'batch' in action ? action.batch : (action.target ?? 'the fleet');
+  return 'batch' in action ? action.batch : (action.target ?? 'all services');
 }
 
 const VERB = /up|rollback|restart|down|cancel|expire|(?:freeze|hold) clear|rollout (?:[a-z|]| \[--all])+/;

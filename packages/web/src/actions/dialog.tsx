@@ -3,16 +3,14 @@ import type { BatchAnswer, OperationReceiptAnswer, RefusalAnswer, StopChangeAnsw
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import { post } from '../api.ts';
-import { now } from '../clock.ts';
-import { Copy, Prose, Refusal } from '../components/index.ts';
+import { Command, newOperationId, UNCERTAIN } from '../components/form.tsx';
+import { Prose, Refusal } from '../components/index.ts';
 import { useIsStale } from '../live/index.ts';
 import { mayOperate, useSession } from '../session.ts';
 import { type Action, labelOf, subjectOf } from './action.ts';
-import { commandLine, completed, type Order, operationIdAt } from './orders.ts';
+import { commandLine, completed, type Order } from './orders.ts';
 
 const REASON_LIMIT = 500;
-/** After these the daemon may or may not have recorded the request. */
-const UNCERTAIN = new Set(['daemon-unreachable', 'daemon-failed', 'intake-uncertain', 'member-answer-lost']);
 
 export interface FormProps<Of extends Action = Action> {
   readonly action: Of;
@@ -31,7 +29,7 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
   const [, navigate] = useLocation();
   const session = useSession();
   const isStale = useIsStale();
-  const [operationId] = useState(() => operationIdAt(now(), crypto.getRandomValues(new Uint8Array(16))));
+  const [operationId] = useState(newOperationId);
   const [reason, setReason] = useState('');
   const [isSending, setSending] = useState(false);
   const [refusal, setRefusal] = useState<RefusalAnswer | null>(null);
@@ -73,15 +71,7 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
       <h2 id="action-title">
         {labelOf(action)}: {subjectOf(action)}
       </h2>
-      {!may && (
-        <div className="notice warn">
-          <p>
-            This needs the role <code>operate</code>
-            {target !== undefined && !isWide && <Prose text={` or \`steward:${target}\``} />}. Your session has{' '}
-            {session?.roles.join(', ') ?? 'no role'}. An operator can make you a link with <code>idunn open</code>.
-          </p>
-        </div>
-      )}
+      {!may && <p className="notice warn">Your role does not allow this. Ask an admin.</p>}
       {isStale && <p className="notice warn">The page is stale: what it shows here may have changed.</p>}
       <fieldset className="stack" disabled={isSending || uncertain !== null || note !== null}>
         {children}
@@ -90,7 +80,7 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
         <label className="field">
           <span>
             Reason{' '}
-            <span className="muted">{needsReason ? 'shown to whoever meets it' : 'optional, for the history'}</span>
+            <span className="muted">{needsReason ? 'shown to whoever meets it' : 'optional, for the timeline'}</span>
           </span>
           <input
             value={reason}
@@ -102,7 +92,7 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
         </label>
         {request && <Command text={commandLine(request.words)} />}
         {refusal && <Refusal refusal={refusal} />}
-        {uncertain && <p>The daemon may have taken the request. Asking again is safe: it never runs twice.</p>}
+        {uncertain && <p>Idunn may have taken the request. Asking again is safe: it never runs twice.</p>}
         {note && (
           <div className="notice warn" role="status">
             <p>
@@ -119,17 +109,16 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
             className={['down', 'expire', 'abort', 'revoke'].includes(action.kind) ? 'primary danger' : 'primary'}
             disabled={!may || request === null || note !== null}
           >
-            {isSending ? 'Asking…' : uncertain ? 'Ask again' : action.kind === 'cancel' ? 'Cancel it' : labelOf(action)}
+            {isSending
+              ? 'Working…'
+              : uncertain
+                ? 'Ask again'
+                : action.kind === 'cancel'
+                  ? 'Cancel it'
+                  : labelOf(action)}
           </button>
         </div>
       </form>
     </dialog>
   );
 }
-
-export const Command = ({ text }: { readonly text: string }) => (
-  <div className="command">
-    <code>{text}</code>
-    <Copy text={text} label="the command" />
-  </div>
-);

@@ -6,17 +6,17 @@ import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { Life } from './life.tsx';
 import { Drain, Move } from './moves.tsx';
-import { plainOrder, scaleOrder, stopOrder } from './orders.ts';
+import { maintenanceOrder, plainOrder, scaleOrder, stopOrder } from './orders.ts';
 import { Ahead, Deploy, Rollback } from './planned.tsx';
 import { Steer } from './steer.tsx';
 
 const REPLICAS_LIMIT = 1_000;
 
 const EFFECTS = {
-  restart:
-    'Starts a new process of the live commit and switches to it. It takes the binding’s settings and the secrets ' +
-    'as they are now.',
-  down: 'Empties the route, drains and stops every process. The state is kept. It stays down until the next deployment.',
+  restart: 'Starts the live version again, with the settings and secrets as they are now. Nothing is built.',
+  down: 'Finishes the open requests and stops the service. Its data is kept. It stays down until the next deployment.',
+  maintenance: 'Visitors get a maintenance page with status 503. The app and its workers keep running.',
+  'end-maintenance': 'Visitors reach the app again.',
   cancel: 'Cancels the command, and the live version keeps serving. Once the switch has begun, it is too late.',
   expire:
     'Makes the current step time out. If the switch has begun, Idunn rolls back. If it cannot, an operator is ' +
@@ -44,8 +44,12 @@ export default function ActionDialog({ action, onClose }: FormProps) {
   if (kind === 'drain' || kind === 'end-drain') return <Drain action={action} onClose={onClose} />;
   if (kind === 'move') return <Move action={action} onClose={onClose} />;
   if (kind === 'freeze' || kind === 'hold') return <Stop action={action} onClose={onClose} />;
+  const order =
+    kind === 'maintenance' || kind === 'end-maintenance'
+      ? maintenanceOrder(action.target, kind === 'maintenance')
+      : plainOrder(action as ActionOf<typeof kind>);
   return (
-    <Dialog action={action} order={plainOrder(action as ActionOf<typeof kind>)} onClose={onClose}>
+    <Dialog action={action} order={order} onClose={onClose}>
       <p>{EFFECTS[kind]}</p>
       {kind === 'down' && <Dependents target={action.target} />}
       {(kind === 'down' || kind === 'restart') && (

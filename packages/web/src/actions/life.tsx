@@ -8,7 +8,7 @@ import { Dialog, type FormProps } from './dialog.tsx';
 import { type InUse, lifeOrder } from './orders.ts';
 
 const EFFECTS = {
-  revoke: 'The build gets no request, launch or lease any more, on any service. Building its source again is refused.',
+  revoke: 'The build may no longer run, in any service. Building its source again is refused.',
   retire: 'What runs goes on running and is restarted. Nobody can deploy the build or roll back to it.',
   admit: 'Idunn checks the build again, and then allows it. Nothing starts.',
 };

@@ -36,6 +36,12 @@ export const scaleOrder = (target: string, replicas: number): Order => ({
   words: ['scale', target, String(replicas)],
 });
 
+export const maintenanceOrder = (target: string, on: boolean): Order => ({
+  path: `/v1/targets/${target}/maintenance`,
+  body: { on },
+  words: ['maintenance', on ? 'on' : 'off', target],
+});
+
 /** `since` is the start time of the engaged freeze or hold that the dialog showed. */
 export const stopOrder = ({ kind, verb, target }: ActionOf<'freeze' | 'hold'>, since: string | null): Order => ({
   path: '/v1/stops',

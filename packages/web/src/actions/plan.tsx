@@ -4,8 +4,7 @@ import { useAnswer } from '../api.ts';
 import { Ago, Digest, Duration, durationText, Refusal } from '../components/index.ts';
 import { handoverOf, stateChanges } from './consequences.ts';
 
-const STATE_CHANGES =
-  'To change the state, Idunn first stops the old process. Nothing serves until the new one is Ready.';
+const STATE_CHANGES = 'The old version stops before the migration. Nothing answers until the new one is healthy.';
 
 const Value = ({ text }: { readonly text: string | null }) => {
   if (text === null) return <span className="muted">not set</span>;
@@ -36,7 +35,9 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
         </dd>
         <dt>Build</dt>
         <dd>
-          {isRollback ? 'None: the release is already built.' : steps.map(({ id }) => id).join(', ') || 'No steps.'}
+          {isRollback
+            ? 'None: the release is already built.'
+            : steps.map(({ id }) => id).join(', ') || 'Nothing needs building.'}
         </dd>
         {providers.length > 0 && <dt>First</dt>}
         {providers.map((one) => (
@@ -46,21 +47,21 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
         ))}
         {rollout && <dt>Stages</dt>}
         {rollout && <dd>{stagesOf(rollout)}</dd>}
-        <dt>Handover</dt>
+        <dt>Switch</dt>
         <dd>
           {stopsFirst ? STATE_CHANGES : handoverOf(plan)}{' '}
           {service?.state && changes.length === 0 && isServing && <LastGap target={target} />}
         </dd>
-        {service?.state && <dt>State</dt>}
+        {service?.state && <dt>Data</dt>}
         {service?.state && changes.length === 0 && (
-          <dd>{refusal ? 'As it is now, it makes the daemon refuse this deployment.' : 'Idunn runs no migration.'}</dd>
+          <dd>{refusal ? 'As it is now, it makes Idunn refuse this deployment.' : 'Idunn runs no migration.'}</dd>
         )}
         {changes.map(({ text, isIrreversible }) => (
           <dd key={text}>
             {text} {isIrreversible && <span className="tag bad">irreversible</span>}
           </dd>
         ))}
-        {changes.length > 0 && <dd>A migration is first rehearsed on a copy, which gives the expected gap.</dd>}
+        {changes.length > 0 && <dd>Idunn first tries the migration on a copy.</dd>}
       </dl>
       {refusal && <Refusal refusal={refusal} />}
       {changes.some(({ isIrreversible }) => isIrreversible) && (
@@ -86,7 +87,7 @@ function Difference({ difference }: { readonly difference: NonNullable<AnyPlanAn
   const { changes, changedSecrets, down } = difference;
   const now = down ? 'Served last' : 'Now';
   if (changes.length + changedSecrets.length === 0) {
-    return <p className="notice">No difference from the release that {down ? 'served last' : 'is admitted'}.</p>;
+    return <p className="notice">No difference from the release that {down ? 'served last' : 'is live'}.</p>;
   }
   return (
     <table className="changes">
@@ -130,9 +131,9 @@ function LastGap({ target }: { readonly target: string }) {
     if (writeGapMs === null || writeGapMs > durationMs || migration !== undefined) continue;
     return (
       <>
-        The last measured gap was <Duration ms={writeGapMs} />, <Ago at={at} />.
+        The last pause was <Duration ms={writeGapMs} />, <Ago at={at} />.
       </>
     );
   }
-  return 'No recent handover measured the gap.';
+  return null;
 }

@@ -2,11 +2,12 @@ import type { Answer, AnyPlanAnswer, BatchPlan, Releases } from '@idunn/client';
 import { isInStages } from '@idunn/client/words';
 import { useEffect, useState } from 'react';
 import { post, useAnswer } from '../api.ts';
+import { Command } from '../components/form.tsx';
 import { Refusal } from '../components/index.ts';
 import { useTarget } from '../live/index.ts';
 import { mayOperate, useSession } from '../session.ts';
 import type { ActionOf } from './action.ts';
-import { Command, Dialog, type FormProps } from './dialog.tsx';
+import { Dialog, type FormProps } from './dialog.tsx';
 import { rollbackOrder, upOrder } from './orders.ts';
 import { Plan } from './plan.tsx';
 
@@ -23,7 +24,7 @@ function usePlan<T>(path: string, body: object | false, turn = 0): Answer<T> | n
   return last?.key === key ? last.answer : null;
 }
 
-const Planning = () => <p role="status">Planning… Nothing is touched yet.</p>;
+const Planning = () => <p role="status">Checking what would change…</p>;
 
 interface AheadProps {
   readonly target: string;
@@ -37,9 +38,7 @@ export function Ahead({ target, isFrozen = true, isDown = false }: AheadProps) {
   const cancels = isDown && staged !== undefined && isInStages(staged);
   const notes = [
     ...(cancels ? ['It cancels the rollout that is under way.'] : []),
-    ...(cancels || transaction === null
-      ? []
-      : [`It queues behind the ${transaction.kind} that is in ${transaction.phase}.`]),
+    ...(cancels || transaction === null ? [] : [`It waits for the change of ${target} that is under way.`]),
     ...(isFrozen ? freezes : []).map(({ by, reason }) => `It will wait on the freeze of ${by}: ${reason}`),
   ];
   return notes.map((note) => (
@@ -81,7 +80,7 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
           setAsked({ ref: typed.trim(), turn: turn + 1 });
         }}
       >
-        <label htmlFor="ref">Ref</label>
+        <label htmlFor="ref">Commit</label>
         <input
           id="ref"
           value={typed}
@@ -90,7 +89,7 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
           onChange={(event) => setTyped(event.target.value)}
         />
         <button type="submit" className={typed.trim() === ref ? '' : 'primary'} disabled={!may}>
-          {typed.trim() === ref ? 'Plan again' : 'Plan'}
+          {typed.trim() === ref ? 'Check again' : 'Check'}
         </button>
       </form>
       {refused ? (

@@ -9,10 +9,10 @@ import { steerOrder } from './orders.ts';
 const EFFECTS = {
   pause: 'The share stays, and nothing moves forward. A broken rule still aborts the rollout.',
   resume: 'The stage goes on with a new window.',
-  advance: 'Moves on without evidence, and the record names you. After the last stage the handover begins.',
+  advance: 'Moves on without evidence, and the record names you. After the last stage the switch begins.',
   abort: 'All traffic goes back to the old version. The new version finishes its open requests and ends.',
 };
-const WITHOUT_SHARE = 'This rollout has no share, so it skips every stage. The handover begins, with any migration.';
+const WITHOUT_SHARE = 'This rollout has no share, so it skips every stage. The switch begins, with any migration.';
 
 export function Steer({ action, onClose }: FormProps<ActionOf<SteerVerb>>) {
   const { kind, target } = action;
@@ -32,7 +32,7 @@ export function Steer({ action, onClose }: FormProps<ActionOf<SteerVerb>>) {
       {kind === 'advance' && !skipsStages && (
         <label>
           <input type="checkbox" checked={all} onChange={(event) => setAll(event.target.checked)} /> Past every stage,
-          to the handover
+          to the switch
         </label>
       )}
     </Dialog>

@@ -22,7 +22,7 @@ export function ThemeSwitch() {
   };
   return (
     <select aria-label="Theme" defaultValue={dataset['theme']} onChange={(event) => choose(event.target.value)}>
-      <option value="system">System theme</option>
+      <option value="system">System</option>
       <option value="light">Light</option>
       <option value="dark">Dark</option>
     </select>

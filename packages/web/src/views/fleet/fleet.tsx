@@ -3,16 +3,18 @@ import { useDeferredValue, useEffect, useMemo, useRef } from 'react';
 import { Link, useSearchParams } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { counted, Health } from '../../components/index.ts';
+import { Mark } from '../../components/mark.tsx';
 import { useFleet, useTargets } from '../../live/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { Needs } from './needs.tsx';
 import { FleetNotices } from './notices.tsx';
-import { aheadIn, HEALTHS, isFleetWide, listed, OBSERVER } from './order.ts';
+import { aheadIn, HEALTHS, isFleetWide, isListed, listed, OBSERVER } from './order.ts';
 import { ServiceTable } from './table.tsx';
 
 export default function Fleet() {
   const fleet = useFleet();
-  const targets = useTargets();
+  const all = useTargets();
+  const targets = useMemo(() => all.filter(isListed), [all]);
   const isOperator = mayOperate(useSession());
   const [query, setQuery] = useSearchParams();
   const [text, health] = [query.get('q') ?? '', query.get('health')];
@@ -47,33 +49,31 @@ export default function Fleet() {
   return (
     <>
       <div className="row">
-        <h1>Fleet</h1>
-        <span className="muted fleet-count">
-          {counted(isEmpty ? 0 : targets.length, 'service')} on {fleet.machine}
-          {others > 0 && ` and ${counted(others, 'other machine')}`}
-        </span>
+        <h1>Services</h1>
+        <span className="muted fleet-count">{others > 0 && `on ${counted(others + 1, 'machine')}`}</span>
         {isOperator && !isEmpty && (
           <>
             {!targets.some(({ freezes }) => freezes.some(isFleetWide)) && (
-              <ActionButton action={{ kind: 'freeze', verb: 'engage', target: null }}>Freeze the fleet</ActionButton>
+              <ActionButton action={{ kind: 'freeze', verb: 'engage', target: null }}>Freeze deployments</ActionButton>
             )}
-            <Link href="/new" className="button">
+            <Link href="/new" className="button primary">
               New service
             </Link>
           </>
         )}
       </div>
-      <FleetNotices fleet={fleet} targets={targets} />
+      <FleetNotices fleet={fleet} targets={all} />
       {isEmpty && (
         <div className="card empty">
-          <h2>This fleet has no service yet</h2>
-          <p>Name a Git repository, and Idunn builds it, starts it and keeps it running.</p>
+          <Mark size={56} />
+          <h2>No service yet</h2>
+          <p>Name a Git repository or an image. Idunn starts it, backs it up and keeps it running.</p>
           <Link href="/new" className="button primary">
             Add your first service
           </Link>
         </div>
       )}
-      {(!isEmpty || targets.some((one) => one.health !== 'healthy')) && (
+      {targets.length > 0 && (
         <>
           <search className="row fleet-filters">
             {HEALTHS.filter((each) => counts.has(each) || each === health).map((each) => (

@@ -42,7 +42,7 @@ export function StopNote(props: {
   readonly target: string | null;
 }) {
   const { kind, stop, target } = props;
-  const stopped = `${kind === 'freeze' ? 'Deployments' : 'Restarts'}${target === null ? ' of the whole fleet' : ''}`;
+  const stopped = `${kind === 'freeze' ? 'Deployments' : 'Restarts'}${target === null ? ' of all services' : ''}`;
   const title = (
     <>
       {stopped} {kind === 'freeze' ? 'frozen' : 'held'} by {stop.by} <Ago at={stop.since} />:
@@ -110,6 +110,7 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
       text: `(${continuity.streak} in a row)`,
     });
   }
+  if (status.maintenance) add({ tone: 'warn', title: 'In maintenance', text: status.maintenance.reason });
   if (symptomText(status)) add({ tone: 'bad', title: 'Failing:', text: symptomText(status) });
   for (const [title, text] of symptomsOf(status)) add({ tone: 'warn', title, text });
   if (pods !== undefined && pods.ready < pods.wanted) {

@@ -15,6 +15,10 @@ export const HEALTHS: readonly TargetHealth[] = [
 /** Idunn's own service, which every fleet has. */
 export const OBSERVER = 'observer';
 
+/** The observer is listed only while it needs attention. */
+export const isListed = ({ target, health, incidents }: TargetStatus): boolean =>
+  target !== OBSERVER || incidents.length > 0 || !['healthy', 'deploying', 'never-run'].includes(health);
+
 export type StopStatus = TargetStatus['freezes'][number];
 
 export const isFleetWide = ({ clearedBy }: StopStatus): boolean => clearedBy.endsWith(' --fleet');

@@ -2,14 +2,15 @@ import type { TargetStatus } from '@idunn/client';
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { memo, type ReactNode, useDeferredValue, useRef } from 'react';
 import { Link } from 'wouter';
+import { Address } from '../../components/address.tsx';
 import { Ago, Digest, Health } from '../../components/index.ts';
-import { linkTo, trafficText } from './cells.ts';
+import { trafficText } from './cells.ts';
 import { useEndKey } from './end-key.ts';
 import { notesOf } from './notes.tsx';
 import { type Ahead, OBSERVER } from './order.ts';
 import { useTraffic } from './traffic.ts';
 
-const ROW_PX = 37;
+const ROW_PX = 48;
 const ABOVE_PX = 180;
 const COLUMNS = {
   Service: undefined,
@@ -17,7 +18,7 @@ const COLUMNS = {
   URL: undefined,
   Commit: undefined,
   Age: 'Time since this version went live',
-  Requests: 'Counted by the router on the daemon’s machine, since it started',
+  Requests: 'Counted on this machine, since its router started',
 };
 
 /** Renders only the visible rows, and renders a row again only when its service changes. */
@@ -95,12 +96,13 @@ const Rows = memo(function Rows(props: {
         <th scope="rowgroup">
           <Link href={`/services/${target}`}>{target}</Link>{' '}
           {target === OBSERVER && <span className="tag">part of Idunn</span>}
+          {props.target.partOf && <span className="tag">part of {props.target.partOf}</span>}
           {machine && <span className="tag">on {machine.name}</span>}
         </th>
         <td>
           <Health health={health} hasNoCheck={props.target.hasNoCheck} />
         </td>
-        <Cell label="URL">{url && <Address url={url} isElsewhere={machine !== undefined} />}</Cell>
+        <Cell label="URL">{url && <Address status={props.target} />}</Cell>
         <Cell label="Commit">
           {commit && (
             <span title={commitSubject}>
@@ -125,13 +127,3 @@ const Rows = memo(function Rows(props: {
 /** A narrow screen hides a cell that has no label. */
 const Cell = ({ label, children }: { readonly label: keyof typeof COLUMNS; readonly children: ReactNode }) =>
   children ? <td data-label={label}>{children}</td> : <td className="muted">–</td>;
-
-function Address({ url, isElsewhere }: { readonly url: string; readonly isElsewhere: boolean }) {
-  const href = linkTo(url, isElsewhere ? null : location.hostname);
-  if (href === null) return url;
-  return (
-    <a href={href} target="_blank" rel="noreferrer">
-      {href}
-    </a>
-  );
-}

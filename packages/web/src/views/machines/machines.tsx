@@ -53,18 +53,18 @@ function ThisMachine({ fleet: { machine, daemon, directory, separation } }: { re
         This machine <span className="muted">{machine}</span>
       </h2>
       <dl className="facts">
-        <dt>Daemon</dt>
+        <dt>Idunn</dt>
         <dd>
-          pid {daemon.pid}, started <Ago at={daemon.startedAt} />
+          started <Ago at={daemon.startedAt} />, pid {daemon.pid}
         </dd>
         <dt>Version</dt>
         <dd>
           {[daemon.version, daemon.build && `build ${daemon.build}`, node && `Node ${node}`].filter(Boolean).join(', ')}
           {outdated.length > 0 && <p className="is-degraded">Not seen to run this build: {outdated.join(', ')}</p>}
         </dd>
-        <dt>Fleet</dt>
+        <dt>Settings in</dt>
         <dd className="mono">{directory}</dd>
-        <dt>Separation</dt>
+        <dt>Isolation</dt>
         <dd>{hasService ? SEPARATIONS[separation] : 'No service runs yet.'}</dd>
       </dl>
     </section>
@@ -108,8 +108,8 @@ function Checks() {
         </Table>
       )}
       <p className="muted">
-        The daemon’s checks read the whole history, so they run only when you ask. The command also checks disks,
-        programs and the setup: <FleetCommand line="idunn doctor" />
+        The checks read the whole history, so they run only when you ask. The command also checks disks, programs and
+        the setup: <FleetCommand line="idunn doctor" />
       </p>
     </section>
   );

@@ -1,12 +1,9 @@
-import type { BatchAnswer } from '@idunn/client';
 import { writersText } from '@idunn/client/database-words';
 import { podsText } from '@idunn/client/words';
 import { SERVER_NAMES, serverStoreOf } from '@idunn/schemas/traits';
 import { Link } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
-import { useAnswer } from '../../api.ts';
-import { Ago, Digest, Duration, Refusal } from '../../components/index.ts';
-import { useFleet } from '../../live/index.ts';
+import { Ago, Digest } from '../../components/index.ts';
 import { serviceLink, Table, type TabProps, Tag, words } from './bits.tsx';
 import { Builds } from './builds.tsx';
 
@@ -14,9 +11,9 @@ const State = ({ is, good }: { readonly is: string; readonly good: string }) => 
   <Tag tone={is === good ? 'good' : 'warn'}>{is}</Tag>
 );
 
-/** The parts that only some targets have. */
+/** How Idunn runs the service: its processes, lease and route, and what only some services have. */
 export default function Details({ status }: TabProps) {
-  const { target, queued, replicas, pods, admitted, jobs, dependencies, route } = status;
+  const { target, queued, replicas, pods, dependencies, route } = status;
   const server = serverStoreOf(status);
   return (
     <>
@@ -59,34 +56,6 @@ export default function Details({ status }: TabProps) {
         columns={{ Database: (one) => <code>{one.database}</code>, Writers: writersText }}
       />
       <Table
-        title="Companions"
-        rows={admitted?.companions}
-        columns={{
-          Name: (one) => one.name,
-          State: ({ state, pid, detail }) => words(<State is={state} good="running" />, pid && `pid ${pid}`, detail),
-          Restarts: (one) => one.restarts,
-        }}
-      />
-      <Table
-        title="Jobs"
-        rows={jobs}
-        columns={{
-          Job: (one) => one.job,
-          Schedule: ({ schedule, timeZone }) => words(<code>{schedule}</code>, timeZone),
-          Next: ({ current, nextAt }) =>
-            current ? <Tag tone="info">{current.state}</Tag> : nextAt && <Ago at={nextAt} />,
-          'Last run': ({ recent: [last] }) =>
-            last === undefined
-              ? 'never'
-              : words(
-                  <State is={last.outcome} good="succeeded" />,
-                  <Ago at={last.startedAt} />,
-                  last.durationMs !== null && words('in', <Duration ms={last.durationMs} />),
-                  last.outcome !== 'succeeded' && last.detail,
-                ),
-        }}
-      />
-      <Table
         title="Dependencies"
         rows={dependencies}
         columns={{
@@ -110,35 +79,4 @@ export default function Details({ status }: TabProps) {
       />
     </>
   );
-}
-
-/** The target's open batches, plus the batch named in the URL even if it has ended. */
-export function Batches({ target, linked }: { readonly target: string; readonly linked: string | null }) {
-  const open = useFleet()?.batches ?? [];
-  const own = open.filter(({ targets }) => targets.some((one) => one.target === target));
-  const isGone = linked !== null && own.every(({ id }) => id !== linked);
-  const read = useAnswer<BatchAnswer>(isGone ? `/v1/batches/${encodeURIComponent(linked)}` : null);
-  if (read?.ok === false) return <Refusal refusal={read.refusal} />;
-  return [...own, ...(read === null ? [] : [read.value])].map(({ id, title, state, actor, schedule, targets }) => (
-    <div key={id} className="stack">
-      <Table
-        title={`Batch “${title}” of ${actor}: ${state}`}
-        rows={targets}
-        columns={{
-          Target: ({ target: name, transaction }) => (
-            <Link href={serviceLink(name, transaction ? { transaction } : {})}>{name}</Link>
-          ),
-          After: ({ after }) => after.join(', '),
-          State: ({ state: is, outcome, refusal }) =>
-            words(outcome ? <Tag>{outcome}</Tag> : <Tag tone="info">{is}</Tag>, refusal?.reason, refusal?.remedy),
-        }}
-      />
-      {state !== 'ended' && (
-        <p className="row">
-          <ActionButton action={{ kind: 'cancel-batch', batch: id }} small />
-          {state === 'scheduled' && schedule && words('It is due', <Ago at={schedule.dueAt} />)}
-        </p>
-      )}
-    </div>
-  ));
 }

@@ -1,16 +1,51 @@
+import { Link, useSearchParams } from 'wouter';
+import { Empty } from '../../components/empty.tsx';
+import { mayOperate, useSession } from '../../session.ts';
 import { LastBackup } from '../backups/last-backup.tsx';
+import { Charts } from '../charts/charts.tsx';
+import { isNotUp } from '../fleet/order.ts';
 import { Jobs } from '../jobs/jobs.tsx';
 import { Servers } from '../servers/servers.tsx';
 import { Recent } from '../timeline/recent.tsx';
+import { Batches } from './batches.tsx';
 import type { TabProps } from './bits.tsx';
+import { Rollout } from './rollout.tsx';
 
 export default function Overview(props: TabProps) {
+  const { status } = props;
+  const { target, admitted, static: site, down, transaction, health } = status;
+  const [query] = useSearchParams();
+  const isOperator = mayOperate(useSession());
   return (
     <>
-      <Recent {...props} />
-      <LastBackup {...props} />
-      <Servers {...props} />
-      <Jobs {...props} />
+      <Batches target={target} linked={query.get('batch')} />
+      <Rollout {...props} />
+      {health === 'never-run' && (
+        <div className="card">
+          <Empty title={`${target} has not been deployed yet`}>
+            Deploy builds it, starts it, and sends visitors to it once it answers.
+          </Empty>
+        </div>
+      )}
+      {isOperator && isNotUp(status) && !transaction && (
+        <p className="notice info">
+          <span>
+            If the program is at fault, commit a fix and deploy. If you added it here and a guess was wrong,{' '}
+            <Link href={`/new?again=${target}`}>correct the guess</Link>.
+          </span>
+        </p>
+      )}
+      {(admitted || site || down) && <Charts {...props} />}
+      <div className="overview">
+        <div className="stack">
+          <Recent {...props} />
+          <Jobs {...props} />
+        </div>
+        <div className="stack">
+          <LastBackup {...props} />
+          <Servers {...props} />
+        </div>
+      </div>
     </>
   );
 }

@@ -1,24 +1,17 @@
-import type { RolloutAnswer, StagedStatus, TargetStatus } from '@idunn/client';
+import type { RolloutAnswer, StagedStatus } from '@idunn/client';
 import { isInStages, passRules, percent, stageText } from '@idunn/client/words';
-import type { ReactNode } from 'react';
+import { type ReactNode, useState } from 'react';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
-import { Ago, Digest, Duration, durationText } from '../../components/index.ts';
-import { Table, Tag, words } from './bits.tsx';
+import { Ago, Duration, durationText } from '../../components/index.ts';
+import { Table, type TabProps, Tag } from './bits.tsx';
 
-interface RolloutProps {
-  readonly status: TargetStatus;
-  /** The transaction that the view shows. */
-  readonly transaction: string | undefined;
-  readonly hadOne: boolean;
-  readonly version: string;
-}
-
-/** The rollout under way, or the latest one while the view shows its transaction. */
-export function Rollout({ status: { target, staged }, transaction, hadOne, version }: RolloutProps) {
+/** The rollout under way. If it ends while the view is open, its result stays. */
+export function Rollout({ status: { target, staged }, version }: TabProps) {
+  const [hadOne, setHadOne] = useState(false);
+  if (staged && !hadOne) setHadOne(true);
   const latest = useAnswer<RolloutAnswer>(hadOne && !staged ? `/v1/targets/${target}/rollout` : null, version);
-  const ended = latest?.ok && latest.value.transaction === transaction ? latest.value : null;
-  const rollout = staged ?? ended;
+  const rollout = staged ?? (latest?.ok ? latest.value : null);
   if (!rollout) return null;
   const { state, policy, rules, decisions, window, shareOf } = rollout;
   const counts = window ?? decisions.findLast((one) => one.counts !== undefined)?.counts;
@@ -42,9 +35,9 @@ export function Rollout({ status: { target, staged }, transaction, hadOne, versi
       </section>
       <Table
         title={window === null ? 'Counts of the last decision' : 'Counts of this window'}
-        rows={counts && SIDES.map(([side, of]) => ({ side, build: rollout[of].build, ...counts[side] }))}
+        rows={counts && SIDES.map(([side, name]) => ({ name, ...counts[side] }))}
         columns={{
-          Side: ({ side, build }) => words(side, <Digest value={build} />),
+          Version: ({ name }) => name,
           ...(shareOf === 'connections' ? OF_CONNECTIONS : OF_ANSWERS),
         }}
       />
@@ -79,8 +72,8 @@ const OF_CONNECTIONS: Columns = {
 };
 
 const SIDES = [
-  ['candidate', 'candidate'],
-  ['incumbent', 'base'],
+  ['candidate', 'new'],
+  ['incumbent', 'old'],
 ] as const;
 const TONES: Readonly<Record<string, string>> = { pass: 'good', broken: 'bad', advanced: 'warn', paused: 'wait' };
 

@@ -3,11 +3,10 @@ import './service.css';
 import type { TargetStatus } from '@idunn/client';
 import { lazy, Suspense } from 'react';
 import { Link, useParams, useSearchParams } from 'wouter';
-import { ActionButton } from '../../actions/action-button.tsx';
-import { Health } from '../../components/index.ts';
 import { useTarget } from '../../live/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { serviceLink } from './bits.tsx';
+import { Heading } from './heading.tsx';
 import { Troubles } from './troubles.tsx';
 
 const TABS = [
@@ -33,49 +32,37 @@ export default function Service() {
   if (status !== null) return <Known key={target} status={status} />;
   return (
     <div className="empty">
-      <h1>This fleet has no service {target}</h1>
-      <Link href="/">Go to the fleet</Link>
+      <h1>There is no service {target}</h1>
+      <Link href="/">Show all services</Link>
     </div>
   );
+}
+
+/** The tabs that would be empty for this service. What it has is known only while it is up. */
+function emptyTabs(status: TargetStatus, mayChange: boolean): Readonly<Record<string, boolean>> {
+  const { admitted, static: site, lease, parts, url } = status;
+  const hasData = lease !== null || serverStoreOf(status) !== undefined || parts !== undefined;
+  return {
+    log: !mayChange,
+    variables: site !== null || !mayChange,
+    domains: admitted !== null && (status.route === null || url?.startsWith('tcp') === true),
+    backups: site !== null || (status.health === 'healthy' && !hasData),
+  };
 }
 
 function Known({ status }: { readonly status: TargetStatus }) {
   const { target, transaction, admitted, static: site, asked } = status;
   const [query] = useSearchParams();
   const tab = tabOf(query);
+  const empty = emptyTabs(status, mayOperate(useSession(), target));
   // A short transaction can begin and end between two messages of the status, but it leaves one of these changed.
   const version = [transaction?.id, admitted?.activation, site?.flippedAt, asked?.since].join();
-  const endpoint = status.route?.endpoint ?? site?.endpoint;
   return (
     <div className="stack service">
-      <div className="row spread">
-        <div className="row">
-          <h1>{target}</h1>
-          <Health health={status.health} hasNoCheck={status.hasNoCheck} />
-          {status.machine && <Link href="/machines">on {status.machine.name}</Link>}
-          {endpoint?.startsWith('127.') && !status.route?.certificates.length ? (
-            <a
-              href={`http://${endpoint}${status.route?.prefixes?.[0] ?? ''}`}
-              target="_blank"
-              rel="noreferrer"
-              title="Opens it over HTTP. The address is on the daemon’s machine."
-            >
-              <code>{endpoint}</code>
-            </a>
-          ) : (
-            endpoint && <code className="muted">{endpoint}</code>
-          )}
-        </div>
-        <Actions status={status} />
-      </div>
-      {!mayOperate(useSession(), target) && (
-        <p className="muted">
-          You can look at {target}. To change it you need the role operate or steward:{target}.
-        </p>
-      )}
+      <Heading status={status} />
       <Troubles status={status} />
       <nav className="tabs" aria-label={target}>
-        {TABS.map(({ name, title }) => (
+        {TABS.filter((one) => one === tab || !empty[one.name]).map(({ name, title }) => (
           <Link
             key={name}
             href={serviceLink(target, name === 'overview' ? {} : { tab: name })}
@@ -88,26 +75,6 @@ function Known({ status }: { readonly status: TargetStatus }) {
       <Suspense>
         <tab.View status={status} version={version} />
       </Suspense>
-    </div>
-  );
-}
-
-function Actions({ status }: { readonly status: TargetStatus }) {
-  const { target, admitted, lease, static: site, down, freezes, hold } = status;
-  const isUp = admitted !== null || site !== null;
-  const isEngaged = (kind: string) =>
-    [...freezes, hold].some((one) => one?.clearedBy === `idunn ${kind} clear ${target}`);
-  return (
-    <div className="row actions">
-      <ActionButton action={{ kind: 'up', target }} primary />
-      {(isUp || down || status.incidents.length > 0) && <ActionButton action={{ kind: 'rollback', target }} />}
-      {admitted && <ActionButton action={{ kind: 'restart', target }} />}
-      {admitted &&
-        (lease === null || serverStoreOf(status)?.overlap) &&
-        (!status.machine || status.machine.cluster) && <ActionButton action={{ kind: 'scale', target }} />}
-      {!isEngaged('freeze') && <ActionButton action={{ kind: 'freeze', verb: 'engage', target }} />}
-      {admitted && !isEngaged('hold') && <ActionButton action={{ kind: 'hold', verb: 'engage', target }} />}
-      {(isUp || status.desired === 'up') && <ActionButton action={{ kind: 'down', target }} />}
     </div>
   );
 }

@@ -1,7 +1,7 @@
 import type { TargetStatus } from '@idunn/client';
 import { abridged, besideSilence, symptomText } from '@idunn/client/words';
 import { actionsIn } from '../../actions/action.ts';
-import { RemedyButtons } from '../../actions/action-button.tsx';
+import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
 import { Ago, Copy, Prose, Refusal } from '../../components/index.ts';
 import { Silence } from '../../components/silence.tsx';
 
@@ -40,6 +40,14 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
           </span>
         </p>
       )}
+      {status.maintenance && (
+        <div className="notice warn">
+          <p>
+            <strong>In maintenance</strong> for <Ago at={status.maintenance.since} bare />: visitors get status 503.{' '}
+            {status.maintenance.reason} <ActionButton action={{ kind: 'end-maintenance', target }} small />
+          </p>
+        </div>
+      )}
       {away && <Refusal refusal={away} />}
       {stops.map(({ what, by, reason, since, clearedBy }) => (
         <div key={clearedBy} className="notice wait">
@@ -49,7 +57,7 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
           </p>
           {actionsIn(clearedBy, target).length === 0 && (
             <p>
-              Only the steward can clear it, <code>{clearedBy}</code>
+              Only {by} can clear it, <code>{clearedBy}</code>
               <Copy text={clearedBy.replace(/^as \S+: /, '')} label="the command" />
             </p>
           )}

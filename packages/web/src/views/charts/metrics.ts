@@ -1,0 +1,39 @@
+import type { Usage, UsageFigures } from '@idunn/client';
+import { bytes, duration } from '@idunn/client/words';
+
+export interface Metric {
+  readonly title: string;
+  readonly field: keyof UsageFigures;
+  /** A canvas cannot follow the theme, so each colour suits both. */
+  readonly colour: string;
+  readonly format: (value: number) => string;
+  /** What the figure above the chart is. */
+  readonly caption: string;
+  /** `count`: a sum for each step. `size`: bytes, of which the newest reading matters most. */
+  readonly kind: 'count' | 'size' | 'level';
+}
+
+const count = (value: number): string => value.toLocaleString('en', { notation: value < 1e5 ? 'standard' : 'compact' });
+const percent = (value: number): string => `${Number(value.toFixed(1))} %`;
+
+export const METRICS: readonly Metric[] = [
+  { title: 'Requests', field: 'requests', colour: '#2a9d6a', format: count, caption: 'in total', kind: 'count' },
+  { title: 'Errors', field: 'errors', colour: '#e5534b', format: count, caption: 'with status 5xx', kind: 'count' },
+  { title: 'Latency', field: 'p95Ms', colour: '#3b82f6', format: duration, caption: '95th percentile', kind: 'level' },
+  { title: 'CPU', field: 'cpuPercent', colour: '#9a6cf0', format: percent, caption: 'of a core, mean', kind: 'level' },
+  { title: 'Memory', field: 'memoryBytes', colour: '#1a9fb5', format: bytes, caption: 'last reading', kind: 'size' },
+  { title: 'Data size', field: 'dataBytes', colour: '#d9629e', format: bytes, caption: 'last reading', kind: 'size' },
+];
+
+/** The figure above a chart; `null` if nothing was measured. */
+export function headlineOf({ field, kind }: Metric, { points, total }: Usage): number | null {
+  return kind === 'size' ? (points.findLast((point) => point[field] !== null)?.[field] ?? null) : total[field];
+}
+
+/** The top of an axis whose half is a round figure too. */
+export function axisTop({ kind }: Pick<Metric, 'kind'>, highest: number): number {
+  const least = Math.max(highest, 2);
+  if (kind === 'size') return 2 ** Math.ceil(Math.log2(least));
+  const power = 10 ** Math.floor(Math.log10(least));
+  return Math.ceil(least / power / 2) * 2 * power;
+}

@@ -1,0 +1,71 @@
+import type { TargetStatus } from '@idunn/client';
+import { serverStoreOf } from '@idunn/schemas/traits';
+import { Link } from 'wouter';
+import type { Action } from '../../actions/action.ts';
+import { ActionButton } from '../../actions/action-button.tsx';
+import { Address } from '../../components/address.tsx';
+import { Ago, Digest, Health } from '../../components/index.ts';
+import { Menu } from '../../components/menu.tsx';
+import { mayOperate, useSession } from '../../session.ts';
+import { serviceLink } from './bits.tsx';
+
+/** What is live, since when and where, and the buttons that change it. */
+export function Heading({ status }: { readonly status: TargetStatus }) {
+  const { target, health, admitted, static: site, commitSubject, machine, partOf, isImage } = status;
+  const [revision, since] = [(admitted ?? site)?.revision, admitted?.admittedAt ?? site?.flippedAt];
+  return (
+    <div className="card-head">
+      <div className="stack service-name">
+        <div className="row">
+          <h1>{target}</h1>
+          <Health health={health} hasNoCheck={status.hasNoCheck} />
+          <span>
+            <Address status={status} />
+          </span>
+          {machine && <Link href="/machines">on {machine.name}</Link>}
+          {partOf && <Link href={serviceLink(partOf)}>part of {partOf}</Link>}
+        </div>
+        {revision && since && (
+          <p>
+            {commitSubject}{' '}
+            <span className="muted">
+              {!isImage && <Digest value={revision} />} · went live <Ago at={since} />
+            </span>
+          </p>
+        )}
+      </div>
+      {mayOperate(useSession(), target) ? <Actions status={status} /> : <span className="tag">View only</span>}
+    </div>
+  );
+}
+
+function Actions({ status }: { readonly status: TargetStatus }) {
+  const { target, admitted, static: site, down, incidents } = status;
+  return (
+    <div className="row actions">
+      <ActionButton action={{ kind: 'up', target }} primary />
+      {(admitted || site || down || incidents.length > 0) && <ActionButton action={{ kind: 'rollback', target }} />}
+      {admitted && <ActionButton action={{ kind: 'restart', target }} />}
+      <Menu label="More">
+        {rareActions(status).map((action) => (
+          <ActionButton key={action.kind} action={action} />
+        ))}
+      </Menu>
+    </div>
+  );
+}
+
+function rareActions(status: TargetStatus): readonly Action[] {
+  const { target, admitted, lease, static: site, machine, desired, freezes, hold } = status;
+  const verbOf = (kind: string) =>
+    [...freezes, hold].some((one) => one?.clearedBy === `idunn ${kind} clear ${target}`) ? 'clear' : 'engage';
+  const scales = admitted && (lease === null || serverStoreOf(status)?.overlap) && (!machine || machine.cluster);
+  const actions: (Action | null)[] = [
+    scales ? { kind: 'scale', target } : null,
+    status.url?.startsWith('http') ? { kind: status.maintenance ? 'end-maintenance' : 'maintenance', target } : null,
+    { kind: 'freeze', verb: verbOf('freeze'), target },
+    admitted && { kind: 'hold', verb: verbOf('hold'), target },
+    admitted || site || desired === 'up' ? { kind: 'down', target } : null,
+  ];
+  return actions.filter((action) => action !== null);
+}
