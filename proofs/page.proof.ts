@@ -7,6 +7,8 @@ import type { Scope } from '../tests/e2e/lib/fleet.ts';
 import { silenceAnAgent } from './lib/page/agent.ts';
 import { CHROMIUM, launchBrowser, openTab } from './lib/page/browser.ts';
 import { demoFleet } from './lib/page/demo.ts';
+import { runAllJobs } from './lib/page/jobs/run.ts';
+import { REQUESTS, readOverview } from './lib/page/overview.ts';
 import { steerAndRevoke } from './lib/page/stages.ts';
 import { SERVICES, thousand } from './lib/page/thousand.ts';
 import {
@@ -27,7 +29,8 @@ const DRAWN_LIMIT_MS = 100;
 
 export const proof: Proof = {
   name: 'page',
-  promise: 'In a real browser the page shows the fleet, says when it is stale, deploys, goes back, and stays quick.',
+  promise:
+    'In a real browser the page shows the fleet, says when it is stale, does each everyday job, and stays quick.',
   skip: !existsSync(CHROMIUM) && `${CHROMIUM} is missing`,
   run: (options) =>
     withScope(async (scope) => {
@@ -39,6 +42,7 @@ export const proof: Proof = {
       scope.after(() => browser.close());
       // The real fleet ends before the page is timed: its services would take the browser's cores.
       const real = await withScope((own) => withRealFleet(browser, own, options, directory));
+      const jobs = await runAllJobs(browser, options, directory);
 
       note(`${SERVICES} made-up services`);
       const crowd = await thousand(browser, real.status, quick ? 5 : 100, directory);
@@ -60,6 +64,7 @@ export const proof: Proof = {
         figures: {
           browser: browser.version(),
           ...real.figures,
+          ...jobs.figures,
           changes: crowd.drawnMs.length,
           drawnMs,
           longestTaskMs: Object.fromEntries(longest),
@@ -68,6 +73,7 @@ export const proof: Proof = {
         },
         claims: [
           ...real.claims,
+          ...jobs.claims,
           claim(
             'a long list holds few rows, reaches its end, and keeps its filter in the address',
             crowd.rows < 60 && crowd.reachesLast,
@@ -130,9 +136,11 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
   }
   note('a deployment and a rollback, pressed in the page');
   await page.bringToFront();
+  for (let count = 0; count < REQUESTS; count += 1) await shop.ask('ledger');
   const pressed = await deployAndGoBack(page, fleet, shop, look);
   for (const other of others) await other.close({ runBeforeUnload: true });
-  await page.getByRole('link', { name: 'Fleet', exact: true }).click();
+  const overview = await readOverview(page, fleet, shop, look);
+  await page.getByRole('link', { name: 'Services', exact: true }).click();
   await settled();
   const beforeLoss = complaints.splice(0);
 
@@ -188,6 +196,8 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
     claims: [
       claim('the first view, with its graph, is under 200 KB gzipped', first.gzippedBytes < FIRST_VIEW_LIMIT_BYTES),
       claim('trouble stands first, and a wait names its cause and its button', isTroubleFirst && namesTheWait),
+      ...overview,
+      claim('the list hides the observer', !shown.join().includes('observer')),
       claim('the tab’s title shows the trouble', title.startsWith('1 unhealthy, 1 waiting')),
       claim(
         'axe finds nothing in any view or dialog, in either theme',

@@ -37,10 +37,15 @@ test('the figures of the README are those of the benchmark', () => {
   const tables = read('docs/contributing/benchmarks.md').replaceAll(/ +/g, ' ');
   const measured = (figure: string, of: string): string | undefined =>
     tables.split(`| ${figure} `)[1]?.split(`| ${of} | `)[1]?.split(' ')[0];
-  const rows = [...read('README.md').matchAll(/^\| ([^|(]+?)(?: \(.+\))? \| ([\d.,]+) \| ([\d,]+) \|$/gm)];
-  assert.notEqual(rows.length, 0);
+  const seconds = (figure: string, of: string): string =>
+    (Math.round(Number(measured(figure, of)) / 10) / 100).toFixed(2);
+  const rows = [...read('README.md').matchAll(/^\| [^|]+ \| ([\d,]+) \| ([\d.]+) s \| ([\d.]+) s \|$/gm)];
   assert.deepEqual(
     rows.map((row) => row.slice(1)),
-    rows.map(([, of = '']) => [of, measured('write gap, ms', of), measured('failed, requests', of)]),
+    ['Idunn, unmodified', 'kamal-proxy, two processes', 'systemctl restart', 'systemctl restart, socket'].map((of) => [
+      measured('failed, requests', of),
+      seconds('longest time without a write, ms', of),
+      seconds('command to new version serving, ms', of),
+    ]),
   );
 });

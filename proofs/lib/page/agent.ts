@@ -38,7 +38,7 @@ export async function silenceAnAgent(page: Page, fleet: Fleet, scope: Scope, loo
   await card.getByText('silent', { exact: true }).waitFor();
   const said = [await card.innerText()];
   await look('machines-silent');
-  await tab('Fleet');
+  await tab('Services');
   said.push(await rowOf(page, TARGET).innerText());
   await look('fleet-silent');
   await rowOf(page, TARGET).getByRole('link', { name: TARGET, exact: true }).click();
@@ -48,6 +48,8 @@ export async function silenceAnAgent(page: Page, fleet: Fleet, scope: Scope, loo
 
   start();
   await page.locator('main .health').first().getByText('healthy', { exact: true }).waitFor();
+  await page.getByRole('navigation', { name: TARGET }).getByRole('link', { name: 'Details' }).click();
+  await page.getByText('Current version').waitFor();
   const after = await page.locator('main').innerText();
   const isBack = after.includes(`pid ${before},`) && !after.includes('silent');
   await end();

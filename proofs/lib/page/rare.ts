@@ -6,7 +6,7 @@ import { axe } from './browser.ts';
 const MARKUP = '<b>Größe</b>';
 const SHOWN = [
   'disk-low for',
-  'fleet frozen by ada',
+  'all services frozen by ada',
   MARKUP,
   'bindings/blog.toml:3:1',
   '0 of 2',

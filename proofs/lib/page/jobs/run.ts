@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { makeFleet } from '../../../../tests/e2e/lib/fleet.ts';
+import { claim, type ProofRun } from '../../proof.ts';
 import { withScope } from '../../stage.ts';
 import { openTab, type Tab } from '../browser.ts';
 import { type AxeReport, inspect, linkOf } from '../visit.ts';
@@ -42,3 +43,33 @@ export const runJobs = (group: string, browser: Browser, quick: boolean, directo
       for (const { page } of tabs) await page.context().close();
     }
   });
+
+/** Every group of jobs, as figures and claims of the proof. */
+export async function runAllJobs(browser: Browser, { quick, note }: ProofRun, directory?: string) {
+  const results = [];
+  for (const group of Object.keys(JOBS)) {
+    note(`everyday jobs: ${group}`);
+    results.push(await runJobs(group, browser, quick, directory));
+  }
+  const looks = results.flatMap(({ report }) => Object.entries(report));
+  const violations = looks.flatMap(([name, found]) => found.violations.map((one) => `${name}: ${one}`));
+  const complaints = results.flatMap((one) => one.complaints);
+  const unauthorized = results.flatMap((one) => one.unauthorized);
+  const tries = results.reduce((sum, one) => sum + one.tries, 0);
+  for (const fault of [...violations, ...complaints, ...unauthorized]) note(fault);
+  return {
+    figures: {
+      jobs: { axeRuns: looks.length, axeViolations: violations.length, skipped: results.flatMap((one) => one.skipped) },
+      forbiddenRequests: tries,
+      unauthorized: unauthorized.length,
+    },
+    claims: [
+      ...results.flatMap((one) => one.claims),
+      claim(
+        'axe and the console find nothing during the jobs',
+        looks.length > 0 && violations.length + complaints.length === 0,
+      ),
+      claim('no request passes without the role, the session and the origin', tries > 0 && unauthorized.length === 0),
+    ],
+  };
+}

@@ -16,6 +16,7 @@ export default function Overview(props: TabProps) {
   const { target, admitted, static: site, down, transaction, health } = status;
   const [query] = useSearchParams();
   const isOperator = mayOperate(useSession());
+  const isUrgent = transaction !== null || status.failed !== undefined;
   return (
     <>
       <Batches target={target} linked={query.get('batch')} />
@@ -35,10 +36,11 @@ export default function Overview(props: TabProps) {
           </span>
         </p>
       )}
+      {isUrgent && <Recent {...props} />}
       {(admitted || site || down) && <Charts {...props} />}
       <div className="overview">
         <div className="stack">
-          <Recent {...props} />
+          {!isUrgent && <Recent {...props} />}
           <Jobs {...props} />
         </div>
         <div className="stack">
