@@ -30,6 +30,7 @@ export type * from './engine/life/releases-api.ts';
 export type * from './engine/region/moves-api.ts';
 export { deleteRecords, recordsOf } from './engine/removal/target-records.ts';
 export type * from './engine/rollout/rollouts-api.ts';
+export { urlOf } from './engine/views/route-url.ts';
 export { FIRST_INCIDENT_CODES, INCIDENT_CODES, type IncidentCode } from './model/incident-code.ts';
 export * from './model/phase.ts';
 export {

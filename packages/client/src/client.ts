@@ -154,6 +154,9 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** Creates the signing key that the target's next deployment will use. */
     rotateKey: (target: string, reason?: string) => ask('rotateKey', { body: { target, reason } }),
     postgres: call('checkPostgres'),
+    domains: call('listDomains'),
+    changeDomains: call('changeDomains'),
+    setPassword: call('setPassword'),
     variables: call('listVariables'),
     allowRoot: call('allowRoot'),
     /** Edits `[environment]` of the binding, and deploys nothing. */

@@ -244,6 +244,7 @@ export function apiParts(
     }),
     secrets,
     variables: variableParts(context, { ...releases, secrets }),
+    domains: { context, hosts: drivers.hosts },
     routes: routeParts(context, drivers),
     graph: createGraph(context, drivers.release),
     graphViews: graphViews(context, drivers.release, engine),

@@ -25,11 +25,11 @@ export {
   type Authorized,
   createAuthorizationStore,
 } from './authorization/store.ts';
-export { type WrittenVariable, withVariable, withWorkloadText } from './binding/edit-environment.ts';
+export { type WrittenVariable, withSetting, withVariable, withWorkloadText } from './binding/edit-environment.ts';
 export { type BoundVariable, isAlwaysGiven, slotsOfVariable } from './binding/environment.ts';
 export { isFromGit } from './binding/generated.ts';
 export { addressOf } from './binding/graph.ts';
-export { isClusterBinding, machineOfFiles } from './binding/in-cluster.ts';
+export { isClusterBinding, machineOfFiles, placedIn } from './binding/in-cluster.ts';
 export { type BindingDocument, parseBinding } from './binding/parse.ts';
 export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
 export { type Binding, DEFAULT_COPY_LIMIT_BYTES } from './binding/schema.ts';
@@ -55,7 +55,7 @@ export { type AgentFile, type AgentPower, parseAgentFile } from './fleet/agent-f
 export type { BucketAccess } from './fleet/bucket.ts';
 export { type ClusterSettings, hasCertificateIssuer } from './fleet/clusters.ts';
 export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';
-export { type AcmeAuthority, type Fleet, fleetOn, routeName } from './fleet/fleet.ts';
+export { type AcmeAuthority, bindTogether, type Fleet, fleetOn, routeName } from './fleet/fleet.ts';
 export { type MachinesSettings, machineName } from './fleet/machines.ts';
 export { isNginxPath, NGINX_DEFAULTS, type NginxSettings } from './fleet/nginx.ts';
 export { type NomadSettings, nomadSettingsOf } from './fleet/nomad.ts';

@@ -299,6 +299,7 @@ function routeOf(route: NonNullable<PlanAnswer['route']>, holdMs = route.holdMs)
   return [
     `${name} on ${listen.host}:${listen.port}`,
     ...(prefixes === undefined ? [] : [`under ${prefixes.join(' and ')}${stripPrefix ? ' (stripped)' : ''}`]),
+    ...(route.password === undefined ? [] : ['with a password']),
     ...(sticky === undefined ? [] : [`sticky by ${sticky}`]),
     `requests wait at most ${duration(holdMs)}`,
     ...(tls?.acme === true ? ['certificates by ACME'] : []),

@@ -55,7 +55,7 @@ export async function checkNamesFree(fleet: string, target: string, names: reado
 
 export const loopbackDoubt = (port: number): Doubt => ({
   what: `only the server itself can reach it, at 127.0.0.1:${port}`,
-  remedy: 'For visitors, repeat init with --domain NAME --overwrite.',
+  remedy: 'For visitors, run idunn domain add NAME.',
 });
 
 /** Lower ports need a privilege. */
@@ -63,7 +63,7 @@ export const FIRST_OPEN_PORT = 1_024;
 
 export const movedDoubt = (published: number, port: number): Doubt => ({
   what: `it is served at 127.0.0.1:${port}, and no longer on port ${published}`,
-  remedy: 'Correct the variables that hold its address, or repeat init with --port or --domain, and --overwrite.',
+  remedy: 'Correct the variables that hold its address, or run idunn domain add NAME.',
 });
 
 /** What a certificate needs besides the binding. Only a person can agree to an authority's terms. */

@@ -6,6 +6,7 @@ import { backupCommands } from '../backups/program.ts';
 import { isBatchId, isSeveral, more, onlyForOne, parallel } from '../batches/program.ts';
 import { certificateCommands } from '../certificates/program.ts';
 import { artifactOption } from '../deploy/artifact-option.ts';
+import { domainCommands } from '../domains/program.ts';
 import { downCommands } from '../down/program.ts';
 import type { Environment } from '../edge/environment.ts';
 import { graphCommand } from '../graph/program.ts';
@@ -320,6 +321,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   graphCommand(idunn, environment, finish);
   keyCommands(idunn, environment, finish);
   envCommands(idunn, environment, finish);
+  domainCommands(idunn, environment, finish);
   maintenanceCommands(idunn, environment, finish);
   secretCommands(idunn, environment, finish);
   addCommand(idunn, environment, finish);

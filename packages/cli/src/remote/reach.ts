@@ -10,6 +10,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup', 'restore'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
     ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off'],
+    ['domain add', 'domain list', 'domain remove', 'password set', 'password remove'],
     ['scale', 'open', 'session list', 'session end', 'graph', 'postgres shell', 'mysql shell'],
     ['status', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
     ['release show', 'release revoke', 'release retire', 'release admit', 'release push', 'release pull'],

@@ -45,9 +45,11 @@ import type { AnyPlan, BuildChoices, Plan, SealedRelease, StaticPlan, UploadedAr
 import type { OpenAdoptions } from '../adopt/open.ts';
 import type { TrialOrder } from '../backups/trials.ts';
 import type { CertificateParts } from '../certificates/compose.ts';
+import type { DaemonContext } from '../context.ts';
 import type { ExecService } from '../exec/service.ts';
 import type { GraphViews } from '../graph/view.ts';
 import type { DeploymentLogs } from '../logs/deployment-logs.ts';
+import type { Hosts } from '../machines/hosts.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
 import type { Poller } from '../polling/poller.ts';
 import type { RegionParts } from '../region/slot.ts';
@@ -192,6 +194,7 @@ export interface ApiParts {
   readonly execs: ExecService;
   readonly secrets: SecretParts;
   readonly variables: VariableParts;
+  readonly domains: { readonly context: DaemonContext; readonly hosts: Hosts };
   readonly routes: RouteParts;
   readonly pushes: PushParts;
   readonly graph: GraphPort;

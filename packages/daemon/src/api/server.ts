@@ -4,6 +4,7 @@ import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, fastify, LogController } from 'fastify';
 import { withBackupPath } from '../backups/own-backup.ts';
 import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
+import { domainRoutes } from '../domains/routes.ts';
 import { execRoutes } from '../exec/routes.ts';
 import { machineChecks } from '../machines/checks.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
@@ -196,6 +197,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   execRoutes(server, parts, knowsProcess('idunn exec'));
   secretsRoutes(server, parts, knows, knowsAtHome);
   variablesRoutes(server, parts, knowsAtHome);
+  domainRoutes(server, parts, knowsAtHome);
   routeSettingsRoutes(server, parts, knows);
   endingRoutes(server, parts, knows);
   regionRoutes(server, parts);

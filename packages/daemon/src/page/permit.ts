@@ -95,6 +95,10 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/batches/:id/cancel': 'operate',
   'POST /v1/services/draft': 'operate',
   'POST /v1/services': 'operate',
+  'GET /v1/targets/:target/domains': 'view',
+  // These strict bodies hold only names, flags and a login. Both decide who reaches a service.
+  'POST /v1/targets/:target/domains': 'operate',
+  'POST /v1/targets/:target/password': 'operate',
   'POST /v1/certificates/renew': 'operate',
   'POST /v1/region': ({ body }) =>
     isOneOf(body['action'], 'drain', 'end-drain', 'move', 'rebalance') ? 'operate' : null,

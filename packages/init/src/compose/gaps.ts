@@ -204,7 +204,7 @@ export const projectGaps = ({ files, top, inactive, services }: ComposeProject):
     .map((key) => gap(`${files[0]}: not carried over: ${key}`, BY_HAND)),
   ...services.flatMap((one) => {
     const tools = new Set([...one.labels.keys()].map((label) => label.split('.', 2).join('.')));
-    const remedy = 'For a proxy’s host names, paths and middlewares, see --domain, --prefix and docs/guides/routes.md.';
+    const remedy = 'For a proxy’s host names, paths and middlewares, see idunn domain and docs/guides/routes.md.';
     return tools.size === 0 || isProxy(one)
       ? []
       : gap(`${one.name}: its labels are not carried over: ${[...tools].join(', ')}`, remedy);

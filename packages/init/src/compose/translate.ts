@@ -205,10 +205,7 @@ function unusedGap(
 ): Doubt {
   if (isProxy(service)) {
     const what = `${service.name} is replaced by Idunn’s route, which leads only to ${app}`;
-    return gap(
-      what,
-      'Give the host name with --domain. For its other hosts, paths, files and logins: docs/guides/routes.md.',
-    );
+    return gap(what, 'Run idunn domain add NAME. For its other hosts, paths, files and logins: docs/guides/routes.md.');
   }
   const what = `${service.name} (${service.image?.shown ?? `built from ${service.build?.context}`}) is not translated`;
   const isNeeded = services.some(({ dependsOn }) => dependsOn.has(service.name));

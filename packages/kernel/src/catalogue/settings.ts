@@ -13,12 +13,24 @@ export const settingsErrors = entries({
     reason: 'The recipe requires the variable, so no deployment would work without it.',
     remedy: 'Give it another value, which may be empty. Or take it out of required_environment, deploy, and unset it.',
   }),
+  'domain-taken': userFinal({
+    reason: 'Another service or the dashboard has the domain.',
+    remedy: 'Choose another name, or remove it there first.',
+  }),
+  'request-password-needed': userFinal({
+    reason: 'This site needs a user name and a password.',
+    remedy: 'Load the page again, and enter those that its owner gave you.',
+  }),
+  'request-password-busy': userRetryable({
+    reason: 'Too many passwords are waiting to be checked.',
+    remedy: 'Send the request again in a moment.',
+  }),
   'route-in-maintenance': userRetryable({
     reason: 'The service is down for maintenance; the request was not sent.',
     remedy: 'Send the request again later.',
   }),
   'route-feature-unsupported': userFinal({
-    reason: 'Maintenance and the access log need an HTTP route that Idunn’s own router carries.',
+    reason: 'Maintenance, passwords and the access log need an HTTP route that Idunn’s own router carries.',
     remedy: 'Use the means of the proxy that carries the route. idunn down stops any service.',
   }),
   'route-settings-not-written': systemRetryable({

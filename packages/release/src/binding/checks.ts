@@ -122,6 +122,8 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Conf
     'limits.first_byte_ms': route.limits?.first_byte_ms,
     trusted_proxies: route.trusted_proxies?.[0],
     prefixes: route.prefixes,
+    password: route.password,
+    name_redirects: route.name_redirects,
     'tls.http2': route.tls?.http2,
   };
   for (const [field, value] of Object.entries(forRequests)) {
@@ -132,6 +134,11 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Conf
   }
   if (!streams && route.redirect !== undefined && route.tls === undefined) {
     faults.push(not('redirect', 'it leads to https, and there is no [route.tls]', 'listen'));
+  }
+  for (const [from, to] of Object.entries(route.name_redirects ?? {})) {
+    const areNames = [from, to].every((name) => route.names.includes(name) && !name.startsWith('*'));
+    if (areNames && route.name_redirects?.[to] === undefined) continue;
+    faults.push(not('name_redirects', `route.names must list ${from} and ${to}, which must not redirect`, 'names'));
   }
   if (route.strip_prefix === true && route.prefixes === undefined) {
     faults.push(not('strip_prefix', 'there are no route.prefixes to strip', 'listen'));

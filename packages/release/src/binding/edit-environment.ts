@@ -3,8 +3,6 @@ import { type AST, parseTOML } from 'toml-eslint-parser';
 /** What `idunn env set` writes. */
 export type WrittenVariable = { readonly text: string } | { readonly secret: string };
 
-const TABLE = 'environment';
-
 interface Pair {
   readonly node: AST.TOMLKeyValue;
   readonly path: readonly (string | number)[];
@@ -14,26 +12,30 @@ interface Pair {
  * Returns the text of a binding with one variable set, or removed if `value` is `null`. Everything else is preserved,
  * including comments. The text must be valid TOML with Unix line endings, and the name must be a bare key.
  */
-export function withVariable(text: string, name: string, value: WrittenVariable | null): string {
+export const withVariable = (text: string, name: string, value: WrittenVariable | null): string =>
+  withSetting(text, 'environment', name, value && tomlOf(value));
+
+/** Does the same for a key of any top-level table. `value` is written in TOML. */
+export function withSetting(text: string, section: string, name: string, value: string | null): string {
   const { pairs, tables, commas } = partsOf(text);
-  const isOwn = ([table, key]: Pair['path']): boolean => table === TABLE && key === name;
+  const isOwn = ([table, key]: Pair['path']): boolean => table === section && key === name;
   const own = pairs.find(({ path }) => isOwn(path));
-  if (own?.path.length === 2 && value !== null) return splice(text, own.node.value.range, tomlOf(value));
+  if (own?.path.length === 2 && value !== null) return splice(text, own.node.value.range, value);
   const header = tables.find(({ resolvedKey }) => isOwn(resolvedKey));
-  // A variable may be spread over dotted keys or have its own table. Each removal shifts the remaining offsets, so
+  // A value may be spread over dotted keys or have its own table. Each removal shifts the remaining offsets, so
   // parse again.
-  if (own !== undefined) return withVariable(withoutPair(text, own.node, commas), name, value);
-  if (header !== undefined) return withVariable(withoutLine(text, header.range), name, value);
+  if (own !== undefined) return withSetting(withoutPair(text, own.node, commas), section, name, value);
+  if (header !== undefined) return withSetting(withoutLine(text, header.range), section, name, value);
   if (value === null) return text;
 
-  const line = `${name} = ${tomlOf(value)}`;
-  const table = tables.find(({ resolvedKey }) => resolvedKey.length === 1 && resolvedKey[0] === TABLE);
+  const line = `${name} = ${value}`;
+  const table = tables.find(({ resolvedKey }) => resolvedKey.length === 1 && resolvedKey[0] === section);
   if (table !== undefined) return afterLine(text, table.range[1], line);
-  const last = pairs.findLast(({ node, path }) => path[0] === TABLE && node.parent.type === 'TOMLTopLevelTable');
-  if (last === undefined) return `${text.replace(/\n?$/, '\n')}\n[${TABLE}]\n${line}\n`;
+  const last = pairs.findLast(({ node, path }) => path[0] === section && node.parent.type === 'TOMLTopLevelTable');
+  if (last === undefined) return `${text.replace(/\n?$/, '\n')}\n[${section}]\n${line}\n`;
   const inline = last.node.value;
   if (last.path.length > 1 || inline.type !== 'TOMLInlineTable') {
-    return afterLine(text, last.node.range[1], `${TABLE}.${line}`);
+    return afterLine(text, last.node.range[1], `${section}.${line}`);
   }
   const at = inline.body.at(-1)?.range[1] ?? inline.range[0] + 1;
   return splice(text, [at, at], inline.body.length === 0 ? ` ${line} ` : `, ${line}`);

@@ -41,6 +41,13 @@ export const route = z.strictObject({
   listen,
   /** The host names that distinguish the route from others on the same address. */
   names: list(routeName),
+  name_redirects: z.record(routeName, routeName).optional(),
+  password: z
+    .strictObject({
+      user: z.string().min(1).max(128),
+      hash: z.string().regex(/^scrypt:[0-9a-f]{32}:[0-9a-f]{64}$/, 'a hash that idunn password set wrote'),
+    })
+    .optional(),
   /** The path prefixes that distinguish the route from others with the same names. */
   prefixes: z.array(pathPrefix).min(1).max(64).optional(),
   strip_prefix: z.boolean().optional(),

@@ -8,6 +8,8 @@ export const FEATURES = {
   replicas: 'replicas',
   static: 'static sites',
   maintenance: 'maintenance mode',
+  password: 'a password for visitors',
+  'name-redirects': 'redirects between domains',
   'error-pages': 'error pages',
   'access-log': 'the access log',
   h2c: 'h2c',

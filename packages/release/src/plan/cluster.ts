@@ -18,6 +18,8 @@ const OF_BINDING: readonly Use[] = [
   ...IN_ROUTE,
   ['certificate-files', { at: ['route', 'tls', 'certificate'] }],
   ['proxy-protocol', { at: ['route', 'proxy_protocol'], when: is(true) }],
+  ['password', { at: ['route', 'password'] }],
+  ['name-redirects', { at: ['route', 'name_redirects'] }],
   ['body-limit', { at: ['route', 'limits', 'body_bytes'] }],
   ['route-options', { at: ['route', 'limits', 'first_byte_ms'] }],
   ['route-options', { at: ['route', 'limits', 'connections'] }],

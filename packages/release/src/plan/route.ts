@@ -20,6 +20,8 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
     listen: route.listen,
     protocol: route.protocol,
     names: route.names,
+    ...(route.name_redirects && { nameRedirects: route.name_redirects }),
+    ...(route.password && { password: route.password }),
     ...(route.prefixes === undefined ? {} : { prefixes: route.prefixes }),
     ...(route.strip_prefix === true ? { stripPrefix: true } : {}),
     ...(route.sticky ? { sticky: route.sticky === true ? 'client' : route.sticky } : {}),

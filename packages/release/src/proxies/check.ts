@@ -17,6 +17,8 @@ export const rulesOf = ({ driver }: BoundRoute): ProxyRules | null =>
 const FEATURE_OF_FIELD: Readonly<Record<string, Feature>> = {
   region: 'region',
   'route.tls.acme': 'acme',
+  'route.password': 'password',
+  'route.name_redirects': 'name-redirects',
   'route.proxy_protocol': 'proxy-protocol',
   'route.limits.body_bytes': 'body-limit',
 };
@@ -43,6 +45,8 @@ export function checkProxy(
       refusedCell('replicas', places) !== null &&
       Boolean(route.sticky) &&
       'only the built-in router has replicas; take it out, or use route.driver = "router"',
+    'route.password': proxy !== null && said('route.password') && 'only the built-in router asks for it',
+    'route.name_redirects': proxy !== null && said('route.name_redirects') && 'only the built-in router has them',
     ...proxy?.unmet(route, said),
   };
   return Object.entries(unmet).flatMap(([field, why]) => {

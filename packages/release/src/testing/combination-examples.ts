@@ -85,6 +85,8 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
     ...routed({ protocol: 'tcp', proxy_protocol: true }),
     recipe: { service: { routed: true, protocol: 'tcp' }, health: { kind: 'tcp', path: undefined } },
   },
+  password: routed({ password: { user: 'guest', hash: `scrypt:${'0'.repeat(32)}:${'0'.repeat(64)}` } }),
+  'name-redirects': routed({ names: ['a.test', 'www.a.test'], name_redirects: { 'www.a.test': 'a.test' } }),
   'body-limit': routed({ limits: { body_bytes: 1_024 } }),
   'route-options': routed({ limits: { first_byte_ms: 1_000 } }),
   'file-store': { ...withState({}), binding: { state: { root: '/srv/web' } }, needs: [] },

@@ -2,12 +2,14 @@
 export const isGrpc = (contentType: string | null | undefined): boolean =>
   /^application\/grpc(?:$|[+;])/.test(contentType ?? '');
 
-const [DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, INTERNAL, UNAVAILABLE] = [4, 8, 13, 14];
+const [DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, INTERNAL, UNAVAILABLE, UNAUTHENTICATED] = [4, 8, 13, 14, 16];
 
 const BY_HTTP_STATUS: Readonly<Record<number, number>> = {
+  401: UNAUTHENTICATED,
   408: DEADLINE_EXCEEDED,
   413: RESOURCE_EXHAUSTED,
   421: UNAVAILABLE,
+  429: UNAVAILABLE,
   431: RESOURCE_EXHAUSTED,
   502: UNAVAILABLE,
   503: UNAVAILABLE,

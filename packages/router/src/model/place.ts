@@ -57,3 +57,7 @@ export function reachable(host: string): string {
 
 /** A host name that reaches a route with these names. `undefined` means that any name works. */
 export const nameToAsk = (names: readonly string[]): string | undefined => names[0]?.replace('*', 'idunn-observe');
+
+/** Normalizes a Host field or a TLS server name: lower case, without a port or a trailing dot. */
+export const nameOf = (host: string | undefined): string =>
+  (host ?? '').toLowerCase().replace(/:\d*$/, '').replace(/\.$/, '');

@@ -22,6 +22,8 @@ export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
   listen: address,
   protocol: z.enum(['http', 'tcp']),
   names: z.array(name.regex(/^[a-z0-9.*-]+$/)).max(LIMITS.namesPerRoute),
+  nameRedirects: z.record(name, name.regex(/^[a-z0-9.-]+$/)).exactOptional(),
+  password: z.strictObject({ user: name, hash: name }).exactOptional(),
   tls: z
     .strictObject({
       certificates: z.array(z.strictObject({ certificate: file, key: file })).max(LIMITS.certificatesPerRoute),

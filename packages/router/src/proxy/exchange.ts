@@ -5,6 +5,7 @@ import { LIMITS } from '../limits.ts';
 import { type FaultBarrier, faultBarrier } from './fault-barrier.ts';
 import { KeptBody } from './kept-body.ts';
 import { callEnd, isByLimit, isFailure, type RefusalCode, refusalIn, refuse } from './own-answer.ts';
+import { withoutLogin } from './password-gate.ts';
 import type { Placement } from './placement.ts';
 import { recourse } from './recourse.ts';
 import type { RouteCounts } from './route-counts.ts';
@@ -266,7 +267,9 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     if (typeof member === 'string') return this.#refuse(member);
     this.#member = member;
     member.begin(this);
-    this.#backend = member.send(this.#head, this, fresh);
+    // Another router of the region checks the login again.
+    const keepsLogin = this.#route.gate === null || member.identity === null;
+    this.#backend = member.send(keepsLogin ? this.#head : withoutLogin(this.#head), this, fresh);
     const { content, trailers } = this.#body;
     const isBlocked = (trailers !== null || content.length > 0) && this.#send(content, trailers) === 'blocked';
     // If we kept reading while the backend is blocked, the body would grow too large to resend.

@@ -5,13 +5,13 @@ import { listeningOn } from '@idunn/kernel/ownership';
 import type { ListenAddress } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import { type Log, whereOf } from '../log.ts';
-import { excludes, placesOf, type RouteAddress } from '../model/place.ts';
+import { excludes, nameOf, placesOf, type RouteAddress } from '../model/place.ts';
 import type { Inheritance } from '../succession/inheritance.ts';
 import { ACME_PROTOCOL, type Challenges } from '../tls/acme.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Pair } from '../tls/pair.ts';
 import { HttpListener } from './http-listener.ts';
-import { Names, nameOf } from './names.ts';
+import { Names } from './names.ts';
 import type { LiveRoute, RouteSurroundings } from './route.ts';
 import { StreamListener } from './stream-listener.ts';
 

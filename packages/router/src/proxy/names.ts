@@ -72,7 +72,3 @@ export class Names {
     return index;
   }
 }
-
-/** Normalizes a Host field or a TLS server name: lower case, without a port or a trailing dot. */
-export const nameOf = (host: string | undefined): string =>
-  (host ?? '').toLowerCase().replace(/:\d*$/, '').replace(/\.$/, '');

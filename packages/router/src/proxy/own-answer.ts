@@ -11,10 +11,12 @@ const STATUS = {
   'request-malformed': 400,
   'request-ambiguous': 400,
   'request-path-ambiguous': 400,
+  'request-password-needed': 401,
   'request-path-unrouted': 404,
   'request-late': 408,
   'request-body-too-large': 413,
   'request-misdirected': 421,
+  'request-password-busy': 429,
   'request-header-too-large': 431,
   'exchange-fault': 500,
   'request-unforwardable': 501,
@@ -58,7 +60,8 @@ export function refuse(client: ClientSide, code: RefusalCode): void {
   // Without the `Idunn-Refused` header, another router forwards the page unchanged.
   if (page !== undefined) return answer(client, status, `${PAGE_LINES}${again}`, page);
   const mark = (client.passes ?? 0) > 0 ? `Idunn-Refused: ${code}\r\n` : '';
-  const lines = `Content-Type: application/json\r\nCache-Control: no-store\r\n${again}${mark}`;
+  const login = status === 401 ? 'WWW-Authenticate: Basic realm="Private", charset="UTF-8"\r\n' : '';
+  const lines = `Content-Type: application/json\r\nCache-Control: no-store\r\n${again}${mark}${login}`;
   answer(client, status, lines, Buffer.from(`${JSON.stringify({ code, reason, remedy })}\n`));
 }
 
@@ -81,6 +84,12 @@ export function callEnd(code: RefusalCode): string {
 export function redirect(client: ClientSide, { host, target }: RequestHead, port: number): void {
   const authority = `${host.replace(/:\d*$/, '')}${port === 443 ? '' : `:${port}`}`;
   answer(client, 308, `Location: https://${authority}${target === '*' ? '' : target}\r\n`, NO_BYTES);
+}
+
+/** Redirects to the same scheme, port and path under another name. Browsers forget it, because it may be reversed. */
+export function redirectToName(client: ClientSide, name: string, host: string, target: string, hasTls: boolean): void {
+  const url = `${hasTls ? 'https:' : ''}//${name}${/:\d+$/.exec(host)?.[0] ?? ''}${target === '*' ? '' : target}`;
+  answer(client, 308, `Location: ${url}\r\nCache-Control: max-age=300\r\n`, NO_BYTES);
 }
 
 export function answerChallenge(client: ClientSide, body: string): void {

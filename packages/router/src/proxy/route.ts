@@ -5,6 +5,7 @@ import type { RouteContract, RouteLimits } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
 import { type Log, whereOf } from '../log.ts';
+import { nameOf } from '../model/place.ts';
 import {
   identified,
   type MemberProcess,
@@ -23,7 +24,8 @@ import { LeavingMembers } from './leaving-members.ts';
 import { LongHold } from './long-hold.ts';
 import { Member, type MemberRoute, sameMember } from './member.ts';
 import type { Observations } from './observations.ts';
-import { type RefusalCode, refuse } from './own-answer.ts';
+import { type RefusalCode, redirectToName, refuse } from './own-answer.ts';
+import { PasswordGate } from './password-gate.ts';
 import { RouteCounts, type RouteMetrics } from './route-counts.ts';
 import { moveHoldMs, moveRoom, onwardTo, passedLimits, type RouteEdge } from './route-edge.ts';
 import { RoutedClient } from './routed-client.ts';
@@ -74,6 +76,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   contract: RouteContract | null = null;
   /** The staged members are prepared in advance, so that a switch does not wait for that. */
   #stagedMembers: readonly Member[] = [];
+  gate: PasswordGate | null = null;
   trusts: TrustsPeer = () => false;
   #members: readonly Member[] = [];
   #shunned: readonly string[] = [];
@@ -169,6 +172,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     const contract = (this.#home === 'here' ? own : undefined) ?? this.#edge?.contract ?? own ?? null;
     this.contract = contract;
     if (contract === null) return;
+    const hash = contract.password?.hash;
+    if (hash !== this.gate?.hash) this.gate = hash ? new PasswordGate(hash, (error) => this.faulted(error)) : null;
     this.trusts = trustIn(contract.trustedProxies);
     this.limits = this.#passesOn ? passedLimits(contract) : (contract.limits ?? {});
     this.budget.limit = contract.holdBytes;
@@ -295,7 +300,10 @@ export class LiveRoute implements ServingRoute, MemberRoute {
       if (!isOwn) this.counts.failed();
       return refuse(client, 'route-without-member');
     }
-    new Exchange(this, client, head).begin();
+    const other = isOwn ? undefined : this.contract.nameRedirects?.[nameOf(head.host)];
+    if (typeof other === 'string') redirectToName(client, other, head.host, asked, this.contract.tls !== null);
+    else if (isOwn || this.gate === null) new Exchange(this, client, head).begin();
+    else this.gate.check(client, head, () => new Exchange(this, client, head).begin());
   }
 
   /** Accepts a client's connection from the listener of the served snapshot. None of its data has been read. */

@@ -5,6 +5,7 @@ import type { Log } from '../log.ts';
 import type { Budget } from './budget.ts';
 import type { Observations } from './observations.ts';
 import type { RefusalCode } from './own-answer.ts';
+import type { PasswordGate } from './password-gate.ts';
 import type { Placement } from './placement.ts';
 import type { RouteCounts } from './route-counts.ts';
 import type { Upstream } from './upstream.ts';
@@ -22,6 +23,7 @@ export interface ServingRoute {
   readonly counts: RouteCounts;
   /** Both return `null` if no share applies. */
   readonly share: { request(head: RequestHead): Placement | null; stream(address: string): Placement | null };
+  readonly gate: PasswordGate | null;
   readonly holding: boolean;
   /** No member listens. */
   readonly unserved: boolean;

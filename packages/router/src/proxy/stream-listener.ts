@@ -1,8 +1,9 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket, TlsOptions } from 'node:tls';
 import { LIMITS } from '../limits.ts';
+import { nameOf } from '../model/place.ts';
 import { Handshakes } from './handshakes.ts';
-import { type Names, nameOf } from './names.ts';
+import type { Names } from './names.ts';
 import { ACCEPTED, reset } from './socket.ts';
 
 /** A TCP server, with TLS if `tls` is given. With TLS, the client's server name (SNI) selects the route. */

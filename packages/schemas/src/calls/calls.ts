@@ -52,6 +52,9 @@ const deployments = {
   draftService: post('/v1/services/draft', 'Draft the files of a new service', 'serviceWishes', 'serviceDraft'),
   addService: post('/v1/services', 'Write the binding of a draft', 'addServiceRequest', 'serviceDraft'),
   checkPostgres: get('/v1/targets/:target/postgres', 'Check the database server of the binding', 'postgresCheck'),
+  listDomains: get('/v1/targets/:target/domains', 'The domains, with DNS records and certificates', 'domainList'),
+  changeDomains: post('/v1/targets/:target/domains', 'Add or remove domains', 'changeDomainsRequest', 'routeChange'),
+  setPassword: post('/v1/targets/:target/password', 'Set the visitors’ password', 'setPasswordRequest', 'routeChange'),
   listVariables: get('/v1/targets/:target/variables', 'The variables of the binding', 'variableList'),
   changeVariables: post(
     '/v1/targets/:target/variables',

@@ -32,6 +32,10 @@ export const route = z.object({
    * gets whatever no other route on the address matches.
    */
   names: z.array(z.string()),
+  /** For some of the names, the other name to which the router redirects their requests. */
+  nameRedirects: z.record(z.string(), z.string()).optional(),
+  /** The login that the router requires. A router or an agent that does not know this field refuses the route. */
+  password: z.object({ user: z.string(), hash: z.string() }).optional(),
   /** The TLS settings with which the router serves clients. `null` means no TLS. */
   tls: routeTls.nullable(),
   /** The address that redirects plain HTTP requests to the same URL under https. `null` if there is none. */

@@ -1,6 +1,8 @@
 export {
   type DaemonLink,
   dialDaemon,
+  loginDigest,
+  loginHash,
   memberSocket,
   type RouterMetrics,
   routerBuild,

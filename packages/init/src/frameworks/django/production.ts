@@ -60,7 +60,7 @@ export function allowedHosts(settings: DjangoSettings, { domains = [] }: Wishes)
   const name = read ?? 'ALLOWED_HOSTS';
   const any: Doubt = {
     what: 'Django accepts any host name, and links in its emails trust the name that a client sends',
-    remedy: `Before you publish it, run idunn init with --domain, or set ${name} with idunn env set.`,
+    remedy: `Publish it with idunn domain add NAME, or set ${name} with idunn env set.`,
   };
   return {
     // Set this even if the project reads the variable, because it may expect another separator. Probes use local names.

@@ -85,7 +85,7 @@ const exemptFromRedirect = (path: string): BuildStep =>
 
 const NEEDS_HTTPS: Doubt = {
   what: 'config.force_ssl redirects every browser to HTTPS, and the route has no certificate',
-  remedy: 'Run idunn init with --domain NAME, or put a proxy with TLS in front.',
+  remedy: 'Run idunn domain add NAME, or put a proxy with TLS in front.',
 };
 
 function credentials(facts: Facts): readonly Doubt[] {

@@ -1,5 +1,107 @@
-import type { TabProps } from '../service/bits.tsx';
+import type { DomainList, RouteChange, TransactionAnswer } from '@idunn/client';
+import { type ReactNode, useEffect, useReducer, useState } from 'react';
+import { post, useAnswer } from '../../api.ts';
+import { after } from '../../clock.ts';
+import { Empty } from '../../components/empty.tsx';
+import { Section, useSubmit } from '../../components/form.tsx';
+import { Refusal } from '../../components/refusal.tsx';
+import { mayOperate, useSession } from '../../session.ts';
+import { Facts, type TabProps, Tag } from '../service/bits.tsx';
+import { AddDomain, RemoveDomain, RemovePassword, SetPassword } from './dialogs.tsx';
 
-export default function Domains(_: TabProps) {
-  return null;
+const STATES = {
+  live: <Tag tone="good">Live</Tag>,
+  pending: <Tag tone="warn">Saved, not live yet</Tag>,
+  leaving: <Tag tone="warn">Removed, still live</Tag>,
+};
+const DNS_TONES = { here: 'good', missing: 'bad', unknown: '' };
+/** No event reports a DNS record or a certificate, so the tab asks again. */
+const AGAIN_MS = { changing: 1_000, settled: 30_000 };
+
+function certificateText({ certificate }: DomainList['domains'][number]): string {
+  if (certificate === null) return 'None from Idunn';
+  if (certificate.valid) return `Valid until ${certificate.issued?.expiresAt.slice(0, 10)}. Idunn renews it.`;
+  return certificate.ordering ? 'Being ordered…' : 'No valid one yet';
+}
+
+export default function Domains({ status: { target }, version }: TabProps) {
+  const [turn, refresh] = useReducer((count: number) => count + 1, 0);
+  const [dialog, setDialog] = useState<ReactNode>(null);
+  const [change, setChange] = useState<RouteChange | null>(null);
+  const order = useSubmit();
+  const may = mayOperate(useSession());
+  const answer = useAnswer<DomainList>(`/v1/targets/${target}/domains`, `${version} ${turn}`);
+  const id = change?.deployment?.transaction;
+  const deployment = useAnswer<TransactionAnswer>(id ? `/v1/transactions/${id}` : null, `${version} ${turn}`);
+  const result = deployment?.ok ? deployment.value.result : null;
+  const isChanging = (id && !result) || (answer?.ok && answer.value.domains.some((one) => one.certificate?.ordering));
+  useEffect(() => after(AGAIN_MS[isChanging ? 'changing' : 'settled'], refresh), [answer, isChanging]);
+  if (answer === null) return <p className="muted">Checking the domains…</p>;
+  if (!answer.ok) return <Refusal refusal={answer.refusal} />;
+
+  const { domains, password } = answer.value;
+  const onDone = (done: RouteChange): void => {
+    setChange(done);
+    refresh();
+  };
+  const props = { list: answer.value, onDone, onClose: () => setDialog(null) };
+  const button = (label: string, onClick: () => void, className = '') =>
+    may && (
+      <button type="button" className={className} onClick={onClick}>
+        {label}
+      </button>
+    );
+  const add = button('Add a domain', () => setDialog(<AddDomain {...props} />), 'primary');
+  const renew = (name: string) => void order.submit(() => post('/v1/certificates/renew', { name })).then(refresh);
+  return (
+    <div className="stack">
+      {change && (
+        <div className="notice" role="status">
+          {change.notes.map((note) => (
+            <p key={note}>{note}</p>
+          ))}
+          {!result && <strong>{id ? 'Applying the change…' : 'The next deployment applies it.'}</strong>}
+        </div>
+      )}
+      {result?.refusal && <Refusal refusal={result.refusal} />}
+      {order.refusal && <Refusal refusal={order.refusal} />}
+      <Section title="Domains" action={add}>
+        {domains.length === 0 && (
+          <Empty title="No domain yet">With a domain, visitors reach {target} over HTTPS.</Empty>
+        )}
+        {domains.map((domain) => {
+          const { name, url, state, redirectsTo, dns, certificate } = domain;
+          const records = <span className={DNS_TONES[dns.verdict]}>{dns.detail}</span>;
+          return (
+            <section key={name} className="card" aria-label={name}>
+              <div className="card-head">
+                <h3>
+                  <a href={url}>{name}</a> {STATES[state]}
+                </h3>
+                {button('Remove', () => setDialog(<RemoveDomain {...props} name={name} />))}
+              </div>
+              <Facts of={{ 'Redirects to': redirectsTo, DNS: records, Certificate: certificateText(domain) }} />
+              {certificate?.failure && <Refusal refusal={certificate.failure} />}
+              {certificate?.failure &&
+                !certificate.ordering &&
+                button('Order the certificate again', () => renew(name))}
+            </section>
+          );
+        })}
+      </Section>
+      <Section title="Password" hint="Keeps a site private: browsers ask for it before they show anything.">
+        {password && (
+          <p>
+            User name: <strong>{password.user}</strong> {STATES[password.state]}
+          </p>
+        )}
+        {!password && <p>Visitors need no password.</p>}
+        <div className="row">
+          {button(password ? 'Change the password' : 'Set a password', () => setDialog(<SetPassword {...props} />))}
+          {password && button('Remove the password', () => setDialog(<RemovePassword {...props} />))}
+        </div>
+      </Section>
+      {dialog}
+    </div>
+  );
 }

@@ -1,0 +1,82 @@
+import type { Answer, ChangeDomainsRequest, RouteChange } from '@idunn/client';
+import { awaitCertificates } from '../certificates/certificate.ts';
+import { type CommonOptions, type Context, refuse, show } from '../context.ts';
+import { printUrls } from '../deploy/urls.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT, exitOfOutcome } from '../exit.ts';
+import { type FollowOptions, followTransaction } from '../follow/follow.ts';
+import { plain } from '../keys/authorize.ts';
+import { agrees } from '../render/confirm.ts';
+import { printLines } from '../render/print.ts';
+import { inFleet, valueOf } from '../secrets/secret.ts';
+import { renderDomains, renderRouteChange } from './render.ts';
+
+interface ChangeOptions extends CommonOptions, FollowOptions, Pick<ChangeDomainsRequest, 'redirect' | 'agreeToTerms'> {
+  readonly restart: boolean;
+  /** Only `password set` has it. */
+  readonly user?: string;
+}
+
+const commonOf = ({ restart, reason }: ChangeOptions) => ({
+  deploys: restart,
+  ...(reason !== undefined && { reason }),
+});
+
+export const listDomains = (environment: Environment, target: string, options: CommonOptions): Promise<number> =>
+  inFleet(environment, options, (context) =>
+    show(context, context.client.domains(target), (list) => renderDomains(list, context.style)),
+  );
+
+export const changeDomains = (
+  environment: Environment,
+  target: string,
+  names: ChangeDomainsRequest,
+  options: ChangeOptions,
+): Promise<number> =>
+  inFleet(environment, options, async (context) => {
+    const send = (agreeToTerms = false) =>
+      context.client.changeDomains(target, {
+        ...names,
+        ...commonOf(options),
+        redirect: options.redirect,
+        agreeToTerms,
+      });
+    let saved = await send(options.agreeToTerms);
+    if (!saved.ok && saved.refusal.remedy.includes('--agree-to-terms') && !context.json) {
+      if (await agrees(environment, `${saved.refusal.reason} Do you agree?`)) saved = await send(true);
+    }
+    return follow(context, saved, options);
+  });
+
+export const changePassword = (environment: Environment, target: string, options: ChangeOptions): Promise<number> =>
+  inFleet(environment, options, async (context) => {
+    const [{ client, json }, { user }] = [context, options];
+    let login = null;
+    if (user !== undefined) {
+      // Check first, so that the user does not type a password for an unreachable daemon or a misspelled service.
+      const known = await client.certificates(target);
+      if (!known.ok) return refuse(environment, json, known.refusal);
+      const typed = await valueOf(environment, 'the password', {});
+      if (!typed.ok) return refuse(environment, json, { ...plain(typed.refusal), remedy: 'Type it, or pipe it in.' });
+      login = { user, password: typed.value.toString() };
+    }
+    return follow(context, await client.setPassword(target, { login, ...commonOf(options) }), options);
+  });
+
+/** Prints the change, follows its deployment, and waits for the certificates if it adds a name. */
+async function follow(context: Context, saved: Answer<RouteChange>, options: FollowOptions): Promise<number> {
+  const { environment, style, json } = context;
+  const shown = await show(context, Promise.resolve(saved), (change) => renderRouteChange(change, style));
+  if (!saved.ok || saved.value.deployment === null) return shown;
+  const [{ target, dns }, { transaction, ...up }] = [saved.value, saved.value.deployment];
+  const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
+  const taken = { request: { kind: 'up', target, ...up }, target, transaction } as const;
+  const exit = exitOfOutcome(await followTransaction(context, taken, options));
+  if (exit !== EXIT.done && exit !== EXIT.going) {
+    printLines(environment.err, [`The change is saved, but not live. The next up of ${target} tries it again.`]);
+  }
+  if (exit !== EXIT.done) return exit;
+  const certified = dns.length === 0 ? exit : await awaitCertificates(context, target, untilMs);
+  if (!json) await printUrls(context, [target]);
+  return certified;
+}

@@ -1,0 +1,106 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { ChangeDomainsRequest } from '@idunn/client';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import {
+  type Binding,
+  type BindingDocument,
+  isClusterBinding,
+  type ListenAddress,
+  parseBinding,
+  withSetting,
+} from '@idunn/release';
+import { domainOf, twinOf } from './name.ts';
+
+/** Each name of a service, with the name that it redirects to, or `null`. */
+export type DomainMap = ReadonlyMap<string, string | null>;
+
+export const domainsIn = ({ route }: Binding): DomainMap =>
+  new Map(route?.names.map((name) => [name, route.name_redirects?.[name] ?? null]));
+
+/** The names after a request, and those that it adds. A redirect is removed with the name that it leads to. */
+export function requestedDomains(
+  binding: Binding,
+  live: readonly string[],
+  { add = [], remove = [], redirect = false }: ChangeDomainsRequest,
+): Outcome<{ readonly domains: DomainMap; readonly added: readonly string[] }> {
+  const domains = new Map(domainsIn(binding));
+  const known = [...new Set([...domains.keys(), ...live])];
+  for (const typed of remove) {
+    // A binding may have a name that `add` refuses, such as a wildcard.
+    const name = known.includes(typed) ? ok(typed) : domainOf(typed);
+    if (!name.ok) return name;
+    if (!known.includes(name.value)) {
+      const remedy = known.length === 0 ? 'It has none, so nothing is left to do.' : `Name one of ${known.join(', ')}.`;
+      return refused(refusal('request-invalid', `${name.value} is not a domain of ${binding.target}.`, { remedy }));
+    }
+    for (const pair of domains) if (pair.includes(name.value)) domains.delete(pair[0]);
+  }
+  const added = new Set<string>();
+  for (const typed of add) {
+    const name = domainOf(typed);
+    if (!name.ok) return name;
+    if (added.has(name.value)) continue;
+    for (const one of redirect ? [name.value, twinOf(name.value)] : [name.value]) {
+      domains.set(one, one === name.value ? null : name.value);
+      added.add(one);
+    }
+  }
+  // The first name is the service's address for its status, its health check and its links, so it must not redirect.
+  const sorted = [...domains].toSorted(([, one], [, other]) => Number(one !== null) - Number(other !== null));
+  return ok({ domains: new Map(sorted), added: [...added] });
+}
+
+/** The service that would lose requests for the name. Services may share a name under different path prefixes. */
+export const holderOf = (name: string, { route }: Binding, others: readonly Binding[]): string | undefined =>
+  others.find(
+    ({ route: theirs }) =>
+      theirs?.names.includes(name) === true &&
+      (theirs.prefixes ?? ['']).some((prefix) => (route?.prefixes ?? ['']).includes(prefix)),
+  )?.target;
+
+/** Services share a port only if they spell its address alike, so a first domain joins the others of its machine. */
+function publicAddresses({ node }: Binding, others: readonly Binding[]): Record<string, ListenAddress | undefined> {
+  const routes = others.flatMap((other) => (other.node === node && other.route?.tls ? [other.route] : []));
+  const shared = routes.find(({ listen }) => listen.port === 443) ?? routes.find(({ tls }) => tls?.acme);
+  if (shared !== undefined) return { listen: shared.listen, redirect: shared.redirect };
+  return { listen: { host: '0.0.0.0', port: 443 }, redirect: { host: '0.0.0.0', port: 80 } };
+}
+
+export function tomlOf(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(tomlOf).join(', ')}]`;
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  const pairs = Object.entries(value).map(([key, one]) => `${/^\w+$/.test(key) ? key : tomlOf(key)} = ${tomlOf(one)}`);
+  return `{ ${pairs.join(', ')} }`;
+}
+
+/**
+ * The text of a binding with these names. A first name moves the route to HTTPS. Without names a route would answer
+ * for every name, so it moves to `localPort` on loopback. In a cluster, only names make a Service public.
+ */
+export function withDomains(
+  { binding, document }: BindingDocument,
+  domains: DomainMap,
+  others: readonly Binding[],
+  localPort: number,
+): string {
+  const { route } = binding;
+  const before = domainsIn(binding);
+  if (isDeepStrictEqual(before, domains)) return document.text;
+  const redirects = [...domains].filter(([, to]) => to !== null);
+  const [isFirst, isLast] = [before.size === 0 && route?.tls === undefined, domains.size === 0];
+  const local = { listen: { host: '127.0.0.1', port: localPort }, firewall: undefined };
+  const settings = {
+    ...(!isClusterBinding(binding) && (isFirst ? publicAddresses(binding, others) : isLast && local)),
+    names: isLast ? undefined : [...domains.keys()],
+    name_redirects: redirects.length === 0 ? undefined : Object.fromEntries(redirects),
+    ...(isLast && { redirect: undefined, tls: undefined }),
+  };
+  const text = Object.entries(settings).reduce(
+    (sum, [key, value]) => withSetting(sum, 'route', key, value === undefined ? null : tomlOf(value)),
+    document.text,
+  );
+  if (!isFirst) return text;
+  // `idunn init` reads this spelling, but an inline `route` cannot have it.
+  const asTable = `${text.trimEnd()}\n\n[route.tls]\nacme = true\n`;
+  return parseBinding(asTable, document.file).ok ? asTable : withSetting(text, 'route', 'tls', '{ acme = true }');
+}

@@ -1,0 +1,64 @@
+import { urlOf } from '@idunn/authority';
+import { type BindingDocument, compileRoute, isClusterBinding, withSetting } from '@idunn/release';
+import { settingOf } from '../variables/settings.ts';
+import { tomlOf } from './edit.ts';
+
+const HOST_LIST = /(?:ALLOWED|TRUSTED)_(?:HOSTS?|DOMAINS)$/;
+const ORIGIN_LIST = /CSRF_TRUSTED_ORIGINS$/;
+const OWN_URL = /(?:^|_)(?:URL|SITE_ROOT|ORIGIN)$/;
+/** Not every `*_DOMAIN`: one for mail or for federation must stay when the site moves. */
+const OWN_HOST = /^(?:(?:DEFAULT_)?DOMAIN|PHX_HOST)$/;
+
+export function addressOf(bound: BindingDocument, name?: string): string {
+  const route = compileRoute(bound, undefined);
+  return route === null ? '' : urlOf({ ...route, ...(name && { names: [name] }) }, isClusterBinding(bound.binding));
+}
+
+const namesOf = ({ binding }: BindingDocument): readonly string[] => binding.route?.names ?? [];
+const originsOf = (bound: BindingDocument): readonly string[] =>
+  namesOf(bound).map((name) => addressOf(bound, name).split('/', 3).join('/'));
+
+function changedList(value: string, before: readonly string[], after: readonly string[]): string {
+  if (/["'[]/.test(value.replace('[::1]', '')) || value === '*') return value;
+  const kept = value.split(/[\s,]+/).filter((one) => one !== '' && (after.includes(one) || !before.includes(one)));
+  return [...new Set([...kept, ...after])].join(/, ?| /.exec(value)?.[0] ?? ',');
+}
+
+function followed(name: string, value: string, before: BindingDocument, after: BindingDocument): string {
+  const [old, names] = [namesOf(before), namesOf(after)];
+  if (HOST_LIST.test(name)) {
+    // `init` writes a bare "*" for want of a domain. An image's own health check may need its "*".
+    const isStandIn = before.binding.environment[name] === '*' && before.binding.source.image === undefined;
+    return changedList(isStandIn && old.length === 0 ? '' : value, old, names) || 'localhost';
+  }
+  if (ORIGIN_LIST.test(name)) return changedList(value, originsOf(before), originsOf(after)) || 'http://localhost';
+  if (OWN_HOST.test(name) && value === (old[0] ?? 'localhost')) return names[0] ?? 'localhost';
+  const isOwn = value.replace(/\/$/, '').replace('//localhost:', '//127.0.0.1:') === addressOf(before);
+  return OWN_URL.test(name) && isOwn ? addressOf(after) + (value.endsWith('/') ? '/' : '') : value;
+}
+
+/** Updates the variables that hold the service's own names, and reports those that a person must look at. */
+export function withHostVariables(before: BindingDocument, after: BindingDocument): { text: string; notes: string[] } {
+  let { text } = after.document;
+  const notes: string[] = [];
+  if (text === before.document.text) return { text, notes };
+  const removed = namesOf(before).filter((name) => !namesOf(after).includes(name));
+  for (const [name, bound] of Object.entries(before.binding.environment)) {
+    const { kind, value = '' } = settingOf(bound) ?? {};
+    const next = kind === 'text' ? followed(name, value, before, after) : value;
+    const words = value.split(/[^\w.*-]+/);
+    const lacksName = HOST_LIST.test(name) && value !== '*' && namesOf(after).some((one) => !words.includes(one));
+    if (next !== value) {
+      text = withSetting(
+        text,
+        'environment',
+        name,
+        tomlOf(typeof bound === 'string' ? next : { ...bound, text: next }),
+      );
+      notes.push(`${name} is now ${next}`);
+    } else if (lacksName || removed.some((one) => words.includes(one))) {
+      notes.push(`Check the variable ${name}: it may depend on the domain, and Idunn did not change it.`);
+    }
+  }
+  return { text, notes };
+}
