@@ -4,7 +4,7 @@
 import { homedir } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { draftFacts } from '@idunn/host';
-import { type Outcome, ok, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
+import { systemClock, systemTimers } from '@idunn/kernel';
 import {
   checkDraft,
   type DirectoryOwner,
@@ -12,18 +12,13 @@ import {
   dockerConfigOf,
   type Fleet,
   faultsOf,
-  IMAGE_FORM,
-  type ImageFacts,
-  imageFactsOf,
   parseFleet,
-  parseImageName,
-  type RegistrySettings,
   readFleet,
   resolveDirectories,
 } from '@idunn/release';
 import { z } from 'zod';
 import { MACHINE } from './machine.ts';
-import { openImages } from './registry/images.ts';
+import { readImage } from './registry/images.ts';
 
 const draft = z.strictObject({ file: z.string(), text: z.string() });
 const request = z.looseObject({
@@ -42,23 +37,15 @@ const ANY_AUTHORITY = { directory: '', contact: null, caFile: null };
 async function check(): Promise<object> {
   const { fleet, ...asked } = request.parse(JSON.parse(await text(process.stdin)));
   const around = fleet.text === null ? await written(fleet.directory) : drafted(fleet.directory, fleet.text);
-  if ('image' in asked) return readImage(lookUp.parse(asked).image, ('id' in around && around.registry) || {});
+  if ('image' in asked) {
+    const settings = ('id' in around && around.registry) || {};
+    const access = { settings, dockerConfig: dockerConfigOf(account), signal: new AbortController().signal };
+    return readImage(lookUp.parse(asked).image, access, systemTimers);
+  }
   if (!('id' in around)) return around;
   const host = draftFacts(account.environment, systemClock());
   const checked = await checkDraft({ acme: ANY_AUTHORITY, ...around }, MACHINE, drafts.parse(asked), host);
   return { ...checked, lacksAuthority: around.acme === undefined };
-}
-
-async function readImage(image: string, settings: RegistrySettings): Promise<Outcome<ImageFacts>> {
-  const name = parseImageName(image);
-  if (name === null)
-    return refused(refusal('image-unusable', `${image} is no name of an image.`, { remedy: `Name ${IMAGE_FORM}.` }));
-  const { repository, tag, digest } = name;
-  const access = { repository, settings, dockerConfig: dockerConfigOf(account), signal: new AbortController().signal };
-  const images = await openImages(access, systemTimers);
-  const found = digest === null ? await images.digestOf(tag ?? '') : ok(digest);
-  const config = found.ok ? await images.configOf(found.value) : found;
-  return config.ok ? ok(imageFactsOf(config.value)) : config;
 }
 
 async function written(directory: string): Promise<Fleet | DraftAnswer> {

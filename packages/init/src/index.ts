@@ -2,8 +2,8 @@
 export { uniqueUser, useradd } from './accounts.ts';
 export { closedDirectory } from './closed.ts';
 export { type ComposeRequest } from './compose/files.ts';
-export { speaksHttp } from './compose/roles.ts';
 export { proposeWithParts } from './compose/translate.ts';
+export { newDeployKey } from './deploy-key.ts';
 export { readEngine } from './dockerfile/read-engine.ts';
 export { type Facts } from './facts.ts';
 export { give, unreached } from './given.ts';
@@ -11,6 +11,7 @@ export { purposeOf, type ReadVariable, readVariables } from './guess/environment
 export { forks } from './guess/health.ts';
 export { isInterpreter } from './guess/interpreted.ts';
 export { NO_START } from './guess/start.ts';
+export { type ImageSummary, imageServiceOf, nameOfImage } from './image-service.ts';
 export { storesIn, withKeptStores } from './kept-stores.ts';
 export type { ProposedLaunch, ProposedWiring } from './model.ts';
 export {
@@ -31,7 +32,9 @@ export { propose, proposeAny } from './propose.ts';
 export { freePort, isFreePort, readMachine, stateRootOf } from './read-machine.ts';
 export { readSources } from './read-sources.ts';
 export { type AdditionOrder, addition, chooseServer } from './servers/addition.ts';
+export { isUnusedServer, whyNotInstalled } from './servers/read-machine.ts';
 export { type ServersToAdd, serversToAdd } from './servers/to-add.ts';
+export { declaredServers } from './servers/variables.ts';
 export { firstPortOf, serverBinding } from './servers/write.ts';
 export type { TrialFinding } from './trial/model.ts';
 export { patchedBinding, patchedRecipe, withoutAsked, withoutGuessMarks } from './trial/patch.ts';

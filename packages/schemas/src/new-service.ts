@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { name, reasonShape } from './command.ts';
+import { name, operationId, reasonShape } from './command.ts';
 import { fault, refusal } from './common.ts';
+import { literalVariable } from './variables.ts';
 
 const line = z
   .string()
@@ -11,10 +12,33 @@ const below = line.refine(
   'a relative path without ".." and without a last slash',
 );
 
-/** A repository, and the user's overrides for the guesses. No field contains raw configuration text. */
+const inContainer = line.regex(
+  /^(?:\/[^/:]+)+$/,
+  'a path in the container, such as /data. Only the operator mounts a directory of the machine: ' +
+    'run idunn init --image IMAGE, and add [[workload.mount]] to the file that it writes',
+);
+const wantedServer = z.strictObject({
+  kind: z.enum(['postgres', 'mysql', 'mariadb', 'redis', 'valkey']),
+  /** The variables that lead to it, in place of the usual one. An ending such as _HOST says to what. */
+  variables: z.array(literalVariable.shape.name).max(16),
+});
+
+/** A repository or an image, and the user's overrides for the guesses. No field contains raw configuration text. */
 export const serviceWishes = z.strictObject({
-  /** An absolute path on the daemon's machine, or an https address. */
+  /** An absolute path on the daemon's machine, or an https or ssh address. With `image`, the image's name. */
   origin: line,
+  image: z.exactOptional(
+    z.strictObject({
+      containerPort: z.exactOptional(z.int().min(1).max(65_535)),
+      volume: z.exactOptional(z.array(inContainer).max(32)),
+    }),
+  ),
+  /** For an https repository or a registry. The token is stored as a secret, and is in no answer. */
+  login: z.exactOptional(z.strictObject({ user: z.exactOptional(line), token: z.string().min(1).max(8_192) })),
+  /** The key of an ssh server, from the `detail` of the refusal that showed it beside the `deployKey`. */
+  hostKey: z.exactOptional(line.regex(/^[\w-]+ [\w+/=]+$/, 'a public key such as ssh-ed25519 AAAA…')),
+  /** Unlike `settings`, these are literal, and reach the program even if its recipe does not ask for them. */
+  variables: z.exactOptional(z.array(literalVariable).max(256)),
   branch: z.exactOptional(line.regex(/^\w[\w./+@-]*$/, 'the name of a branch, such as main')),
   /** The program's directory in the repository. */
   directory: z.exactOptional(below),
@@ -46,8 +70,45 @@ export const serviceDraft = z.object({
   guesses: z.array(z.object({ what: z.string(), because: z.string() })),
   doubts: z.array(z.object({ what: z.string(), remedy: z.string() })),
   grants: z.array(z.object({ what: z.string(), value: z.string() })),
+  /** The variables that the service needs, and that have no value yet. */
+  asked: z.exactOptional(z.array(z.object({ name: z.string(), why: z.string(), isSecret: z.boolean() }))),
+  /** The servers to add before its first deployment. */
+  servers: z.exactOptional(z.array(wantedServer)),
   /** The service cannot be added while there are faults or obstacles. */
   faults: z.array(fault),
   obstacles: z.array(refusal),
 });
 export type ServiceDraft = z.infer<typeof serviceDraft>;
+
+export const addServerRequest = wantedServer.extend({
+  ...reasonShape,
+  version: z.exactOptional(z.string().regex(/^\d{1,4}(?:\.\d{1,4}){0,2}$/, 'a version such as 17 or 8.4')),
+});
+export type AddServerRequest = z.infer<typeof addServerRequest>;
+
+export const startEmptyRequest = z.strictObject({ ...reasonShape, operationId });
+
+export const serverAdded = z.object({
+  schema: z.literal('idunn.server-added/v1'),
+  server: z.string(),
+  variables: z.array(z.string()),
+  notes: z.array(z.string()),
+  /** What the repository must have before the app can be deployed again. */
+  recipe: file.nullable(),
+});
+export type ServerAdded = z.infer<typeof serverAdded>;
+
+export const serverList = z.object({
+  schema: z.literal('idunn.servers/v1'),
+  servers: z.array(
+    z.object({
+      target: z.string(),
+      /** `pending`: the app gets it with its next deployment. `empty`: that must be the one of `startEmpty`. */
+      state: z.enum(['adding', 'unlinked', 'pending', 'empty', 'deployed']),
+      variables: z.array(z.string()),
+      /** Why adding it failed, if this daemon tried. */
+      refusal: z.exactOptional(refusal),
+    }),
+  ),
+});
+export type ServerList = z.infer<typeof serverList>;

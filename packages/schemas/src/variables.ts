@@ -11,6 +11,8 @@ const value = z
   .max(32_768, 'a value has at most 32,768 characters')
   .refine((text) => text.isWellFormed() && !text.includes('\0'), 'a value is Unicode text without a NUL character');
 
+export const literalVariable = z.strictObject({ name, value, secret: z.boolean() });
+
 export const changeVariablesRequest = z.strictObject({
   ...reasonShape,
   /** A `value` of `null` removes the variable. */

@@ -19,7 +19,7 @@ export const VIEWS = {
   ladder: ['/ladder', 'production'],
   machines: ['/machines', 'local'],
   activity: ['/activity', 'Stocktaking until noon'],
-  'new-service': ['/new', 'In place of a guess'],
+  'new-service': ['/new', 'More options'],
 } as const;
 
 /** Runs `idunn open`, which relays the page until the scope ends. Answers its link. */

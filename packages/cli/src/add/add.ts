@@ -1,10 +1,19 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { type AdditionOrder, addition, chooseServer, firstPortOf, freePort, RECIPE, serverBinding } from '@idunn/init';
+import {
+  type AdditionOrder,
+  addition,
+  chooseServer,
+  firstPortOf,
+  freePort,
+  isUnusedServer,
+  RECIPE,
+  serverBinding,
+  whyNotInstalled,
+} from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
 import { shellQuoted } from '@idunn/install/shell';
-import { exists, makeOwnDirectory, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
+import { makeOwnDirectory, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
 import { messageOf, type NamedServer, SERVERS } from '@idunn/kernel';
 import { boundTargets } from '../bound.ts';
 import { type Context, openContext, refuse } from '../context.ts';
@@ -51,7 +60,7 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const chosen = chooseServer(order);
   if (!chosen.ok) return chosen;
   const { target, text, moved, unused } = chosen.value;
-  const obstacle = (moved && (await whyNotMoved(client, targets, moved))) ?? (await whyNotInstalled(named));
+  const obstacle = (moved && (await whyNotMoved(client, targets, moved))) ?? whyNotInstalled(named);
   if (obstacle) return obstacle;
   const place = (name: string) => placeInFleet(environment, { fleet: located.directory, port: 0 }, name);
   const [own, theirs] = [await place(target), await place(app)];
@@ -155,21 +164,7 @@ async function readOrder(context: Context, app: string, named: NamedServer, opti
     replace: options.replace === true,
     running: targets.flatMap((one) => (one.admitted ? one.target : [])),
     port: options.port,
-    // A removed server has no record, and still has its files.
-    isUnused: (server, root) =>
-      !targets.some(({ target, admitted, down }) => target === server && (admitted ?? down?.revision)) &&
-      !existsSync(join(root, 'server/data')),
+    isUnused: isUnusedServer(targets),
   };
   return answered({ order, tree, targets });
-}
-
-async function whyNotInstalled({ kind, version }: NamedServer): Promise<Answer<never> | null> {
-  const { title, packaged } = SERVERS[kind];
-  if (packaged === null) return null;
-  const ways = [
-    ...(version ? ['Leave the version out.'] : []),
-    ...((await exists(packaged.path)) ? [] : [packaged.remedy]),
-  ];
-  const reason = `${title} comes from the machine’s package, in its version, as ${packaged.path}`;
-  return ways.length === 0 ? null : declined('host-program-missing', reason, ways.join(' '));
 }

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import type { Answer, Fault } from '@idunn/client';
+import type { ImageSummary } from '@idunn/init';
 
 export interface CheckRequest {
   readonly fleet: { readonly directory: string; readonly text: string | null };
@@ -18,13 +19,6 @@ export interface CheckAnswer {
 
 /** Checks files with the daemon's own parsers, in a separate process, so that the CLI never imports them. */
 export const checkFiles = (request: CheckRequest): Promise<CheckAnswer> => ask(request);
-
-export interface ImageSummary {
-  readonly ports: readonly number[];
-  /** The one to serve, if anything tells. */
-  readonly port: number | null;
-  readonly volumes: readonly string[];
-}
 
 /** Reads an image in its registry, with the fleet's settings and this user's logins. */
 export const lookUpImage = ({

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { hasImage, type ImageService, imageBindingText, registrySecretOf, speaksHttp, withImage } from '@idunn/init';
+import { hasImage, imageBindingText, imageServiceOf, nameOfImage, registrySecretOf, withImage } from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
 import { makeOwnDirectory, replaceFile, writeOnce } from '@idunn/install/system';
 import { refuse } from '../context.ts';
-import { type ImageSummary, lookUpImage } from '../edge/check-files.ts';
+import { lookUpImage } from '../edge/check-files.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { isTargetName } from '../program/arguments.ts';
@@ -63,7 +63,7 @@ async function bindImage(
   args: readonly string[],
   options: ImageOptions,
 ): Promise<Answer<ImageReport>> {
-  const { image, target = /([^/:@]*)(?::[^/@]*)?(?:@.*)?$/.exec(image)?.[1] ?? '', domain = [], print } = options;
+  const { image, target = nameOfImage(image), domain = [], print } = options;
   if (!isTargetName(target)) return declined('init-unrecognised', `${image} gives no name`, 'Name it with --target.');
   const placed = await placeInFleet(environment, domain.length === 0 ? options : { port: 443, ...options }, target);
   if (!placed.ok) return placed;
@@ -80,7 +80,7 @@ async function bindImage(
   const facts = hasLogin ? answered(null) : await lookUpImage({ fleet, image });
   if (!facts.ok) return facts;
   const isRouted = domain.length > 0 || options.port !== undefined;
-  const service = { ...serviceOf(facts.value, options, isRouted), target, args };
+  const service = { ...imageServiceOf(facts.value, options, isRouted), target, args };
   const site = await setUpFleet(environment, options);
   const createsUsers = site === null ? environment.root : site.unit.manager === 'system';
   const users = createsUsers && before === null ? await chooseUsers(fleet.directory, target, false) : [];
@@ -111,22 +111,4 @@ async function bindImage(
   }
   const created = createsUsers ? await createUsers(environment, fleet.directory, target) : answered(null);
   return created.ok ? answered({ target, written: true, files, doubts }) : created;
-}
-
-/** `facts` is `null` for an image that could not be read yet, which is taken for a web app with data. */
-function serviceOf(facts: ImageSummary | null, options: ImageOptions, isRouted: boolean): Omit<ImageService, 'target'> {
-  const { image, containerPort: port, volume: volumes = [], health, registryUser } = options;
-  const isWeb = options.domain !== undefined || health !== undefined;
-  const isTcp = options.tcp === true || (!isWeb && !speaksHttp(port ?? facts?.port ?? undefined));
-  const isBackground = facts?.ports.length === 0 && port === undefined && !isRouted && !isWeb;
-  return {
-    image,
-    protocol: isTcp ? 'tcp' : isBackground ? null : 'http',
-    port,
-    volumes,
-    isStateless: facts?.volumes.length === 0 && volumes.length === 0,
-    health: health === undefined ? undefined : { kind: 'http', path: health },
-    variables: [],
-    registryUser,
-  };
 }

@@ -9,7 +9,6 @@ import type { HiddenPrompt } from '../edge/secret-input.ts';
 import { run } from '../follow/submit.ts';
 import { plain } from '../keys/authorize.ts';
 import { plural } from '../render/format.ts';
-import { newDeployKey } from './deploy-key.ts';
 import { nextSteps, renderChanges, renderDeployKey, renderSecrets } from './render.ts';
 
 const GENERATED_BYTES = 32;
@@ -93,7 +92,7 @@ export const generateDeployKey = (
       if (options.replace !== true && known.value.secrets.some((one) => one.name === name && one.version !== null)) {
         return { ok: false, refusal: plain(refusal('secret-exists', `${target} has a stored secret ${name}.`)) };
       }
-      const { privateKey, publicKey } = newDeployKey(`idunn-${target}`);
+      const { privateKey, publicKey } = (await import('@idunn/init')).newDeployKey(`idunn-${target}`);
       const secrets = [{ name, value: Buffer.from(privateKey).toString('base64') }];
       const stored = await context.client.setSecrets(target, { secrets, existing: false, ...why(options) });
       if (!stored.ok) return stored;

@@ -188,7 +188,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   artifactsRoute(server, parts, knows);
   packagesRoute(server, parts, knows);
   jobsRoutes(server, parts, knows);
-  newServiceRoutes(server, parts);
+  newServiceRoutes(server, parts, knowsAtHome);
   const knowsProcess =
     (command: string): typeof knows =>
     async (target) =>

@@ -13,8 +13,8 @@ const USERADD = { timeout: 30_000, env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' 
 
 /** Writes the binding that the operator previewed. It is written last, so that everything it names exists. */
 export async function addService(
-  { store, machine, fleet }: DaemonContext,
-  { draft, users, replaces, directories: [state, ...inside] }: Drafted,
+  context: DaemonContext,
+  { draft, secrets, ...needs }: Drafted,
   seen: string,
   by: Requester,
 ): Promise<Outcome<Drafted['draft']>> {
@@ -23,11 +23,43 @@ export async function addService(
   if (seen !== digest) return refused(refusal('service-draft-changed', `The draft of ${target} is another one now.`));
   if (faults[0] !== undefined)
     return refused(refusal('init-not-written', faults[0].message, { remedy: 'Fix the faults of the draft.' }));
-  const record = async (kind: string): Promise<void> => {
-    const entry = askedEntry(by, { kind, subject: target, atMs: machine.clock.wallMs(), body: { commit, digest } });
-    const result = await store.commit({ mutations: [], history: [entry] });
-    if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `${kind}: ${result.kind}`);
-  };
+  const values = Object.entries(secrets).map(([name, value]) => ({ name, bytes: Buffer.from(value) }));
+  const stored = values.length === 0 ? null : await context.secrets.set(target, values, by);
+  if (stored?.ok === false) return stored;
+  const granted = await grantBinding(context, { ...needs, target, binding }, { commit, digest }, by);
+  return granted.ok ? ok(draft) : granted;
+}
+
+type EntryBody = Readonly<Record<string, string>>;
+
+export async function recordGrant(
+  { store, machine }: DaemonContext,
+  by: Requester,
+  what: { kind: string; subject: string; body: EntryBody },
+): Promise<void> {
+  const result = await store.commit({
+    mutations: [],
+    history: [askedEntry(by, { ...what, atMs: machine.clock.wallMs() })],
+  });
+  if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `${what.kind}: ${result.kind}`);
+}
+
+export async function makeStateDirectories([state, ...inside]: readonly string[]): Promise<void> {
+  if (state === undefined) return;
+  await mkdir(dirname(state), { recursive: true, mode: 0o711 });
+  for (const one of [state, ...inside]) await mkdir(one, { recursive: true, mode: 0o700 });
+}
+
+type NewBinding = Omit<Drafted, 'draft' | 'secrets'> & Pick<Drafted['draft'], 'target' | 'binding'>;
+
+/** Creates a binding with its users and directories. */
+export async function grantBinding(
+  context: DaemonContext,
+  { target, binding, users, replaces, directories }: NewBinding,
+  body: EntryBody,
+  by: Requester,
+): Promise<Outcome<unknown>> {
+  const record = (kind: string): Promise<void> => recordGrant(context, by, { kind, subject: target, body });
   // Write the history first, so that no grant exists without an entry (I6).
   await record('binding.granted');
   try {
@@ -35,10 +67,7 @@ export async function addService(
       const [program, ...words] = useradd(name, at === 0 ? null : (users[0] ?? null));
       if ((await accountOf(name)).kind !== 'seen') await promisify(execFile)(program, words, USERADD);
     }
-    if (state !== undefined) {
-      await mkdir(dirname(state), { recursive: true, mode: 0o711 });
-      for (const one of [state, ...inside]) await mkdir(one, { recursive: true, mode: 0o700 });
-    }
+    await makeStateDirectories(directories);
     await mkdir(dirname(binding.path), { recursive: true, mode: 0o755 });
     const file = replaces ? join(dirname(binding.path), `.${target}.adding`) : binding.path;
     if (replaces) await rm(file, { force: true });
@@ -49,6 +78,5 @@ export async function addService(
     const remedy = 'Fix that on the daemon’s machine and add it again, or use idunn init there.';
     return refused(refusal('init-not-written', error instanceof Error ? error.message : String(error), { remedy }));
   }
-  await fleet.read();
-  return ok(draft);
+  return ok(await context.fleet.read());
 }

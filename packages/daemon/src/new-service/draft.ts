@@ -10,7 +10,10 @@ import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@
 import { type DraftAnswer, parseBinding, parseOrigin } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
+import { accessOf, inForm } from './access.ts';
 import type { Examination, Examined } from './examine.ts';
+import { draftImage } from './image.ts';
+import { secretsAmong } from './variables.ts';
 
 const IS_SOURCE = import.meta.url.endsWith('.ts');
 const EXAMINER = new URL(IS_SOURCE ? './examiner.ts' : './examiner.js', import.meta.url);
@@ -18,13 +21,6 @@ const CHECKER = new URL(IS_SOURCE ? '../check-files.ts' : '../check-files.js', i
 const ANSWER_MS = 60_000;
 const ANSWER_LIMIT_BYTES = 8 * 1_048_576;
 const RECIPE_LIMIT_BYTES = 262_144;
-/** These replace remedies that mention a binding, which does not exist yet. */
-const REMEDIES: Readonly<Record<string, string>> = {
-  'source-unreachable':
-    'Check the address. A path names the top of a Git repository: git init and git commit make one.',
-  'source-ref-missing': 'Commit the program on a branch, and name that in “Branch”.',
-  'source-access-denied': 'Check the address. Clone a private repository on the daemon’s machine, and give that path.',
-};
 
 export interface DraftDeps {
   readonly context: DaemonContext;
@@ -35,32 +31,70 @@ export interface DraftDeps {
   readonly unproven: (target: string) => Promise<string | null>;
 }
 
-export interface Drafted extends Pick<Examined, 'users' | 'directories'> {
+export interface ReadSource
+  extends Omit<Examined, 'checked'>,
+    DeepReadonly<Pick<ServiceDraft, 'ref' | 'commit' | 'faults'>> {
+  /** The values to store, by name. They are no part of the draft (F30). */
+  readonly secrets: Readonly<Record<string, string>>;
+  /** An earlier binding with this text was for the same source. */
+  readonly sourceLine: string;
+}
+
+export interface Drafted extends Pick<ReadSource, 'users' | 'directories' | 'secrets'> {
   readonly draft: DeepReadonly<ServiceDraft>;
   readonly replaces: boolean;
 }
 
-/** Reads the commit as the fleet's Git user, and drafts its files. It changes nothing but an object cache. */
+/** Drafts the files of a new service. It changes nothing but an object cache. */
 export async function draftService(
   deps: DraftDeps,
   wishes: ServiceWishes,
   signal: AbortSignal,
 ): Promise<Outcome<Drafted>> {
-  const { context, drivers } = deps;
+  const { context } = deps;
+  await context.fleet.read();
+  const bindings = join(context.fleet.directory, 'bindings');
+  const port = wishes.port ?? (await freePort(bindings));
+  const read = await (wishes.image
+    ? draftImage(context, wishes, port, signal)
+    : draftCommit(deps, wishes, port, signal));
+  if (!read.ok) return read;
+  const { binding: text, missing: _missing, users, directories, secrets, sourceLine, ...shown } = read.value;
+  const path = join(bindings, `${shown.target}.toml`);
+  const replaced = await failedGuess(deps, shown.target, path, sourceLine);
+  const replaces = replaced !== null;
+  const obstacles = await obstaclesOf(deps, read.value, { file: path, port, replaced });
+  const doubts = replaces ? [replacing(shown.target), ...shown.doubts] : shown.doubts;
+  const about = { schema: 'idunn.service-draft/v1', binding: { path, text }, digest: digestBytes(text) } as const;
+  const draft = { ...about, ...shown, doubts, obstacles };
+  return ok({ draft, users, directories, replaces, secrets: { ...secretsAmong(wishes.variables), ...secrets } });
+}
+
+/** Reads the commit as the fleet's Git user. */
+async function draftCommit(
+  { context, drivers }: DraftDeps,
+  wishes: ServiceWishes,
+  port: number,
+  signal: AbortSignal,
+): Promise<Outcome<ReadSource>> {
   const { directory: fleet } = context.fleet;
   const { root, home } = context.machine.account;
   // Do not expand ~ for a root daemon, because the operator hardly means root's home.
   const typed = !root && wishes.origin.startsWith('~/') ? join(home, wishes.origin.slice(2)) : wishes.origin;
   const transport = parseOrigin(typed.startsWith('/') ? resolve(typed) : typed)?.transport;
   if (transport === undefined) {
-    const remedy = 'Give a path that begins with a slash, or an https address without a password.';
+    const remedy = 'Give an https address without a password, an SSH address, or a path that begins with a slash.';
     return refused(refusal('request-invalid', 'Idunn cannot read a repository by this name.', { remedy }));
   }
   const origin = transport === 'file' ? resolve(typed) : typed;
-  await context.fleet.read();
+  const { login, lines: access, secrets, deployKey } = accessOf(wishes, transport);
   const ref = wishes.branch === undefined ? null : `refs/heads/${wishes.branch}`;
-  const read = await drivers.source.look({ origin, ref }, (view) => readCommit(view, wishes.directory ?? ''), signal);
-  if (!read.ok) return refused({ ...read.refusal, remedy: REMEDIES[read.refusal.code] ?? read.refusal.remedy });
+  const read = await drivers.source.look(
+    { origin, ref, login },
+    (view) => readCommit(view, wishes.directory ?? ''),
+    signal,
+  );
+  if (!read.ok) return refused(inForm(read.refusal, deployKey));
   const { committed, ...found } = read.value;
   if (found.tracked.length === 0) {
     const reason = `${found.ref} has no file in ${wishes.directory ?? 'its tree'}.`;
@@ -72,31 +106,30 @@ export async function draftService(
   const engine = await readEngine(found, fleet, (name) => context.machine.account.environment[name]);
   const controlGroups = drivers.hosts.local.hasControlGroups;
   const facts = { ...found, ...machine, ...engine, repository: origin, remote: null, untracked: [], controlGroups };
-  const port = wishes.port ?? (await freePort(join(fleet, 'bindings')));
-  const asked: Examination = { wishes, facts, committed, fleet, port, user: context.machine.user };
+  const asked: Examination = { wishes, facts, committed, fleet, port, access, user: context.machine.user };
   const examined = await ask<Outcome<Examined>>(EXAMINER, asked, signal);
   if (!examined.ok) return examined;
-  const { binding: text, checked, missing, users, directories, ...shown } = examined.value;
-  const path = join(fleet, 'bindings', `${shown.target}.toml`);
-  const replaced = await failedGuess(deps, shown.target, path, origin);
-  const replaces = replaced !== null;
-  const obstacles = await obstaclesOf(deps, examined.value, { file: path, port, replaced });
+  const { checked, ...shown } = examined.value;
   const drafts = {
     fleet: { directory: fleet, text: null },
     recipe: { file: shown.recipe.path, text: checked.recipe },
-    binding: { file: path, text: checked.binding },
+    binding: { file: join(fleet, 'bindings', `${shown.target}.toml`), text: checked.binding },
   };
-  const { faults } = missing.length > 0 ? { faults: [] } : await ask<DraftAnswer>(CHECKER, drafts, signal);
-  const about = { schema: 'idunn.service-draft/v1', ref: found.ref, commit: found.commit } as const;
-  const doubts = replaces ? [replacing(shown.target), ...shown.doubts] : shown.doubts;
-  const draft = { ...about, ...shown, doubts, binding: { path, text }, digest: digestBytes(text), faults, obstacles };
-  return ok({ draft, users, directories, replaces });
+  const { faults } = shown.missing.length > 0 ? { faults: [] } : await ask<DraftAnswer>(CHECKER, drafts, signal);
+  return ok({
+    ...shown,
+    ref: found.ref,
+    commit: found.commit,
+    faults,
+    secrets,
+    sourceLine: `\norigin = ${quoted(origin)}\n`,
+  });
 }
 
 /** The text of a binding that was generated from this origin, was never edited, and never served. */
-async function failedGuess({ unproven }: DraftDeps, target: string, file: string, origin: string) {
+async function failedGuess({ unproven }: DraftDeps, target: string, file: string, sourceLine: string) {
   const text = await readFile(file, 'utf8').catch(() => '');
-  const isOurs = text.includes(`\norigin = ${quoted(origin)}\n`) && digestBytes(text) === (await unproven(target));
+  const isOurs = text.includes(sourceLine) && digestBytes(text) === (await unproven(target));
   return isOurs ? text : null;
 }
 
@@ -108,7 +141,7 @@ function stateRootIn(binding: string | null, file: string): string | undefined {
 
 const replacing = (target: string) => ({
   what: `${target} was added before, and has never served`,
-  remedy: 'Adding it again replaces its binding with this one.',
+  remedy: 'Adding it again replaces its settings with these.',
 });
 
 async function readCommit({ ref, commit, files, read }: CommitView, prefix: string) {
@@ -124,7 +157,7 @@ async function readCommit({ ref, commit, files, read }: CommitView, prefix: stri
 
 async function obstaclesOf(
   { context, isKnown }: DraftDeps,
-  { target, recipe, missing, directories: [state] }: Examined,
+  { target, recipe, missing, directories: [state] }: ReadSource,
   { file, port, replaced }: { readonly file: string; readonly port: number; readonly replaced: string | null },
 ): Promise<Refusal[]> {
   const found = missing.map((name) => refusal('service-program-missing', `The daemon has no ${name} to grant.`));

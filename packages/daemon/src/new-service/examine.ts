@@ -4,8 +4,10 @@ import {
   type AnyProposal,
   bindingText,
   DAILY_BACKUPS,
+  declaredServers,
   type Facts,
   namesServer,
+  type Proposal,
   proposeAny,
   quoted,
   RECIPE,
@@ -17,6 +19,7 @@ import {
 } from '@idunn/init';
 import { parseRecipe } from '@idunn/release';
 import { proposalOf } from './from-recipe.ts';
+import { withVariables } from './variables.ts';
 
 export interface Examination {
   readonly wishes: ServiceWishes;
@@ -25,11 +28,14 @@ export interface Examination {
   readonly committed: string | null;
   readonly fleet: string;
   readonly port: number;
+  readonly access: readonly string[];
   readonly user: { readonly name: string; readonly uid: number };
 }
 
 export interface Examined
-  extends DeepReadonly<Pick<ServiceDraft, 'target' | 'recipe' | 'guesses' | 'doubts' | 'grants'>> {
+  extends DeepReadonly<
+    Pick<ServiceDraft, 'target' | 'recipe' | 'guesses' | 'doubts' | 'grants' | 'asked' | 'servers'>
+  > {
   readonly binding: string;
   /** The recipe and binding without the fields that name system users, which do not exist yet. */
   readonly checked: { readonly recipe: string; readonly binding: string };
@@ -41,14 +47,14 @@ export interface Examined
 
 /** Pure. The binding is `idunn init`'s template, filled with checked fields and with programs that were found. */
 export function examine(asked: Examination): Answer<Examined> {
-  const { facts, committed, fleet, port, user } = asked;
+  const { wishes, facts, committed, fleet, port, access, user } = asked;
   const path = posix.join(facts.prefix, RECIPE);
   const proposed = proposalFor(asked, path);
   if (!proposed.ok) return { ok: false, refusal: { ...proposed.refusal, remedy: onPage(proposed.refusal.remedy) } };
   const proposal = proposed.value;
   const { target } = proposal;
   const service = proposal.kind === 'static' ? null : proposal;
-  const { stores = [], open = [], postgres } = service ?? {};
+  const { stores = [], postgres } = service ?? {};
   const own = uniqueUser(fleet, target);
   const overlaps = service?.health.kind === 'idunn' || stores.length === 0;
   const users = service === null || user.uid !== 0 ? [] : [own, ...(overlaps ? [`${own}-2`] : [])];
@@ -56,7 +62,7 @@ export function examine(asked: Examination): Answer<Examined> {
   const recipe = committed ?? recipeText(proposal, facts.prefix);
   // The values that are asked for are no mistakes in the files.
   const complete = committed ?? recipeText(service === null ? proposal : { ...service, asked: [] }, facts.prefix);
-  const { text, missing } = bindingText(proposal, facts, { stateRoot, port, users });
+  const { text, missing } = bindingText(proposal, facts, { stateRoot, port, users, access });
   const programs = [...proposal.steps.map(({ argv }) => argv[0]), service?.service.interpreter ?? []].flat();
   const kept = [
     ...(postgres ? ['a PostgreSQL database'] : []),
@@ -77,35 +83,36 @@ export function examine(asked: Examination): Answer<Examined> {
         : users.length > 0
           ? `${users.join(' and ')}, created for it`
           : `${user.name}, as the daemon`,
-    State: kept.map((one) => `keeps ${one}`).join(', ') || 'none',
+    Data: kept.map((one) => `keeps ${one}`).join(', ') || 'none',
     Backups: kept.length === 0 ? '' : DAILY_BACKUPS,
-    Address: `127.0.0.1:${port}, on the daemon’s machine only`,
+    Address: `127.0.0.1:${port} on the machine`,
   };
-  const unset = open.map(({ name, where }) => ({
-    what: `it reads ${name} (${where}), which is not set`,
-    remedy: `If it needs a value, add ${name}=… to “Settings”.`,
-  }));
+  const { optional = [], ...needs } = service === null ? { servers: [] } : needsOf(service, asked);
+  const linked = needs.servers.flatMap((one) => one.variables.map((name) => ({ name, value: '', secret: false })));
+  const unset = {
+    what: `it may also read ${optional.join(', ')}`,
+    remedy: 'If it needs one of them, add it to “Variables” or “Secrets”.',
+  };
   const inside = stores.filter(({ kind }) => kind === 'files').map((store) => posix.join(stateRoot, store.path));
   return answered({
     target,
     recipe: { path, text: recipe, committed: committed !== null },
-    binding: committed === null ? text + fallbackText(recipe, path) : text,
+    ...needs,
+    binding: withVariables(text, wishes.variables) + (committed === null ? fallbackText(recipe, path) : ''),
     checked: {
       recipe: users.length === 0 ? complete : withoutMigrations(complete),
-      binding: bindingText(proposal, facts, { stateRoot, port }).text,
+      binding: withVariables(bindingText(proposal, facts, { stateRoot, port, access }).text, [
+        ...linked,
+        ...(wishes.variables ?? []),
+      ]),
     },
     guesses: proposal.guesses.map(({ kind = 'suspected', what, because }) => ({
       what: kind === 'suspected' ? `probably ${what}` : what,
       because,
     })),
     doubts: [
-      ...(postgres ? [needsServer(target)] : []),
       ...proposal.doubts.map(({ what, remedy }) => ({ what, remedy: onPage(remedy) })),
-      ...(service?.asked ?? []).map(({ name, why }) => ({
-        what: `it needs ${name}: ${why}`,
-        remedy: `Add ${name}=… to “Settings”.`,
-      })),
-      ...unset,
+      ...(optional.length > 0 ? [unset] : []),
     ],
     grants: Object.entries(grants).flatMap(([what, value]) => (value === '' ? [] : [{ what, value }])),
     missing,
@@ -120,7 +127,7 @@ function proposalFor({ wishes, facts, committed }: Examination, path: string): A
   const parsed = committed === null ? null : parseRecipe(committed, path);
   if (parsed?.ok === false) return parsed as Answer<never>;
   const recipe = parsed?.value.recipe;
-  const wished = Object.keys(settings).some(namesServer) ? false : undefined;
+  const wished = givenNames(wishes).some(namesServer) ? false : undefined;
   const postgres = recipe ? (recipe.state?.store ?? []).some(({ kind }) => kind === 'postgres') : wished;
   let proposed = proposeAny(facts, { target, health, start, stores, postgres, tcp: false, embedded: false });
   if (recipe) {
@@ -134,12 +141,28 @@ function proposalFor({ wishes, facts, committed }: Examination, path: string): A
   return answered({ ...proposed.value, variables: [...variables.filter(isLeft), ...given], open: open.filter(isLeft) });
 }
 
-const needsServer = (target: string) => ({
-  what: 'it gets a new, empty PostgreSQL database, and cannot be deployed until Idunn has a server',
-  remedy:
-    `After you add it, run idunn postgres setup ${target} on the daemon’s machine, or store a hosted server’s URL as ` +
-    'its secret postgres. To keep a database that Idunn does not manage, add DATABASE_URL=… to “Settings”.',
-});
+const givenNames = ({ settings = {}, variables = [] }: ServiceWishes): string[] => [
+  ...Object.keys(settings),
+  ...variables.map(({ name }) => name),
+];
+
+/** The servers and values that a service still lacks. A variable that names a hosted server stands in for Idunn's. */
+function needsOf(service: Proposal, { wishes, facts, committed }: Examination) {
+  const given = givenNames(wishes);
+  // MySQL is left out: it needs a store in the recipe, and the form of its URL depends on the app.
+  const caches = declaredServers(facts, service).filter(
+    ({ kind, variables }) => kind === 'redis' && !variables.some((name) => given.includes(name)),
+  );
+  const isOpen = ({ name }: { readonly name: string }): boolean =>
+    !given.includes(name) && !caches.some(({ variables }) => variables.includes(name));
+  const open = service.open.filter(isOpen);
+  const required = committed === null ? [] : open.map(({ name, where }) => ({ name, why: where, isSecret: true }));
+  return {
+    servers: [...(service.postgres ? [{ kind: 'postgres' as const, variables: [] }] : []), ...caches],
+    asked: [...(service.asked ?? []).filter(isOpen), ...required],
+    optional: committed === null ? open.map(({ name }) => name) : [],
+  };
+}
 
 function fallbackText(recipe: string, path: string): string {
   const isLiteral = !/'''|[^\P{Cc}\n]/u.test(recipe);
@@ -154,6 +177,6 @@ const onPage = (remedy: string): string =>
     .replace(/^Run init once for each: idunn init --repository/, 'Name one in “Directory”, such as')
     .replace(/^Use --tcp for another protocol, or --health \/PATH for/, 'Fill in “Health path” with')
     .replace('with --health /PATH', 'in “Health path”')
-    .replace(/--state \S+(?: or --state \S+)?(?<![.,])/g, '“State”')
+    .replace(/--state \S+(?: or --state \S+)?(?<![.,])/g, '“Data to keep”')
     .replace(': idunn init -- ', ' in “Start command”: ')
-    .replace('run idunn init again', 'look again');
+    .replace('run idunn init again', 'check again');

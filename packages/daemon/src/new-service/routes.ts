@@ -2,21 +2,26 @@ import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import { whereElse } from '../api/region-routes.ts';
-import { serving } from '../api/serve.ts';
+import { type KnowsTarget, serving } from '../api/serve.ts';
+import type { ServerAdditions } from '../servers/add.ts';
 import type { DraftDeps } from './draft.ts';
 
 const WAITING_LIMIT = 8;
 const ENTRIES_LIMIT = 500;
 const FAILED = new Set<unknown>(['rejected', 'aborted', 'cancelled', 'expired', 'rolled-back']);
 
-export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void {
+export function newServiceRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const isKnown = async (target: string) =>
     (await parts.engine.target(target)) !== null || whereElse(parts, target) !== null;
   async function unproven(target: string): Promise<string | null> {
     if ((await parts.engine.target(target))?.transaction || whereElse(parts, target) !== null) return null;
+    // Adding a server edits the binding too. Each such edit leads from one digest to the next.
+    const edits: { before?: string; digest?: string }[] = [];
     for (const { kind, body } of await parts.history({ subject: target, limit: ENTRIES_LIMIT })) {
       const { outcome, digest = null } = body as { outcome?: string; digest?: string };
-      if (kind === 'binding.granted') return digest;
+      if (kind === 'server.added') edits.unshift(body as object);
+      if (kind === 'binding.granted')
+        return edits.reduce((now, one) => (one.before === now && one.digest) || null, digest);
       if (kind === 'transaction.outcome' && !FAILED.has(outcome)) return null;
     }
     return null;
@@ -35,6 +40,19 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void
   }
 
   const serve = serving(server, parts);
+  const additions: ServerAdditions = new Map();
+  const servers = () => import('../servers/list.ts');
+  serve('listServers', { knows }, async ({ params }) => (await servers()).listServers(parts, additions, params.target));
+  serve('startEmpty', { knows }, async ({ params, body, by }) =>
+    (await servers()).startEmpty(parts, { ...body, ...params, ...(await by()) }),
+  );
+  serve('addServer', { knows }, async ({ params, body, by }) => {
+    const [{ addServer }, request] = [
+      await import('../servers/add.ts'),
+      { ...body, app: params.target, by: await by() },
+    ];
+    return inTurn((deps) => addServer({ ...deps, parts, additions, turns }, request));
+  });
   serve('draftService', {}, ({ body, signal }) =>
     inTurn(async (deps) => {
       const drafted = await (await import('./draft.ts')).draftService(deps, body, signal);

@@ -8,7 +8,7 @@ import type { Channels } from './channels.ts';
 
 type Answer = Outcome<NotifyChannels>;
 
-/** These routes are on no list of a tenant or of the page, so only the operator reaches them. */
+/** These routes are on no list of a tenant, so only an operator reaches them. */
 export function notifyRoutes(
   server: FastifyInstance,
   parts: Pick<ApiParts, 'requester'>,

@@ -30,6 +30,11 @@ function ofOwnBackup(asked: Routed, ...more: readonly string[]): Need {
   return isId && Object.keys(rest).every((field) => more.includes(field)) ? stewardOf(target) : null;
 }
 
+/** A field that a call gets later may grant the machine, so a session can send only those that are named here. */
+const operatorWith = (body: unknown, fields: string): Need =>
+  Object.keys(body ?? {}).every((field) => fields.split(' ').includes(field)) ? 'operate' : null;
+const WISHES = 'origin image login hostKey variables branch directory target port start health store settings';
+
 /** Every route that a session may call, and the role that it needs. All else is refused. */
 export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need | Promise<Need>)>> = {
   'GET /v1/version': 'view',
@@ -93,12 +98,19 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/batches': ({ body }) =>
     isOneOf(body['kind'], 'up', 'restart', 'down') && !targetsIn(body).some(bringsArtifacts) ? 'operate' : null,
   'POST /v1/batches/:id/cancel': 'operate',
-  'POST /v1/services/draft': 'operate',
-  'POST /v1/services': 'operate',
   'GET /v1/targets/:target/domains': 'view',
   // These strict bodies hold only names, flags and a login. Both decide who reaches a service.
   'POST /v1/targets/:target/domains': 'operate',
   'POST /v1/targets/:target/password': 'operate',
+  'POST /v1/services/draft': ({ body }) => operatorWith(body, WISHES),
+  'POST /v1/services': ({ body }) => operatorWith(body['wishes'], WISHES),
+  'GET /v1/targets/:target/servers': 'view',
+  'POST /v1/targets/:target/servers': ({ body }) => operatorWith(body, 'kind version variables reason'),
+  'POST /v1/targets/:target/servers/use': ({ body }) => operatorWith(body, 'operationId reason'),
+  'GET /v1/notify': 'operate',
+  'POST /v1/notify': ({ body }) => operatorWith(body, 'url kind name to from deployments'),
+  'POST /v1/notify/test': 'operate',
+  'POST /v1/notify/remove': 'operate',
   'POST /v1/certificates/renew': 'operate',
   'POST /v1/region': ({ body }) =>
     isOneOf(body['action'], 'drain', 'end-drain', 'move', 'rebalance') ? 'operate' : null,

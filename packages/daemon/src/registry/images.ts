@@ -1,7 +1,16 @@
 import type { SecretSources } from '@idunn/drivers';
 import type { RegistryAccess } from '@idunn/drivers/registry';
-import { type Outcome, ok, refused, type Timers } from '@idunn/kernel';
-import { dockerConfigOf, type ImagePort, type ImageRepository, registryLogin } from '@idunn/release';
+import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import {
+  dockerConfigOf,
+  IMAGE_FORM,
+  type ImageFacts,
+  type ImagePort,
+  type ImageRepository,
+  imageFactsOf,
+  parseImageName,
+  registryLogin,
+} from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 
 /** Looks up the images that bindings name as their source. */
@@ -27,7 +36,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
     '--registry-user USER to idunn up --image, which then asks for a token.',
 };
 
-export async function openImages(access: Omit<RegistryAccess, 'access'>, timers: Timers): Promise<ImageRepository> {
+async function openImages(access: Omit<RegistryAccess, 'access'>, timers: Timers): Promise<ImageRepository> {
   const registry = (await import('@idunn/drivers/registry')).openRegistry({ ...access, access: 'pull' }, timers);
   const reworded = <T>(got: Outcome<T>): Outcome<T> =>
     got.ok ? got : refused({ ...got.refusal, remedy: REMEDIES[got.refusal.code] ?? got.refusal.remedy });
@@ -35,4 +44,20 @@ export async function openImages(access: Omit<RegistryAccess, 'access'>, timers:
     digestOf: async (tag) => reworded(await registry.digestOf(tag)),
     configOf: async (digest) => reworded(await registry.configOf(digest)),
   };
+}
+
+/** What an image declares, for a binding that is yet to be written. */
+export async function readImage(
+  image: string,
+  access: Omit<RegistryAccess, 'access' | 'repository'>,
+  timers: Timers,
+): Promise<Outcome<ImageFacts>> {
+  const name = parseImageName(image);
+  if (name === null)
+    return refused(refusal('image-unusable', `${image} is no name of an image.`, { remedy: `Name ${IMAGE_FORM}.` }));
+  const { repository, tag, digest } = name;
+  const images = await openImages({ ...access, repository }, timers);
+  const found = digest === null ? await images.digestOf(tag ?? '') : ok(digest);
+  const config = found.ok ? await images.configOf(found.value) : found;
+  return config.ok ? ok(imageFactsOf(config.value)) : config;
 }

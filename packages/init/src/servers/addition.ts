@@ -13,8 +13,8 @@ export interface AdditionOrder extends NamedServer {
   readonly app: string;
   /** The texts of the fleet's bindings, by service. */
   readonly bindings: ReadonlyMap<string, string>;
-  /** The app's work tree, if the command was typed there. */
-  readonly tree: { readonly recipe: string; readonly facts: Facts } | null;
+  /** The app's work tree, if the command was typed there. The daemon knows only its committed recipe. */
+  readonly tree: { readonly recipe: string; readonly facts?: Facts } | null;
   /** The app's stored secrets that have a value. */
   readonly secrets: readonly string[];
   /** Further variables that should lead to the server. */
@@ -164,7 +164,7 @@ function variablesOf(order: AdditionOrder, binding: string, server: WrittenServe
   const slots = store === null ? [`{dependency-host:${link}}`] : [`{state-url:${id}}`, `{state-host:${id}}`];
   const bound = new Map(entriesAt(binding, 'environment'));
   const known = [...bound.keys()].filter((name) => slots.some((one) => JSON.stringify(bound.get(name)).includes(one)));
-  const found = known.length > 0 || tree === null ? {} : serverVariables(tree.facts, kind, link);
+  const found = known.length > 0 || !tree?.facts ? {} : serverVariables(tree.facts, kind, link);
   const isUnnamed = known.length + order.variables.length + Object.keys(found).length === 0;
   const given = (isUnnamed ? [server.variable] : order.variables).map((one) => [one, serverValue(kind, link, one)]);
   const values = Object.entries<string>({ ...found, ...Object.fromEntries(given) }).map(

@@ -23,6 +23,8 @@ export interface BindingResources {
   readonly users?: readonly string[];
   /** Commits are pushed from a clone, and there is no origin. */
   readonly push?: boolean;
+  /** The lines of `[source]` that open a private origin. */
+  readonly access?: readonly string[];
   /** The route's address, if not loopback. */
   readonly host?: string;
   /** The program ran without the router before, so a local proxy must still be able to pass on the client's address. */
@@ -76,6 +78,7 @@ export function bindingText(
     ].join('\n'),
     [
       ...(place.push === true ? pushedSource(target) : originSource(target, facts)),
+      ...(place.access ?? []),
       '# Only this commit and what descends from it is ever deployed.',
       `minimum_revision = ${quoted(facts.commit)}`,
       `recipe = ${quoted(posix.join(facts.prefix, RECIPE))}`,

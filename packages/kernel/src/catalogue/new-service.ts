@@ -7,10 +7,10 @@ export const newServiceErrors = entries({
   }),
   'service-program-missing': userFinal({
     reason: 'The service needs a program that the daemon does not find, or that the page does not grant.',
-    remedy: 'Install it on the daemon’s PATH and look again, or write the binding with idunn init.',
+    remedy: 'Install it on the daemon’s PATH and check again, or write the binding with idunn init.',
   }),
   'service-draft-changed': userFinal({
     reason: 'The repository or the machine has changed since the draft was shown.',
-    remedy: 'Look again, and read the new draft.',
+    remedy: 'Check again, and read the new draft.',
   }),
 });

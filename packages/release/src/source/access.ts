@@ -17,7 +17,7 @@ export interface OriginAccess {
 }
 
 /** GitHub requires this name. GitLab and Gitea accept any name with a personal or project token. */
-const TOKEN_USER = 'x-access-token';
+export const TOKEN_USER = 'x-access-token';
 
 /**
  * The access that a binding grants for an origin. Returns `null` for an origin that it does not name, which gets no

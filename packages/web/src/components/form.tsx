@@ -64,10 +64,10 @@ export function useSubmit(): Submission {
   return { isPending, refusal, submit };
 }
 
-export const Command = ({ text }: { readonly text: string }) => (
+export const Command = ({ text, label = 'the command' }: { readonly text: string; readonly label?: string }) => (
   <div className="command">
     <code>{text}</code>
-    <Copy text={text} label="the command" />
+    <Copy text={text} label={label} />
   </div>
 );
 

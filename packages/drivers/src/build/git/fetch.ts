@@ -25,21 +25,22 @@ const NONE: PrivateOrigins = {
 export function fetchOrigin(
   git: Git,
   { target, origin, ref, directory }: Origin & { readonly target: string; readonly directory: string },
-  origins: PrivateOrigins = NONE,
+  origins: PrivateOrigins | undefined,
   signal: AbortSignal,
 ): Promise<Outcome<'fetched'>> {
   const fetch: Visit['fetch'] = (connected, url) => fetchHead(connected, directory, { origin, ref }, signal, url);
+  return visitOrigin({ git, target, origin, fetch, signal }, origins);
+}
+
+/** Calls `fetch` with a git that has the origin's credential. */
+export function visitOrigin(
+  request: Omit<Visit, 'access' | 'readSecret'>,
+  origins: PrivateOrigins = NONE,
+): Promise<Outcome<'fetched'>> {
+  const { git, target, origin, fetch } = request;
   if (transportOf(origin) === 'file') return fetch(git, origin);
   const access = origins.access(target, origin);
-  const visit: Visit = {
-    git,
-    target,
-    origin,
-    access,
-    readSecret: (secret) => origins.readSecret(secret),
-    fetch,
-    signal,
-  };
+  const visit: Visit = { ...request, access, readSecret: (secret) => origins.readSecret(secret) };
   const parsed = parseOrigin(origin);
   return parsed?.transport === 'ssh' ? overSsh(visit, parsed, origins.ssh) : overHttps(visit);
 }

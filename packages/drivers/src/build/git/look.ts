@@ -1,10 +1,10 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { transportOf } from './command.ts';
-import { fetchOrigin } from './fetch.ts';
+import { type PrivateOrigins, visitOrigin } from './fetch.ts';
 import { listTree, type TreeEntry } from './listing.ts';
 import { answerOf, formatOf, inspectCommit } from './objects.ts';
-import { defaultBranch, HEAD, withdrawn } from './origin.ts';
+import { defaultBranch, fetchHead, HEAD, withdrawn } from './origin.ts';
 import type { Git } from './process.ts';
+import type { Visit } from './remote.ts';
 
 /** A ref's newest commit, valid during the `lookAt` callback. */
 export interface CommitView {
@@ -16,23 +16,38 @@ export interface CommitView {
   readonly read: (path: string, limitBytes: number) => Promise<Buffer | null>;
 }
 
-/**
- * Reads the head of an origin that no binding names yet, and therefore without credentials. `ref: null` means the
- * default branch.
- */
+export interface LookRequest {
+  readonly origin: string;
+  /** `null` means the default branch. */
+  readonly ref: string | null;
+  /** The only credential that the origin gets. */
+  readonly login?: Omit<PrivateOrigins, 'ssh'> | undefined;
+}
+
+/** Reads the head of an origin that no binding names yet. */
 export async function lookAt<T>(
   git: Git,
-  { origin, ref: wanted, directory }: { origin: string; ref: string | null; directory: string },
+  {
+    origin,
+    ref: wanted,
+    login,
+    directory,
+    ssh,
+  }: LookRequest & { directory: string; ssh: PrivateOrigins['ssh'] | undefined },
   use: (view: CommitView) => Promise<T>,
   signal: AbortSignal,
 ): Promise<Outcome<T>> {
-  if (transportOf(origin) === 'ext') {
-    const remedy = 'Give its https address, or clone it on this machine and give that path. For ssh, use idunn init.';
-    return refused(refusal('source-access-denied', `${origin} needs a deploy key, and has none yet.`, { remedy }));
-  }
-  const ref = wanted === null ? await defaultBranch(git, origin, signal) : ok(wanted);
-  if (!ref.ok) return ref;
-  const fetched = await fetchOrigin(git, { target: 'TARGET', origin, ref: ref.value, directory }, undefined, signal);
+  let ref = '';
+  const fetch: Visit['fetch'] = async (connected, url) => {
+    const found = wanted === null ? await defaultBranch(connected, origin, signal, url) : ok(wanted);
+    if (!found.ok) return found;
+    ref = found.value;
+    return fetchHead(connected, directory, { origin, ref }, signal, url);
+  };
+  const fetched = await visitOrigin(
+    { git, target: 'SERVICE', origin, fetch, signal },
+    login && ssh && { ...login, ssh },
+  );
   if (!fetched.ok) return fetched;
   const repository = { git, directory, signal };
   const asked = { head: HEAD, commit: null, minimumRevision: null, recipePath: null };
@@ -47,8 +62,8 @@ export async function lookAt<T>(
       contents.asked.add(id);
       return (await answerOf(contents.reader, limitBytes))?.content ?? null;
     };
-    return ok(await use({ ref: ref.value, commit: tip ?? '', files, read }));
+    return ok(await use({ ref, commit: tip ?? '', files, read }));
   });
   if (signal.aborted) return withdrawn(origin);
-  return further ?? refused(refusal('source-commit-missing', `${ref.value} of ${origin} leads to no proper commit.`));
+  return further ?? refused(refusal('source-commit-missing', `${ref} of ${origin} leads to no proper commit.`));
 }

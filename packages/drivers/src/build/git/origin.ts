@@ -78,14 +78,19 @@ export async function readable(git: Git, origin: string, signal: AbortSignal): P
 }
 
 /** The branch that the origin's HEAD names. */
-export async function defaultBranch(git: Git, origin: string, signal: AbortSignal): Promise<Outcome<string>> {
+export async function defaultBranch(
+  git: Git,
+  origin: string,
+  signal: AbortSignal,
+  url: string,
+): Promise<Outcome<string>> {
   const way = await wayTo(git, origin, signal);
   if (!way.ok) return way;
-  const words = ['ls-remote', '--symref', '--end-of-options', origin, 'HEAD'];
+  const words = ['ls-remote', '--symref', '--end-of-options', url, 'HEAD'];
   const call = { directory: NOWHERE, transport: transportOf(origin), way: way.value, words, signal };
   const { exit, stdout, stderr } = await git.run(call, REFS_LIMIT_BYTES);
   // Leave the error to the fetch, which follows redirects and explains a server's refusal better.
-  if (exit !== 0 && call.transport === 'https') return ok('refs/heads/main');
+  if (exit !== 0 && call.transport !== 'file') return ok('refs/heads/main');
   if (exit !== 0) return unread(git, origin, way.value, stderr, signal);
   const [, ref] = /^ref: (refs\/heads\/\S+)\tHEAD$/m.exec(stdout.toString('utf8')) ?? [];
   if (ref !== undefined) return ok(ref);

@@ -28,7 +28,7 @@ import { transportOf } from './command.ts';
 import { Descent } from './descent.ts';
 import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
 import { ENTRIES_LIMIT, type KnownDirectories, type Listing, listTree } from './listing.ts';
-import { type CommitView, lookAt } from './look.ts';
+import { type CommitView, type LookRequest, lookAt } from './look.ts';
 import { formatOf, inspectCommit, isAncestor, RECIPE_LIMIT_BYTES, type Repository } from './objects.ts';
 import { HEAD, type Origin, readable, unreachable, withdrawn } from './origin.ts';
 import { type Git, GitOutputTooLarge } from './process.ts';
@@ -73,11 +73,7 @@ export interface GitSource extends SourcePort, PushPort {
   /** The current reader, after checking that it can reach the object caches. */
   reader(signal: AbortSignal): Promise<Outcome<Reader>>;
   /** Shows the head of an origin without a binding. One call at a time: all share one object cache. */
-  look<T>(
-    asked: { origin: string; ref: string | null },
-    use: (view: CommitView) => Promise<T>,
-    signal: AbortSignal,
-  ): Promise<Outcome<T>>;
+  look<T>(asked: LookRequest, use: (view: CommitView) => Promise<T>, signal: AbortSignal): Promise<Outcome<T>>;
   /** Writes the commits that were last fetched for a target into a Git bundle. `absent`: there is no cache of them. */
   bundle(target: string, file: string, signal: AbortSignal): Promise<Outcome<'written' | 'absent'>>;
   /** The recipe of a plan from the object caches, or `null` if they lack it. Fetches nothing, and repairs no cache. */
@@ -353,7 +349,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
         const directory = directoryOf('_look');
         if (lookedAt !== asked.origin) await removeTree(directory);
         lookedAt = asked.origin;
-        return lookAt(git, { ...asked, directory }, use, signal);
+        return lookAt(git, { ...asked, directory, ssh: options.privateOrigins?.ssh }, use, signal);
       }),
     ...pushes.port,
     resolve: (request, signal) =>

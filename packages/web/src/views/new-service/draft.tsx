@@ -1,10 +1,11 @@
 import type { ServiceDraft } from '@idunn/client';
 import { Fragment, type ReactNode } from 'react';
 import { Copy, Digest, Prose, Refusal } from '../../components/index.ts';
+import { SERVER_TITLES } from '../servers/add-server.ts';
 
 /** Shows the draft of a new service, problems first. `children` is the button that adds the service. */
 export function Draft({ draft, children }: { readonly draft: ServiceDraft; readonly children: ReactNode }) {
-  const { target, ref, commit, recipe, binding, obstacles, faults, doubts, guesses, grants } = draft;
+  const { target, ref, commit, recipe, binding, obstacles, faults, doubts, guesses, grants, servers = [] } = draft;
   return (
     <>
       {obstacles.map((one) => (
@@ -15,7 +16,7 @@ export function Draft({ draft, children }: { readonly draft: ServiceDraft; reado
           <p>
             <code>{file.split('/').at(-1)}</code>: <Prose text={message} />
           </p>
-          <p>Change the form or the repository, and look again. For what the page cannot grant, use idunn init.</p>
+          <p>Change the form or the repository, and check again. For what the page cannot grant, use idunn init.</p>
         </div>
       ))}
       {doubts.map(({ what, remedy }) => (
@@ -25,26 +26,7 @@ export function Draft({ draft, children }: { readonly draft: ServiceDraft; reado
         </div>
       ))}
       <section className="card stack">
-        <h2>
-          Found in {ref.replace('refs/heads/', '')} at <Digest value={commit} />
-        </h2>
-        <ul>
-          {guesses.map(({ what, because }, at) => (
-            <li key={at}>
-              {what} <span className="muted">({because})</span>
-            </li>
-          ))}
-        </ul>
-        {!recipe.committed && (
-          <p className="muted">
-            The commit has no recipe, so the binding holds this one. To change it later, commit it as{' '}
-            <code>{recipe.path}</code>: that file then takes its place.
-          </p>
-        )}
-        <Text title="The recipe" {...recipe} />
-      </section>
-      <section className="card stack">
-        <h2>What you grant {target}</h2>
+        <h2>How {target} will run</h2>
         <dl className="facts">
           {grants.map(({ what, value }) => (
             <Fragment key={what}>
@@ -53,20 +35,43 @@ export function Draft({ draft, children }: { readonly draft: ServiceDraft; reado
             </Fragment>
           ))}
         </dl>
-        <p className="muted">Its code runs on this machine without a sandbox. Add only a repository that you trust.</p>
-        <Text title="The binding" {...binding} />
-        <div className="row adding">{children}</div>
+        {servers.map(({ kind }) => (
+          <p key={kind}>
+            It gets a new, empty {SERVER_TITLES[kind]} server. To use your own, add its URL to “Secrets”.
+          </p>
+        ))}
+        {commit && (
+          <details>
+            <summary>
+              Found in {ref.replace('refs/heads/', '')} at <Digest value={commit} />
+            </summary>
+            <ul>
+              {guesses.map(({ what, because }, at) => (
+                <li key={at}>
+                  {what} <span className="muted">({because})</span>
+                </li>
+              ))}
+            </ul>
+          </details>
+        )}
+        {commit && <FileText title="Build settings (commit this file to change them later)" {...recipe} />}
+        <FileText title="Settings on the machine" {...binding} />
+        <p className="muted">
+          Its code runs on your machine{commit && ' without a sandbox'}, so deploy only what you trust. To make it
+          public, add a domain afterwards.
+        </p>
+        <div className="row answers">{children}</div>
       </section>
     </>
   );
 }
 
-const Text = ({ title, path, text }: { readonly title: string; readonly path: string; readonly text: string }) => (
+export const FileText = ({ title, path, text }: Readonly<Record<'title' | 'path' | 'text', string>>) => (
   <details>
     <summary>{title}</summary>
     <div className="row spread">
       <code>{path}</code>
-      <Copy text={text} label={title.toLowerCase()} />
+      <Copy text={text} label={path} />
     </div>
     <pre>{text}</pre>
   </details>

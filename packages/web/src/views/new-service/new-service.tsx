@@ -1,29 +1,35 @@
 import './new-service.css';
-import type { RefusalAnswer, ServiceDraft, ServiceWishes } from '@idunn/client';
-import { type ComponentProps, type FormEvent, useEffect, useRef, useState } from 'react';
+import type { Answer, ServiceDraft, ServiceWishes } from '@idunn/client';
+import { type FormEvent, useEffect, useRef, useState } from 'react';
 import { useLocation, useSearchParams } from 'wouter';
-import { openAction } from '../../actions/action-button.tsx';
 import { post } from '../../api.ts';
+import { newOperationId, useSubmit } from '../../components/form.tsx';
 import { Refusal } from '../../components/index.ts';
+import { TextField } from '../../components/text-field.tsx';
 import { mayOperate, useSession } from '../../session.ts';
+import { addServer, SERVER_TITLES } from '../servers/add-server.ts';
 import { Draft } from './draft.tsx';
+import { DeployKey, Login, MoreFields, type SshKeys } from './fields.tsx';
 import { wishesOf } from './wishes.ts';
 
 /** The form of each service that this tab has added, to correct it after a failed deployment. */
 const added = new Map<string, FormData>();
 
+type CheckedForm = Readonly<{ wishes: ServiceWishes; draft: ServiceDraft; fields: FormData }>;
+
 export default function NewService() {
   const [, navigate] = useLocation();
   const may = mayOperate(useSession());
-  const [seen, setSeen] = useState<{ wishes: ServiceWishes; draft: ServiceDraft } | null>(null);
-  const [refusal, setRefusal] = useState<RefusalAnswer | null>(null);
-  const [busy, setBusy] = useState<'looking' | 'adding' | null>(null);
+  const again = useSearchParams()[0].get('again') ?? '';
+  const [isImage, setImage] = useState(added.get(again)?.get('from') === 'image');
+  const [seen, setSeen] = useState<CheckedForm | null>(null);
+  const [asked, setAsked] = useState<NonNullable<ServiceDraft['asked']>>([]);
+  const [ssh, setSsh] = useState<SshKeys>({});
+  const [step, setStep] = useState('');
   const [isEdited, setEdited] = useState(false);
-  const [hasLooked, setLooked] = useState(false);
+  const [checking, adding] = [useSubmit(), useSubmit()];
   const form = useRef<HTMLFormElement>(null);
-  const again = useSearchParams()[0].get('again');
   useEffect(() => {
-    if (again === null) return;
     for (const [name, value] of [...(added.get(again) ?? []), ['target', again] as const]) {
       const field = form.current?.elements.namedItem(name) as HTMLInputElement | null;
       if (field && typeof value === 'string') field.value = value;
@@ -31,103 +37,125 @@ export default function NewService() {
     if (added.has(again)) form.current?.requestSubmit();
   }, [again]);
 
-  async function look(event: FormEvent<HTMLFormElement>): Promise<void> {
+  async function check(event: FormEvent<HTMLFormElement>): Promise<void> {
     event.preventDefault();
-    if (busy !== null) return;
-    const wishes = wishesOf(new FormData(event.currentTarget));
-    setBusy('looking');
+    const fields = new FormData(event.currentTarget);
+    const wishes = wishesOf(fields);
     setEdited(false);
-    const answer = await post<ServiceDraft>('/v1/services/draft', wishes);
-    setBusy(null);
-    setLooked(true);
-    setRefusal(answer.ok ? null : answer.refusal);
-    setSeen(answer.ok ? { wishes, draft: answer.value } : null);
+    setSeen(null);
+    setStep('');
+    const answer = await checking.submit(async () =>
+      wishes.ok ? post<ServiceDraft>('/v1/services/draft', wishes.value) : wishes,
+    );
+    if (!answer.ok) return setSsh({ ...ssh, ...(answer.refusal.detail as SshKeys) });
+    // A field stays once it is filled in, although the draft then asks no more.
+    const more = answer.value.asked?.filter(({ name }) => !asked.some((one) => one.name === name)) ?? [];
+    setAsked([...asked, ...more]);
+    if (wishes.ok && !answer.value.asked?.length) setSeen({ wishes: wishes.value, draft: answer.value, fields });
   }
 
-  async function add({ wishes, draft: { digest, target } }: NonNullable<typeof seen>): Promise<void> {
-    setBusy('adding');
-    const answer = await post<ServiceDraft>('/v1/services', { wishes, digest });
-    setBusy(null);
-    if (!answer.ok) return setRefusal(answer.refusal);
-    // The user has left the view meanwhile.
-    if (form.current === null) return;
-    added.set(target, new FormData(form.current));
-    navigate(`/services/${target}`);
-    openAction({ kind: 'up', target });
+  async function deploy({
+    wishes,
+    fields,
+    draft: { digest, target, commit, servers = [] },
+  }: CheckedForm): Promise<Answer<unknown>> {
+    setStep('Adding…');
+    const written = await post('/v1/services', { wishes, digest });
+    if (!written.ok) return written;
+    added.set(target, fields);
+    for (const server of servers) {
+      setStep(`Starting ${SERVER_TITLES[server.kind]}…`);
+      const started = await addServer(target, server);
+      if (!started.ok) return started;
+    }
+    const command = { kind: 'up', target, ref: commit || null, operationId: newOperationId() };
+    const begun = await post<{ transaction: string }>('/v1/commands', command);
+    // Without the form, the user has left the view meanwhile.
+    if (begun.ok && form.current) navigate(`/services/${target}?transaction=${begun.value.transaction}`);
+    return begun;
   }
 
-  // A committed recipe already sets these fields.
+  function changeSource(toImage: boolean): void {
+    setImage(toImage);
+    setSeen(null);
+    setAsked([]);
+    setSsh({});
+  }
+
+  const { code = '', remedy = '' } = checking.refusal ?? {};
   const isSaid = seen?.draft.recipe.committed === true;
   const isBarred = seen !== null && seen.draft.faults.length + seen.draft.obstacles.length > 0;
   return (
     <div className="stack new-service">
       <h1>New service</h1>
-      {!may && (
-        <p className="notice warn">
-          This needs the role <code>operate</code>. An operator can make you a link with <code>idunn open</code>.
-        </p>
-      )}
-      <div className="sides">
-        <form ref={form} className="card stack" onSubmit={(event) => void look(event)} onChange={() => setEdited(true)}>
-          <Field label="Repository" name="origin" hint="a path on the daemon’s machine, or an https address" required />
-          <Field label="Name" name="target" hint="optional" placeholder={seen?.draft.target} disabled={isSaid} />
-          <Field label="Port" name="port" hint="optional" type="number" min={1024} max={65535} />
-          <details open={hasLooked}>
-            <summary>In place of a guess</summary>
-            <div className="stack">
-              <Field label="Branch" name="branch" />
-              <Field label="Directory" name="directory" hint="of the program, in the repository" />
-              <Field label="Start command" name="start" hint="Idunn fills in {port} and {state}" disabled={isSaid} />
-              <Field label="Health path" name="health" hint="answers 200 while it is healthy" disabled={isSaid} />
-              <Field label="State" name="state" hint="what is kept, such as notes.db" disabled={isSaid} />
-              <select name="kind" aria-label="Kind of state" disabled={isSaid}>
-                <option value="sqlite">a SQLite file</option>
-                <option value="files">a directory of files</option>
-              </select>
-              <label className="field">
-                <span>
-                  Settings <span className="muted">NAME=value on each line; no secrets</span>
-                </span>
-                <textarea name="settings" rows={2} spellCheck={false} />
-              </label>
-            </div>
-          </details>
-          <button type="submit" className={seen === null || isEdited ? 'primary' : ''} disabled={!may}>
-            {busy === 'looking' ? 'Reading…' : hasLooked ? 'Look again' : 'Look at it'}
-          </button>
-        </form>
-        <div className="stack" aria-live="polite">
-          {refusal && <Refusal refusal={refusal} />}
-          {!hasLooked && (
-            <p className="muted">
-              Idunn reads the newest commit of a Git repository, and shows how it would build and run it. Nothing
-              changes until you add the service, and Idunn never writes to the repository.
-            </p>
-          )}
-          {seen && (
-            <Draft draft={seen.draft}>
-              {isEdited && <span className="muted">The form has changed: look again.</span>}
-              <button
-                type="button"
-                className="primary"
-                disabled={busy !== null || isEdited || isBarred}
-                onClick={() => void add(seen)}
-              >
-                {busy === 'adding' ? 'Adding…' : `Add ${seen.draft.target}`}
-              </button>
-            </Draft>
-          )}
+      {!may && <p className="notice warn">Only an operator can add a service.</p>}
+      <form ref={form} className="card stack" onSubmit={(event) => void check(event)} onChange={() => setEdited(true)}>
+        <div className="row" role="radiogroup" aria-label="Deploy from">
+          <label>
+            <input type="radio" name="from" value="git" checked={!isImage} onChange={() => changeSource(false)} /> Git
+            repository
+          </label>
+          <label>
+            <input type="radio" name="from" value="image" checked={isImage} onChange={() => changeSource(true)} />{' '}
+            Docker image
+          </label>
         </div>
+        <TextField
+          label={isImage ? 'Image name' : 'Repository URL'}
+          name="origin"
+          placeholder={isImage ? 'ghcr.io/acme/wiki:4' : 'https://github.com/acme/shop'}
+          onChange={() => changeSource(isImage)}
+          required
+        />
+        <TextField label="Name (optional)" name="target" placeholder={seen?.draft.target} disabled={isSaid} />
+        {ssh.deployKey ? (
+          <DeployKey {...ssh} />
+        ) : (
+          <Login key={`${isImage}`} isImage={isImage} isOpen={code.endsWith('-denied')} />
+        )}
+        <MoreFields isImage={isImage} isSaid={isSaid} isOpen={again !== '' || remedy.includes('“')} />
+        {asked.length > 0 && (
+          <p className="notice warn" role="status">
+            The app needs these values to start.
+          </p>
+        )}
+        {asked.map(({ name, why, isSecret }) => (
+          <TextField
+            key={name}
+            label={name}
+            hint={why}
+            name={`${isSecret ? 'Secrets' : 'Variables'}:${name}`}
+            type={isSecret ? 'password' : 'text'}
+          />
+        ))}
+        {checking.refusal && code !== 'source-host-key-unknown' && <Refusal refusal={checking.refusal} />}
+        <button
+          type="submit"
+          className={seen === null || isEdited ? 'primary' : ''}
+          disabled={!may || checking.isPending || adding.isPending}
+        >
+          {checking.isPending ? 'Reading…' : seen ? 'Check again' : 'Continue'}
+        </button>
+      </form>
+      <div className="stack" aria-live="polite">
+        {!seen && (
+          <p className="muted">Next, Idunn shows how it would run the app. Nothing changes until you deploy.</p>
+        )}
+        {seen && (
+          <Draft draft={seen.draft}>
+            {isEdited && <span className="muted">The form has changed: check again.</span>}
+            <button
+              type="button"
+              className="primary"
+              disabled={adding.isPending || isEdited || isBarred}
+              onClick={() => void adding.submit(() => deploy(seen))}
+            >
+              {adding.isPending ? step : `Deploy ${seen.draft.target}`}
+            </button>
+          </Draft>
+        )}
+        {step && adding.refusal && <Refusal refusal={adding.refusal} />}
       </div>
     </div>
   );
 }
-
-const Field = ({ label, hint, ...input }: { label: string; hint?: string } & ComponentProps<'input'>) => (
-  <label className="field">
-    <span>
-      {label} <span className="muted">{hint}</span>
-    </span>
-    <input spellCheck={false} autoCapitalize="none" {...input} />
-  </label>
-);

@@ -1,21 +1,57 @@
-import type { ServiceWishes } from '@idunn/client';
+import type { Answer, ServiceWishes } from '@idunn/client';
+import { listIn, nameIn, textIn } from '../../components/typed.ts';
+
+/** Reads what people paste: a clone or pull command, an address without its scheme, or the page of a branch. */
+export function sourceOf(typed: string, isImage: boolean): Pick<ServiceWishes, 'origin' | 'branch'> {
+  const text = typed.trim().replace(/^(?:git clone|docker pull|podman pull)\s+/, '');
+  if (isImage) return { origin: text.replace(/^https:\/\/(?:hub\.docker\.com\/[r_]\/)?/, '') };
+  const origin = /^[\w-]+(?:\.[\w-]+)+\//.test(text) ? `https://${text}` : text;
+  const [, top, branch] = /^(https:\/\/[^/]+\/[^/]+\/.+?)(?:\/-)?\/tree\/([^?#]+)/.exec(origin) ?? [];
+  return top && branch ? { origin: top, branch } : { origin };
+}
 
 /** The form's values. Empty fields are left for the daemon to guess, and it validates the others. */
-export function wishesOf(form: FormData): ServiceWishes {
-  const text = (name: string): string => ((form.get(name) as string | null) ?? '').trim();
-  const named = ['branch', 'directory', 'target', 'health'].flatMap((name) => (text(name) ? [[name, text(name)]] : []));
+export function wishesOf(form: FormData): Answer<ServiceWishes> {
+  const text = (name: string): string => textIn(form, name);
+  const filled = (...names: string[]): object =>
+    Object.fromEntries(names.filter(text).map((name) => [name, /port$/i.test(name) ? Number(text(name)) : text(name)]));
+  const isImage = text('from') === 'image';
   const words = [...text('start').matchAll(/(?:"[^"]*"|'[^']*'|\S)+/g)];
-  const lines = text('settings').split(/\s*\n\s*/);
-  return {
-    origin: text('origin'),
-    ...(Object.fromEntries(named) as Partial<ServiceWishes>),
-    ...(text('port') && { port: Number(text('port')) }),
+  const given: NonNullable<ServiceWishes['variables']> = [];
+  for (const field of form.keys()) {
+    const [list, name] = field.split(':');
+    if (list !== 'Variables' && list !== 'Secrets') continue;
+    const read = name
+      ? ({ ok: true, value: text(field) ? [{ name, value: text(field) }] : [] } as const)
+      : readPasted(text(field), list);
+    if (!read.ok) return read;
+    given.push(...read.value.map((one) => ({ ...one, secret: list === 'Secrets' })));
+  }
+  const slotted = given.filter(
+    ({ value, secret }) => !isImage && !secret && /\{(?:port|host|state[^}]*)\}/.test(value),
+  );
+  const value: ServiceWishes = {
+    ...sourceOf(text('origin'), isImage),
+    ...filled('branch', 'directory', 'health', 'port', 'hostKey'),
+    ...(text('target') && { target: nameIn(form, 'target') }),
+    ...(isImage && { image: { ...filled('containerPort'), volume: listIn(form, 'volume') } }),
+    ...(text('token') && { login: { ...filled('user'), token: text('token') } }),
     ...(text('start') && { start: words.map(([word]) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, '$1$2')) }),
     ...(text('state') && { store: { kind: text('kind') === 'files' ? 'files' : 'sqlite', path: text('state') } }),
-    ...(text('settings') && {
-      settings: Object.fromEntries(
-        lines.map((line) => [line.split('=')[0]?.trim() ?? '', /=\s*(.*)/.exec(line)?.[1] ?? '']),
-      ),
-    }),
+    settings: Object.fromEntries(slotted.map((one) => [one.name, one.value])),
+    variables: given.filter((one) => !slotted.includes(one)),
   };
+  return { ok: true, value };
+}
+
+function readPasted(text: string, field: string): Answer<{ name: string; value: string }[]> {
+  const found = [];
+  for (const [at, line] of text.split('\n').entries()) {
+    const [, name, , value = ''] = /^(?:export\s+)?(\w+)\s*=\s*(["']?)(.*)\2$/.exec(line.trim()) ?? [];
+    const reason = `Line ${at + 1} of “${field}” is not NAME=value.`;
+    if (name) found.push({ name, value });
+    else if (/^\s*[^#\s]/.test(line))
+      return { ok: false, refusal: { code: 'request-invalid', reason, remedy: 'Correct it.' } };
+  }
+  return { ok: true, value: found };
 }

@@ -1,0 +1,41 @@
+import { speaksHttp } from './compose/roles.ts';
+import type { ImageService } from './write/image.ts';
+
+export interface ImageSummary {
+  readonly ports: readonly number[];
+  /** The one to serve, if anything tells. */
+  readonly port: number | null;
+  readonly volumes: readonly string[];
+}
+
+interface ImageChoices extends Pick<ImageService, 'image' | 'registryUser'> {
+  readonly containerPort?: number;
+  readonly volume?: readonly string[];
+  readonly health?: string | undefined;
+  readonly domain?: readonly string[];
+  readonly tcp?: boolean;
+}
+
+export const nameOfImage = (image: string): string => /([^/:@]*)(?::[^/@]*)?(?:@.*)?$/.exec(image)?.[1] ?? '';
+
+/** `facts` is `null` for an image that could not be read yet, which is taken for a web app with data. */
+export function imageServiceOf(
+  facts: ImageSummary | null,
+  options: ImageChoices,
+  isRouted: boolean,
+): Omit<ImageService, 'target'> {
+  const { image, containerPort: port, volume: volumes = [], health, registryUser } = options;
+  const isWeb = options.domain !== undefined || health !== undefined;
+  const isTcp = options.tcp === true || (!isWeb && !speaksHttp(port ?? facts?.port ?? undefined));
+  const isBackground = facts?.ports.length === 0 && port === undefined && !isRouted && !isWeb;
+  return {
+    image,
+    protocol: isTcp ? 'tcp' : isBackground ? null : 'http',
+    port,
+    volumes,
+    isStateless: facts?.volumes.length === 0 && volumes.length === 0,
+    health: health === undefined ? undefined : { kind: 'http', path: health },
+    variables: [],
+    registryUser,
+  };
+}

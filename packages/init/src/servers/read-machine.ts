@@ -1,0 +1,24 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { type NamedServer, SERVERS } from '@idunn/kernel';
+import { type Answer, declined } from '@idunn/schemas/answer';
+
+type Known = Readonly<{ target: string; admitted: unknown; down?: { revision: string | null } }>;
+
+/** A removed server has no record, and still has its files. */
+export const isUnusedServer =
+  (targets: readonly Known[]) =>
+  (server: string, root: string): boolean =>
+    !targets.some(({ target, admitted, down }) => target === server && (admitted ?? down?.revision)) &&
+    !existsSync(join(root, 'server/data'));
+
+export function whyNotInstalled({ kind, version }: NamedServer): Answer<never> | null {
+  const { title, packaged } = SERVERS[kind];
+  if (packaged === null) return null;
+  const ways = [
+    ...(version ? ['Leave the version out.'] : []),
+    ...(existsSync(packaged.path) ? [] : [packaged.remedy]),
+  ];
+  const reason = `${title} comes from the machine’s package, in its version, as ${packaged.path}`;
+  return ways.length === 0 ? null : declined('host-program-missing', reason, ways.join(' '));
+}
