@@ -1,3 +1,4 @@
 export { likelyCause } from './likely-cause.ts';
 export * from './stages.ts';
 export * from './step-text.ts';
+export * from './steps.ts';

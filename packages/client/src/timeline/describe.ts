@@ -18,8 +18,9 @@ export interface Description {
 
 /** Titles by the kind of an entry. `{name}` is a field of its body. */
 const TITLES: Readonly<Record<string, string>> = {
-  'variable.set': 'Set the variable {name}',
-  'variable.unset': 'Removed the variable {name}',
+  'variable.created': 'Set the variable {name}',
+  'variable.changed': 'Changed the variable {name}',
+  'variable.removed': 'Removed the variable {name}',
   'secret.set': 'Set the secret {name}',
   'secret.removed': 'Removed the secret {name}',
   'maintenance.on': 'Turned maintenance on',

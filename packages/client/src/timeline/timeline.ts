@@ -14,6 +14,8 @@ export interface TimelineEntry extends Description {
   readonly service: string | null;
   readonly who: string;
   readonly reason: string;
+  /** When the next deployment or rollback went live. */
+  readonly replacedAtMs?: number | undefined;
   readonly commitSubject?: string | undefined;
 }
 
@@ -54,7 +56,12 @@ export function timelineOf(history: Pick<History, 'entries' | 'commitSubjects'>,
     const commitSubject = history.commitSubjects?.[description.commit ?? ''];
     return [{ sequence: first.sequence, at, service, who: nameOfActor(who), reason, commitSubject, ...description }];
   });
-  return folded(all.toSorted((a, b) => b.sequence - a.sequence));
+  const liveSince = new Map<string | null, number>();
+  return folded(all.toSorted((a, b) => b.sequence - a.sequence)).map((entry) => {
+    const replacedAtMs = liveSince.get(entry.service);
+    if (entry.liveAtMs !== undefined) liveSince.set(entry.service, entry.liveAtMs);
+    return { ...entry, replacedAtMs };
+  });
 }
 
 /** What Idunn repeats by itself, such as an hourly backup or the restarts of a crash loop, is one entry. */

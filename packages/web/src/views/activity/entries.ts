@@ -7,8 +7,7 @@ import { withNewest } from './chain.ts';
 const HELD_LIMIT = 3_000;
 
 /**
- * The history from its newest entry, or from `before`, back as far as `older` has read. The range has no gaps: a
- * summary without the newer entries would show a finished deployment as running.
+ * The history from its newest entry, or from `before`, back as far as `older` has read.
  */
 export function useEntries(subject: string | null, before: string | null, size: number) {
   const query = new URLSearchParams({ limit: `${size}`, ...(subject && { subject }) });

@@ -1,8 +1,7 @@
-import type { EventAnswer, LogEnd, LogLine, RefusalAnswer, TransactionAnswer } from '@idunn/client';
+import type { LogEnd, LogLine, RefusalAnswer } from '@idunn/client';
 import { useEffect, useState, useSyncExternalStore } from 'react';
-import { request, stream } from '../../api.ts';
+import { request } from '../../api.ts';
 import { after } from '../../clock.ts';
-import { withEvent } from './progress.ts';
 
 export const LINES_LIMIT = 2_000;
 const FIRST_LINES = 200;
@@ -46,36 +45,6 @@ function onVisibility(tell: () => void): () => void {
 
 /** A browser allows six connections across all tabs, so a hidden tab opens no stream. */
 const useIsVisible = (): boolean => useSyncExternalStore(onVisibility, () => !document.hidden);
-
-const outputOf = (events: readonly EventAnswer[]): ShownLine[] =>
-  events.flatMap((event) => (event.event === 'progress' ? lineOf(event.at, event.step, event.text) : []));
-
-/** Follows one transaction to its end. */
-export function useTransaction(id: string) {
-  const [tx, setTx] = useState<TransactionAnswer | null>(null);
-  const [output, setOutput] = useState<readonly ShownLine[]>([]);
-  const [refusal, setRefusal] = useState<RefusalAnswer | null>(null);
-  const isOver =
-    tx !== null && tx.result !== null && tx.result.outcome !== 'operator-required' && tx.phase !== 'draining';
-  const follows = useIsVisible() && !isOver;
-  useEffect(() => {
-    if (!follows) return undefined;
-    const following = new AbortController();
-    // Use a signal that never aborts, because the last lines render after the outcome has closed the stream.
-    const add = lineBuffer(setOutput, new AbortController().signal);
-    const hear = (data: unknown, name: string): void => {
-      if (name === 'snapshot') return setTx(data as TransactionAnswer);
-      if (name === 'output') return add(outputOf(data as EventAnswer[]), { replace: true });
-      const event = data as EventAnswer;
-      if (event.event === 'progress') return add(outputOf([event]));
-      return setTx((before) => before && withEvent(before, event));
-    };
-    const path = `/v1/events?transaction=${encodeURIComponent(id)}&output=true`;
-    void stream(path, hear, following.signal).then(setRefusal);
-    return () => following.abort();
-  }, [id, follows]);
-  return { tx, output, refusal };
-}
 
 /**
  * Follows the logs of all the target's processes. A new `turn` restarts the stream. `ended` is `true` if the stream

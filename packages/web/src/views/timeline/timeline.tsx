@@ -1,5 +1,43 @@
+import type { TimelineEntry } from '@idunn/client/timeline';
+import { useSearchParams } from 'wouter';
+import { TaskNotice, useTask } from '../../actions/task.tsx';
+import { backupTask } from '../backups/restore-dialog.tsx';
 import type { TabProps } from '../service/bits.tsx';
+import { Deployment } from './deployment.tsx';
+import { Entry, PagedEntries } from './entries.tsx';
+import { OpenEntry } from './open-entry.tsx';
+import { Release } from './release.tsx';
 
-export default function Timeline(_: TabProps) {
-  return null;
+const idOf = ({ transaction, sequence }: TimelineEntry): string => transaction ?? `${sequence}`;
+
+export default function Timeline({ status, version }: TabProps) {
+  const [query, setQuery] = useSearchParams();
+  const [linked, release] = [query.get('transaction'), query.get('release')];
+  const { target, admitted, static: site, transaction: running } = status;
+
+  function render(entries: readonly TimelineEntry[]) {
+    const chosen = linked ?? query.get('entry') ?? running?.id ?? entries[0]?.transaction;
+    const live = (admitted ?? site) && entries.find(({ liveAtMs }) => liveAtMs !== undefined);
+    const rows = entries.map((entry) => {
+      const { transaction, backup, sequence } = entry;
+      const isOpen = idOf(entry) === chosen;
+      const next = isOpen ? { entry: '' } : transaction ? { transaction } : { entry: idOf(entry) };
+      const toggle = () => setQuery({ tab: 'timeline', ...next }, { replace: true });
+      return (
+        <Entry key={sequence} entry={entry} isLive={entry === live} onToggle={transaction || backup ? toggle : undefined}>
+          {isOpen && <OpenEntry entry={entry} isLive={entry === live} status={status} version={version} />}
+        </Entry>
+      );
+    });
+    if (!linked || entries.some(({ transaction }) => transaction === linked)) return rows;
+    return [<li key={linked} className="entry-linked"><Deployment id={linked} isAlone /></li>, ...rows];
+  }
+
+  return (
+    <>
+      <TaskNotice task={useTask(backupTask(target))} />
+      {release && <Release id={release} />}
+      <PagedEntries subject={target} version={version} render={render} />
+    </>
+  );
 }

@@ -1,60 +1,11 @@
-import type { DossierAnswer, Inspect, Releases as Listed, SealedReleaseAnswer } from '@idunn/client';
-import { Link } from 'wouter';
-import { ActionButton } from '../../actions/action-button.tsx';
+import type { DossierAnswer, Inspect, SealedReleaseAnswer } from '@idunn/client';
 import { useAnswer } from '../../api.ts';
 import { Ago, Digest, Refusal } from '../../components/index.ts';
-import { Facts, serviceLink, Table, Tag, words } from './bits.tsx';
-import { Lives, useLives } from './lives.tsx';
-
-interface ReleasesProps {
-  readonly target: string;
-  readonly chosen: string | null;
-  readonly version: string;
-}
-
-export function Releases({ target, chosen, version }: ReleasesProps) {
-  const lives = useLives(target);
-  const states = lives.builds.map(({ state }) => state).join();
-  const listed = useAnswer<Listed>(`/v1/targets/${target}/releases`, version + states);
-  if (listed === null) return <p className="muted">Checking the releases against their seals…</p>;
-  if (!listed.ok) return <Refusal refusal={listed.refusal} />;
-  const { releases } = listed.value;
-  const shown = chosen ?? releases[0]?.release;
-  if (shown === undefined && lives.builds.length === 0) return <p className="empty">{target} has no release yet.</p>;
-  return (
-    <>
-      <Table
-        title="Retained releases"
-        rows={releases}
-        columns={{
-          Release: ({ release }) => (
-            <Link href={serviceLink(target, { tab: 'releases', release })} aria-current={release === shown}>
-              <Digest value={release} />
-            </Link>
-          ),
-          Commit: ({ commit }) => <Digest value={commit} />,
-          Role: ({ role }) => <Tag tone={role === 'admitted' ? 'good' : ''}>{role}</Tag>,
-          Admitted: ({ admittedAt, transaction }) => (
-            <Link href={serviceLink(target, { transaction })}>
-              <Ago at={admittedAt} />
-            </Link>
-          ),
-          By: ({ actor, reason }) => `${actor ?? 'unknown'}${reason === null ? '' : `: ${reason}`}`,
-          'Way back': ({ role, release, refusal }) =>
-            refusal
-              ? words(<Tag tone="bad">{refusal.code}</Tag>, refusal.reason, refusal.remedy)
-              : role !== 'admitted' && <ActionButton action={{ kind: 'rollback', target, to: release }} small />,
-        }}
-      />
-      <Lives lives={lives} />
-      {shown !== undefined && <Release id={shown} />}
-    </>
-  );
-}
+import { Facts, Table, words } from '../service/bits.tsx';
 
 const code = (text: string | undefined) => text && <code>{text}</code>;
 
-function Release({ id }: { readonly id: string }) {
+export function Release({ id }: { readonly id: string }) {
   const found = useAnswer<Inspect>(`/v1/inspect/${encodeURIComponent(id)}`);
   if (found === null) return <p className="muted">Reading the release…</p>;
   if (!found.ok) return <Refusal refusal={found.refusal} />;

@@ -1,0 +1,86 @@
+import type { EventAnswer, TransactionAnswer } from '@idunn/schemas';
+import { findingRows } from '../database-text.ts';
+import { SENTENCES } from '../format.ts';
+import { advance, isNotable, NO_STAGE_HISTORY, passedStages, type StageName } from './stages.ts';
+import { failedRequestLines, notesOf, replayIn, waitedText, wentWell } from './step-text.ts';
+
+export interface Step {
+  readonly name: StageName;
+  readonly state: 'passed' | 'warned' | 'failed' | 'running' | 'not run';
+  readonly atMs?: number;
+  readonly tookMs?: number | undefined;
+  readonly facts: readonly string[];
+  readonly output: readonly Extract<EventAnswer, { event: 'progress' }>[];
+}
+
+const BEFORE_ANY_CHANGE: readonly StageName[] = ['plan', 'build', 'try on a copy', 'real requests'];
+
+/** The steps that a terminal showed, from a deployment's record and the events of its log. */
+export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[]): Step[] {
+  const { id: transaction, target, result, since, waitingOn } = tx;
+  const phases = tx.phases.map((phase) => ({ ...phase, atMs: Date.parse(phase.at) }));
+  const outcome = result && ({ event: 'outcome', at: since, target, transaction, ...result } as const);
+  let history = { ...NO_STAGE_HISTORY, migrates: (result?.migration?.tookMs ?? null) !== null };
+  for (const wait of log.flatMap((event) => (event.event === 'wait' && event.wait) || [])) {
+    const entered = phases.filter(({ atMs }) => atMs <= Date.parse(wait.since));
+    history = advance(history, { phases: entered, wait, outcome: null }, null);
+  }
+  history = advance(history, { phases, wait: waitingOn, outcome }, null);
+  const { stages } = history;
+  const passed = passedStages(history, outcome);
+  const lines = log.filter((event) => event.event === 'progress');
+  const outputs = Map.groupBy(lines, ({ step, at }) =>
+    step === 'replay' ? 'real requests' : stages.findLast(({ atMs }) => atMs <= Date.parse(at))?.name,
+  );
+  return stages.flatMap(({ name, atMs }): Step[] => {
+    const end = passed.find((stage) => stage.name === name);
+    const step = { name, atMs, tookMs: end?.tookMs, output: outputs.get(name) ?? [], facts: [] };
+    if (end === undefined || end.hasFailed) return [{ ...step, state: end ? 'failed' : 'running' }];
+    if (isNotable(end, phases)) return [{ ...step, state: 'passed', ...findingsOf(name, tx) }];
+    const why = phases.find(({ note }) => SENTENCES.note.notReplayed.test(note ?? ''))?.note?.split('; ', 1) ?? [];
+    const facts = why.map((text) => text.replace('real requests ', ''));
+    return name === 'real requests' ? [{ ...step, state: 'not run', tookMs: undefined, facts }] : [];
+  });
+}
+
+function findingsOf(name: StageName, tx: TransactionAnswer): Partial<Step> {
+  const { result, phases, target } = tx;
+  const migration = result?.migration ?? tx.migration;
+  const replay = replayIn(phases.map(({ note }) => note));
+  if (name === 'try on a copy' && migration?.database) return { facts: findingRows(migration).map((row) => row.join(': ')) };
+  if (name === 'try on a copy') return { facts: [migration ? 'migrated a copy of the data' : 'started on a copy of the data'] };
+  if (name === 'real requests' && replay) return { facts: [replay.text], ...(replay.failed > 0 && { state: 'warned' }) };
+  if (name === 'migrate' && migration?.backup) return { facts: ['backed up the data first'] };
+  if (name !== 'switch' || result === null || result.requests.measured === false) return {};
+  return { facts: requestFacts(target, result), ...(result.requests.failed > 0 && { state: 'warned' }) };
+}
+
+function requestFacts(target: string, result: NonNullable<TransactionAnswer['result']>): string[] {
+  if (result.requests.failed > 0) return failedRequestLines({ ...result, target });
+  return [result.requests.held > 0 ? waitedText(result.requests) : 'No request waited or failed.'];
+}
+
+/** After a failure: what it meant for visitors. `isSpared` only if the records show that. */
+export function visitorsOf({ target, result }: TransactionAnswer, steps: readonly Step[]): { text: string; isSpared: boolean } | null {
+  if (result === null || wentWell(result.outcome) || steps.length === 0) return null;
+  const { outcome, incarnation, requests } = result;
+  if (outcome === 'operator-required') return { text: 'Idunn can neither finish nor roll back, so the service may be down.', isSpared: false };
+  if (outcome === 'rejected') return { text: 'Nothing changed for visitors.', isSpared: true };
+  if (incarnation === null && result.static === undefined) return { text: 'No version was live afterwards.', isSpared: false };
+  if (steps.every(({ name }) => BEFORE_ANY_CHANGE.includes(name))) {
+    return { text: 'Visitors were not affected. Idunn did not touch the live version.', isSpared: true };
+  }
+  const isCounted = requests.measured !== false;
+  const sentences = [
+    outcome === 'rolled-back' ? 'The version before went live again.' : 'The version before stayed in place.',
+    ...(steps.some(({ name }) => name === 'roll out') ? ['Some visitors may have reached the new version.'] : []),
+    ...(isCounted ? requestFacts(target, result) : outcome === 'rolled-back' ? ['Requests were not counted, and some may have failed.'] : []),
+  ];
+  return { text: sentences.join(' '), isSpared: false };
+}
+
+/** The warnings that no step shows. */
+export const warningsOf = ({ phases, result }: TransactionAnswer): string[] => [
+  ...notesOf(phases).flatMap(({ note, isWarning }) => (isWarning ? note : [])),
+  ...(result?.warnings ?? []),
+];

@@ -1,0 +1,114 @@
+import type { RefusalAnswer, TransactionAnswer, WaitNoteAnswer } from '@idunn/client';
+import { mayHaveRun, UNMANAGED_DATA } from '@idunn/client/database-words';
+import { likelyCause, ordinaryWait, type Step, stepsOf, visitorsOf, warningsOf } from '@idunn/client/steps';
+import { nameOfActor, operationTitle } from '@idunn/client/timeline';
+import { errorLineOf, outputIn } from '@idunn/client/words';
+import type { ReactNode } from 'react';
+import { actionsIn } from '../../actions/action.ts';
+import { ActionButton } from '../../actions/action-button.tsx';
+import { Ago, durationText, Prose, Refusal } from '../../components/index.ts';
+import { Facts } from '../service/bits.tsx';
+import { Disclosure, Output, Sign, withoutColours } from './bits.tsx';
+import { useTransaction } from './follow.ts';
+import { withdrawalsOf } from './progress.ts';
+import { Steps } from './steps.tsx';
+
+const STARTS_CODE = /^(?:deploy|rollback|restart|continuity|takeover|arrive)$/;
+
+interface DeploymentProps {
+  readonly id: string;
+  /** No entry of the timeline stands above it. */
+  readonly isAlone?: boolean;
+  /** Stands below the steps. */
+  readonly children?: ReactNode;
+  readonly details?: ReactNode;
+}
+
+/** A deployment or another operation, live or afterwards. */
+export function Deployment({ id, isAlone, children, details }: DeploymentProps) {
+  const { tx, log, refusal } = useTransaction(id);
+  if (refusal !== null) return <Refusal refusal={refusal} />;
+  if (tx === null) return <p className="muted">Reading its steps…</p>;
+  const { target, result, waitingOn } = tx;
+  const steps = STARTS_CODE.test(tx.kind) ? stepsOf(tx, log) : [];
+  const visitors = tx.kind === 'continuity' ? null : visitorsOf(tx, steps);
+  const doing = waitingOn && ordinaryWait(waitingOn);
+  const spared: Step[] = visitors?.isSpared ? [{ name: 'switch', state: 'not run', facts: ['not reached'], output: [] }] : [];
+  return (
+    <div className="stack deployment">
+      {isAlone && <p><strong>{operationTitle(tx.kind, result).title}</strong> {result && !result.refusal && tx.revision?.slice(0, 7)} · {nameOfActor(tx.actor)} · <Ago at={tx.since} /></p>}
+      {result?.refusal && <Failure refusal={result.refusal} />}
+      {visitors && (
+        <p className={`visitors ${visitors.isSpared ? 'good' : 'warn'}`}>
+          <Sign tone={visitors.isSpared ? 'good' : 'warn'} />
+          {visitors.text} {result?.migration?.step === 'restored' && 'The data is back as it was before the migration. '}
+          {/^(?:migrated|proven)$/.test(result?.migration?.step ?? '') && 'The data stays migrated. '}
+          {!result?.migration?.database && mayHaveRun(tx.phases) && UNMANAGED_DATA}
+        </p>
+      )}
+      {warningsOf(tx).map((warning) => (
+        <p key={warning} className="notice warn verbatim">{warning}</p>
+      ))}
+      {steps.length > 0 && <Steps steps={[...steps, ...spared]} doing={doing} />}
+      {tx.phase === 'queued' && !result && <p className="muted">It waits for its turn.</p>}
+      {waitingOn && doing === null && <Wait wait={waitingOn} target={target} />}
+      {result?.refusal && (
+        <p>
+          <strong>What to do:</strong> {likelyCause(result.refusal)} <Prose text={result.refusal.remedy} />
+        </p>
+      )}
+      {result === null && (
+        <div className="row">
+          {withdrawalsOf(tx).map((kind) => (
+            <ActionButton key={kind} action={{ kind, target, transaction: tx.id }} small />
+          ))}
+        </div>
+      )}
+      {children}
+      <Disclosure summary="Details">
+        <Machinery tx={tx} />
+        {details}
+      </Disclosure>
+    </div>
+  );
+}
+
+function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
+  const [error, output] = [errorLineOf(refusal), outputIn(refusal)];
+  const { faults = [] } = Object(refusal.detail) as { faults?: { file: string; line: number; message: string }[] };
+  return (
+    <div className="notice bad failure">
+      {error && <code className="app-error">{withoutColours(error)}</code>}
+      <p className="verbatim">
+        <Prose text={refusal.reason.replaceAll(/\n {2}\| .*/g, '')} />
+        {faults.map(({ file, line, message }) => file && `\n${file}:${line} ${message}`)}
+      </p>
+      {output.length > 1 && (
+        <Disclosure summary="Its last output">
+          <Output lines={output} label="Last output" />
+        </Disclosure>
+      )}
+    </div>
+  );
+}
+
+const Wait = ({ wait, target }: { readonly wait: WaitNoteAnswer; readonly target: string }) => (
+  <div className="notice wait">
+    <strong>Waiting for {wait.what}</strong>
+    <p className="sentence"><Prose text={wait.remedy} /></p>
+    <div className="row">
+      {wait.until && <span>It gives up <Ago at={wait.until} />.</span>}
+      {actionsIn(wait.remedy, target).map((one) => !('transaction' in one) && <ActionButton key={one.kind} action={one} small />)}
+    </div>
+  </div>
+);
+
+function Machinery({ tx: { id, actor, phases, result } }: { readonly tx: TransactionAnswer }) {
+  const rows = phases.map(({ phase, tookMs, note }) => [phase, `${tookMs === null ? '' : durationText(tookMs)} ${note ?? ''}`]);
+  return (
+    <>
+      <Facts of={{ Transaction: <code>{id}</code>, Actor: actor, ...Object.fromEntries(rows) }} />
+      {result && <pre>{JSON.stringify(result, null, 2)}</pre>}
+    </>
+  );
+}
