@@ -13,8 +13,8 @@ export const VIEWS = {
   fleet: ['/', 'Who needs whom'],
   service: ['/services/orders', 'Stocktaking until noon'],
   'service-log': ['/services/ghostlight?tab=log', 'ghostlight'],
-  'service-history': ['/services/ghostlight?tab=history', 'admitted'],
-  'service-releases': ['/services/ghostlight?tab=releases', 'user:'],
+  'service-history': ['/services/ghostlight?tab=history', 'Deployed'],
+  'service-releases': ['/services/ghostlight?tab=releases', 'switch'],
   incidents: ['/incidents', 'payments'],
   ladder: ['/ladder', 'production'],
   machines: ['/machines', 'local'],
@@ -84,11 +84,10 @@ export async function deployAndGoBack(page: Page, fleet: Fleet, shop: Shop, look
     await look(name === 'Deploy' ? 'dialog-deploy' : 'dialog-rollback');
     await confirm.click();
     await page.waitForURL(({ href, searchParams }) => href !== before && searchParams.has('transaction'));
-    const card = page.getByRole('region', { name: 'Transaction' }).filter({ hasText: `${name} from the page` });
-    // A phase has that name too, and a rollback's dialog chooses no release while a deployment runs.
-    await card.getByText('Idunn’s own', { exact: true }).first().waitFor();
+    const live = page.locator('.entry', { hasText: `${name} from the page` }).getByText('live', { exact: true });
+    await live.waitFor();
     await page.reload();
-    await card.getByRole('status').getByText('admitted').first().waitFor();
+    await page.getByRole('list', { name: 'Steps' }).getByText('switch passed').waitFor();
     versions.push((await shop.ask('ledger')).version);
   }
   const asked = (await targetsOf(fleet)).find(({ target }) => target === 'ledger')?.asked;

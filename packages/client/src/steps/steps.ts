@@ -47,9 +47,12 @@ function findingsOf(name: StageName, tx: TransactionAnswer): Partial<Step> {
   const { result, phases, target } = tx;
   const migration = result?.migration ?? tx.migration;
   const replay = replayIn(phases.map(({ note }) => note));
-  if (name === 'try on a copy' && migration?.database) return { facts: findingRows(migration).map((row) => row.join(': ')) };
-  if (name === 'try on a copy') return { facts: [migration ? 'migrated a copy of the data' : 'started on a copy of the data'] };
-  if (name === 'real requests' && replay) return { facts: [replay.text], ...(replay.failed > 0 && { state: 'warned' }) };
+  if (name === 'try on a copy' && migration?.database)
+    return { facts: findingRows(migration).map((row) => row.join(': ')) };
+  if (name === 'try on a copy')
+    return { facts: [migration ? 'migrated a copy of the data' : 'started on a copy of the data'] };
+  if (name === 'real requests' && replay)
+    return { facts: [replay.text], ...(replay.failed > 0 && { state: 'warned' }) };
   if (name === 'migrate' && migration?.backup) return { facts: ['backed up the data first'] };
   if (name !== 'switch' || result === null || result.requests.measured === false) return {};
   return { facts: requestFacts(target, result), ...(result.requests.failed > 0 && { state: 'warned' }) };
@@ -61,12 +64,17 @@ function requestFacts(target: string, result: NonNullable<TransactionAnswer['res
 }
 
 /** After a failure: what it meant for visitors. `isSpared` only if the records show that. */
-export function visitorsOf({ target, result }: TransactionAnswer, steps: readonly Step[]): { text: string; isSpared: boolean } | null {
+export function visitorsOf(
+  { target, result }: TransactionAnswer,
+  steps: readonly Step[],
+): { text: string; isSpared: boolean } | null {
   if (result === null || wentWell(result.outcome) || steps.length === 0) return null;
   const { outcome, incarnation, requests } = result;
-  if (outcome === 'operator-required') return { text: 'Idunn can neither finish nor roll back, so the service may be down.', isSpared: false };
+  if (outcome === 'operator-required')
+    return { text: 'Idunn can neither finish nor roll back, so the service may be down.', isSpared: false };
   if (outcome === 'rejected') return { text: 'Nothing changed for visitors.', isSpared: true };
-  if (incarnation === null && result.static === undefined) return { text: 'No version was live afterwards.', isSpared: false };
+  if (incarnation === null && result.static === undefined)
+    return { text: 'No version was live afterwards.', isSpared: false };
   if (steps.every(({ name }) => BEFORE_ANY_CHANGE.includes(name))) {
     return { text: 'Visitors were not affected. Idunn did not touch the live version.', isSpared: true };
   }
@@ -74,7 +82,11 @@ export function visitorsOf({ target, result }: TransactionAnswer, steps: readonl
   const sentences = [
     outcome === 'rolled-back' ? 'The version before went live again.' : 'The version before stayed in place.',
     ...(steps.some(({ name }) => name === 'roll out') ? ['Some visitors may have reached the new version.'] : []),
-    ...(isCounted ? requestFacts(target, result) : outcome === 'rolled-back' ? ['Requests were not counted, and some may have failed.'] : []),
+    ...(isCounted
+      ? requestFacts(target, result)
+      : outcome === 'rolled-back'
+        ? ['Requests were not counted, and some may have failed.']
+        : []),
   ];
   return { text: sentences.join(' '), isSpared: false };
 }

@@ -34,4 +34,6 @@ export interface JobsResult {
 export type PageJobs = (context: JobsContext) => Promise<JobsResult>;
 
 /** Each module exports `jobs`. */
-export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJobs }>>> = {};
+export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJobs }>>> = {
+  timeline: () => import('./timeline.ts'),
+};

@@ -69,7 +69,10 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await idunn('backup', 'shop');
   for (let page = 1; page < PAGES; page += 1) await fetch(`${url}/${'a'.repeat(page % 7)}${'b'.repeat(page / 7)}`);
   await orders();
-  await until(() => idunn('logs', 'shop', '--access'), (log) => /GET.*\/orders/.test(log));
+  await until(
+    () => idunn('logs', 'shop', '--access'),
+    (log) => /GET.*\/orders/.test(log),
+  );
   await fleet.commit({ 'shop/server.mjs': server(2) }, 'Add coupons to the checkout');
   await idunn('up', 'shop');
   await orders('POST');
@@ -84,7 +87,10 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await look('recent');
   await first.page.goto('about:blank');
   process.kill(daemon, 'SIGKILL');
-  await until(() => fleet.client.version(), ({ ok }) => !ok);
+  await until(
+    () => fleet.client.version(),
+    ({ ok }) => !ok,
+  );
   await fleet.daemon();
 
   const tab = await open();
@@ -133,7 +139,10 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
 
   const steps = 'build passed,try on a copy passed,real requests failed,switch not run';
   const claims = [
-    { holds: [live, kept].every((names) => names.join().endsWith(steps)), says: `a deployment shows its steps, also after a restart of the daemon: ${kept.join(', ')}` },
+    {
+      holds: [live, kept].every((names) => names.join().endsWith(steps)),
+      says: `a deployment shows its steps, also after a restart of the daemon: ${kept.join(', ')}`,
+    },
     { holds: error === 'Error: no such column: total', says: `the app's own error comes first: ${error}` },
     { holds: checked.includes(`on a copy with ${PAGES} real requests`), says: 'an entry says what was checked' },
     { holds: afterCode === 'version 1, orders 2', says: `going back to code keeps the data: ${afterCode}` },

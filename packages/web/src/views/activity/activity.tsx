@@ -12,7 +12,11 @@ export default function Activity() {
     <>
       <div className="row spread">
         <h1>Activity</h1>
-        <select aria-label="Service" value={subject ?? ''} onChange={({ target }) => setQuery({ subject: target.value })}>
+        <select
+          aria-label="Service"
+          value={subject ?? ''}
+          onChange={({ target }) => setQuery({ subject: target.value })}
+        >
           <option value="">All services</option>
           {[...services].map((name) => (
             <option key={name}>{name}</option>

@@ -23,12 +23,12 @@ export function Records({ subject, before }: { readonly subject: string | null; 
     <>
       {refusal && <Refusal refusal={refusal} />}
       <Checked entries={entries} />
-      
-        <Table head={['Entry', 'When (UTC)', 'Subject', 'Kind', 'Who', 'Body']}>
-          {entries.map((entry) => (
-            <Entry key={entry.digest} entry={entry} />
-          ))}
-        </Table>
+
+      <Table head={['Entry', 'When (UTC)', 'Subject', 'Kind', 'Who', 'Body']}>
+        {entries.map((entry) => (
+          <Entry key={entry.digest} entry={entry} />
+        ))}
+      </Table>
       <p>
         {more === null && <span className="muted">There is no older entry.</span>}
         {more !== null && older === null && <Link href={hrefOf(subject, { before: `${more}` })}>Older entries</Link>}

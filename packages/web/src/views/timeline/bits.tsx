@@ -19,7 +19,11 @@ export const Sign = ({ tone }: { readonly tone: keyof typeof SIGNS }) => (
 );
 
 /** Renders its content only while it is open, because that may send requests. */
-export function Disclosure(props: { readonly summary: ReactNode; readonly isOpen?: boolean; readonly children: ReactNode }) {
+export function Disclosure(props: {
+  readonly summary: ReactNode;
+  readonly isOpen?: boolean;
+  readonly children: ReactNode;
+}) {
   const [isOpen, setOpen] = useState(false);
   return (
     <details className="disclosure" open={props.isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
@@ -37,7 +41,13 @@ export function Output({ lines, label }: { readonly lines: readonly string[]; re
     if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
   }, [lines]);
   return (
-    <pre ref={box} className="step-output" role="log" aria-live="off" aria-label={label} tabIndex={0}
+    <pre
+      ref={box}
+      className="step-output"
+      role="log"
+      aria-live="off"
+      aria-label={label}
+      tabIndex={0}
       onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
         isAtEnd.current = scrollHeight - scrollTop - clientHeight < 2;
       }}

@@ -33,21 +33,31 @@ export function Deployment({ id, isAlone, children, details }: DeploymentProps) 
   const steps = STARTS_CODE.test(tx.kind) ? stepsOf(tx, log) : [];
   const visitors = tx.kind === 'continuity' ? null : visitorsOf(tx, steps);
   const doing = waitingOn && ordinaryWait(waitingOn);
-  const spared: Step[] = visitors?.isSpared ? [{ name: 'switch', state: 'not run', facts: ['not reached'], output: [] }] : [];
+  const spared: Step[] = visitors?.isSpared
+    ? [{ name: 'switch', state: 'not run', facts: ['not reached'], output: [] }]
+    : [];
   return (
     <div className="stack deployment">
-      {isAlone && <p><strong>{operationTitle(tx.kind, result).title}</strong> {result && !result.refusal && tx.revision?.slice(0, 7)} · {nameOfActor(tx.actor)} · <Ago at={tx.since} /></p>}
+      {isAlone && (
+        <p>
+          <strong>{operationTitle(tx.kind, result).title}</strong>{' '}
+          {result && !result.refusal && tx.revision?.slice(0, 7)} · {nameOfActor(tx.actor)} · <Ago at={tx.since} />
+        </p>
+      )}
       {result?.refusal && <Failure refusal={result.refusal} />}
       {visitors && (
         <p className={`visitors ${visitors.isSpared ? 'good' : 'warn'}`}>
           <Sign tone={visitors.isSpared ? 'good' : 'warn'} />
-          {visitors.text} {result?.migration?.step === 'restored' && 'The data is back as it was before the migration. '}
+          {visitors.text}{' '}
+          {result?.migration?.step === 'restored' && 'The data is back as it was before the migration. '}
           {/^(?:migrated|proven)$/.test(result?.migration?.step ?? '') && 'The data stays migrated. '}
           {!result?.migration?.database && mayHaveRun(tx.phases) && UNMANAGED_DATA}
         </p>
       )}
       {warningsOf(tx).map((warning) => (
-        <p key={warning} className="notice warn verbatim">{warning}</p>
+        <p key={warning} className="notice warn verbatim">
+          {warning}
+        </p>
       ))}
       {steps.length > 0 && <Steps steps={[...steps, ...spared]} doing={doing} />}
       {tx.phase === 'queued' && !result && <p className="muted">It waits for its turn.</p>}
@@ -95,16 +105,27 @@ function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
 const Wait = ({ wait, target }: { readonly wait: WaitNoteAnswer; readonly target: string }) => (
   <div className="notice wait">
     <strong>Waiting for {wait.what}</strong>
-    <p className="sentence"><Prose text={wait.remedy} /></p>
+    <p className="sentence">
+      <Prose text={wait.remedy} />
+    </p>
     <div className="row">
-      {wait.until && <span>It gives up <Ago at={wait.until} />.</span>}
-      {actionsIn(wait.remedy, target).map((one) => !('transaction' in one) && <ActionButton key={one.kind} action={one} small />)}
+      {wait.until && (
+        <span>
+          It gives up <Ago at={wait.until} />.
+        </span>
+      )}
+      {actionsIn(wait.remedy, target).map(
+        (one) => !('transaction' in one) && <ActionButton key={one.kind} action={one} small />,
+      )}
     </div>
   </div>
 );
 
 function Machinery({ tx: { id, actor, phases, result } }: { readonly tx: TransactionAnswer }) {
-  const rows = phases.map(({ phase, tookMs, note }) => [phase, `${tookMs === null ? '' : durationText(tookMs)} ${note ?? ''}`]);
+  const rows = phases.map(({ phase, tookMs, note }) => [
+    phase,
+    `${tookMs === null ? '' : durationText(tookMs)} ${note ?? ''}`,
+  ]);
   return (
     <>
       <Facts of={{ Transaction: <code>{id}</code>, Actor: actor, ...Object.fromEntries(rows) }} />

@@ -29,14 +29,28 @@ export function Entry({ entry, namesService, isLive, onToggle, children }: Entry
       <div className="entry-head">
         <p>
           <strong>
-            {onToggle ? <button type="button" aria-expanded={Boolean(children)} onClick={onToggle}>{title}</button> : link}
+            {onToggle ? (
+              <button type="button" aria-expanded={Boolean(children)} onClick={onToggle}>
+                {title}
+              </button>
+            ) : (
+              link
+            )}
           </strong>{' '}
-          {commit && <code className="tag">{commitText({ commit })}</code>} {commitSubject} {isLive && <Tag tone="good">live</Tag>}
+          {commit && <code className="tag">{commitText({ commit })}</code>} {commitSubject}{' '}
+          {isLive && <Tag tone="good">live</Tag>}
         </p>
-        {detail && !children && <p className={`entry-detail muted ${tone === 'bad' ? '' : 'sentence'}`}>{withoutColours(detail)}</p>}
+        {detail && !children && (
+          <p className={`entry-detail muted ${tone === 'bad' ? '' : 'sentence'}`}>{withoutColours(detail)}</p>
+        )}
         <small className="muted">
-          {namesService && service && <><Subject name={service} /> · </>}
-          {who} · <Ago at={at} />{reason && ` · ${reason}`}
+          {namesService && service && (
+            <>
+              <Subject name={service} /> ·{' '}
+            </>
+          )}
+          {who} · <Ago at={at} />
+          {reason && ` · ${reason}`}
         </small>
       </div>
       {children && <div className="entry-body">{children}</div>}
@@ -55,7 +69,9 @@ export function PagedEntries({ subject, version = '', render }: PagedProps) {
   const { entries, hasMore, refusal } = useTimeline(subject, version + useHistoryHead(), lines);
   if (entries === null) return refusal && <Refusal refusal={refusal} />;
   if (entries.length === 0) {
-    return <Empty title="Nothing has happened yet">Deployments, changed settings, backups and incidents appear here.</Empty>;
+    return (
+      <Empty title="Nothing has happened yet">Deployments, changed settings, backups and incidents appear here.</Empty>
+    );
   }
   const shown = entries.slice(0, lines);
   return (
@@ -63,7 +79,11 @@ export function PagedEntries({ subject, version = '', render }: PagedProps) {
       <ol className="entries">
         {render?.(shown) ?? shown.map((entry) => <Entry key={entry.sequence} entry={entry} namesService />)}
       </ol>
-      {hasMore && <button type="button" onClick={() => setLines(lines + PAGE_LINES)}>Show older</button>}
+      {hasMore && (
+        <button type="button" onClick={() => setLines(lines + PAGE_LINES)}>
+          Show older
+        </button>
+      )}
     </section>
   );
 }

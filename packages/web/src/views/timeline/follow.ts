@@ -41,7 +41,9 @@ export function useTransaction(id: string) {
       if (!isDue) after(name === 'output' ? 0 : DRAW_EVERY_MS, draw);
       isDue = true;
     };
-    void stream(`/v1/events?transaction=${encodeURIComponent(id)}&output=steps`, hear, following.signal).then(setRefusal);
+    void stream(`/v1/events?transaction=${encodeURIComponent(id)}&output=steps`, hear, following.signal).then(
+      setRefusal,
+    );
     return () => following.abort();
   }, [id, follows]);
   return { ...shown, refusal };

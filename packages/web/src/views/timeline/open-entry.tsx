@@ -20,7 +20,9 @@ export function OpenEntry({ isLive, ...props }: EntryProps & { readonly isLive: 
   return (
     <Deployment id={entry.transaction} details={wentLive && <ItsRelease {...props} />}>
       {wentLive && !isLive && <BackToCode {...props} />}
-      {wentLive && !isLive && status.static === null && (status.lease !== null || status.admitted === null) && <BackToData {...props} />}
+      {wentLive && !isLive && status.static === null && (status.lease !== null || status.admitted === null) && (
+        <BackToData {...props} />
+      )}
     </Deployment>
   );
 }
@@ -45,10 +47,17 @@ function BackToCode(props: EntryProps) {
   if (kept?.role === 'admitted') return <p className="muted">This code is live now.</p>;
   const refusal = listed.ok ? kept?.refusal : listed.refusal;
   if (refusal) return <p className="muted">You cannot go back to this code alone. {refusal.reason}</p>;
-  if (kept === undefined) return <p className="muted">Its build is no longer kept. To go back, deploy <code>{props.entry.commit}</code>.</p>;
+  if (kept === undefined)
+    return (
+      <p className="muted">
+        Its build is no longer kept. To go back, deploy <code>{props.entry.commit}</code>.
+      </p>
+    );
   return (
     <div className="row">
-      <ActionButton action={{ kind: 'rollback', target, to: kept.release }} small>Go back to this code</ActionButton>
+      <ActionButton action={{ kind: 'rollback', target, to: kept.release }} small>
+        Go back to this code
+      </ActionButton>
       <span className="muted">The data stays as it is.</span>
     </div>
   );
@@ -64,12 +73,19 @@ function BackToData({ entry, status, version }: EntryProps) {
   if (!listed.ok) return <p className="muted">{listed.refusal.reason}</p>;
   const { liveAtMs = 0, replacedAtMs = Infinity } = entry;
   const backup = listed.value.backups.find(({ file, revision, takenAt }) =>
-    entry.backup ? file === entry.backup : revision === entry.commit && Date.parse(takenAt) >= liveAtMs && Date.parse(takenAt) <= replacedAtMs,
+    entry.backup
+      ? file === entry.backup
+      : revision === entry.commit && Date.parse(takenAt) >= liveAtMs && Date.parse(takenAt) <= replacedAtMs,
   );
-  if (backup === undefined) return <p className="muted">You cannot go back to its data, because no backup of that time is kept here.</p>;
+  if (backup === undefined)
+    return <p className="muted">You cannot go back to its data, because no backup of that time is kept here.</p>;
   return (
     <div className="row">
-      {may && <button type="button" className="small danger" disabled={isBusy} onClick={() => choose(backup)}>Go back to this code and data</button>}
+      {may && (
+        <button type="button" className="small danger" disabled={isBusy} onClick={() => choose(backup)}>
+          Go back to this code and data
+        </button>
+      )}
       <span className="muted">The backup has the data of {timeText(backup.takenAt)}.</span>
       {chosen && <RestoreDialog status={status} backup={chosen} withCode onClose={() => choose(undefined)} />}
     </div>

@@ -22,7 +22,9 @@ export function Recent({ status: { target, transaction, admitted, static: site }
     <Section title="Recent activity" action={<Link href={serviceLink(target, { tab: 'timeline' })}>Show all</Link>}>
       <ol className="entries">
         {latest?.transaction && (hasFailed || latest.tone === 'running') ? (
-          <Entry entry={latest}><Deployment key={latest.transaction} id={latest.transaction} /></Entry>
+          <Entry entry={latest}>
+            <Deployment key={latest.transaction} id={latest.transaction} />
+          </Entry>
         ) : (
           entries.slice(0, LINES).map((entry) => <Entry key={entry.sequence} entry={entry} />)
         )}

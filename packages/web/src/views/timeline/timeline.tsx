@@ -24,13 +24,23 @@ export default function Timeline({ status, version }: TabProps) {
       const next = isOpen ? { entry: '' } : transaction ? { transaction } : { entry: idOf(entry) };
       const toggle = () => setQuery({ tab: 'timeline', ...next }, { replace: true });
       return (
-        <Entry key={sequence} entry={entry} isLive={entry === live} onToggle={transaction || backup ? toggle : undefined}>
+        <Entry
+          key={sequence}
+          entry={entry}
+          isLive={entry === live}
+          onToggle={transaction || backup ? toggle : undefined}
+        >
           {isOpen && <OpenEntry entry={entry} isLive={entry === live} status={status} version={version} />}
         </Entry>
       );
     });
     if (!linked || entries.some(({ transaction }) => transaction === linked)) return rows;
-    return [<li key={linked} className="entry-linked"><Deployment id={linked} isAlone /></li>, ...rows];
+    return [
+      <li key={linked} className="entry-linked">
+        <Deployment id={linked} isAlone />
+      </li>,
+      ...rows,
+    ];
   }
 
   return (
