@@ -35,10 +35,7 @@ export async function listServers(
       if (addition === 'adding') state = addition;
       else if (link === undefined) state = 'unlinked';
       else if (served && isDatabase && !traitsOf(served.state).hasServer) state = 'empty';
-      else if (
-        served?.graph?.dependencies.some(({ provider }) => provider?.kind === 'managed' && provider.target === target)
-      )
-        state = 'deployed';
+      else if (served?.graph?.dependencies.some(({ provider }) => provider === target)) state = 'deployed';
       return { target, state, variables, ...(typeof addition === 'object' && { refusal: addition }) };
     });
   return ok({ schema: 'idunn.servers/v1', servers });
