@@ -38,6 +38,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   'release retire': ['9f02c4'],
   'release revoke': ['9f02c4', '--reason', 'none'],
   'release admit': ['9f02c4', '--reason', 'none'],
+  'people change': ['notes', '--role', 'admin'],
   'session end': ['--all'],
   'secret rotate': ['notes', 'TOKEN'],
 };

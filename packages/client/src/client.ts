@@ -218,6 +218,13 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     addChannel: call('addChannel'),
     testChannels: call('testChannels'),
     removeChannel: call('removeChannel'),
+    dashboardDomain: call('getDashboardDomain'),
+    setDashboardDomain: call('setDashboardDomain'),
+    people: call('listPeople'),
+    invitePerson: call('invitePerson'),
+    changePerson: call('changePerson'),
+    linkPerson: call('linkPerson'),
+    removePerson: call('removePerson'),
     sessions: call('listSessions'),
     /** Returns the sessions that were ended. */
     endSessions: call('endSessions'),

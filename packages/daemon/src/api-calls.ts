@@ -214,7 +214,7 @@ export function apiParts(
     },
     verify,
     subjectsOf: (digits) => subjectsOf(store, digits),
-    history: (options) => readHistory(store, engine, options),
+    history: (options, only) => readHistory(store, engine, options, only),
     incidents: async (options) => [...(await readIncidents(store, engine, options))],
     hasLadder: () => fleet.last.fleet.ladder !== undefined,
     ladder: sharedRead(async () => {

@@ -192,6 +192,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     store: context.store,
     ids: context.machine.ids,
     fleet: () => context.fleet.last.fleet,
+    domain: { context, host: drivers.hosts.local, certificates },
   });
   return ok({
     async start() {

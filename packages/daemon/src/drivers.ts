@@ -53,6 +53,7 @@ import { MACHINE } from './machine.ts';
 import type { Agents } from './machines/agents.ts';
 import { createHosts, type Hosts } from './machines/hosts.ts';
 import { assembleObserver } from './observer/installed-program.ts';
+import { whyDashboardName } from './page/domain-record.ts';
 import { imagesOn } from './registry/images.ts';
 import { packagesOn } from './registry/packages.ts';
 import { revocationFile } from './revocations.ts';
@@ -200,6 +201,8 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
       const generated = await generateSecrets(context, plan.target, plannedSecrets({ runners: plan.runners }));
       return generated.ok ? planned : generated;
     }
+    const taken = await whyDashboardName(context.store, plan.route?.names ?? []);
+    if (taken !== null) return taken;
     const pinned = clusters.whyPinned(plan.machine);
     if (pinned !== null) return refused(pinned);
     const cluster = request.retained === undefined ? clusters.at(plan.machine) : null;

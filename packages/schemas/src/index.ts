@@ -21,6 +21,7 @@ export * from './new-service.ts';
 export * from './notify.ts';
 export * from './offsite.ts';
 export * from './package.ts';
+export * from './people.ts';
 export * from './plan.ts';
 export * from './postgres.ts';
 export * from './push.ts';

@@ -1,6 +1,8 @@
 import { z } from 'zod';
+import { certificateAnswer } from './certificates.ts';
 import { name, reasonShape } from './command.ts';
 import { instant, refusal } from './common.ts';
+import { person } from './people.ts';
 
 const role = z.union([z.enum(['view', 'operate']), z.templateLiteral(['steward:', name])]);
 
@@ -10,6 +12,8 @@ export const session = z.object({
   actor: z.string(),
   tenant: z.string(),
   roles: z.array(role),
+  /** Set after a login by passkey. */
+  person: z.exactOptional(person.pick({ name: true, role: true, services: true })),
   expiresAt: instant,
 });
 
@@ -35,6 +39,24 @@ export const pageAddress = z.object({
   fleet: z.string(),
   origin: z.string().nullable(),
   problem: refusal.nullable(),
+});
+
+export const dashboardDomain = z.object({
+  schema: z.literal('idunn.dashboard-domain/v1'),
+  url: z.string().nullable(),
+  /** What DNS says of the name, in sentences. */
+  dns: z.string().nullable(),
+  certificate: certificateAnswer.nullable(),
+  /** Why the router does not serve it. */
+  problem: refusal.nullable(),
+});
+
+/** A `name` of `null` takes the dashboard off its domain. */
+export const dashboardDomainRequest = z.strictObject({
+  ...reasonShape,
+  name: z.string().max(2_048).nullable(),
+  listen: z.exactOptional(z.strictObject({ host: z.union([z.ipv4(), z.ipv6()]), port: z.int().min(1).max(65_535) })),
+  agreeToTerms: z.exactOptional(z.boolean()),
 });
 
 export const linkRequest = z.strictObject({
@@ -78,6 +100,8 @@ export type PageRole = z.infer<typeof role>;
 export type SessionAnswer = z.infer<typeof session>;
 export type Sessions = z.infer<typeof sessions>;
 export type PageAddress = z.infer<typeof pageAddress>;
+export type DashboardDomain = z.infer<typeof dashboardDomain>;
+export type DashboardDomainRequest = z.infer<typeof dashboardDomainRequest>;
 export type LinkRequest = z.infer<typeof linkRequest>;
 export type PageLink = z.infer<typeof pageLink>;
 export type Login = z.infer<typeof login>;

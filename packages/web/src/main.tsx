@@ -1,7 +1,8 @@
 import './theme.css';
 import { createRoot } from 'react-dom/client';
 import { nextTask } from './clock.ts';
-import { Account, LoginGate } from './login/login-gate.tsx';
+import { Account } from './login/account.tsx';
+import { LoginGate } from './login/login-gate.tsx';
 import { Shell } from './shell/shell.tsx';
 import { restoreTheme } from './shell/theme-switch.tsx';
 

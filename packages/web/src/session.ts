@@ -1,11 +1,7 @@
+import type { Person, SessionAnswer } from '@idunn/client';
 import { createContext, useContext } from 'react';
 
-export interface PageSession {
-  readonly actor: string;
-  readonly tenant: string;
-  readonly roles: readonly string[];
-  readonly expiresAt: string;
-}
+export type PageSession = Omit<SessionAnswer, 'schema'>;
 
 export const SessionContext = createContext<PageSession | null>(null);
 
@@ -15,3 +11,9 @@ export const useSession = (): PageSession | null => useContext(SessionContext);
 /** Only chooses which buttons the page offers. The daemon checks each request itself. */
 export const mayOperate = (session: PageSession | null, target?: string): boolean =>
   session?.roles.some((role) => role === 'operate' || (target !== undefined && role === `steward:${target}`)) ?? false;
+
+/** A person with only some services may not read what concerns the machines or all services. */
+export const seesAll = (session: PageSession | null): boolean => !session?.person?.services;
+
+export const accessText = ({ role, services }: Pick<Person, 'role' | 'services'>): string =>
+  `${role} of ${services?.join(', ') ?? 'all services'}`;

@@ -91,7 +91,7 @@ function lackOf({ valid, issued, ordering, failure }: CertificateAnswer, directo
 }
 
 /** The name's status once its order has ended, or at `untilMs`. */
-async function afterOrder(
+export async function afterOrder(
   { environment, client }: Context,
   first: CertificateAnswer,
   target: string | undefined,

@@ -73,7 +73,7 @@ export async function open(environment: Environment, target: string | undefined,
   }
 }
 
-const minuteOf = (instant: string): string => `${instant.slice(0, 10)} ${instant.slice(11, 16)}`;
+export const minuteOf = (instant: string): string => `${instant.slice(0, 10)} ${instant.slice(11, 16)}`;
 
 /** The advice that is printed with the link. */
 export function adviceOn(

@@ -1,8 +1,11 @@
+import { isIP } from 'node:net';
+import type { DashboardDomainRequest } from '@idunn/client';
 import { type Command, InvalidArgumentError } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { momentName, portNumber, targetName } from '../program/arguments.ts';
 import { type Finish, reason } from '../program/options.ts';
 import { instantMs } from '../program/when.ts';
+import { peopleCommands } from './people-program.ts';
 
 function roles(text: string, before: readonly string[] = []): readonly string[] {
   const named = text.split(',');
@@ -23,6 +26,12 @@ function sessionEnd(text: string, nowMs: number): string {
   throw new InvalidArgumentError('A session ends in the future, and lasts at most 30 days.');
 }
 
+function listenAddress(text: string): DashboardDomainRequest['listen'] {
+  const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(text) ?? [];
+  if (isIP(host) !== 0) return { host, port: portNumber(port) };
+  throw new InvalidArgumentError('Expected an IP address and a port, such as 0.0.0.0:443.');
+}
+
 export function pageCommands(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('open')
@@ -40,6 +49,24 @@ export function pageCommands(idunn: Command, environment: Environment, finish: F
       const { open } = await import('./open.ts');
       finish(await open(environment, target, command.optsWithGlobals()));
     });
+  idunn
+    .command('dashboard')
+    .description('put the dashboard on a domain')
+    .command('domain')
+    .description('serve the dashboard at a domain, with a certificate; without a name, show it')
+    .argument('[name]', 'a host name that no service has, such as idunn.example.org')
+    .option('--remove', 'take the dashboard off its domain, and end the sessions there')
+    .option('--listen <address>', 'IP:PORT (default: that of the services’ domains, or 0.0.0.0:443)', listenAddress)
+    .option('--agree-to-terms', 'agree to the terms of Let’s Encrypt, if no authority is named yet')
+    .addOption(reason)
+    .action(async (name: string | undefined, { remove, ...more }: { remove?: true }, command: Command) => {
+      if (remove && name !== undefined) command.error('error: give either a name or --remove');
+      if ('listen' in more && name === undefined) command.error('error: --listen needs the name');
+      const request = remove || name !== undefined ? { ...more, name: name ?? null } : null;
+      const { dashboardDomain } = await import('./domain.ts');
+      finish(await dashboardDomain(environment, request, command.optsWithGlobals()));
+    });
+  peopleCommands(idunn, environment, finish);
   const session = idunn.command('session').description('list and end the logins to the dashboard');
   session
     .command('list')

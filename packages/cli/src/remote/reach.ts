@@ -17,6 +17,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['certificate list', 'certificate renew', 'machine add', 'machine list', 'machine remove'],
     ['region init', 'region join', 'region code', 'region policy', 'region ended', 'region leave', 'region dismiss'],
     ['offsite init', 'offsite list', 'offsite backup', 'notify add', 'notify list', 'notify test', 'notify remove'],
+    ['dashboard domain', 'people invite', 'people list', 'people change', 'people link', 'people remove'],
     ['drain', 'move', 'rebalance', 'update begin', 'region upgrade'],
     ['authorize', 'key list', 'key show', 'key create', 'key rotate', 'key authorizer', 'key publisher', 'completion'],
   ].flat(),

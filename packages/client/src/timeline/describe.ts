@@ -34,6 +34,15 @@ const TITLES: Readonly<Record<string, string>> = {
   'backup.opened': 'Opened a copy of a backup',
   'certificate.asked': 'Ordered a certificate for {name}',
   'release.admitted': 'Allowed a build again',
+  'person.invited': 'Invited {name} as {role}',
+  'person.changed': 'Changed the access of {name}',
+  'person.link-made': 'Made a new link for {name}',
+  'person.link-ended': 'Withdrew the link of {name}',
+  'person.reset': 'Deleted the passkeys of {name}',
+  'person.passkey-added': 'Created a passkey',
+  'person.removed': 'Removed {name}',
+  'dashboard.domain-set': 'Put the dashboard on {name}',
+  'dashboard.domain-removed': 'Took the dashboard off {name}',
   'session.opened': 'Logged in',
 };
 

@@ -161,7 +161,10 @@ export interface ApiParts {
   verify(target: string, options: { readonly source: boolean }, signal: AbortSignal): Promise<Outcome<Verify>>;
   /** See `subjectsOf`. */
   subjectsOf?(digits: string): Promise<readonly string[]>;
-  history(options: { subject?: string; limit: number; before?: number }): Promise<readonly HistoryEntry[]>;
+  history(
+    options: { subject?: string; limit: number; before?: number },
+    only?: readonly string[],
+  ): Promise<readonly HistoryEntry[]>;
   /** The open incidents of one subject or of the fleet. `all` includes the closed ones. */
   incidents(options: { subject?: string; all: boolean }): Promise<Incidents['incidents']>;
   readonly backups: BackupParts;

@@ -4,20 +4,20 @@ import type { HistoryEntry, RecordStore } from '@idunn/kernel';
 /** The page size for searching the history for one transaction's entries. */
 const PAGE_ENTRIES = 500;
 
-/** Reads the history of the fleet, a subject or a transaction, newest first. */
+/** Reads the history of the fleet, a subject or a transaction, newest first. `only` limits the fleet to some services. */
 export async function readHistory(
   store: Pick<RecordStore, 'history'>,
   engine: Pick<EngineApi, 'transaction'>,
   { subject, limit, before }: { subject?: string; limit: number; before?: number },
+  only?: readonly string[],
 ): Promise<readonly HistoryEntry[]> {
   const newest = { limit, newestFirst: true, ...(before === undefined ? {} : { after: before }) };
-  if (subject === undefined) return store.history(newest);
-  const transaction = await engine.transaction(subject);
+  if (subject === undefined && only === undefined) return store.history(newest);
+  const transaction = subject === undefined ? null : await engine.transaction(subject);
   if (transaction === null) {
     // A fleet-wide freeze or hold also applies to this target, so it belongs in the target's history.
-    const both = await Promise.all(
-      [...new Set([subject, WHOLE_FLEET])].map((one) => store.history({ ...newest, subject: one })),
-    );
+    const subjects = subject === undefined ? only : [subject, ...(only ? [] : [WHOLE_FLEET])];
+    const both = await Promise.all([...new Set(subjects)].map((one) => store.history({ ...newest, subject: one })));
     return both
       .flat()
       .toSorted((a, b) => b.sequence - a.sequence)

@@ -4,6 +4,7 @@ import { beginEvents } from './answer.ts';
 import type { ApiParts } from './deps.ts';
 import { type EventLog, splitId } from './event-log.ts';
 import { type LiveStep, LiveWatch } from './live-watch.ts';
+import { type ApiVisitor, visitors } from './requester.ts';
 import { serving } from './serve.ts';
 
 /** `GET /v1/live`: the status as server-sent events, first in full and then as changes. */
@@ -23,7 +24,8 @@ export function liveRoute(server: FastifyInstance, parts: ApiParts, events: Even
     const stream = beginEvents(reply);
     const signal = AbortSignal.any([gone, closing.signal]);
     const steps = watch.follow(life === events.life ? version : null, signal);
-    await pipeline(asEvents(steps, events.life), stream, { signal }).catch((err: unknown) => {
+    const texts = asEvents(steps, events.life, visitors.get(request.raw));
+    await pipeline(texts, stream, { signal }).catch((err: unknown) => {
       if (!signal.aborted) request.log.error({ err }, 'the live status cannot be read');
     });
     return null;
@@ -31,10 +33,11 @@ export function liveRoute(server: FastifyInstance, parts: ApiParts, events: Even
   return watch;
 }
 
-async function* asEvents(steps: AsyncIterable<LiveStep>, life: string): AsyncGenerator<string> {
+async function* asEvents(steps: AsyncIterable<LiveStep>, life: string, visitor?: ApiVisitor): AsyncGenerator<string> {
   for await (const { messages, version } of steps) {
     for (const message of messages) {
-      yield `${message.complete ? `id: ${life}:${version}\n` : ''}data: ${JSON.stringify(message)}\n\n`;
+      const seen = visitor?.narrow?.('GET /v1/live', message) ?? message;
+      yield `${message.complete ? `id: ${life}:${version}\n` : ''}data: ${JSON.stringify(seen)}\n\n`;
     }
   }
 }

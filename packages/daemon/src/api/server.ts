@@ -129,13 +129,14 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     return ok(transactionAnswerOf(view));
   });
   serve('getHistory', {}, async ({ query, request }) => {
-    const { entries: all, ...paging } = await historyPage(parts, query);
+    const only = visitors.get(request.raw)?.services;
+    const { entries: all, ...paging } = await historyPage({ history: (page) => parts.history(page, only) }, query);
     const entries = all.filter(({ subject }) => subject !== WHOLE_FLEET || !isGuest(request));
     const view = historyOf((await parts.version()).fleet, entries);
     return ok({ ...view, ...paging, ...(query.brief === 'true' && commitSubjectsOf(parts, entries)) });
   });
   serve('inspect', {}, ({ params, request }) =>
-    inspect(parts, params.id, visitors.get(request.raw)?.rights !== 'tenant' && !isGuest(request)),
+    inspect(parts, params.id, visitors.get(request.raw)?.sees === undefined && !isGuest(request)),
   );
   serve('verify', { knows }, ({ params, query, signal }) => parts.verify(params.target, query, signal));
   serve('listIncidents', {}, async ({ query }) => {

@@ -82,7 +82,7 @@ export async function restoreFleet(
     if (!isHome) await forgetDeployments(store);
     // A claim may have been released since the backup. Only the bucket can say.
     await forget(store, REGION_RECORD_KINDS);
-    // A session may have been ended since the backup.
+    // A session may have been ended, or a person removed, since the backup.
     await forget(store, PAGE_KINDS);
     // A batch may have run since, or have been cancelled.
     await forget(

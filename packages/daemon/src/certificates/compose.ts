@@ -17,6 +17,8 @@ export interface CertificateParts {
 
 export interface CertificateService extends CertificateParts {
   start(): Promise<void>;
+  /** Reads a route again. `isAsked` skips the back-off of a failing name. */
+  follow(target: string, isAsked: boolean): void;
   hear(event: EngineEvent): void;
   /** Nothing for a fleet that asks for no certificate. */
   doctor(): Promise<readonly DoctorCheck[]>;
@@ -36,6 +38,7 @@ export function composeCertificates(context: DaemonContext, { hosts }: Drivers, 
         .filter((one) => !isFurther(one));
       keeper.follow(targets, false);
     },
+    follow: (target, isAsked) => keeper.follow([target], isAsked),
     hear(event) {
       // Drop the target before its certificates are deleted, which would otherwise trigger new orders.
       if (event.event === 'phase' && event.phase === 'removing') keeper.follow([event.target], false);

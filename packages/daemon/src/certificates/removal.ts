@@ -1,4 +1,5 @@
 import type { CertificatePort } from '@idunn/host';
+import { readDomain } from '../page/domain-record.ts';
 import { listRecords, type RecordReader } from '../records.ts';
 
 /** Deletes a machine's certificates that no recorded plan of another target there asks for. */
@@ -16,6 +17,7 @@ export async function removeCertificates(
       : [],
   );
   const kept = new Set(routes.flatMap(({ isOwn, names }) => (isOwn ? [] : names)));
+  kept.add((await readDomain(store))?.name ?? '');
   // Include the routes' names, because a first order may be running that has stored nothing yet.
   const all = new Set([...stored, ...routes.flatMap(({ names }) => names)]);
   for (const name of all) if (!kept.has(name)) await acme.remove(name);

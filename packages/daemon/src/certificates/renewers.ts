@@ -1,8 +1,9 @@
-import { type EngineApi, MachineSilent, servedSite } from '@idunn/authority';
+import { type EngineApi, MachineSilent, servedSite, WHOLE_FLEET } from '@idunn/authority';
 import type { CertificatePort } from '@idunn/host';
 import { podContractOf, type RouteContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Hosts } from '../machines/hosts.ts';
+import { DASHBOARD, dashboardRoute, readDomain } from '../page/domain-record.ts';
 import { readRecord, readStaticPlan } from '../records.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import { CertificateKeeper, type KeptName } from './renewer.ts';
@@ -14,6 +15,10 @@ export function certificateKeepers({ fleet, machine, store, log }: DaemonContext
   const keepers = new Map<string, CertificateKeeper>();
 
   async function routeOf(target: string, on: string): Promise<RouteContract | null> {
+    if (target === DASHBOARD) {
+      const domain = on === machine.name ? await readDomain(store) : null;
+      return domain && dashboardRoute(domain);
+    }
     const record = await readRecord(store, 'target', target);
     const flip = record && servedSite(record);
     const plan = flip ? await readStaticPlan(store, flip.plan) : (await admittedDossier(store, target))?.plan;
@@ -39,7 +44,7 @@ export function certificateKeepers({ fleet, machine, store, log }: DaemonContext
       authority: () => fleet.last.fleet.acme ?? null,
       routeOf: (target) => routeOf(target, name),
       reload: async () => (await port().reload()).ok,
-      report: (target, detail) => engine.reportCertificates(target, detail),
+      report: (target, detail) => engine.reportCertificates(target === DASHBOARD ? WHOLE_FLEET : target, detail),
       whereIs: async (route) =>
         whereIs(
           route,

@@ -1,16 +1,18 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { DeepReadonly, Login, SessionAnswer } from '@idunn/client';
-import { type Clock, type Code, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import { loginRequest } from '@idunn/schemas';
+import type { Login, SessionAnswer } from '@idunn/client';
+import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { challengeRequest, loginRequest, passkeyProof, passkeyRequest } from '@idunn/schemas';
 import type { FastifyBaseLogger, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { z } from 'zod';
 import { readBody, send } from '../api/answer.ts';
-import { patternOf, visitors } from '../api/requester.ts';
+import { visitors } from '../api/requester.ts';
 import { bareServer } from '../api/server.ts';
 import { cookieLine, credentialOf, PAGE_HEADERS, whyNotOurHost, whyNotOurOrigin } from './browser.ts';
 import { pageFiles } from './page-files.ts';
+import type { Passkeys } from './passkeys.ts';
 import type { Routed } from './permit.ts';
 import type { SessionRecord } from './record.ts';
-import { type Entrance, letsIn, type SessionStore } from './sessions.ts';
+import { type Entrance, letsIn, type OpenedSession, type SessionStore } from './sessions.ts';
 import { sessionVisitor } from './visitor.ts';
 
 export const FAILURES_LIMIT = 20;
@@ -18,6 +20,10 @@ export const FAILURES_WINDOW_MS = 60_000;
 export const OPEN_REQUESTS_LIMIT = 64;
 /** The longest delay that a timer takes. */
 const TIMER_LIMIT_MS = 2 ** 31 - 1;
+/** The longest that browsers keep a cookie. A person's session is renewed in its record alone. */
+const COOKIE_LIMIT_MS = 400 * 86_400_000;
+const LOGIN_LIMIT_BYTES = 24 * 1024;
+const ENDED = refusal('login-needed', 'The session has expired, or was ended.');
 
 export interface GateOptions extends Pick<Routed, 'targetOf'> {
   /** Handles the requests of logged-in sessions. */
@@ -28,12 +34,20 @@ export interface GateOptions extends Pick<Routed, 'targetOf'> {
   readonly timers: Timers;
   readonly log: FastifyBaseLogger;
   entranceOf(request: IncomingMessage): Entrance;
+  passkeys(): Promise<Passkeys>;
 }
 
-export const sessionOf = ({ actor, tenant, roles, expiresAtMs }: SessionRecord): Omit<SessionAnswer, 'schema'> => ({
+export const sessionOf = ({
   actor,
   tenant,
   roles,
+  person,
+  expiresAtMs,
+}: SessionRecord): Omit<SessionAnswer, 'schema'> => ({
+  actor,
+  tenant,
+  roles,
+  ...(person && { person }),
   expiresAt: new Date(expiresAtMs).toISOString(),
 });
 
@@ -51,16 +65,17 @@ export function pageGate(options: GateOptions): FastifyInstance {
 
   let failures = { count: 0, sinceMs: Number.NEGATIVE_INFINITY };
   /** Only failed attempts are throttled, so an attacker cannot lock out a valid link or session. */
-  function fail(reply: FastifyReply, code: Code, reason: string): FastifyReply {
+  function fail(reply: FastifyReply, why: Refusal): FastifyReply {
+    const { code, reason, remedy } = why;
     const nowMs = clock.monotonicMs();
     if (nowMs - failures.sinceMs >= FAILURES_WINDOW_MS) failures = { count: 0, sinceMs: nowMs };
     if (++failures.count <= FAILURES_LIMIT) {
       log.warn({ part: 'page', code, peer: reply.request.socket.remoteAddress }, 'a credential was refused');
-      return send(reply, refused(refusal(code, reason)));
+      return send(reply, refused(why));
     }
     const seconds = Math.ceil((failures.sinceMs + FAILURES_WINDOW_MS - nowMs) / 1_000);
     void reply.header('retry-after', seconds).header('connection', 'close');
-    return send(reply, refused(refusal('login-throttled', reason)));
+    return send(reply, refused(refusal('login-throttled', reason, { remedy })));
   }
 
   function passOn(record: SessionRecord, request: FastifyRequest, reply: FastifyReply): FastifyReply {
@@ -78,7 +93,8 @@ export function pageGate(options: GateOptions): FastifyInstance {
       withdraw();
       if (responses.delete(reply.raw) && responses.size === 0) open.delete(id);
     });
-    visitors.set(request.raw, sessionVisitor(record, roles, options));
+    const services = record.person?.services;
+    visitors.set(request.raw, sessionVisitor(record, services ? { roles, services } : roles, options));
     void reply.hijack();
     api.routing(request.raw, reply.raw);
     return reply;
@@ -94,33 +110,61 @@ export function pageGate(options: GateOptions): FastifyInstance {
     const foreign = whyNotOurHost(origin, headers) ?? (isFile ? null : whyNotOurOrigin(origin, method, headers));
     if (foreign !== null) return send(reply, refused(foreign));
     if (isFile) return site(request, reply);
-    if (patternOf(request) === 'POST /v1/session') return undefined;
+    // The gate's own routes are those of the login.
+    if (!request.is404) return undefined;
     const credential = credentialOf(origin, headers);
     if (credential === null) return send(reply, refused(refusal('login-needed', 'This browser is not logged in.')));
     const record = await sessionStore.find(credential);
-    if (record === null || !letsIn(entrance, record)) {
-      return fail(reply, 'login-needed', 'The session has expired, or was ended.');
-    }
+    if (record === null || !letsIn(entrance, record)) return fail(reply, ENDED);
+    sessionStore.renew(record).catch((err: unknown) => log.warn({ part: 'page', err }, 'a session was not renewed'));
     if (`${method} ${url}` === 'GET /v1/session') return send(reply, ok(answerOf(record)));
     if (`${method} ${url}` !== 'POST /v1/session/end') return passOn(record, request, reply);
     await sessionStore.end(record.id, record);
     return send(reply.header('set-cookie', cookieLine(origin, '', 0)), ok({ ended: true }));
   });
 
-  gate.post('/v1/session', { bodyLimit: 1_024 }, async (request, reply) => {
-    const body = readBody(loginRequest, request.body);
-    if (!body.ok) return send(reply, body);
-    const entrance = options.entranceOf(request.raw);
-    const { origin } = entrance;
-    const opened = await sessionStore.logIn(entrance, body.value.secret);
-    if (opened === null) return fail(reply, 'login-link-invalid', 'This link was used already, or has expired.');
-    const { record, cookie, key } = opened;
+  async function sessionOfBrowser({ raw, headers }: FastifyRequest): Promise<SessionRecord | null> {
+    const credential = credentialOf(options.entranceOf(raw).origin, headers);
+    return credential === null ? null : sessionStore.find(credential);
+  }
+
+  async function welcome({ record, cookie, key }: OpenedSession, reply: FastifyReply): Promise<Outcome<Login>> {
     // The browser is about to forget the session that it had.
-    const credential = credentialOf(origin, request.headers);
-    const replaced = credential === null ? null : await sessionStore.find(credential);
+    const replaced = await sessionOfBrowser(reply.request);
     if (replaced !== null) await sessionStore.end(replaced.id, { ...record, reason: `replaced by ${record.id}` });
-    void reply.header('set-cookie', cookieLine(origin, cookie, record.expiresAtMs - clock.wallMs()));
-    return send(reply, ok<DeepReadonly<Login>>({ schema: 'idunn.login/v1', key, session: answerOf(record) }));
+    const lifetimeMs = record.person ? COOKIE_LIMIT_MS : record.expiresAtMs - clock.wallMs();
+    void reply.header('set-cookie', cookieLine(record.origin, cookie, lifetimeMs));
+    return ok({ schema: 'idunn.login/v1', key, session: answerOf(record) });
+  }
+
+  function loginRoute<T>(
+    path: string,
+    schema: z.ZodType<T>,
+    answer: (body: T, entrance: Entrance, reply: FastifyReply) => Promise<Outcome<unknown>>,
+  ): void {
+    gate.post(path, { bodyLimit: LOGIN_LIMIT_BYTES }, async (request, reply) => {
+      const body = readBody(schema, request.body);
+      if (!body.ok) return send(reply, body);
+      const outcome = await answer(body.value, options.entranceOf(request.raw), reply);
+      return outcome.ok ? send(reply, outcome) : fail(reply, outcome.refusal);
+    });
+  }
+
+  loginRoute('/v1/session', loginRequest, async ({ secret }, entrance, reply) => {
+    const opened = await sessionStore.logIn(entrance, secret);
+    if (opened !== null) return welcome(opened, reply);
+    return refused(refusal('login-link-invalid', 'This link was used already, or has expired.'));
+  });
+  loginRoute('/v1/session/challenge', challengeRequest, async ({ invitation }, { origin }) =>
+    (await options.passkeys()).challenge(origin, invitation),
+  );
+  loginRoute('/v1/session/passkey', passkeyRequest, async (body, { origin }, reply) => {
+    const opened = await (await options.passkeys()).logIn(origin, body);
+    return opened.ok ? welcome(opened.value, reply) : opened;
+  });
+  loginRoute('/v1/session/device', passkeyProof, async ({ credential }, _entrance, { request }) => {
+    const session = await sessionOfBrowser(request);
+    return session === null ? refused(ENDED) : (await options.passkeys()).linkDevice(session, credential);
   });
   return gate;
 }

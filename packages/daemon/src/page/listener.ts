@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { type Outcome, ok, readPlainFile, refusal, refused, type Timers } from '@idunn/kernel';
 import type { PageSettings } from '@idunn/release';
 
@@ -11,6 +12,7 @@ const LIMITS = { headersTimeout: 10_000, requestTimeout: 30_000, connectionsChec
 
 export interface PageListener {
   readonly origin: string;
+  readonly port: number;
   close(): void;
 }
 
@@ -55,7 +57,7 @@ export async function listenForPage(
       withdraw();
       server.close().closeAllConnections();
     };
-    return ok({ origin: originOfSettings(settings), close });
+    return ok({ origin: originOfSettings(settings), port: (server.address() as AddressInfo).port, close });
   } catch (error) {
     const reason = `The page is not served on port ${listen.port} of ${listen.host}: ${(error as Error).message}.`;
     return refused(refusal('page-listen-failed', reason));

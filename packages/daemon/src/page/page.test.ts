@@ -130,7 +130,9 @@ test('a request needs the cookie and the key of one session, at its origin', asy
 
 test('the gate answers its own routes as OpenAPI describes them', async (t) => {
   const { logIn, link, browser } = daemon(t);
-  for (const { route, body, answer } of Object.values(LOGIN)) {
+  for (const { route, body, answer } of Object.values(LOGIN).filter(
+    (one) => !/^(?:passkey|challenge)/.test(one.body ?? ''),
+  )) {
     const answered = await browser(route, await logIn('view'), body === null ? undefined : { secret: await link() });
     shapeOf(answer).parse(answered.json());
     assert.equal(answered.statusCode, 200, route);

@@ -4,8 +4,11 @@ import type { Requester } from '@idunn/authority';
 import type { LinkRequest, PageAddress, PageLink, Sessions } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { PageSettings } from '@idunn/release';
+import { type DomainDeps, dashboardDomain } from './domain.ts';
 import { type GateOptions, pageGate, sessionOf } from './gate.ts';
 import { listenForPage, originOfSettings, type PageListener } from './listener.ts';
+import type { Passkeys } from './passkeys.ts';
+import { PeopleStore } from './people.ts';
 import type { SessionRecord } from './record.ts';
 import { type Entrance, type SessionDeps, SessionStore } from './sessions.ts';
 
@@ -14,6 +17,7 @@ const DEFAULT_LIFETIME_MS = 12 * 3_600_000;
 export interface PageOptions extends SessionDeps, Pick<GateOptions, 'api' | 'timers' | 'log' | 'targetOf'> {
   /** The directory of the built page, if it is not the one of this installation. */
   readonly site?: string;
+  readonly domain?: DomainDeps;
 }
 
 const relayOrigin = (port: number): string => new URL(`http://127.0.0.1:${port}`).origin;
@@ -32,11 +36,14 @@ const listOf = (records: readonly SessionRecord[]): Sessions => ({
 export async function openPage(options: PageOptions) {
   const { site = fileURLToPath(new URL('../../../web/site', import.meta.url)), timers, log } = options;
   const sessionStore = new SessionStore(options);
+  const people = new PeopleStore(options, sessionStore);
+  let passkeys: Promise<Passkeys> | undefined;
   const entrances = new WeakMap<IncomingMessage, Entrance>();
   const gate = pageGate({
     ...options,
     sessionStore,
     site,
+    passkeys: () => (passkeys ??= import('./passkeys.ts').then((one) => one.passkeys(options, people))),
     entranceOf: (request) => entrances.get(request) ?? { origin: '' },
   });
   await gate.ready();
@@ -44,6 +51,8 @@ export async function openPage(options: PageOptions) {
     entrances.set(request, entrance);
     gate.routing(request, response);
   };
+  const domain =
+    options.domain && dashboardDomain(options.domain, sessionStore, (origin) => enter.bind(null, { origin }));
   const onFault = (err: unknown): void => log.error({ part: 'page', err }, 'the listener of the page has a fault');
 
   let listening: Promise<Outcome<PageListener | null>> = Promise.resolve(ok(null));
@@ -59,20 +68,27 @@ export async function openPage(options: PageOptions) {
       return listenForPage(settings, (request, response) => enter({ origin }, request, response), { timers, onFault });
     }));
 
+  async function ownOrigin(): Promise<string | null> {
+    const now = await listening;
+    return (await domain?.origin()) ?? (now.ok ? now.value?.origin : null) ?? null;
+  }
+
   return {
+    people,
+    domain,
     /** A request that the relay of `idunn open` received on this port. */
     relayed: (port: number, only: string | undefined, request: IncomingMessage, response: ServerResponse): void =>
       enter({ origin: relayOrigin(port), only }, request, response),
     async address(fleet: string, settings: PageSettings | null): Promise<PageAddress> {
       const now = await listen(settings);
-      const [origin, problem] = now.ok ? [now.value?.origin ?? null, null] : [null, now.refusal];
+      const origin = await ownOrigin();
+      const problem = now.ok || origin !== null ? null : now.refusal;
       return { schema: 'idunn.page/v1', fleet, origin, problem: problem as PageAddress['problem'] };
     },
     async link(asked: LinkRequest, by: Requester): Promise<Outcome<PageLink>> {
       const { person, target, port, lifetimeMs = DEFAULT_LIFETIME_MS } = asked;
-      const now = await listening;
-      const origin = port === undefined ? (now.ok ? now.value?.origin : undefined) : relayOrigin(port);
-      if (origin === undefined) return refused(refusal('request-invalid', 'port: the daemon itself does not listen'));
+      const origin = port === undefined ? await ownOrigin() : relayOrigin(port);
+      if (origin === null) return refused(refusal('request-invalid', 'port: the daemon itself does not listen'));
       const actor = `${by.actor}/page${person === undefined ? '' : `:${person}`}`;
       const roles = [...new Set(asked.roles)];
       const made = await sessionStore.link(by, { actor, roles, origin, lifetimeMs });
@@ -90,6 +106,7 @@ export async function openPage(options: PageOptions) {
       return refused(refusal('session-unknown', `There is no session or unused link ${id}.`));
     },
     async close(): Promise<void> {
+      await domain?.close();
       await listen(null);
       await gate.close();
     },

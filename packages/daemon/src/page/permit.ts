@@ -37,6 +37,11 @@ const WISHES = 'origin image login hostKey variables branch directory target por
 
 /** Every route that a session may call, and the role that it needs. All else is refused. */
 export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need | Promise<Need>)>> = {
+  'GET /v1/people': 'operate',
+  'POST /v1/people': 'operate',
+  'POST /v1/people/role': 'operate',
+  'POST /v1/people/link': 'operate',
+  'POST /v1/people/remove': 'operate',
   'GET /v1/version': 'view',
   'GET /v1/fleet': 'view',
   'GET /v1/status': 'view',

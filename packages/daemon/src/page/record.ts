@@ -17,7 +17,28 @@ export const sessionRecord = z.strictObject({
     z.strictObject({ state: z.literal('open'), cookie: z.string(), key: z.string() }),
   ]),
 });
-export type SessionRecord = z.infer<typeof sessionRecord>;
+
+const access = z.strictObject({
+  name: z.string(),
+  role: z.enum(['viewer', 'developer', 'admin']),
+  services: z.array(z.string()).nullable(),
+});
+const personSession = sessionRecord.extend({ schema: z.literal('idunn.person-session/v1'), person: access });
+export type PersonSession = z.infer<typeof personSession>;
+export type SessionRecord = (z.infer<typeof sessionRecord> & { person?: never }) | PersonSession;
+
+const personRecord = access.extend({
+  schema: z.literal('idunn.page-person/v1'),
+  id: z.string(),
+  passkeys: z.array(z.strictObject({ id: z.string(), publicKey: z.string(), counter: z.number(), host: z.string() })),
+  /** The unused link, with the digest of its secret. */
+  invitation: z
+    .strictObject({ secret: z.string(), origin: z.string(), expiresAtMs: z.number(), by: z.string() })
+    .nullable(),
+  lastLoginMs: z.number().nullable(),
+});
+export type PersonRecord = z.infer<typeof personRecord>;
+export type Passkey = PersonRecord['passkeys'][number];
 
 export const SESSION_KIND: RecordKind = {
   space: 'journal',
@@ -25,4 +46,18 @@ export const SESSION_KIND: RecordKind = {
   versions: { 'idunn.page-session/v1': sessionRecord },
 };
 
-export const PAGE_KINDS: readonly RecordKind[] = [SESSION_KIND];
+/** A kind of its own, because an earlier version would show such a session every service. */
+export const PERSON_SESSION_KIND: RecordKind = {
+  space: 'journal',
+  kind: 'person-session',
+  versions: { 'idunn.person-session/v1': personSession },
+};
+
+export const PERSON_KIND: RecordKind = {
+  space: 'journal',
+  kind: 'page-person',
+  versions: { 'idunn.page-person/v1': personRecord },
+};
+
+/** Whatever lets somebody in. A restore of the fleet drops these records. */
+export const PAGE_KINDS: readonly RecordKind[] = [SESSION_KIND, PERSON_SESSION_KIND, PERSON_KIND];

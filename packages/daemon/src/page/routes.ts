@@ -1,21 +1,23 @@
-import { KEY_HEADER, PAGE_RELAY } from '@idunn/client';
-import { ok, refusal, refused } from '@idunn/kernel';
+import { PAGE_RELAY } from '@idunn/client';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { PageSettings } from '@idunn/release';
 import type { FastifyInstance } from 'fastify';
 import { invalid, send } from '../api/answer.ts';
 import type { ApiParts } from '../api/deps.ts';
-import { visitors } from '../api/requester.ts';
+import { patternOf, visitors } from '../api/requester.ts';
 import { serving } from '../api/serve.ts';
+import { DASHBOARD, readDomain } from './domain-record.ts';
 import type { openPage, PageOptions } from './page.ts';
+import { NO_KEY, peopleRoutes } from './people-routes.ts';
 
-export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site'> {
+export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site' | 'domain'> {
   /** From the last reading of `fleet.toml`. */
   fleet(): { readonly id: string; readonly page?: PageSettings };
 }
 
 /**
  * The operator's routes for the page, and the check of every request of a session. The rest is loaded on first use. The
- * returned function starts the listener, if fleet.toml names one.
+ * returned function starts the listener, if fleet.toml names one, and serves the domain.
  */
 export function pageRoutes(
   api: FastifyInstance,
@@ -42,25 +44,36 @@ export function pageRoutes(
     const why = (await visitors.get(request.raw)?.whyNotPermitted(request)) ?? null;
     return why === null ? undefined : send(reply, refused(why));
   });
-
-  const serve = serving(api, parts);
-  serve('getPage', {}, async () => {
-    await parts.fleet();
-    return ok(await address());
+  api.addHook('preSerialization', (request, reply, payload, next) => {
+    const narrow = reply.statusCode === 200 ? visitors.get(request.raw)?.narrow : undefined;
+    next(null, narrow?.(patternOf(request), payload) ?? payload);
   });
-  serve('makeLink', {}, async ({ body, by, request }) => {
-    // The ssh bridge already refuses this. Any role on the page would give a restricted key more rights.
-    if (KEY_HEADER in request.headers) {
-      return refused(refusal('access-denied', 'A restricted key gets no link to the page.'));
-    }
+
+  async function whyUnknown(targets: readonly string[]): Promise<Outcome<never> | null> {
     const fleet = await parts.fleet();
-    const stewarded = body.roles.flatMap((role) => /^steward:(.*)/.exec(role)?.[1] ?? []);
-    for (const target of [body.target ?? [], stewarded].flat()) {
+    for (const target of targets) {
       if (!fleet.ok || fleet.value.targets.includes(target) || (await parts.engine.target(target)) !== null) continue;
       const reason = `the fleet ${fleet.value.fleet} has no service ${target}`;
       return refused(refusal('target-unknown', reason, { detail: { targets: fleet.value.targets } }));
     }
-    return (await page()).link(body, await by());
+    return null;
+  }
+
+  const serve = serving(api, parts);
+  peopleRoutes(serve, { store: async () => (await page()).people, address, whyUnknown });
+  serve('getPage', {}, async () => {
+    await parts.fleet();
+    return ok(await address());
+  });
+  serve('makeLink', NO_KEY, async ({ body, by }) => {
+    const stewarded = body.roles.flatMap((role) => /^steward:(.*)/.exec(role)?.[1] ?? []);
+    return (await whyUnknown([body.target ?? [], stewarded].flat())) ?? (await page()).link(body, await by());
+  });
+  const domain = async () => (await page()).domain ?? Promise.reject(new TypeError('this API has no router'));
+  serve('getDashboardDomain', NO_KEY, async () => ok(await (await domain()).describe()));
+  serve('setDashboardDomain', NO_KEY, async ({ body, by }) => {
+    const changed = await (await domain()).change(body, await by());
+    return changed.ok ? ok(await (await domain()).describe()) : changed;
   });
   serve('listSessions', {}, async () => ok(await (await page()).sessions()));
   serve('endSessions', {}, async ({ body, by }) => (await page()).end(body.id, await by()));
@@ -80,6 +93,9 @@ export function pageRoutes(
   });
 
   return async () => {
+    if (context.domain && (await readDomain(context.domain.context.store))) await (await domain()).resume();
+    // A crash or a restore may have left the route without its record.
+    else if ((await context.domain?.host.route.read(DASHBOARD))?.kind === 'seen') await (await domain()).resume();
     const problem = context.fleet().page === undefined ? null : (await address()).problem;
     if (problem !== null) api.log.error({ part: 'page', refusal: problem }, problem.reason);
   };

@@ -8,18 +8,23 @@ import {
   type Outcome,
   ok,
   type RecordStore,
+  type RecordValue,
   refusal,
   refused,
   StoreFault,
   Turns,
 } from '@idunn/kernel';
-import { SESSION_KIND, type SessionRecord } from './record.ts';
+import { PERSON_SESSION_KIND, type PersonSession, SESSION_KIND, type SessionRecord } from './record.ts';
 
 export const LINK_LIFETIME_MS = 10 * 60_000;
-/** Sessions and unused links together. */
+/** A person's session ends after this time without use. */
+export const IDLE_LIMIT_MS = 30 * 86_400_000;
+const RENEW_AFTER_MS = 86_400_000;
+const SESSIONS_OF_PERSON_LIMIT = 7;
+/** The sessions and unused links of `idunn open` together. */
 export const SESSIONS_LIMIT = 256;
 /** The history subject for sessions. No target can have this name. */
-const SUBJECT = '_page';
+export const SUBJECT = '_page';
 const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
 /** The credentials that a browser sends. Other ports and sibling hosts can add cookies of the same name. */
@@ -46,9 +51,10 @@ export interface SessionDeps {
 }
 
 type Grant = Pick<SessionRecord, 'actor' | 'roles' | 'origin'> & { readonly lifetimeMs: number };
-type Change = { readonly id: string; readonly next: SessionRecord | null; readonly entry: HistoryDraft };
+type Change = { readonly id: string; readonly next: SessionRecord | null; readonly entry?: HistoryDraft };
+export type OpenedSession = { readonly record: SessionRecord; readonly cookie: string; readonly key: string };
 
-const digestOf = (secret: string): string => digestBytes(Buffer.from(secret));
+export const digestOf = (secret: string): string => digestBytes(Buffer.from(secret));
 
 /** The page's login links and sessions. Cached in memory, so that unauthenticated requests never read the store. */
 export class SessionStore {
@@ -79,7 +85,7 @@ export class SessionStore {
 
   link(by: Requester, { lifetimeMs, ...grant }: Grant): Promise<Outcome<{ record: SessionRecord; secret: string }>> {
     return this.#inTurn(async () => {
-      if ((await this.list()).length >= SESSIONS_LIMIT) {
+      if ((await this.list()).filter(({ person }) => !person).length >= SESSIONS_LIMIT) {
         return refused(refusal('session-limit', `The fleet has ${SESSIONS_LIMIT} sessions and unused links.`));
       }
       const { clock, ids } = this.#deps;
@@ -100,7 +106,7 @@ export class SessionStore {
   }
 
   /** Redeems a login link. `null` if this listener or relay has no such link. */
-  logIn(entrance: Entrance, secret: string): Promise<{ record: SessionRecord; cookie: string; key: string } | null> {
+  logIn(entrance: Entrance, secret: string): Promise<OpenedSession | null> {
     return this.#inTurn(async () => {
       const digest = digestOf(secret);
       const link = (await this.list()).find(({ proof }) => proof.state === 'link' && proof.secret === digest);
@@ -118,10 +124,45 @@ export class SessionStore {
     });
   }
 
+  /** Opens a session for a person. Beyond the limit, it ends that person's least recently used ones. */
+  open(grant: Pick<PersonSession, 'actor' | 'tenant' | 'roles' | 'origin' | 'person'>): Promise<OpenedSession> {
+    return this.#inTurn(async () => {
+      const { clock, ids } = this.#deps;
+      const [cookie, key] = [ids.fresh('cookie'), ids.fresh('key')];
+      const record: SessionRecord = {
+        schema: 'idunn.person-session/v1',
+        id: ids.fresh('ses').slice(0, 16),
+        ...grant,
+        createdAtMs: clock.wallMs(),
+        expiresAtMs: clock.wallMs() + IDLE_LIMIT_MS,
+        proof: { state: 'open', cookie: digestOf(cookie), key: digestOf(key) },
+      };
+      const own = (await this.list()).filter(({ actor }) => actor === grant.actor);
+      const surplus = own.toSorted((a, b) => b.expiresAtMs - a.expiresAtMs).slice(SESSIONS_OF_PERSON_LIMIT - 1);
+      const opened = this.#change('session.opened', record, record, record, { roles: grant.roles });
+      await this.#commit([...surplus.map((one) => this.#ending(one, 'ended', IDUNN)), opened]);
+      return { record, cookie, key };
+    });
+  }
+
+  /** Extends a person's session, at most once a day. */
+  async renew(record: SessionRecord): Promise<void> {
+    const expiresAtMs = this.#deps.clock.wallMs() + IDLE_LIMIT_MS;
+    if (!record.person || expiresAtMs - record.expiresAtMs < RENEW_AFTER_MS) return;
+    await this.#inTurn(async () => {
+      const isCurrent = (await this.list()).includes(record);
+      if (isCurrent) await this.#commit([{ id: record.id, next: { ...record, expiresAtMs } }]);
+    });
+  }
+
   /** Ends one session, or all if `id` is `null`. Returns the ended sessions. */
   end(id: string | null, by: Requester): Promise<readonly SessionRecord[]> {
+    return this.endAll((one) => id === null || one.id === id, by);
+  }
+
+  endAll(isMeant: (record: SessionRecord) => boolean, by: Requester): Promise<readonly SessionRecord[]> {
     return this.#inTurn(async () => {
-      const ended = (await this.list()).filter((one) => id === null || one.id === id);
+      const ended = (await this.list()).filter(isMeant);
       await this.#commit(ended.map((one) => this.#ending(one, 'ended', by)));
       return ended;
     });
@@ -146,10 +187,12 @@ export class SessionStore {
       .map((one) => this.#ending(one, 'expired', IDUNN))
       .concat(asked);
     if (changes.length === 0) return;
-    const { space, kind } = SESSION_KIND;
     const result = await store.commit({
-      mutations: changes.map(({ id, next }) => ({ key: { space, kind, id }, expect: 'any', next })),
-      history: changes.map(({ entry }) => entry),
+      mutations: changes.map(({ id, next }) => {
+        const { space, kind } = (next ?? records.get(id))?.person ? PERSON_SESSION_KIND : SESSION_KIND;
+        return { key: { space, kind, id }, expect: 'any', next: next as RecordValue | null };
+      }),
+      history: changes.flatMap(({ entry }) => entry ?? []),
     });
     for (const { id, next } of changes) {
       if (next !== null) records.set(id, next);
@@ -161,8 +204,9 @@ export class SessionStore {
   }
 
   #records(): Promise<Map<string, SessionRecord>> {
-    this.#held ??= this.#deps.store.list(SESSION_KIND.space, SESSION_KIND.kind, { limit: 2 * SESSIONS_LIMIT }).then(
-      (stored) => new Map(stored.map(({ key, value }) => [key.id, value as SessionRecord])),
+    const kinds = [SESSION_KIND, PERSON_SESSION_KIND];
+    this.#held ??= Promise.all(kinds.map(({ space, kind }) => this.#deps.store.list(space, kind))).then(
+      (stored) => new Map(stored.flat().map(({ key, value }) => [key.id, value as SessionRecord])),
       (fault: unknown) => {
         this.#held = null;
         throw fault;

@@ -8,14 +8,13 @@ export const CALLER_HEADER = 'idunn-caller';
 
 export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
+const roles = z.array(z.custom<PageRole>((role) => typeof role === 'string')).readonly();
+
 const callerSchema = z.object({
   actor: z.string(),
   tenant: z.string(),
   /** The socket that the caller used, or the roles of a page session. Unknown rights are refused. */
-  rights: z.union([
-    z.enum(['operator', 'tenant']),
-    z.array(z.custom<PageRole>((role) => typeof role === 'string')).readonly(),
-  ]),
+  rights: z.union([z.enum(['operator', 'tenant']), roles, z.strictObject({ roles, services: z.array(z.string()) })]),
   /** Whether the receiver may forward the request once more, because the service has just moved on. */
   mayForward: z.boolean(),
 });

@@ -5,6 +5,8 @@ import {
   FileServer,
   fileServerBuild,
   isFileServer,
+  memberProcess,
+  OWN_ACTIVATION,
   readAccessLog,
   SiteRoutes,
 } from '@idunn/drivers';
@@ -46,9 +48,12 @@ export async function openRoutes(host: HostOptions, { workload, linux, onHelper 
     onSpawn,
     redact,
     processOf: async (activation) =>
-      fileServer.processOf(activation) ?? linux?.workload.processOf(activation) ?? 'gone',
+      activation === OWN_ACTIVATION
+        ? memberProcess(process.pid, clock.bootId)
+        : (fileServer.processOf(activation) ?? linux?.workload.processOf(activation) ?? 'gone'),
     // A program with the SDK reports its health itself.
-    takesIdleConnections: async (activation) => !isFileServer(activation) && !(await workload.isAttended(activation)),
+    takesIdleConnections: async (activation) =>
+      activation !== OWN_ACTIVATION && !isFileServer(activation) && !(await workload.isAttended(activation)),
   });
   const routes = await withFirewall(host, await dispatchRoutes(host, router.port, redact));
   const siteRoutes = new SiteRoutes({

@@ -10,6 +10,22 @@ export const pageErrors = entries({
     remedy:
       'Run idunn open for a new link. If you did not use this one, idunn session list shows whether somebody did.',
   }),
+  'login-passkey-refused': userFinal({
+    reason: 'The passkey belongs to no invited person, or its answer is not valid.',
+    remedy: 'Try again. If that fails too, ask an admin for a new link.',
+  }),
+  'person-exists': userFinal({
+    reason: 'A person of this name is invited already.',
+    remedy: 'Choose another name. For the same person, make a new link: idunn people link NAME.',
+  }),
+  'person-unknown': userFinal({
+    reason: 'No person of this name is invited.',
+    remedy: 'Run idunn people list.',
+  }),
+  'dashboard-domain-needed': userFinal({
+    reason: 'Passkeys need the dashboard on a domain with a certificate.',
+    remedy: 'Run idunn dashboard domain NAME.',
+  }),
   'login-throttled': userFinal({
     reason: 'The credential is not valid, and too many others were not in the last minute.',
     remedy: 'Run idunn open, and follow its link: a valid link works at once.',

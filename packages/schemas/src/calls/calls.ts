@@ -191,6 +191,13 @@ const notify = {
 const page = {
   getPage: get('/v1/page', 'Where the daemon listens for browsers', 'pageAddress'),
   makeLink: post('/v1/page/links', 'Make a link that logs in once', 'linkRequest', 'pageLink'),
+  getDashboardDomain: get('/v1/page/domain', 'The dashboard’s domain, with DNS and certificate', 'dashboardDomain'),
+  setDashboardDomain: post('/v1/page/domain', 'Set or remove that domain', 'dashboardDomainRequest', 'dashboardDomain'),
+  listPeople: get('/v1/people', 'The invited people', 'people'),
+  invitePerson: post('/v1/people', 'Invite a person by a link', 'personRoleRequest', 'invitation'),
+  changePerson: post('/v1/people/role', 'Replace a person’s role and services', 'personRoleRequest', 'people'),
+  linkPerson: post('/v1/people/link', 'Make a link for another passkey', 'personLinkRequest', 'invitation'),
+  removePerson: post('/v1/people/remove', 'Remove a person, and end their sessions', 'personRequest', 'people'),
   listSessions: get('/v1/page/sessions', 'Sessions and unused links', 'sessions'),
   endSessions: post('/v1/page/sessions/end', 'End one session, or all', 'endSessionsRequest', 'sessions'),
 };
@@ -241,6 +248,9 @@ export const CALL_GROUPS: Readonly<Record<string, Readonly<Record<string, ApiCal
 /** The calls that only the page's listener serves. The operator's socket has none of them. */
 export const LOGIN: Readonly<Record<string, ApiCall>> = {
   logIn: post('/v1/session', 'Spend a link, for a cookie and a key', 'loginRequest', 'login'),
+  getChallenge: post('/v1/session/challenge', 'Begin to use a passkey', 'challengeRequest', 'passkeyChallenge'),
+  logInByPasskey: post('/v1/session/passkey', 'Log in with a new or known passkey', 'passkeyRequest', 'login'),
+  linkDevice: post('/v1/session/device', 'Make a link for one’s own next device', 'passkeyProof', 'invitation'),
   getSession: get('/v1/session', 'Who is logged in', 'session'),
   logOut: post('/v1/session/end', 'End this session', null, 'sessionEnded'),
 };

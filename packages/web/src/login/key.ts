@@ -38,7 +38,7 @@ export const isLoggedOut = ({ code }: RefusalAnswer): boolean => code.startsWith
 const doubts = new EventTarget();
 
 export function noteRefusal(path: string, refusal: RefusalAnswer): void {
-  if (isLoggedOut(refusal) && path !== '/v1/session') doubts.dispatchEvent(new Event('doubt'));
+  if (isLoggedOut(refusal) && !path.startsWith('/v1/session')) doubts.dispatchEvent(new Event('doubt'));
 }
 
 /** Calls `check` when the daemon has refused the session, or another tab has logged in or out. */

@@ -1,19 +1,23 @@
 import './login.css';
 import type { Answer, Login, SessionAnswer } from '@idunn/client';
-import { type ReactNode, useEffect, useState } from 'react';
+import { lazy, type ReactNode, Suspense, useEffect, useState } from 'react';
 import { get, post } from '../api.ts';
 import { after } from '../clock.ts';
-import { Copy, Refusal } from '../components/index.ts';
-import { SessionContext, useSession } from '../session.ts';
+import { SessionContext } from '../session.ts';
 import { isLoggedOut, keepKey, onDoubt, sessionKey } from './key.ts';
 
 const RETRY_MS = 2_000;
+const LoginScreen = lazy(() => import('./login-screen.tsx'));
+
+const dropFragment = (): void => history.replaceState(history.state, '', location.pathname + location.search);
+/** It stays in the address until it is used, so that a chat app's browser can hand it to one with passkeys. */
+const invitationInAddress = (): string | null => /^#(invite-\w*)/.exec(location.hash)?.[1] ?? null;
 
 /** Takes the secret out of the address, so that no bookmark or copied address has it. */
 function takeSecret(): string | null {
   if (!location.hash.startsWith('#link-')) return null;
   const secret = location.hash.slice(1);
-  history.replaceState(history.state, '', location.pathname + location.search);
+  dropFragment();
   return secret;
 }
 
@@ -27,6 +31,7 @@ async function enter(secret: string | null): Promise<Answer<SessionAnswer>> {
 /** Redeems the login link in the URL, and shows its children while there is a session. */
 export function LoginGate({ children }: { readonly children: ReactNode }) {
   const [state, setState] = useState<{ answer: Answer<SessionAnswer>; key: string | null } | null>(null);
+  const [invitation, setInvitation] = useState(invitationInAddress);
   useEffect(() => {
     const mounted = new AbortController();
     const { signal } = mounted;
@@ -44,6 +49,7 @@ export function LoginGate({ children }: { readonly children: ReactNode }) {
       turn = turn.then(() => attempt(secret));
     };
     const follow = (): void => {
+      setInvitation(invitationInAddress());
       const secret = takeSecret();
       if (secret !== null) check(secret);
     };
@@ -58,7 +64,7 @@ export function LoginGate({ children }: { readonly children: ReactNode }) {
 
   if (state === null) return null;
   const { answer, key } = state;
-  if (answer.ok) {
+  if (answer.ok && invitation === null) {
     // A new session restarts every stream.
     return (
       <SessionContext key={key} value={answer.value}>
@@ -66,46 +72,15 @@ export function LoginGate({ children }: { readonly children: ReactNode }) {
       </SessionContext>
     );
   }
-  return (
-    <main className="login">
-      <div className="card stack">
-        <h1>Log in to Idunn</h1>
-        {answer.refusal.code === 'login-needed' ? <p>{answer.refusal.reason}</p> : <Refusal refusal={answer.refusal} />}
-        <p className="muted">There is no password. This command makes a link that logs you in once:</p>
-        <p className="row spread command">
-          <code>idunn open</code>
-          <Copy text="idunn open" />
-        </p>
-        {answer.refusal.code === 'login-link-invalid' && key !== null && (
-          <a href={location.pathname + location.search}>Go on with this browser’s earlier login</a>
-        )}
-      </div>
-    </main>
-  );
-}
-
-/** Shows the current user and the logout button. */
-export function Account() {
-  const session = useSession();
-  const [failure, setFailure] = useState<string | null>(null);
-  if (session === null) return null;
-  const { actor, roles, expiresAt } = session;
-  const logOut = async (): Promise<void> => {
-    const ended = await post('/v1/session/end', {});
-    if (!ended.ok && !isLoggedOut(ended.refusal)) return setFailure(`Not logged out: ${ended.refusal.reason}`);
-    keepKey(null);
-    location.reload();
+  const onLogin = (login: Login): void => {
+    keepKey(login.key);
+    dropFragment();
+    setInvitation(null);
+    setState({ answer: { ok: true, value: login.session }, key: login.key });
   };
-  const person = /\/page:(.*)/.exec(actor)?.[1] ?? actor.replace(/^\w+:|\/page$/g, '');
   return (
-    <span className="account">
-      <span className="muted" title={`${actor}, until ${expiresAt}`}>
-        {person} · {roles.join(', ')}
-      </span>
-      {failure !== null && <span role="alert">{failure}</span>}
-      <button type="button" className="quiet small" onClick={() => void logOut()}>
-        Log out
-      </button>
-    </span>
+    <Suspense>
+      <LoginScreen key={invitation} invitation={invitation} why={answer.ok ? null : answer.refusal} onLogin={onLogin} />
+    </Suspense>
   );
 }

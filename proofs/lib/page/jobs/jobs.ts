@@ -36,4 +36,5 @@ export type PageJobs = (context: JobsContext) => Promise<JobsResult>;
 /** Each module exports `jobs`. */
 export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJobs }>>> = {
   timeline: () => import('./timeline.ts'),
+  people: () => import('./people.ts'),
 };

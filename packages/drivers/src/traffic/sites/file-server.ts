@@ -7,7 +7,7 @@ import type { MemberProcess } from '@idunn/router';
 import { unlinkIfThere } from '../../system/files.ts';
 import { hungAt } from '../../system/helper/hung.ts';
 import { HelperKeeper } from '../../system/helper/supervisor.ts';
-import { identify, ownStandpoint } from '../../system/linux/identity.ts';
+import { memberProcess } from '../router/own-member.ts';
 import { isFileServer, type FileServerProtocol as Protocol } from './protocol.ts';
 
 export interface FileServerOptions {
@@ -89,10 +89,7 @@ export class FileServer {
   processOf(activation: string): MemberProcess | null {
     if (!isFileServer(activation)) return null;
     const { hello } = this.#link;
-    const from = ownStandpoint(this.#options.clock.bootId);
-    const found = hello?.activation === activation ? identify(hello.pid, null, from) : null;
-    if (found?.kind !== 'seen') return 'gone';
-    return { pid: found.value.pid, startTime: found.value.startTime, bootId: from.bootId };
+    return hello?.activation === activation ? memberProcess(hello.pid, this.#options.clock.bootId) : 'gone';
   }
 
   /** Stops the server permanently, without starting one first. Returns its process id, or `null` if none runs. */

@@ -1,0 +1,60 @@
+import type { Answer, Invitation, People, Person } from '@idunn/client';
+import { type CommonOptions, openContext, refuse, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { printable, printLines } from '../render/print.ts';
+import { table } from '../render/table.ts';
+import { minuteOf } from './open.ts';
+
+export type PeopleVerb = 'invite' | 'list' | 'change' | 'link' | 'remove';
+
+interface PeopleOptions extends CommonOptions {
+  readonly role?: Person['role'];
+  readonly service?: string[];
+  readonly allServices?: boolean;
+  readonly lost?: boolean;
+  readonly reason?: string;
+}
+
+function renderPeople({ people }: People): string[] {
+  if (people.length === 0) return ['Nobody is invited. To invite somebody: idunn people invite NAME'];
+  const rows = people.map(({ name, role, services, passkeys, invitedUntil, lastLoginAt }) => [
+    printable(name),
+    role,
+    services?.join(',') ?? 'all',
+    String(passkeys),
+    lastLoginAt === null ? 'never' : minuteOf(lastLoginAt),
+    invitedUntil === null ? (passkeys === 0 ? 'needs a new one' : '') : `until ${minuteOf(invitedUntil)}`,
+  ]);
+  return table([['name', 'role', 'services', 'passkeys', 'last login (UTC)', 'link'], ...rows]);
+}
+
+/** `idunn people VERB [NAME]`. */
+export async function managePeople(
+  environment: Environment,
+  verb: PeopleVerb,
+  name: string,
+  { role, service, allServices, lost = false, reason, ...options }: PeopleOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const { client } = context;
+  const who = { name, ...(reason !== undefined && { reason }) };
+  const showLink = (answer: Promise<Answer<Invitation>>): Promise<number> =>
+    show(context, answer, (link) => {
+      const until = `${minuteOf(link.expiresAt)} UTC`;
+      printLines(environment.err, [`Send this link to ${link.name} alone. It works once, until ${until}.`]);
+      return [link.url];
+    });
+  if (verb === 'list') return show(context, client.people(), renderPeople);
+  if (verb === 'link') return showLink(client.linkPerson({ ...who, lost }));
+  if (verb === 'remove') return show(context, client.removePerson(who), () => [`${name} is removed and logged out.`]);
+  if (verb === 'invite') {
+    return showLink(client.invitePerson({ ...who, role: role ?? 'viewer', services: service ?? null }));
+  }
+  const listed = await client.people();
+  if (!listed.ok) return refuse(environment, context.json, listed.refusal);
+  const before = listed.value.people.find((one) => one.name.toLowerCase() === name.trim().normalize().toLowerCase());
+  const services = service ?? (allServices || role === 'admin' ? null : (before?.services ?? null));
+  return show(context, client.changePerson({ ...who, role: role ?? before?.role ?? 'viewer', services }), renderPeople);
+}

@@ -1,0 +1,56 @@
+import { z } from 'zod';
+import { name, reasonShape } from './command.ts';
+import { instant } from './common.ts';
+
+const personName = z
+  .string()
+  .trim()
+  .normalize()
+  .regex(/^[\p{L}\p{M}\p{N}._@+'’ -]{1,64}$/u, 'up to 64 letters, digits, spaces and ._@+-');
+const role = z.enum(['viewer', 'developer', 'admin']);
+/** `null`: all services, also later ones. */
+const services = z.array(name).min(1, 'choose at least one').max(64).nullable();
+
+export const person = z.object({
+  name: z.string(),
+  role,
+  services,
+  /** How many passkeys work at the dashboard's present address. */
+  passkeys: z.int(),
+  /** When the person's unused link expires. */
+  invitedUntil: instant.nullable(),
+  lastLoginAt: instant.nullable(),
+});
+
+export const people = z.object({
+  schema: z.literal('idunn.people/v1'),
+  /** Where people log in. `null` until the dashboard has a domain with a certificate. */
+  origin: z.string().nullable(),
+  people: z.array(person),
+});
+
+export const personRequest = z.strictObject({ ...reasonShape, name: personName });
+export const personRoleRequest = personRequest.extend({ role, services });
+/** `lost` also deletes the person's passkeys, and ends their sessions. */
+export const personLinkRequest = personRequest.extend({ lost: z.exactOptional(z.boolean()) });
+
+export const invitation = z.object({
+  schema: z.literal('idunn.invitation/v1'),
+  name: z.string(),
+  url: z.string(),
+  expiresAt: instant,
+});
+
+/** With the secret of an invitation, the browser creates a passkey. Without, it uses one. */
+export const challengeRequest = z.strictObject({ invitation: z.exactOptional(z.string().max(256)) });
+/** `options` and `credential` are the JSON forms that WebAuthn defines. */
+export const passkeyChallenge = z.object({ options: z.unknown(), person: person.nullable() });
+export const passkeyProof = z.strictObject({ credential: z.looseObject({ id: z.string().max(1_400) }) });
+export const passkeyRequest = passkeyProof.extend(challengeRequest.shape);
+
+export type Person = z.infer<typeof person>;
+export type People = z.infer<typeof people>;
+export type PersonRoleRequest = z.infer<typeof personRoleRequest>;
+export type Invitation = z.infer<typeof invitation>;
+export type PasskeyChallenge = z.infer<typeof passkeyChallenge>;
+export type PasskeyRequest = z.infer<typeof passkeyRequest>;
