@@ -1,4 +1,4 @@
-import type { Answer, History } from '@idunn/client';
+import type { Answer, History, HistoryEntryAnswer } from '@idunn/client';
 import { useEffect, useState } from 'react';
 import { get } from './api.ts';
 import { after } from './clock.ts';
@@ -29,15 +29,24 @@ export function useAsked<T>(path: string, atOnce: boolean): Asking<T> {
   return { answer, isAsking, ask: () => setAsking(true) };
 }
 
-/** Changes when the history grows. Many entries have no event, so a visible tab polls for the newest one. */
-export function useHistoryHead(): string | undefined {
+/**
+ * Changes when the history grows, unless only by entries that do not matter. Many entries have no event, so a
+ * visible tab polls for the newest.
+ */
+export function useHistoryHead(matters: (entry: HistoryEntryAnswer) => boolean = () => true): string | undefined {
   const [head, setHead] = useState<string>();
   useEffect(() => {
     const gone = new AbortController();
+    let seen: string | undefined;
     const look = async (): Promise<void> => {
       if (gone.signal.aborted) return;
-      const answer = document.hidden ? null : await get<History>('/v1/history?limit=1', gone.signal);
-      if (answer !== null) setHead(answer.ok ? answer.value.entries[0]?.digest : answer.refusal.code);
+      const answer = document.hidden ? null : await get<History>('/v1/history?limit=8', gone.signal);
+      if (answer !== null) {
+        const entries = answer.ok ? answer.value.entries : [];
+        const added = entries.findIndex(({ digest }) => digest === seen);
+        seen = answer.ok ? entries[0]?.digest : answer.refusal.code;
+        if (added === -1 || entries.slice(0, added).some((entry) => matters(entry))) setHead(seen);
+      }
       after(HEAD_EVERY_MS, () => void look());
     };
     void look();

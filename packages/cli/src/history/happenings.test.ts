@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import type { HistoryEntryAnswer } from '@idunn/client';
 import { happeningsOf } from '@idunn/client/happenings';
+import { timelineOf } from '@idunn/client/timeline';
 import { run } from '../run.ts';
 import { stage } from '../testing/stage.ts';
 
@@ -145,9 +146,16 @@ test('the start after a restore does not read like a crash', () => {
 test('a terminal gets plain words, and a script the names of the JSON', async (t) => {
   const entries = entriesOf([
     up,
-    ['transaction.outcome', { transaction: 'a', outcome: 'admitted' }],
+    [
+      'transaction.phase',
+      { transaction: 'a', phase: 'expected-published', note: 'tried 40 real requests on the copy' },
+    ],
+    [
+      'transaction.outcome',
+      { transaction: 'a', outcome: 'admitted', revision: 'c0ffee123', requests: { held: 14, failed: 0 } },
+    ],
     ['continuity.restart', { transaction: 'b', cause: 'died' }, 'continuity'],
-    ['transaction.outcome', { transaction: 'b', outcome: 'restored' }],
+    ['transaction.outcome', { transaction: 'b', outcome: 'restored', requests: { measured: false } }],
     ['release.admitted', { build: 'f00d' }],
     ['command.accepted', { transaction: 'c', request: { kind: 'restart' } }],
     ['transaction.phase', { transaction: 'c', phase: 'incumbent-fenced' }],
@@ -155,6 +163,7 @@ test('a terminal gets plain words, and a script the names of the JSON', async (t
   ]);
   const { environment, out } = await stage(t, {
     'GET /v1/history?limit=1000': { schema: 'idunn.history-view/v1', fleet: 'test', entries },
+    'GET /v1/history?brief=true&limit=1000': { entries, commitSubjects: { c0ffee123: 'Add tags' } },
   });
   const piped = environment(['history']);
   await run(piped);
@@ -162,14 +171,50 @@ test('a terminal gets plain words, and a script the names of the JSON', async (t
   await run({ ...piped, out: { ...piped.out, terminal: true } });
   const rows = stripVTControlCharacters(out.join('')).trim().split('\n');
   assert.deepEqual(
-    rows.map((row) => row.split(/ {2,}/).slice(1).join('|')),
+    rows.map((row) =>
+      row
+        .split(/ {2,}/)
+        .slice(1)
+        .filter((cell) => /\w{3}/.test(cell))
+        .join('|'),
+    ),
     [
-      'service|what|who|outcome|why',
-      'notes|deploy|login:ada|done|hotfix',
-      'notes|restart|idunn|done|the process exited',
-      'notes|build f00d|login:ada|allowed',
-      'notes|restart|login:ada|in progress|c',
-      'notes|take over from web1|idunn|begun|that machine is off',
+      'service|who|what',
+      'notes|ada|Deployed c0ffee1 Add tags',
+      'tried on a copy with 40 real requests; 14 waited, none failed',
+      'hotfix',
+      'notes|Idunn|Restarted',
+      'the process exited',
+      'notes|ada|Allowed a build again',
+      'notes|ada|Restarting',
+      'notes|Idunn|Take over from web1: begun',
+      'that machine is off',
     ],
   );
+});
+
+const timeline = (...drafts: readonly Drafted[]): string[] =>
+  timelineOf({ entries: entriesOf(drafts) }).map(({ title, commit, who, tone, detail }) =>
+    [title, commit, who, tone, detail].join('|'),
+  );
+
+test('a failed build names the commit that was tried, and its own error', () => {
+  const refusal = { code: 'step-failed', reason: 'A step failed.', detail: { lastLines: ['TypeError: x', '  at y'] } };
+  assert.deepEqual(
+    timeline(
+      up,
+      ['transaction.phase', { transaction: 'a', phase: 'materialized', commit: 'new' }],
+      ['transaction.outcome', { transaction: 'a', outcome: 'aborted', revision: 'old', refusal }],
+    ),
+    ['Deployment failed|new|ada|bad|TypeError: x'],
+  );
+});
+
+test('a timeline folds what Idunn repeats, omits routine jobs, and words an unknown kind', () => {
+  const backup: Drafted = ['backup.taken', { file: '/a', bytes: 2048 }, 'schedule'];
+  const job: Drafted = ['job.ended', { job: 'sweep', run: 'r', outcome: 'succeeded' }, 'schedule'];
+  assert.deepEqual(timeline(backup, job, backup, ['cache.cleared', { name: 'pages' }, 'login:ada/page:grace']), [
+    'Cache pages: cleared||grace|plain|',
+    'Backed up (2 times)||schedule|plain|2 KiB',
+  ]);
 });

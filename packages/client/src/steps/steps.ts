@@ -35,12 +35,20 @@ export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[]): Ste
   return stages.flatMap(({ name, atMs }): Step[] => {
     const end = passed.find((stage) => stage.name === name);
     const step = { name, atMs, tookMs: end?.tookMs, output: outputs.get(name) ?? [], facts: [] };
-    if (end === undefined || end.hasFailed) return [{ ...step, state: end ? 'failed' : 'running' }];
+    if (end === undefined) return [{ ...step, state: 'running' }];
+    if (end.hasFailed) return [{ ...step, state: 'failed', facts: failedPages(step.output) }];
     if (isNotable(end, phases)) return [{ ...step, state: 'passed', ...findingsOf(name, tx) }];
     const why = phases.find(({ note }) => SENTENCES.note.notReplayed.test(note ?? ''))?.note?.split('; ', 1) ?? [];
     const facts = why.map((text) => text.replace('real requests ', ''));
     return name === 'real requests' ? [{ ...step, state: 'not run', tookMs: undefined, facts }] : [];
   });
+}
+
+function failedPages(output: Step['output']): string[] {
+  const found = /new version for (\d+) of .*\n.* for the (\d+) that failed$/.exec(
+    output.map(({ text }) => text).join('\n'),
+  );
+  return found ? [`${found[2]} of ${found[1]} recent requests of visitors failed on the copy`] : [];
 }
 
 function findingsOf(name: StageName, tx: TransactionAnswer): Partial<Step> {
@@ -49,8 +57,8 @@ function findingsOf(name: StageName, tx: TransactionAnswer): Partial<Step> {
   const replay = replayIn(phases.map(({ note }) => note));
   if (name === 'try on a copy' && migration?.database)
     return { facts: findingRows(migration).map((row) => row.join(': ')) };
-  if (name === 'try on a copy')
-    return { facts: [migration ? 'migrated a copy of the data' : 'started on a copy of the data'] };
+  if (name === 'try on a copy' && migration?.kind !== 'fresh-root')
+    return { facts: [migration ? 'ran the migration on a copy of the data' : 'started on a copy of the data'] };
   if (name === 'real requests' && replay)
     return { facts: [replay.text], ...(replay.failed > 0 && { state: 'warned' }) };
   if (name === 'migrate' && migration?.backup) return { facts: ['backed up the data first'] };

@@ -137,7 +137,7 @@ export function describe(
 }
 
 function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEntryAnswer[]): Description {
-  const { kind = 'restart', replicas } = objectIn(bodyOf(first)['request']);
+  const { kind = 'restart', replicas, file } = objectIn(bodyOf(first)['request']);
   const end = group.find((entry) => entry.kind === 'transaction.outcome');
   const result = (end?.body ?? null) as TransactionResultAnswer | null;
   const isWell = result !== null && wentWell(result.outcome);
@@ -154,6 +154,7 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
   const replay = replayIn(bodies.map((body) => text(body['note'])));
   const { held, failed } = requests.measured === false ? { held: 0, failed: 0 } : requests;
   const facts = [
+    file !== undefined && `from ${text(file).split('/').at(-1)}`,
     replicas !== undefined && `to ${plural(Number(replicas), 'replica')}`,
     replay &&
       `tried on a copy with ${plural(replay.tried, 'real request')}${replay.failed > 0 ? `, of which ${replay.failed} failed` : ''}`,

@@ -74,7 +74,8 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
     (log) => /GET.*\/orders/.test(log),
   );
   await fleet.commit({ 'shop/server.mjs': server(2) }, 'Add coupons to the checkout');
-  await idunn('up', 'shop');
+  // Visitors keep coming, so that some wait for the switch.
+  await Promise.all([idunn('up', 'shop'), until(orders, (text) => text.startsWith('version 2'))]);
   await orders('POST');
 
   const first = await open();
@@ -84,7 +85,6 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await fleet.idunn('up', 'shop');
   await first.page.getByText('Visitors were not affected').waitFor();
   const live = await first.page.locator('.step-head strong').allTextContents();
-  await look('recent');
   await first.page.goto('about:blank');
   process.kill(daemon, 'SIGKILL');
   await until(
@@ -100,16 +100,10 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   const error = await page.locator('.deployment > :first-child > :first-child').innerText();
   const kept = await page.locator('.step-head strong').allTextContents();
   await look('stopped', tab);
+  await page.getByText(`1 of ${PAGES} recent requests`).waitFor();
   await page.locator('summary', { hasText: 'real requests' }).click();
   await page.getByRole('log').getByText(`asking the new version for ${PAGES}`).waitFor();
-  const checked = await entryOf('Add coupons').innerText();
-
-  await entryOf('List the orders').getByRole('button', { name: 'Deployed' }).click();
-  await page.getByRole('button', { name: 'Go back to this code', exact: true }).click();
-  const dialog = page.getByRole('dialog');
-  await dialog.getByRole('button', { name: 'Roll back', exact: true }).click();
-  await entryOf('Rolled back to').getByText('live', { exact: true }).waitFor();
-  const afterCode = await orders();
+  const checked = await entryOf('Add coupons').locator('.entry-detail').innerText();
 
   await fleet.commit({ 'shop/release.mjs': `console.error('Error: ${MARKUP}'); process.exit(1);` }, MARKUP);
   await fleet.idunn('up', 'shop', '--reason', MARKUP);
@@ -117,19 +111,31 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await entryOf(MARKUP).getByRole('button').click();
   await page.locator('.app-error', { hasText: MARKUP }).waitFor();
   const planted = await page.locator('#planted').count();
-  await fleet.commit({ 'shop/release.mjs': '', 'shop/server.mjs': server(3) }, 'Leave the totals alone');
-  await idunn('up', 'shop');
-  await entryOf('Leave the totals').getByText('live', { exact: true }).waitFor();
 
   await entryOf('List the orders').getByRole('button', { name: 'Deployed' }).click();
   const back = page.getByRole('button', { name: 'Go back to this code and data' });
-  await back.waitFor();
+  await back.scrollIntoViewIfNeeded();
   await look('ways-back', tab);
   await back.click();
+  const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Type shop to confirm').fill('shop');
   await dialog.getByRole('button', { name: 'Restore', exact: true }).click();
   await page.getByText(/The data is restored, and \w+ is live/).waitFor();
   const afterData = await orders();
+
+  await orders('POST');
+  // The freeze keeps the rollback running until the page has shown it.
+  await idunn('freeze', 'engage', 'shop', '--reason', 'Stocktaking');
+  await entryOf('Add coupons').getByRole('button', { name: 'Deployed' }).click();
+  await page.getByRole('button', { name: 'Go back to this code', exact: true }).click();
+  await dialog.getByRole('button', { name: 'Roll back', exact: true }).click();
+  await entryOf('Rolling back')
+    .getByText(/^Waiting for.*freeze/)
+    .waitFor();
+  await look('running', tab);
+  await idunn('freeze', 'clear', 'shop');
+  await entryOf('Rolled back to').getByText('switch passed').waitFor();
+  const afterCode = await orders();
   await page.goto('/activity');
   await entryOf('Restored a backup').waitFor();
   const all = await page.getByRole('region', { name: 'Timeline' }).innerText();
@@ -144,8 +150,11 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
       says: `a deployment shows its steps, also after a restart of the daemon: ${kept.join(', ')}`,
     },
     { holds: error === 'Error: no such column: total', says: `the app's own error comes first: ${error}` },
-    { holds: checked.includes(`on a copy with ${PAGES} real requests`), says: 'an entry says what was checked' },
-    { holds: afterCode === 'version 1, orders 2', says: `going back to code keeps the data: ${afterCode}` },
+    {
+      holds: checked.includes(`on a copy with ${PAGES} real requests`),
+      says: `an entry says what was checked: ${checked}`,
+    },
+    { holds: afterCode === 'version 2, orders 2', says: `going back to code keeps the data: ${afterCode}` },
     { holds: afterData === 'version 1, orders 1', says: `going back to code and data returns both: ${afterData}` },
     { holds: planted === 0, says: 'subjects, reasons and errors stay text' },
     { holds: !/observer|admitted|transaction/.test(all), says: 'the activity shows no machinery' },

@@ -87,7 +87,7 @@ function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
   const [error, output] = [errorLineOf(refusal), outputIn(refusal)];
   const { faults = [] } = Object(refusal.detail) as { faults?: { file: string; line: number; message: string }[] };
   return (
-    <div className="notice bad failure">
+    <div className="notice bad">
       {error && <code className="app-error">{withoutColours(error)}</code>}
       <p className="verbatim">
         <Prose text={refusal.reason.replaceAll(/\n {2}\| .*/g, '')} />

@@ -5,7 +5,9 @@ import { get } from '../../api.ts';
 
 const DAY_MS = 86_400_000;
 /** A deployment has about six entries in a brief history. */
-const PAGE = { perLine: 8, limit: 1_000 } as const;
+const PAGE = { perLine: 12, limit: 1_000 } as const;
+/** Each read may make the daemon search weeks of a frequent job's runs. */
+const READS = { linesEach: 15, ofMonth: 4 } as const;
 
 /** The timeline of one subject or of all, with at least `lines` entries, and back to `sinceMs`. */
 export function useTimeline(subject: string | undefined, version: unknown, lines: number, sinceMs: number = Infinity) {
@@ -21,8 +23,10 @@ export function useTimeline(subject: string | undefined, version: unknown, lines
       };
       return get<History>(`/v1/history?${new URLSearchParams(query)}`, gone.signal);
     };
+    let readsLeft = Math.ceil(lines / READS.linesEach) || READS.ofMonth;
     const isEnough = (history: History): boolean =>
-      (history.entries.at(-1)?.atMs ?? Infinity) <= sinceMs && timelineOf(history, subject).length >= lines;
+      --readsLeft === 0 ||
+      ((history.entries.at(-1)?.atMs ?? Infinity) <= sinceMs && timelineOf(history, subject).length >= lines);
     void readUntil(read, isEnough, Math.min(lines * PAGE.perLine || PAGE.limit, PAGE.limit)).then(
       (answer) => gone.signal.aborted || setLast({ subject, answer }),
     );

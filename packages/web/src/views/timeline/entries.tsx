@@ -1,4 +1,4 @@
-import { commitText, type TimelineEntry } from '@idunn/client/timeline';
+import { commitText, isOnTimeline, type TimelineEntry } from '@idunn/client/timeline';
 import { type ReactNode, useState } from 'react';
 import { Link } from 'wouter';
 import { useHistoryHead } from '../../asking.ts';
@@ -66,9 +66,9 @@ interface PagedProps {
 
 export function PagedEntries({ subject, version = '', render }: PagedProps) {
   const [lines, setLines] = useState(PAGE_LINES);
-  const { entries, hasMore, refusal } = useTimeline(subject, version + useHistoryHead(), lines);
+  const { entries, hasMore, refusal } = useTimeline(subject, version + useHistoryHead(isOnTimeline), lines);
   if (entries === null) return refusal && <Refusal refusal={refusal} />;
-  if (entries.length === 0) {
+  if (entries.length === 0 && !hasMore) {
     return (
       <Empty title="Nothing has happened yet">Deployments, changed settings, backups and incidents appear here.</Empty>
     );

@@ -1,6 +1,6 @@
+import { isOnTimeline } from '@idunn/client/timeline';
 import { Link } from 'wouter';
 import { useHistoryHead } from '../../asking.ts';
-import { now } from '../../clock.ts';
 import { Section } from '../../components/form.tsx';
 import { Refusal } from '../../components/index.ts';
 import { serviceLink, type TabProps } from '../service/bits.tsx';
@@ -9,19 +9,17 @@ import { useTimeline } from './deployments.ts';
 import { Entry } from './entries.tsx';
 
 const LINES = 4;
-const JUST_FAILED_MS = 3_600_000;
 
 /** The steps of the deployment that runs or has just failed, else the last few entries. */
-export function Recent({ status: { target, transaction, admitted, static: site }, version }: TabProps) {
-  const { entries, refusal } = useTimeline(target, version + useHistoryHead(), LINES);
+export function Recent({ status: { target, transaction, failed }, version }: TabProps) {
+  const { entries, refusal } = useTimeline(target, version + useHistoryHead(isOnTimeline), LINES);
   if (entries === null || entries.length === 0) return refusal && <Refusal refusal={refusal} />;
-  const operations = entries.filter((entry) => entry.transaction !== undefined);
-  const latest = operations.find((entry) => entry.transaction === transaction?.id) ?? operations[0];
-  const hasFailed = latest?.tone === 'bad' && (!(admitted ?? site) || now() - Date.parse(latest.at) < JUST_FAILED_MS);
+  const id = transaction?.id ?? failed?.transaction;
+  const latest = entries.find((entry) => entry.transaction === id);
   return (
     <Section title="Recent activity" action={<Link href={serviceLink(target, { tab: 'timeline' })}>Show all</Link>}>
       <ol className="entries">
-        {latest?.transaction && (hasFailed || latest.tone === 'running') ? (
+        {latest?.transaction ? (
           <Entry entry={latest}>
             <Deployment key={latest.transaction} id={latest.transaction} />
           </Entry>

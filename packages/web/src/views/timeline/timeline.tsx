@@ -17,7 +17,7 @@ export default function Timeline({ status, version }: TabProps) {
 
   function render(entries: readonly TimelineEntry[]) {
     const chosen = linked ?? query.get('entry') ?? running?.id ?? entries[0]?.transaction;
-    const live = (admitted ?? site) && entries.find(({ liveAtMs }) => liveAtMs !== undefined);
+    const live = entries.find(({ liveAtMs, commit }) => liveAtMs && commit === (admitted ?? site)?.revision);
     const rows = entries.map((entry) => {
       const { transaction, backup, sequence } = entry;
       const isOpen = idOf(entry) === chosen;
