@@ -40,7 +40,7 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
   {
     page: 'docs/guides/logs.md',
     begins: 'idunn history',
-    shows: /when \(UTC\) +service +what +who +outcome +why[^]*ticket 812/,
+    shows: /when \(UTC\) +service +who +what[^]*ticket 812/,
   },
   {
     page: 'docs/reference/cli.md',

@@ -43,7 +43,7 @@ export async function steerAndRevoke(page: Page, fleet: Fleet, shop: Shop, look:
   await card.getByText('Rollout, promoted').waitFor();
   const promoted = (await shop.ask(TARGET)).version;
 
-  await page.getByRole('link', { name: 'releases', exact: true }).click();
+  await page.getByRole('link', { name: 'Details', exact: true }).click();
   const builds = page.getByRole('region', { name: 'Builds' });
   await press(builds.getByRole('row', { name: `${TARGET}: serves` }), 'Revoke', async (dialog) => {
     await dialog.getByLabel('First promote another build').check();

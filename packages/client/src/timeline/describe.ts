@@ -43,6 +43,13 @@ const TITLES: Readonly<Record<string, string>> = {
   'person.removed': 'Removed {name}',
   'dashboard.domain-set': 'Put the dashboard on {name}',
   'dashboard.domain-removed': 'Took the dashboard off {name}',
+  'domain.added': 'Added the domain {name}',
+  'domain.removed': 'Removed the domain {name}',
+  'password.set': 'Put a password in front of the service',
+  'password.removed': 'Removed the password',
+  'server.added': 'Added the server {name}',
+  'channel.added': 'Added notifications to {name}',
+  'channel.removed': 'Removed notifications to {name}',
   'session.opened': 'Logged in',
 };
 

@@ -65,7 +65,7 @@ export function judgeReplay(
   ];
   const [first] = broken;
   if (first !== undefined) {
-    const reason = `The new version breaks what the live version answers on a like copy: ${named(broken)}.`;
+    const reason = `On a copy, the new version fails where the live version works: ${named(broken)}.`;
     const shown = broken.find(({ candidate }) => candidate.output.length > 0) ?? first;
     const lastLines = shown.candidate.output.map(mask);
     const page = mask(shown.visit.path);

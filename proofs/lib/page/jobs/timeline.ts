@@ -107,8 +107,6 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
 
   await fleet.commit({ 'shop/release.mjs': `console.error('Error: ${MARKUP}'); process.exit(1);` }, MARKUP);
   await fleet.idunn('up', 'shop', '--reason', MARKUP);
-  await entryOf(MARKUP).getByText(`Error: ${MARKUP}`).waitFor();
-  await entryOf(MARKUP).getByRole('button').click();
   await page.locator('.app-error', { hasText: MARKUP }).waitFor();
   const planted = await page.locator('#planted').count();
 

@@ -6,6 +6,7 @@ import { ActionButton } from '../../actions/action-button.tsx';
 import { Ago, Digest } from '../../components/index.ts';
 import { serviceLink, Table, type TabProps, Tag, words } from './bits.tsx';
 import { Builds } from './builds.tsx';
+import { Lives, useLives } from './lives.tsx';
 
 const State = ({ is, good }: { readonly is: string; readonly good: string }) => (
   <Tag tone={is === good ? 'good' : 'warn'}>{is}</Tag>
@@ -18,6 +19,7 @@ export default function Details({ status }: TabProps) {
   return (
     <>
       <Builds status={status} />
+      <Lives lives={useLives(target)} />
       <Table
         title="Queued"
         rows={queued}

@@ -90,7 +90,7 @@ function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
     <div className="notice bad">
       {error && <code className="app-error">{withoutColours(error)}</code>}
       <p className="verbatim">
-        <Prose text={refusal.reason.replaceAll(/\n {2}\| .*/g, '')} />
+        <Prose text={refusal.reason.replaceAll(/\n {2}\| .*/g, '').replace(/; its last lines:$/, '.')} />
         {faults.map(({ file, line, message }) => file && `\n${file}:${line} ${message}`)}
       </p>
       {output.length > 1 && (

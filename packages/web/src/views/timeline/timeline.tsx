@@ -16,7 +16,7 @@ export default function Timeline({ status, version }: TabProps) {
   const { target, admitted, static: site, transaction: running } = status;
 
   function render(entries: readonly TimelineEntry[]) {
-    const chosen = linked ?? query.get('entry') ?? running?.id ?? entries[0]?.transaction;
+    const chosen = linked ?? query.get('entry') ?? running?.id ?? entries.find((one) => one.transaction)?.transaction;
     const live = entries.find(({ liveAtMs, commit }) => liveAtMs && commit === (admitted ?? site)?.revision);
     const rows = entries.map((entry) => {
       const { transaction, backup, sequence } = entry;
