@@ -19,7 +19,6 @@ export interface TimelineEntry extends Description {
   readonly commitSubject?: string | undefined;
 }
 
-const WHOLE_FLEET = '_fleet';
 const HOUSEKEEPING =
   /^(?:transaction\.(?!outcome)|target\.admitted|continuity\.waiting|backup\.deleted|release\.collected|link\.|session\.(?!opened))/;
 const OF_EVERY_SERVICE = /^(?:freeze|hold|upgrade|fleet)\./;
@@ -52,7 +51,7 @@ export function timelineOf(history: Pick<History, 'entries' | 'commitSubjects'>,
     const description = describe(first, group, happening);
     if (ofDeployments.has(description.backup ?? '')) return [];
     const { at, subject, who, why: reason } = happening;
-    const service = subject === WHOLE_FLEET ? null : subject.replace(/~\d+$/, '');
+    const service = subject.startsWith('_') ? null : subject.replace(/~\d+$/, '');
     const commitSubject = history.commitSubjects?.[description.commit ?? ''];
     return [{ sequence: first.sequence, at, service, who: nameOfActor(who), reason, commitSubject, ...description }];
   });

@@ -4,10 +4,11 @@ import { likelyCause, ordinaryWait, type Step, stepsOf, visitorsOf, warningsOf }
 import { nameOfActor, operationTitle } from '@idunn/client/timeline';
 import { errorLineOf, outputIn } from '@idunn/client/words';
 import type { ReactNode } from 'react';
+import { Link } from 'wouter';
 import { actionsIn } from '../../actions/action.ts';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { Ago, durationText, Prose, Refusal } from '../../components/index.ts';
-import { Facts } from '../service/bits.tsx';
+import { Facts, serviceLink } from '../service/bits.tsx';
 import { Disclosure, Output, Sign, withoutColours } from './bits.tsx';
 import { useTransaction } from './follow.ts';
 import { withdrawalsOf } from './progress.ts';
@@ -74,6 +75,7 @@ export function Deployment({ id, isAlone, children, details }: DeploymentProps) 
           ))}
         </div>
       )}
+      {mayHaveRun(tx.phases) && <Link href={serviceLink(target, logsDuring(tx))}>What the app printed meanwhile</Link>}
       {children}
       <Disclosure summary="Details">
         <Machinery tx={tx} />
@@ -82,6 +84,12 @@ export function Deployment({ id, isAlone, children, details }: DeploymentProps) 
     </div>
   );
 }
+
+const logsDuring = ({ phases, result, since }: TransactionAnswer) => ({
+  tab: 'log',
+  since: phases[0]?.at ?? since,
+  ...(result && { until: since }),
+});
 
 function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
   const [error, output] = [errorLineOf(refusal), outputIn(refusal)];
