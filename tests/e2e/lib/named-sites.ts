@@ -50,11 +50,11 @@ function trusting(root: string): SecureContext {
 }
 
 /** A request on a new connection, whose certificate must be for the name and chain to `root`. */
-export function visit(fleet: Fleet, name: string, root: string, host = name): Promise<SiteAnswer> {
+export function visit(fleet: Fleet, name: string, root: string, host = name, auth?: string): Promise<SiteAnswer> {
   return new Promise((resolve, reject) => {
     const agent = new Agent({ secureContext: trusting(root), maxCachedSessions: 0 });
     const place = { host: '127.0.0.1', port: sitePorts(fleet).tlsPort, servername: name, headers: { Host: host } };
-    request({ ...place, agent, signal: AbortSignal.timeout(15_000) }, (answer) => {
+    request({ ...place, auth, agent, signal: AbortSignal.timeout(15_000) }, (answer) => {
       const serial = (answer.socket as TLSSocket).getPeerX509Certificate()?.serialNumber ?? '';
       const status = answer.statusCode ?? 0;
       answer.toArray().then((chunks) => resolve({ status, body: Buffer.concat(chunks).toString(), serial }), reject);

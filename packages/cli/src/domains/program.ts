@@ -47,8 +47,7 @@ export function domainCommands(idunn: Command, environment: Environment, finish:
     .command('list')
     .description('list the domains with their DNS records and certificates, and whether there is a password')
     .argument('[target]', `a service ${OR_HERE}`, targetName)
-    .action(async (named: string | undefined, _options, command: Command) => {
-      const target = named ?? (await targetHere(environment, command));
+    .action(async (target: string, _options, command: Command) => {
       finish(await (await commands()).listDomains(environment, target, command.optsWithGlobals()));
     });
 
@@ -56,12 +55,11 @@ export function domainCommands(idunn: Command, environment: Environment, finish:
   const set = changing(password, 'set', 'set the password; asks for it, or reads it from standard input');
   set.option('--user <name>', 'the user name that visitors type', 'guest');
   for (const command of [set, changing(password, 'remove', 'let everybody in again')]) {
-    command.allowExcessArguments().action(async (named: string | undefined) => {
+    command.allowExcessArguments().action(async (target: string) => {
       // The message repeats no argument, because one may be the password (F30).
       if (command.args.length > 1 || !command.args.every(isTargetName)) {
         command.error('error: the only argument is a service; type the password when Idunn asks, or pipe it in');
       }
-      const target = named ?? (await targetHere(environment, command));
       finish(await (await commands()).changePassword(environment, target, command.optsWithGlobals()));
     });
   }

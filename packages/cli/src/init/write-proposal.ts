@@ -118,10 +118,11 @@ async function checkDraft(draft: PartDraft, { facts, fleet }: ProposalPlace, isW
   return { ...answer, faults: answer.faults.filter(({ code }) => hasUsers || code !== 'container-needs-user') };
 }
 
-const ifExists = ({ again }: ProposalPlace): string =>
+const ifExists = ({ again, fleet }: ProposalPlace): string =>
   again === undefined
     ? 'Edit the file, or move it away and run the command again; --print shows the proposal.'
-    : 'Edit the file, or take the proposal with --overwrite. Repeat any --state, --health or start command of the ' +
+    : (fleet.domain?.length ? 'To add only a domain, run idunn domain add NAME. ' : '') +
+      'Edit the file, or take the proposal with --overwrite. Repeat any --state, --health or start command of the ' +
       'first run; --print shows the whole proposal.';
 
 /** Replaces existing files. The binding's previous text is kept next to it. */

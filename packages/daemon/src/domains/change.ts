@@ -11,6 +11,7 @@ import {
   refusedCell,
   withSetting,
 } from '@idunn/release';
+import { readDomain } from '../page/domain-record.ts';
 import { applyEdit, othersThan, parseEdited } from './apply.ts';
 import { ensureAuthority } from './authority.ts';
 import { domainsIn, holderOf, requestedDomains, tomlOf, withDomains } from './edit.ts';
@@ -66,11 +67,11 @@ export async function changeDomains(
   const wanted = requestedDomains(binding, (await readLive(deps, target)).plan?.route?.names ?? [], request);
   if (!wanted.ok) return wanted;
   const [before, { domains, added }] = [domainsIn(binding), wanted.value];
-  const { fleet } = deps.context;
+  const { fleet, store } = deps.context;
+  const ofPage = [(await readDomain(store))?.name, URL.parse(fleet.last.fleet.page?.origin ?? '')?.hostname];
   const others = othersThan(deps, target).map((one) => one.binding);
   for (const name of added.filter((one) => !before.has(one))) {
-    const isOfPage = URL.parse(fleet.last.fleet.page?.origin ?? '')?.hostname === name;
-    const holder = isOfPage ? 'the dashboard' : holderOf(name, binding, others);
+    const holder = ofPage.includes(name) ? 'the dashboard' : holderOf(name, binding, others);
     if (holder !== undefined) return refused(refusal('domain-taken', `${name} belongs to ${holder}.`));
   }
   if (domains.size === 0 && isClusterBinding(binding) && binding.route?.prefixes !== undefined) {

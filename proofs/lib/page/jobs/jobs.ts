@@ -35,6 +35,7 @@ export type PageJobs = (context: JobsContext) => Promise<JobsResult>;
 
 /** Each module exports `jobs`. */
 export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJobs }>>> = {
+  domains: () => import('./domains.ts'),
   timeline: () => import('./timeline.ts'),
   people: () => import('./people.ts'),
 };

@@ -28,7 +28,7 @@ export function AddDomain({ list: { target, hasAuthority }, ...events }: Props) 
       </label>
       {!hasAuthority && (
         <label>
-          <input type="checkbox" name="terms" /> Get certificates from Let’s Encrypt. I agree to{' '}
+          <input required type="checkbox" name="terms" /> Get certificates from Let’s Encrypt. I agree to{' '}
           <a href="https://letsencrypt.org/repository/" target="_blank" rel="noreferrer">
             its terms
           </a>

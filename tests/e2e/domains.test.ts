@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { makeFleet } from './lib/fleet.ts';
+import { addSite, sitePorts, visit } from './lib/named-sites.ts';
+import { NO_PEBBLE, startPebble } from './lib/pebble.ts';
+import { NO_SSHD, startSshd } from './lib/sshd.ts';
+import { addSite as addStaticSite } from './lib/static-site.ts';
+
+// Idunn asks no DNS server for these names.
+const [SHOP, GHOST, DOCS] = ['shop.localhost', 'ghost.localhost', 'docs.localhost'];
+
+test('domains and a password for live services', { skip: NO_PEBBLE || NO_SSHD }, async (t) => {
+  const fleet = await makeFleet(t);
+  const ports = sitePorts(fleet);
+  const pebble = await startPebble(t, ports);
+  const root = await pebble.root();
+  // The others join the addresses of this one.
+  await addSite(fleet, 'shop', [SHOP], true);
+  await addStaticSite(fleet, 'docs', `listen = { port = ${ports.tlsPort - 1} }`);
+  await fleet.daemon();
+  const idunn = async (expected: number, ...words: readonly string[]): Promise<string> => {
+    const { code, out, err } = await fleet.idunn(...words);
+    assert.equal(code, expected, out + err);
+    return out + err;
+  };
+  const binding = (): Promise<string> => readFile(join(fleet.directory, 'bindings/ghostlight.toml'), 'utf8');
+  const statusOf = async (name: string, login?: string) => (await visit(fleet, name, root, undefined, login)).status;
+  const { revision } = (await fleet.up('ghostlight')).outcome;
+
+  await t.test('a refusal leaves the binding as it was', async () => {
+    const before = await binding();
+    assert.match(await idunn(3, 'domain', 'add', 'ghostlight', GHOST), /--agree-to-terms/);
+    await appendFile(join(fleet.directory, 'fleet.toml'), pebble.fleetTable);
+    assert.match(await idunn(3, 'domain', 'add', 'ghostlight', SHOP), /belongs to shop/);
+    await using proxy = createServer().listen(ports.tlsPort, '127.0.0.1');
+    await once(proxy, 'listening');
+    assert.match(await idunn(3, 'domain', 'add', 'ghostlight', GHOST), /port-taken/);
+    assert.equal(await binding(), before);
+  });
+
+  await t.test('a service on a local port gets HTTPS, and keeps its commit', async () => {
+    await fleet.commit({ 'newer.txt': '' });
+    const output = await idunn(0, 'domain', 'add', 'ghostlight', 'HTTPS://Ghost.localhost./a', '--redirect', '--json');
+    assert.match(output, new RegExp(`"outcome":"admitted".*"revision":"${revision}"`));
+    assert.equal(await statusOf(`www.${GHOST}`), 308);
+    assert.match(output, /reused the build/);
+    assert.match(
+      await idunn(0, 'domain', 'list', 'ghostlight'),
+      /live; redirects to ghost\S+\n.*\n.*has a certificate/,
+    );
+  });
+
+  await t.test('a further name fails no request', async () => {
+    await idunn(0, 'up', 'shop');
+    const done = new AbortController();
+    const adding = idunn(0, 'domain', 'add', 'shop', 'bücher.localhost').finally(() => done.abort());
+    while (!done.signal.aborted) assert.equal(await statusOf(SHOP), 200);
+    await adding;
+    assert.equal(await statusOf('xn--bcher-kva.localhost'), 200);
+  });
+
+  await t.test('a laptop gives a static site a password and a domain, and no rollback opens it', async () => {
+    await idunn(0, 'up', 'docs');
+    const sshd = await startSshd(t);
+    const laptop = { ...sshd.identity('key'), IDUNN_FLEET: fleet.directory };
+    await writeFile(sshd.authorizedKeys, await readFile(join(sshd.laptop, 'key.pub')));
+    const remotely = async (...words: readonly string[]): Promise<void> => {
+      const { code, out, err } = await sshd.start(laptop, ['idunn', ...words], 'quince jam\r\n').ended;
+      assert.equal(code, 0, out + err);
+    };
+    await remotely('password', 'set', 'docs');
+    assert.match(await idunn(3, 'rollback', 'docs'), /password/);
+    await remotely('domain', 'add', 'docs', DOCS);
+    assert.deepEqual([await statusOf(DOCS), await statusOf(DOCS, 'guest:quince jam')], [401, 200]);
+    assert.doesNotMatch(await idunn(2, 'password', 'set', 'docs', 'quince'), /quince/);
+    await idunn(0, 'password', 'remove', 'docs');
+    assert.equal(await statusOf(DOCS), 200);
+    assert.doesNotMatch(await idunn(0, 'history', 'docs', '--full'), /quince/);
+  });
+});
