@@ -132,7 +132,7 @@ async function choose(
     const live = host.routeOfSite(target) ?? (await admittedDossier(store, target))?.plan.route;
     if (![live, bindings.get(target)?.binding.route].some((route) => route?.names.includes(name.value))) continue;
     const remedy = `Choose a name of its own for the dashboard, such as idunn.${name.value}.`;
-    return refused(refusal('route-listener-unavailable', `The service ${target} has ${name.value}.`, { remedy }));
+    return refused(refusal('domain-taken', `The service ${target} has ${name.value}.`, { remedy }));
   }
   const routes = [...bindings.values()].flatMap(({ binding: { node, route } }) =>
     node === machine.name && route?.tls && (route.tls.acme || route.listen.port === 443) ? [route] : [],

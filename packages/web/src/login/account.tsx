@@ -39,7 +39,7 @@ export function Account() {
   return (
     <>
       <button type="button" className="account" popoverTarget="account" aria-label={`Account of ${name}`}>
-        {/./u.exec(name)?.[0].toUpperCase()}
+        {name}
       </button>
       <div id="account" popover="auto">
         <div className="card stack">

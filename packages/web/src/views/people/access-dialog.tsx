@@ -32,7 +32,7 @@ export function AccessDialog({ person, ...handlers }: AccessProps) {
       title={person ? `Change the access of ${name}` : 'Invite a person'}
       submitLabel={person ? 'Save and log them out' : 'Make the link'}
       disabled={services?.length === 0}
-      command={['people', person ? 'change' : 'invite', name || 'NAME', '--role', role, ...flags]}
+      command={['people', person ? 'change' : 'invite', name.trim() || 'NAME', '--role', role, ...flags]}
       send={() => post(person ? '/v1/people/role' : '/v1/people', { name, role, services })}
     >
       {!person && (
