@@ -34,8 +34,8 @@ export const personRoleRequest = personRequest.extend({ role, services });
 /** `lost` also deletes the person's passkeys, and ends their sessions. */
 export const personLinkRequest = personRequest.extend({ lost: z.exactOptional(z.boolean()) });
 
-export const invitation = z.object({
-  schema: z.literal('idunn.invitation/v1'),
+export const personLink = z.object({
+  schema: z.literal('idunn.person-link/v1'),
   name: z.string(),
   url: z.string(),
   expiresAt: instant,
@@ -51,6 +51,6 @@ export const passkeyRequest = passkeyProof.extend(challengeRequest.shape);
 export type Person = z.infer<typeof person>;
 export type People = z.infer<typeof people>;
 export type PersonRoleRequest = z.infer<typeof personRoleRequest>;
-export type Invitation = z.infer<typeof invitation>;
+export type PersonLink = z.infer<typeof personLink>;
 export type PasskeyChallenge = z.infer<typeof passkeyChallenge>;
 export type PasskeyRequest = z.infer<typeof passkeyRequest>;

@@ -1,4 +1,4 @@
-import type { Answer, Invitation, People, Person } from '@idunn/client';
+import type { Answer, People, Person, PersonLink } from '@idunn/client';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { printable, printLines } from '../render/print.ts';
@@ -40,7 +40,7 @@ export async function managePeople(
   const context = opened.value;
   const { client } = context;
   const who = { name, ...(reason !== undefined && { reason }) };
-  const showLink = (answer: Promise<Answer<Invitation>>): Promise<number> =>
+  const showLink = (answer: Promise<Answer<PersonLink>>): Promise<number> =>
     show(context, answer, (link) => {
       const until = `${minuteOf(link.expiresAt)} UTC`;
       printLines(environment.err, [`Send this link to ${link.name} alone. It works once, until ${until}.`]);

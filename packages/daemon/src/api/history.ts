@@ -4,7 +4,7 @@ import type { HistoryEntry, RecordStore } from '@idunn/kernel';
 /** The page size for searching the history for one transaction's entries. */
 const PAGE_ENTRIES = 500;
 
-/** Reads the history of the fleet, a subject or a transaction, newest first. `only` limits the fleet to some services. */
+/** Reads the history of the fleet, a subject or a transaction, newest first. `only` names the visible services. */
 export async function readHistory(
   store: Pick<RecordStore, 'history'>,
   engine: Pick<EngineApi, 'transaction'>,

@@ -18,7 +18,7 @@ import { type SessionStore, SUBJECT } from './sessions.ts';
 const RETRY_MS = 5_000;
 const PUBLIC = { listen: { host: '0.0.0.0', port: 443 }, redirect: { host: '0.0.0.0', port: 80 } };
 
-export interface DomainDeps {
+export interface DashboardDeps {
   readonly context: DaemonContext;
   readonly host: Hosts['local'];
   readonly certificates: Pick<CertificateService, 'list' | 'follow'>;
@@ -27,7 +27,11 @@ export interface DomainDeps {
 const originOf = ({ name, listen }: DomainRecord): string => new URL(`https://${name}:${listen.port}`).origin;
 
 /** Keeps the dashboard's route in the router. Its one member is a loopback port of this daemon. */
-export function dashboardDomain(deps: DomainDeps, sessions: SessionStore, enter: (origin: string) => RequestListener) {
+export function dashboardDomain(
+  deps: DashboardDeps,
+  sessions: SessionStore,
+  enter: (origin: string) => RequestListener,
+) {
   const { context, host, certificates } = deps;
   const { store, fleet, log, machine } = context;
   const turns = new Turns();
@@ -98,8 +102,9 @@ export function dashboardDomain(deps: DomainDeps, sessions: SessionStore, enter:
   const certificate = async () => (await certificates.list(DASHBOARD)).certificates[0] ?? null;
   return {
     resume,
-    change: (request: DashboardDomainRequest, by: Requester): Promise<Outcome<unknown>> =>
-      turns.take(DASHBOARD, () => change(request, by)).finally(resume),
+    /** `resume` takes the next turn, and undoes what a failed change left in the router. */
+    change: async (request: DashboardDomainRequest, by: Requester): Promise<Outcome<unknown>> =>
+      (await Promise.all([turns.take(DASHBOARD, () => change(request, by)), resume()]))[0],
     /** `null` while a browser would not get through, so that `idunn open` then uses its relay. */
     origin: async (): Promise<string | null> =>
       listener && problem === null && (await certificate())?.valid ? (listener?.origin ?? null) : null,
@@ -119,7 +124,7 @@ export function dashboardDomain(deps: DomainDeps, sessions: SessionStore, enter:
 
 /** Checks that no service has the name. By default the dashboard shares the address of the services' domains. */
 async function choose(
-  { context: { fleet, store, machine }, host }: DomainDeps,
+  { context: { fleet, store, machine }, host }: DashboardDeps,
   typed: string,
   listen: DomainRecord['listen'] | undefined,
   before: DomainRecord | null,

@@ -2,7 +2,13 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Login, SessionAnswer } from '@idunn/client';
 import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { challengeRequest, loginRequest, passkeyProof, passkeyRequest } from '@idunn/schemas';
-import type { FastifyBaseLogger, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type {
+  FastifyBaseLogger,
+  FastifyInstance,
+  FastifyReply,
+  FastifyRequest,
+  RouteShorthandOptionsWithHandler,
+} from 'fastify';
 import type { z } from 'zod';
 import { readBody, send } from '../api/answer.ts';
 import { visitors } from '../api/requester.ts';
@@ -138,33 +144,37 @@ export function pageGate(options: GateOptions): FastifyInstance {
   }
 
   function loginRoute<T>(
-    path: string,
     schema: z.ZodType<T>,
     answer: (body: T, entrance: Entrance, reply: FastifyReply) => Promise<Outcome<unknown>>,
-  ): void {
-    gate.post(path, { bodyLimit: LOGIN_LIMIT_BYTES }, async (request, reply) => {
+  ): RouteShorthandOptionsWithHandler {
+    const handler = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
       const body = readBody(schema, request.body);
       if (!body.ok) return send(reply, body);
       const outcome = await answer(body.value, options.entranceOf(request.raw), reply);
       return outcome.ok ? send(reply, outcome) : fail(reply, outcome.refusal);
-    });
+    };
+    return { bodyLimit: LOGIN_LIMIT_BYTES, handler };
   }
 
-  loginRoute('/v1/session', loginRequest, async ({ secret }, entrance, reply) => {
+  const byLink = loginRoute(loginRequest, async ({ secret }, entrance, reply) => {
     const opened = await sessionStore.logIn(entrance, secret);
     if (opened !== null) return welcome(opened, reply);
     return refused(refusal('login-link-invalid', 'This link was used already, or has expired.'));
   });
-  loginRoute('/v1/session/challenge', challengeRequest, async ({ invitation }, { origin }) =>
+  const challenge = loginRoute(challengeRequest, async ({ invitation }, { origin }) =>
     (await options.passkeys()).challenge(origin, invitation),
   );
-  loginRoute('/v1/session/passkey', passkeyRequest, async (body, { origin }, reply) => {
+  const byPasskey = loginRoute(passkeyRequest, async (body, { origin }, reply) => {
     const opened = await (await options.passkeys()).logIn(origin, body);
     return opened.ok ? welcome(opened.value, reply) : opened;
   });
-  loginRoute('/v1/session/device', passkeyProof, async ({ credential }, _entrance, { request }) => {
+  const device = loginRoute(passkeyProof, async ({ credential }, _entrance, { request }) => {
     const session = await sessionOfBrowser(request);
     return session === null ? refused(ENDED) : (await options.passkeys()).linkDevice(session, credential);
   });
+  gate.post('/v1/session', byLink);
+  gate.post('/v1/session/challenge', challenge);
+  gate.post('/v1/session/passkey', byPasskey);
+  gate.post('/v1/session/device', device);
   return gate;
 }

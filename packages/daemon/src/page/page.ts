@@ -4,7 +4,7 @@ import type { Requester } from '@idunn/authority';
 import type { LinkRequest, PageAddress, PageLink, Sessions } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { PageSettings } from '@idunn/release';
-import { type DomainDeps, dashboardDomain } from './domain.ts';
+import { type DashboardDeps, dashboardDomain } from './domain.ts';
 import { type GateOptions, pageGate, sessionOf } from './gate.ts';
 import { listenForPage, originOfSettings, type PageListener } from './listener.ts';
 import type { Passkeys } from './passkeys.ts';
@@ -17,7 +17,7 @@ const DEFAULT_LIFETIME_MS = 12 * 3_600_000;
 export interface PageOptions extends SessionDeps, Pick<GateOptions, 'api' | 'timers' | 'log' | 'targetOf'> {
   /** The directory of the built page, if it is not the one of this installation. */
   readonly site?: string;
-  readonly domain?: DomainDeps;
+  readonly domain?: DashboardDeps;
 }
 
 const relayOrigin = (port: number): string => new URL(`http://127.0.0.1:${port}`).origin;

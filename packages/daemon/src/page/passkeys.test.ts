@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, hash, sign } from 'node:crypto';
 import { test } from 'node:test';
-import type { Invitation, PasskeyRequest } from '@idunn/client';
+import type { PasskeyRequest, PersonLink } from '@idunn/client';
 import { type Outcome, randomIds, type StoredRecord } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
 import { isoCBOR } from '@simplewebauthn/server/helpers';
@@ -16,7 +16,7 @@ const OPERATOR = { actor: 'login:ada', tenant: 'local' };
 
 const valueIn = <T>(outcome: Outcome<T>): T => (outcome.ok ? outcome.value : assert.fail(outcome.refusal.reason));
 const codeOf = (outcome: Outcome<unknown>): string => (outcome.ok ? 'ok' : outcome.refusal.code);
-const secretIn = (link: Outcome<Invitation>): string => new URL(valueIn(link).url).hash.slice(1);
+const secretIn = (link: Outcome<PersonLink>): string => new URL(valueIn(link).url).hash.slice(1);
 const cbor = (...pairs: [unknown, unknown][]): Buffer => Buffer.from(isoCBOR.encode(new Map(pairs) as never));
 const encoded = (bytes: Buffer | string): string => Buffer.from(bytes).toString('base64url');
 

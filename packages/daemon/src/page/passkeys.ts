@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import type { Invitation, PasskeyChallenge, PasskeyRequest } from '@idunn/client';
+import type { PasskeyChallenge, PasskeyRequest, PersonLink } from '@idunn/client';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import * as webauthn from '@simplewebauthn/server';
 import { decodeAttestationObject, isoBase64URL } from '@simplewebauthn/server/helpers';
@@ -97,7 +97,7 @@ export function passkeys({ clock, ids }: SessionDeps, store: PeopleStore) {
         return verified.ok ? ok(await store.logIn(verified.value.person, verified.value.passkey, origin)) : verified;
       }),
     /** This asks for the passkey again, so that a stolen session cannot add one of its own. */
-    linkDevice: (session: SessionRecord, credential: Credential): Promise<Outcome<Invitation>> =>
+    linkDevice: (session: SessionRecord, credential: Credential): Promise<Outcome<PersonLink>> =>
       store.inTurn(async (people) => {
         const own = people.filter((one) => actorOf(one) === session.actor);
         const verified = await verify(own, session.origin, { credential });

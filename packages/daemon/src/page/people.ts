@@ -1,5 +1,5 @@
 import { askedEntry, type Requester } from '@idunn/authority';
-import type { Invitation, PageRole, Person, PersonRoleRequest } from '@idunn/client';
+import type { PageRole, Person, PersonLink, PersonRoleRequest } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, StoreFault, Turns } from '@idunn/kernel';
 import { type Passkey, PERSON_KIND, type PersonRecord } from './record.ts';
 import { digestOf, type OpenedSession, type SessionDeps, type SessionStore, SUBJECT } from './sessions.ts';
@@ -50,7 +50,7 @@ export class PeopleStore {
     };
   }
 
-  invite({ name, role, services }: PersonRoleRequest, origin: string, by: Requester): Promise<Outcome<Invitation>> {
+  invite({ name, role, services }: PersonRoleRequest, origin: string, by: Requester): Promise<Outcome<PersonLink>> {
     return this.#asAdmin(name, by, async (known, people) => {
       if (known !== undefined) return refused(refusal('person-exists', `${known.name} is invited already.`));
       if (people.length >= PEOPLE_LIMIT) {
@@ -63,7 +63,7 @@ export class PeopleStore {
     });
   }
 
-  link(name: string, isLost: boolean, origin: string, by: Requester): Promise<Outcome<Invitation>> {
+  link(name: string, isLost: boolean, origin: string, by: Requester): Promise<Outcome<PersonLink>> {
     return this.#about(name, by, async (person, people) => {
       if (!isLost) return this.makeLink('person.link-made', person, origin, by);
       await this.#revoke(person, people, by);
@@ -87,13 +87,13 @@ export class PeopleStore {
   }
 
   /** Replaces the person's unused link. Call it in a turn. */
-  async makeLink(kind: string, person: PersonRecord, origin: string, by: Requester): Promise<Invitation> {
+  async makeLink(kind: string, person: PersonRecord, origin: string, by: Requester): Promise<PersonLink> {
     const secret = this.#deps.ids.fresh('invite');
     const expiresAtMs = this.#deps.clock.wallMs() + INVITATION_LIFETIME_MS;
     const invitation = { secret: digestOf(secret), origin, expiresAtMs, by: by.actor };
     await this.#write(kind, { ...person, invitation }, by);
     const expiresAt = new Date(expiresAtMs).toISOString();
-    return { schema: 'idunn.invitation/v1', name: person.name, url: `${origin}/#${secret}`, expiresAt };
+    return { schema: 'idunn.person-link/v1', name: person.name, url: `${origin}/#${secret}`, expiresAt };
   }
 
   /** Opens a session for a verified passkey. A new one uses up the invitation. Call it in a turn. */

@@ -8,7 +8,6 @@ import {
   type Outcome,
   ok,
   type RecordStore,
-  type RecordValue,
   refusal,
   refused,
   StoreFault,
@@ -190,7 +189,7 @@ export class SessionStore {
     const result = await store.commit({
       mutations: changes.map(({ id, next }) => {
         const { space, kind } = (next ?? records.get(id))?.person ? PERSON_SESSION_KIND : SESSION_KIND;
-        return { key: { space, kind, id }, expect: 'any', next: next as RecordValue | null };
+        return { key: { space, kind, id }, expect: 'any', next };
       }),
       history: changes.flatMap(({ entry }) => entry ?? []),
     });

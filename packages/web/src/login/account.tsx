@@ -1,4 +1,4 @@
-import type { Invitation } from '@idunn/client';
+import type { PersonLink } from '@idunn/client';
 import { useState } from 'react';
 import { post } from '../api.ts';
 import { useSubmit } from '../components/form.tsx';
@@ -6,7 +6,7 @@ import { Copy, Refusal } from '../components/index.ts';
 import { accessText, useSession } from '../session.ts';
 import { isLoggedOut, keepKey } from './key.ts';
 
-export const InvitationLink = ({ link, advice }: { readonly link: Invitation; readonly advice: string }) => (
+export const InvitationLink = ({ link, advice }: { readonly link: PersonLink; readonly advice: string }) => (
   <div className="notice good stack invitation" role="status">
     <p>
       {advice} It works once, until {new Date(link.expiresAt).toLocaleString()}.
@@ -22,7 +22,7 @@ export const InvitationLink = ({ link, advice }: { readonly link: Invitation; re
 export function Account() {
   const session = useSession();
   const { refusal, submit } = useSubmit();
-  const [link, setLink] = useState<Invitation | null>(null);
+  const [link, setLink] = useState<PersonLink | null>(null);
   if (session === null) return null;
   const { actor, roles, person } = session;
   const logOut = async (): Promise<void> => {
@@ -32,7 +32,7 @@ export function Account() {
     location.reload();
   };
   const addDevice = async (): Promise<void> => {
-    const made = await submit(async () => (await import('./passkey.ts')).postPasskey<Invitation>('/v1/session/device'));
+    const made = await submit(async () => (await import('./passkey.ts')).postPasskey<PersonLink>('/v1/session/device'));
     setLink(made.ok ? made.value : null);
   };
   const name = /\/page:(.*)/.exec(actor)?.[1] ?? actor.replace(/^\w+:|\/page$/g, '');

@@ -2,7 +2,7 @@ import { type ReactNode, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { Mark } from '../components/mark.tsx';
 import { useConnection, useFleet, useLive } from '../live/index.ts';
-import { mayOperate, useSession } from '../session.ts';
+import { mayOperate, seesAll, useSession } from '../session.ts';
 import { openIncidents } from './tab.ts';
 import { ThemeSwitch } from './theme-switch.tsx';
 import { SECTIONS } from './views.ts';
@@ -21,6 +21,7 @@ export function Sidebar({ account }: { readonly account: ReactNode }) {
   const hidden: Readonly<Record<string, boolean>> = {
     '/incidents': incidents === 0,
     '/ladder': fleet?.hasLadder !== true,
+    '/machines': !seesAll(useSession()),
     '/notifications': !isOperator,
     '/people': !isOperator,
   };

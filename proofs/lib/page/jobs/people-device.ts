@@ -1,4 +1,4 @@
-import { ROUTES } from '../../../../packages/daemon/src/page/permit.ts';
+import { ROUTES } from '@idunn/daemon/testing';
 import type { Fleet } from '../../../../tests/e2e/lib/fleet.ts';
 import { openTab, type Tab } from '../browser.ts';
 import type { JobsContext } from './jobs.ts';

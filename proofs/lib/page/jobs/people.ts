@@ -1,8 +1,7 @@
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ALL_KINDS, PERSON_KIND, type PersonRecord, RECORDS } from '@idunn/daemon/testing';
 import { openRecordStore, systemClock } from '@idunn/kernel';
-import { ALL_KINDS, RECORDS } from '../../../../packages/daemon/src/context.ts';
-import { PERSON_KIND, type PersonRecord } from '../../../../packages/daemon/src/page/record.ts';
 import type { Fleet } from '../../../../tests/e2e/lib/fleet.ts';
 import { addSite, sitePorts } from '../../../../tests/e2e/lib/named-sites.ts';
 import { NO_PEBBLE, startPebble } from '../../../../tests/e2e/lib/pebble.ts';

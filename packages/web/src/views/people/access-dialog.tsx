@@ -1,4 +1,4 @@
-import type { Invitation, People, Person } from '@idunn/client';
+import type { People, Person, PersonLink } from '@idunn/client';
 import { useState } from 'react';
 import { post } from '../../api.ts';
 import { Field, FormDialog } from '../../components/form.tsx';
@@ -13,7 +13,7 @@ const ROLES: Readonly<Record<Person['role'], string>> = {
 interface AccessProps {
   /** Whose access to change. Without a person, the dialog invites one. */
   readonly person: Person | undefined;
-  readonly onDone: (answer: Invitation | People) => void;
+  readonly onDone: (answer: PersonLink | People) => void;
   readonly onClose: () => void;
 }
 
@@ -27,7 +27,7 @@ export function AccessDialog({ person, ...handlers }: AccessProps) {
   const toggle = (service: string) => setChosen(names.filter((one) => chosen.includes(one) !== (one === service)));
   const flags = services?.flatMap((one) => ['--service', one]) ?? (person ? ['--all-services'] : []);
   return (
-    <FormDialog<Invitation | People>
+    <FormDialog<PersonLink | People>
       {...handlers}
       title={person ? `Change the access of ${name}` : 'Invite a person'}
       submitLabel={person ? 'Save and log them out' : 'Make the link'}

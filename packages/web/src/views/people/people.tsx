@@ -1,4 +1,4 @@
-import type { Invitation, People as Listed, Person } from '@idunn/client';
+import type { People as Listed, Person, PersonLink } from '@idunn/client';
 import { useState } from 'react';
 import { post, useAnswer } from '../../api.ts';
 import { useHistoryHead } from '../../asking.ts';
@@ -21,12 +21,12 @@ function loginState({ passkeys, invitedUntil, lastLoginAt }: Person) {
 }
 
 export default function People() {
-  const [done, setDone] = useState<Invitation | Listed | null>(null);
+  const [done, setDone] = useState<PersonLink | Listed | null>(null);
   const [open, setOpen] = useState<{ action: (typeof ACTIONS)[number]; person?: Person } | null>(null);
   const answer = useAnswer<Listed>('/v1/people', JSON.stringify([useHistoryHead(), done]));
   const { origin, people } = answer?.ok ? answer.value : {};
   const name = open?.person?.name ?? '';
-  const handlers = { onDone: (value: Invitation | Listed) => setDone(value), onClose: () => setOpen(null) };
+  const handlers = { onDone: (value: PersonLink | Listed) => setDone(value), onClose: () => setOpen(null) };
   return (
     <div className="stack">
       <div className="row spread">
@@ -70,7 +70,7 @@ export default function People() {
           {...handlers}
           title={`New link for ${name}`}
           submitLabel="Make the link"
-          send={(fields) => post<Invitation>('/v1/people/link', { name, lost: fields.has('lost') })}
+          send={(fields) => post<PersonLink>('/v1/people/link', { name, lost: fields.has('lost') })}
         >
           <p>With it, {name} creates a passkey on another device. An earlier link stops working.</p>
           <label>
