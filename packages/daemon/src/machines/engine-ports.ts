@@ -26,8 +26,9 @@ export function machinePorts(
   // A spread would fix the optional ports, which change when the agent reconnects.
   const portsOf = (host: Host): MachinePorts =>
     Object.create(host === hosts.local ? local : host, {
-      removal: { value: local.removal },
-      replay: { value: replayOn(host) },
+      // The engine wraps a further replica's ports in a Proxy, which may replace only configurable properties.
+      removal: { value: local.removal, configurable: true },
+      replay: { value: replayOn(host), configurable: true },
       ...withBackupSettings(host, keeper, (error) => log.warn({ part: 'backups' }, String(error))),
     });
   return {

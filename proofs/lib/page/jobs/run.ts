@@ -59,7 +59,8 @@ export async function runAllJobs(browser: Browser, { quick, note }: ProofRun, di
   for (const fault of [...violations, ...complaints, ...unauthorized]) note(fault);
   return {
     figures: {
-      jobs: { axeRuns: looks.length, axeViolations: violations.length, skipped: results.flatMap((one) => one.skipped) },
+      jobs: { axeRuns: looks.length, axeViolations: violations.length },
+      skippedJobs: results.flatMap((one) => one.skipped),
       forbiddenRequests: tries,
       unauthorized: unauthorized.length,
     },
