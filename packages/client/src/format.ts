@@ -208,4 +208,5 @@ export { matchesAny, SENTENCES } from './sentences.ts';
 export const roomText = (room: { readonly freeMemoryBytes: number; readonly freeDiskBytes: number | null }): string =>
   `${bytes(room.freeMemoryBytes)} memory${room.freeDiskBytes === null ? '' : `, ${bytes(room.freeDiskBytes)} disk`}`;
 export { errorLineOf, outputIn } from './error-line.ts';
+export { incidentTitle } from './incident-title.ts';
 export { howToKeep, refusedWrite } from './writes-text.ts';

@@ -5,7 +5,7 @@ import { axe } from './browser.ts';
 
 const MARKUP = '<b>Größe</b>';
 const SHOWN = [
-  'disk-low for',
+  'Disk low for',
   'all services frozen by ada',
   MARKUP,
   'bindings/blog.toml:3:1',

@@ -1,5 +1,5 @@
 import type { HistoryEntryAnswer, TransactionResultAnswer } from '@idunn/schemas';
-import { abridged, bytes, errorLineOf, plural, span } from '../format.ts';
+import { abridged, bytes, errorLineOf, incidentTitle, plural, span } from '../format.ts';
 import { bodyOf, type Happening, isWithdrawal, objectIn, text } from '../happenings.ts';
 import { replayIn, wentWell } from '../steps/step-text.ts';
 
@@ -127,12 +127,7 @@ export function describe(
     case 'exec.started':
       return { title: what.replace('exec', 'Ran'), tone, detail: outcome };
     case 'incident.opened': {
-      const [title, detail] = [
-        `Incident: ${text(body['code'])
-          .replace(/^(?:admitted|continuity)-/, '')
-          .replaceAll('-', ' ')}`,
-        abridged(text(body['detail'])),
-      ];
+      const [title, detail] = [`Incident: ${incidentTitle(text(body['code']))}`, abridged(text(body['detail']))];
       if (outcome === 'open') return { title, tone: 'bad', detail };
       return { title, tone: 'warn', detail: `over after ${span((group[0] ?? first).atMs - first.atMs)}: ${detail}` };
     }

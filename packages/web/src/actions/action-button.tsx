@@ -1,7 +1,8 @@
 import { lazy, type ReactNode, Suspense, useState } from 'react';
 import { useTarget } from '../live/index.ts';
+import { mayOperate, useSession } from '../session.ts';
 import { Boundary } from '../shell/boundary.tsx';
-import { type Action, actionsIn, labelOf } from './action.ts';
+import { type Action, actionsIn, labelOf, scopeOf } from './action.ts';
 
 const ActionDialog = lazy(() => import('./forms.tsx'));
 
@@ -30,8 +31,9 @@ interface ActionButtonProps {
   readonly small?: boolean;
 }
 
-/** Opens the action's dialog, and changes nothing itself. If the session lacks the role, the dialog says so. */
+/** Opens the action's dialog, and changes nothing itself. Only a session with the role sees it. */
 export function ActionButton({ action, children, primary = false, small = false }: ActionButtonProps) {
+  if (!mayOperate(useSession(), scopeOf(action))) return null;
   const classes = `${primary ? 'primary' : ''} ${small ? 'small' : ''}`;
   return (
     <button type="button" className={classes} aria-haspopup="dialog" onClick={() => open(action)}>

@@ -52,6 +52,10 @@ export function labelOf(action: Action): string {
   return LABELS[action.kind];
 }
 
+/** The service whose developers may take the action. A freeze may be the operator's, and so is a rollout's policy. */
+export const scopeOf = (action: Action): string | undefined =>
+  action.kind === 'advance' || ('verb' in action && action.verb === 'clear') ? undefined : (action.target ?? undefined);
+
 export function subjectOf(action: Action): string {
   if ('build' in action) return `build ${short(action.build)}`;
   if ('machine' in action) return action.machine;

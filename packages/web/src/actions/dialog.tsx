@@ -7,7 +7,7 @@ import { Command, newOperationId, UNCERTAIN } from '../components/form.tsx';
 import { Prose, Refusal } from '../components/index.ts';
 import { useIsStale } from '../live/index.ts';
 import { mayOperate, useSession } from '../session.ts';
-import { type Action, labelOf, subjectOf } from './action.ts';
+import { type Action, labelOf, scopeOf, subjectOf } from './action.ts';
 import { commandLine, completed, type Order } from './orders.ts';
 
 const REASON_LIMIT = 500;
@@ -39,12 +39,8 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
   useEffect(() => dialog.current?.showModal(), []);
 
   const target = action.target ?? undefined;
-  // A batch touches other targets, a freeze may be the operator's, and an advance overrules the operator's policy.
-  const isWide =
-    order?.path.startsWith('/v1/batches') === true ||
-    action.kind === 'advance' ||
-    ('verb' in action && action.verb === 'clear');
-  const may = mayOperate(session, isWide ? undefined : target);
+  // A batch touches other services.
+  const may = mayOperate(session, order?.path.startsWith('/v1/batches') ? undefined : scopeOf(action));
   const request = uncertain ?? (order && completed(order, operationId, reason));
   const needsReason = 'verb' in action ? action.verb === 'engage' : ['revoke', 'admit'].includes(action.kind);
 

@@ -1,3 +1,4 @@
+import { nameOfActor } from '@idunn/client/timeline';
 import { HOLD_IN_CLUSTER } from '@idunn/client/words';
 import { useState } from 'react';
 import { Ago } from '../components/index.ts';
@@ -106,7 +107,7 @@ function Stop({ action, onClose }: FormProps<ActionOf<'freeze' | 'hold'>>) {
       {stop && (
         <p className="notice wait">
           <span>
-            {stop.by} engaged it <Ago at={stop.since} />: {stop.reason}
+            {nameOfActor(stop.by)} set it <Ago at={stop.since} />: {stop.reason}
           </span>
         </p>
       )}

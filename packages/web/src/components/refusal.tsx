@@ -9,18 +9,20 @@ export function Refusal({ refusal: { code, reason, remedy, detail } }: { readonl
   return (
     <div className="notice bad" role="alert">
       <p className={/^[a-z]+ /.test(reason) ? 'sentence' : undefined}>
-        <Prose text={reason} /> <span className="tag">{code}</span>
+        <Prose text={reason} />
       </p>
       <p>
         <Prose text={remedy} />
       </p>
       {Array.isArray(lastLines) && lastLines.length > 0 && <pre>{lastLines.join('\n')}</pre>}
-      {detail !== undefined && detail !== null && (
-        <details>
-          <summary>Details</summary>
-          <pre>{typeof detail === 'string' ? detail : JSON.stringify(detail, null, 2)}</pre>
-        </details>
-      )}
+      <details>
+        <summary>Details</summary>
+        <pre>
+          {code}
+          {'\n'}
+          {typeof detail === 'string' ? detail : JSON.stringify(detail ?? undefined, null, 2)}
+        </pre>
+      </details>
     </div>
   );
 }

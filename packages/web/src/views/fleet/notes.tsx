@@ -1,10 +1,13 @@
 import type { TargetStatus } from '@idunn/client';
-import { besideSilence, podsText, symptomText } from '@idunn/client/words';
+import { nameOfActor } from '@idunn/client/timeline';
+import { besideSilence, incidentTitle, podsText, symptomText } from '@idunn/client/words';
 import type { ReactNode } from 'react';
+import { Link } from 'wouter';
 import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
 import { Ago, Prose } from '../../components/index.ts';
 import { Silence } from '../../components/silence.tsx';
 import { remedyOf } from '../incidents/open.ts';
+import { serviceLink } from '../service/bits.tsx';
 import { isFleetWide, isNotUp, type StopStatus } from './order.ts';
 
 interface NoteProps {
@@ -45,7 +48,7 @@ export function StopNote(props: {
   const stopped = `${kind === 'freeze' ? 'Deployments' : 'Restarts'}${target === null ? ' of all services' : ''}`;
   const title = (
     <>
-      {stopped} {kind === 'freeze' ? 'frozen' : 'held'} by {stop.by} <Ago at={stop.since} />:
+      {stopped} {kind === 'freeze' ? 'frozen' : 'held'} by {nameOfActor(stop.by)} <Ago at={stop.since} />:
     </>
   );
   return (
@@ -93,7 +96,7 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   const queued = status.queued.length > 0 ? ` (${status.queued.length} more in the queue)` : '';
   const incidents = besideSilence(status).map((one) => ({ ...one, remedy: remedyOf(one, hold) }));
   for (const { code, since, detail, remedy } of incidents) {
-    add({ tone: 'bad', title: timed(`${code} for`, since, ':', true), text: detail, remedy });
+    add({ tone: 'bad', title: timed(`${incidentTitle(code)} for`, since, ':', true), text: detail, remedy });
   }
   if (first) add({ tone: 'wait', title: 'Its deployment waits for that of', text: first });
   if (wait) {
@@ -109,6 +112,10 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
       title: timed('Next restart', continuity.nextAttemptAt),
       text: `(${continuity.streak} in a row)`,
     });
+  }
+  if (status.failed && transaction === null && incidents.length === 0 && !isNotUp(status)) {
+    const why = <Link href={serviceLink(target, { transaction: status.failed.transaction })}>See why</Link>;
+    add({ tone: 'warn', title: timed('Its last deployment failed', status.failed.at), children: why });
   }
   if (status.maintenance) add({ tone: 'warn', title: 'In maintenance', text: status.maintenance.reason });
   if (symptomText(status)) add({ tone: 'bad', title: 'Failing:', text: symptomText(status) });
@@ -134,7 +141,7 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   const deploy = <ActionButton action={{ kind: 'up', target }} small />;
   if (away) add({ title: 'Not on this machine:', text: away.reason, remedy: away.remedy });
   else if (down && transaction === null) {
-    const title = timed(`Taken down by ${down.actor}`, down.since, down.reason ? ':' : '');
+    const title = timed(`Taken down by ${nameOfActor(down.actor)}`, down.since, down.reason ? ':' : '');
     add({ title, text: down.reason, children: deploy });
   } else if (status.health === 'never-run' && !first) add({ title: 'Never deployed', children: deploy });
   else if (isNotUp(status) && !first) {

@@ -1,4 +1,6 @@
 import type { FleetStatus, TargetStatus } from '@idunn/client';
+import { nameOfActor } from '@idunn/client/timeline';
+import { incidentTitle } from '@idunn/client/words';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { Ago, counted } from '../../components/index.ts';
 import { Note, StopNote } from './notes.tsx';
@@ -26,7 +28,7 @@ export function FleetNotices({
           tone="bad"
           title={
             <>
-              {code} for <Ago at={since} bare />:
+              {incidentTitle(code)} for <Ago at={since} bare />:
             </>
           }
           text={detail}
@@ -63,7 +65,7 @@ export function FleetNotices({
           ) : (
             `is running; ${members.length - open.length} of ${members.length} have ended`
           );
-        const text = `Asked by ${actor}. To come: ${open.slice(0, NAMES_SHOWN).join(', ')}${more}.`;
+        const text = `Asked by ${nameOfActor(actor)}. To come: ${open.slice(0, NAMES_SHOWN).join(', ')}${more}.`;
         return (
           <Note
             key={id}

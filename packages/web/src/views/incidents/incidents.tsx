@@ -1,5 +1,5 @@
 import type { Incidents as Recorded } from '@idunn/client';
-import { abridged, dateTimeOf } from '@idunn/client/words';
+import { abridged, dateTimeOf, incidentTitle } from '@idunn/client/words';
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { RemedyButtons } from '../../actions/action-button.tsx';
@@ -60,7 +60,9 @@ function Open({ incident }: { readonly incident: OpenIncident }) {
         <h3 className="row">
           <Shape health="unhealthy" />
           <Subject name={subject} />
-          <span className="tag bad">{code}</span>
+          <span className="tag bad" title={code}>
+            {incidentTitle(code)}
+          </span>
         </h3>
         <span className="muted">
           for <Ago at={since} bare />, since {dateTimeOf(since)}
@@ -105,7 +107,9 @@ function Over({ openIds }: { readonly openIds: string | null }) {
                 <Subject name={subject} />
               </td>
               <td>
-                <span className="tag">{code}</span>
+                <span className="tag" title={code}>
+                  {incidentTitle(code)}
+                </span>
               </td>
               <td className="wide">{abridged(detail)}</td>
             </tr>

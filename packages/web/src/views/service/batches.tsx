@@ -1,4 +1,5 @@
 import type { BatchAnswer } from '@idunn/client';
+import { nameOfActor } from '@idunn/client/timeline';
 import { Link } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
@@ -16,7 +17,7 @@ export function Batches({ target, linked }: { readonly target: string; readonly 
   return [...own, ...(read === null ? [] : [read.value])].map(({ id, title, state, actor, schedule, targets }) => (
     <div key={id} className="stack">
       <Table
-        title={`“${title}” of ${actor}: ${state}`}
+        title={`“${title}” of ${nameOfActor(actor)}: ${state}`}
         rows={targets}
         columns={{
           Service: ({ target: name, transaction }) => (

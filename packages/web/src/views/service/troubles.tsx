@@ -1,5 +1,6 @@
 import type { TargetStatus } from '@idunn/client';
-import { abridged, besideSilence, symptomText } from '@idunn/client/words';
+import { nameOfActor } from '@idunn/client/timeline';
+import { abridged, besideSilence, incidentTitle, symptomText } from '@idunn/client/words';
 import { actionsIn } from '../../actions/action.ts';
 import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
 import { Ago, Copy, Prose, Refusal } from '../../components/index.ts';
@@ -26,7 +27,7 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
       {besideSilence(status).map(({ code, since, detail, remedy }) => (
         <div key={code + detail} className="notice bad">
           <p>
-            <strong>{code}</strong>, opened <Ago at={since} />: <Prose text={abridged(detail)} />
+            <strong>{incidentTitle(code)}</strong> for <Ago at={since} bare />: <Prose text={abridged(detail)} />
           </p>
           <p>
             <Prose text={remedy.replaceAll('SERVICE', target)} /> <RemedyButtons remedy={remedy} target={target} />
@@ -52,7 +53,7 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
       {stops.map(({ what, by, reason, since, clearedBy }) => (
         <div key={clearedBy} className="notice wait">
           <p>
-            <strong>{what}</strong> by {by} <Ago at={since} />: {reason}{' '}
+            <strong>{what}</strong> by {nameOfActor(by)} <Ago at={since} />: {reason}{' '}
             <RemedyButtons remedy={clearedBy} target={target} />
           </p>
           {actionsIn(clearedBy, target).length === 0 && (
@@ -79,7 +80,7 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
       {down && (
         <div className="notice">
           <p>
-            <strong>{down.left ? 'Stopped here by the region' : `Taken down by ${down.actor}`}</strong>{' '}
+            <strong>{down.left ? 'Stopped here by the region' : `Taken down by ${nameOfActor(down.actor)}`}</strong>{' '}
             <Ago at={down.since} />
             {down.reason && `: ${down.reason}`}
           </p>
