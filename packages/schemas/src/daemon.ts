@@ -56,7 +56,13 @@ export const logLine = z.object({
 });
 
 /** Marks the end of the existing lines. `activation` is the newest launch that they came from. */
-export const logEnd = z.object({ schema: z.literal('idunn.log-end/v1'), target: z.string(), activation: z.string() });
+export const logEnd = z.object({
+  schema: z.literal('idunn.log-end/v1'),
+  target: z.string(),
+  activation: z.string(),
+  /** A search reached its limit at this time, and read no later line. */
+  stoppedAt: z.string().optional(),
+});
 
 export const logLines = z.object({
   schema: z.literal('idunn.log/v1'),

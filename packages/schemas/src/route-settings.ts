@@ -33,7 +33,7 @@ export const accessLine = z.discriminatedUnion('schema', [
   }),
   /** The number of requests missing from the log because its disk was too slow or full. */
   z.object({ schema: z.literal('idunn.access-gap/v1'), at: z.string(), dropped: z.int() }),
-  /** Marks the end of the existing lines. */
-  z.object({ schema: z.literal('idunn.access-end/v1') }),
+  /** Marks the end of the existing lines. With `stoppedAt`, a search reached its limit and read no later one. */
+  z.object({ schema: z.literal('idunn.access-end/v1'), stoppedAt: z.string().optional() }),
 ]);
 export type AccessLine = z.infer<typeof accessLine>;

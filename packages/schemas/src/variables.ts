@@ -13,21 +13,27 @@ const value = z
 
 export const literalVariable = z.strictObject({ name, value, secret: z.boolean() });
 
-export const changeVariablesRequest = z.strictObject({
-  ...reasonShape,
-  /** A `value` of `null` removes the variable. */
-  variables: z
-    .array(z.strictObject({ name, value: value.nullable() }))
-    .min(1)
-    .max(256)
-    .refine((all) => new Set(all.map((one) => one.name)).size === all.length, 'a name is given twice'),
-  /** Stores the values as secrets. A variable that is already a secret stays one even without this flag. */
-  secret: z.boolean().optional(),
-  /** Also changes a variable whose value contains a placeholder. */
-  force: z.boolean().optional(),
-  /** The caller will deploy the response's `ref`. The request is then refused while another command is running. */
-  deploys: z.boolean().optional(),
-});
+export const changeVariablesRequest = z
+  .strictObject({
+    ...reasonShape,
+    /** A `value` of `null` removes the variable. */
+    variables: z
+      .array(z.strictObject({ name, value: value.nullable() }))
+      .max(256)
+      .refine((all) => new Set(all.map((one) => one.name)).size === all.length, 'a name is given twice'),
+    /** The text of a .env file, in place of `variables`. The response's `notes` name what was left out. */
+    envText: z.string().max(262_144).optional(),
+    /** Stores the values as secrets. A variable that is already a secret stays one even without this flag. */
+    secret: z.boolean().optional(),
+    /** Also changes a variable whose value contains a placeholder. */
+    force: z.boolean().optional(),
+    /** The caller will deploy the response's `ref`. The request is then refused while another command is running. */
+    deploys: z.boolean().optional(),
+  })
+  .refine(
+    ({ variables, envText }) => (variables.length === 0) !== (envText === undefined),
+    'give variables, or envText',
+  );
 export type ChangeVariablesRequest = z.infer<typeof changeVariablesRequest>;
 
 /** `value` is the text, the text with its slots in braces, or the name of the secret. */
@@ -47,8 +53,20 @@ export const variableList = z.object({
        * `not-asked`: the recipe does not ask for it.
        */
       state: z.enum(['deployed', 'pending', 'not-asked']),
+      /** For a session of the page: why it may not change this. */
+      locked: z.string().optional(),
     }),
   ),
+  /** For a session of the page: the stored secrets, and those that lack a value. */
+  secrets: z
+    .array(
+      z.object({
+        name: z.string(),
+        state: z.enum(['stored', 'pending', 'missing', 'unused']),
+        locked: z.string().optional(),
+      }),
+    )
+    .optional(),
 });
 export type VariableList = z.infer<typeof variableList>;
 
@@ -67,6 +85,7 @@ export const variableChanges = z.object({
       after: setting.nullable(),
     }),
   ),
+  notes: z.array(z.string()).optional(),
   /** The `ref` for an `up` that redeploys what is serving now. `null` if nothing is serving. */
   ref: z.string().nullable(),
   /** With `deploys`: the preconditions of that `up`, which hold while no other command has been accepted. */

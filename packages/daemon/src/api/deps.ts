@@ -95,8 +95,15 @@ export interface SecretParts {
 }
 
 export interface VariableParts {
-  list(target: string): Promise<Outcome<VariableList>>;
-  change(target: string, request: ChangeVariablesRequest, by: Requester): Promise<Outcome<VariableChanges>>;
+  list(target: string, isSession?: boolean): Promise<Outcome<VariableList>>;
+  /** Refuses the secrets that a session of the page may not change. */
+  checkSessionSecrets(target: string, names: readonly string[]): Promise<Outcome<unknown>>;
+  change(
+    target: string,
+    request: ChangeVariablesRequest,
+    by: Requester,
+    isSession?: boolean,
+  ): Promise<Outcome<VariableChanges>>;
   allowRoot(target: string, by: Requester): Promise<Outcome<RootAllowed>>;
 }
 

@@ -4,6 +4,7 @@ import type { TimedLine } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { chooseLogs, type LogChoice } from '../logs/choose-logs.ts';
+import { isSearch, searchLog } from '../logs/search.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
 import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, type ParsedRequest, serving } from './serve.ts';
@@ -44,12 +45,19 @@ export function logsRoutes(
     const chosen = await choose(target, asked.query);
     if (!chosen.ok) return chosen;
     const end: LogEnd = { schema: 'idunn.log-end/v1', target, activation: chosen.value.activation };
-    const lines = parts.logs.read(target, chosen.value, asked.signal);
+    const lines = parts.logs.read(
+      target,
+      { ...chosen.value, ...(isSearch(asked.query) && { lines: null }) },
+      asked.signal,
+    );
     return streamLog(
       asked,
       'application/x-ndjson',
-      lines,
-      (read) => `${JSON.stringify(read === 'end' ? end : entry(target, read))}\n`,
+      searchLog<TimedLine>(lines, asked.query, ({ line, fromMs }) => ({ text: line, atMs: fromMs })),
+      (read) =>
+        (Array.isArray(read) ? read.map((one) => entry(target, one)) : [{ ...end, ...read }])
+          .map((one) => `${JSON.stringify(one)}\n`)
+          .join(''),
     );
   });
 }

@@ -1,6 +1,7 @@
 import { ok } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from './deps.ts';
+import { isSession } from './requester.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
 /** An env file of a mebibyte, in base64. */
@@ -20,10 +21,14 @@ export function secretsRoutes(
     // Secrets outlive a binding that was deleted.
     return known.ok || list.secrets.length > 0 ? ok(list) : known;
   });
-  serve('setSecrets', { knows: knowsAtHome, bodyLimit: BODY_LIMIT_BYTES }, async ({ params, body, by }) =>
-    parts.secrets.set(params.target, body, await by()),
-  );
-  serve('removeSecret', {}, async ({ params: { target }, body, by }) => {
+  serve('setSecrets', { knows: knowsAtHome, bodyLimit: BODY_LIMIT_BYTES }, async ({ params, body, by, request }) => {
+    const names = body.secrets.map(({ name }) => name);
+    const allowed = isSession(request) ? await parts.variables.checkSessionSecrets(params.target, names) : ok(null);
+    return allowed.ok ? parts.secrets.set(params.target, body, await by()) : allowed;
+  });
+  serve('removeSecret', {}, async ({ params: { target }, body, by, request }) => {
+    const allowed = isSession(request) ? await parts.variables.checkSessionSecrets(target, [body.name]) : ok(null);
+    if (!allowed.ok) return allowed;
     const known = await knows(target);
     const removed = await parts.secrets.remove(target, body.name, await by());
     return removed.ok || known.ok ? removed : known;

@@ -23,6 +23,10 @@ const isOneOf = (value: unknown, ...words: readonly string[]): boolean => words.
 const bringsArtifacts = (asked: unknown): boolean => Object.hasOwn(asked ?? {}, 'artifacts');
 const targetsIn = ({ targets }: Fields): readonly (Fields | null)[] => (Array.isArray(targets) ? targets : []);
 
+function ofPathWith(...fields: readonly string[]): (asked: Routed) => Need {
+  return (asked) => (Object.keys(asked.body).every((field) => fields.includes(field)) ? ofPath(asked) : null);
+}
+
 /** A backup's id is a name, which the daemon looks up among the service's own. `more` are the other allowed fields. */
 function ofOwnBackup(asked: Routed, ...more: readonly string[]): Need {
   const { target, file = '', ...rest } = asked.body;
@@ -88,6 +92,11 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/releases/:build/revoke': 'operate',
   'POST /v1/releases/:build/retire': 'operate',
   'POST /v1/releases/:build/admit': 'operate',
+  // `variables/locks.ts` then refuses the names that reach beyond the app.
+  'GET /v1/targets/:target/variables': ofPath,
+  'POST /v1/targets/:target/variables': ofPathWith('variables', 'envText', 'secret', 'deploys', 'reason'),
+  'POST /v1/targets/:target/secrets': ofPathWith('secrets', 'reason'),
+  'POST /v1/targets/:target/secrets/remove': ofPathWith('name', 'reason'),
   'POST /v1/job-runs': ofBody,
   'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
   'POST /v1/backups/verify': ofOwnBackup,

@@ -4,6 +4,7 @@ import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import { streamLog } from '../api/logs-route.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
+import { isSearch, searchLog } from '../logs/search.ts';
 
 export function routeSettingsRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const serve = serving(server, parts);
@@ -11,10 +12,15 @@ export function routeSettingsRoutes(server: FastifyInstance, parts: ApiParts, kn
     parts.routes.setMaintenance(params.target, body.on, await by()),
   );
   serve('readAccessLog', { knows }, async (asked) => {
-    const log = await parts.routes.accessLog(asked.params.target, asked.query, asked.signal);
+    const { text: _text, until: _until, status: _status, lines: last, ...range } = asked.query;
+    const choice = last === undefined || isSearch(asked.query) ? range : { ...range, lines: last };
+    const log = await parts.routes.accessLog(asked.params.target, choice, asked.signal);
     if (!log.ok) return log;
-    return streamLog(asked, 'application/x-ndjson', log.value, (read) => {
-      const lines: AccessLine[] = read === 'end' ? [{ schema: 'idunn.access-end/v1' }] : read.map(lineOf);
+    const found = searchLog<AccessRecord>(log.value, asked.query, (one) =>
+      'path' in one ? { ...one, text: one.path } : one,
+    );
+    return streamLog(asked, 'application/x-ndjson', found, (read) => {
+      const lines: AccessLine[] = Array.isArray(read) ? read.map(lineOf) : [{ schema: 'idunn.access-end/v1', ...read }];
       return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
     });
   });

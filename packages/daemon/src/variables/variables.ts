@@ -18,6 +18,7 @@ import {
 import type { ApiParts, VariableParts } from '../api/deps.ts';
 import type { DaemonContext } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';
+import { lockedRefusal, whySecretLocked, whyVariableLocked } from './locks.ts';
 import { withOwnDatabase } from './own-database.ts';
 import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
 
@@ -56,10 +57,18 @@ export function variableParts(
     if (result !== null && result.kind !== 'committed') throw new StoreFault('store-write-failed', result.kind);
   }
 
-  const change: VariableParts['change'] = async (target, request, by) => {
+  const change: VariableParts['change'] = async (target, given, by, isSession = false) => {
     const bound = await bindingOf(target);
     if (!bound.ok) return bound;
     const { binding, document } = bound.value;
+    const whyLocked = (one: (typeof given.variables)[number]) =>
+      isSession ? whyVariableLocked(binding, one, given.secret) : undefined;
+    const pasted =
+      given.envText === undefined ? null : (await import('./env-text.ts')).readEnvText(binding, given, whyLocked);
+    if (pasted?.ok === false) return pasted;
+    const request = { ...given, ...pasted?.value };
+    const locked = lockedRefusal(request.variables.map((one) => [one.name, whyLocked(one)]));
+    if (locked !== null) return locked;
     // Read this before the queue. A command accepted in between then shows in the queue or changes the generation.
     const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
     const { served, atWork } = await standingOf(target);
@@ -110,7 +119,8 @@ export function variableParts(
     const { region } = fleet.last.fleet;
     const editedOn = binding.region === undefined || text === document.text ? undefined : region?.machine;
     const where = { file: document.file, ...(editedOn !== undefined && { editedOn }) };
-    return ok({ schema: 'idunn.variable-changes/v1', target, ...where, changes, ref, ...conditions });
+    const notes = pasted && { notes: pasted.value.notes };
+    return ok({ schema: 'idunn.variable-changes/v1', target, ...where, changes, ...notes, ref, ...conditions });
   };
 
   const allowRoot: VariableParts['allowRoot'] = async (target, by) => {
@@ -134,14 +144,39 @@ export function variableParts(
 
   return {
     allowRoot: (target, by) => inTurn(target, () => allowRoot(target, by)),
-    async list(target) {
+    async list(target, isSession = false) {
       const bound = await bindingOf(target);
       if (!bound.ok) return bound;
       const { served } = await standingOf(target);
       const renewed = served === null ? [] : ((await compared(served)).difference?.changedSecrets ?? []);
-      const variables = listVariables(bound.value.binding, served, new Set(renewed));
-      return ok({ schema: 'idunn.variables/v1', target, variables });
+      const { binding } = bound.value;
+      const variables = listVariables(binding, served, new Set(renewed));
+      if (!isSession) return ok({ schema: 'idunn.variables/v1', target, variables });
+      const stored = (await secrets.list(target)).secrets.filter((one) => one.source === 'stored');
+      const stateOf = ({ name, version, bound: isBound }: (typeof stored)[number]) => {
+        if (version === null) return binding.secret[name]?.generate ? 'pending' : 'missing';
+        return !isBound ? 'unused' : renewed.includes(name) ? 'pending' : 'stored';
+      };
+      return ok({
+        schema: 'idunn.variables/v1',
+        target,
+        variables: variables.map((one) => ({
+          ...one,
+          locked: whyVariableLocked(binding, { name: one.name, value: null }),
+        })),
+        secrets: stored.map((one) => ({
+          name: one.name,
+          state: stateOf(one),
+          locked: whySecretLocked(binding, one.name),
+        })),
+      });
     },
-    change: (target, request, by) => inTurn(target, () => change(target, request, by)),
+    async checkSessionSecrets(target, names) {
+      const bound = await bindingOf(target);
+      return (
+        (bound.ok && lockedRefusal(names.map((name) => [name, whySecretLocked(bound.value.binding, name)]))) || bound
+      );
+    },
+    change: (target, ...request) => inTurn(target, () => change(target, ...request)),
   };
 }

@@ -1,4 +1,4 @@
-import { parseEnvFile } from '../env-file/parse.ts';
+import { parseEnvFile } from '../env-file/index.ts';
 import type { Setting } from './service.ts';
 
 type FileSetting = Pick<Setting, 'value' | 'unread'>;

@@ -1,2 +1,1 @@
-export { ENV_FORMATS, type EnvFormat } from './names.ts';
-export { type EnvEntry, type EnvFault, parseEnvFile } from './parse.ts';
+export { ENV_FORMATS, type EnvEntry, type EnvFault, type EnvFormat, parseEnvFile } from '@idunn/kernel/env-file';

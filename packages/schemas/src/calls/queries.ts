@@ -49,11 +49,16 @@ export const mainLogQuery = z.object({
   activation: z.string().regex(ACTIVATION, 'the id of one launch, as idunn status shows it').optional(),
 });
 
+const time = z.iso.datetime({ offset: true, error: 'a time in ISO 8601' }).transform(Date.parse).optional();
+
 export const logsQuery = mainLogQuery.extend({
   previous: z.stringbool('true or false').optional(),
   process: z.string().optional(),
   replica: z.coerce.number('a number from 1 on').int().min(1).optional(),
-  since: z.iso.datetime({ offset: true, error: 'a time in ISO 8601' }).transform(Date.parse).optional(),
+  since: time,
+  until: time,
+  /** Only lines, or paths of requests, that contain this text in any case. `lines` then counts the matches. */
+  text: z.string().max(500).optional(),
   follow: z.stringbool('true or false').optional(),
 });
 
@@ -63,7 +68,16 @@ export const usageQuery = z.object({
   until: logsQuery.shape.since,
 });
 
-export const accessLogQuery = logsQuery.pick({ lines: true, since: true, follow: true });
+export const accessLogQuery = logsQuery
+  .pick({ lines: true, since: true, until: true, text: true, follow: true })
+  .extend({
+    status: z
+      .string()
+      .trim()
+      .toLowerCase()
+      .regex(/^[1-5](?:\d\d|\dx|xx)$/, 'a status such as 404 or 5xx')
+      .optional(),
+  });
 
 const text = z.string().optional();
 

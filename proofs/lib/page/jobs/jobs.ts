@@ -38,4 +38,6 @@ export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJo
   domains: () => import('./domains.ts'),
   timeline: () => import('./timeline.ts'),
   people: () => import('./people.ts'),
+  settings: () => import('./settings.ts'),
+  data: () => import('./data.ts'),
 };

@@ -1,5 +1,125 @@
+import type { BackupAnswer, BackupTrial } from '@idunn/client';
+import { bytes } from '@idunn/client/words';
+import { useState } from 'react';
+import { type Report, startTask, type Task, TaskNotice, useTask } from '../../actions/task.tsx';
+import { post } from '../../api.ts';
+import { useHistoryHead } from '../../asking.ts';
+import { Empty } from '../../components/empty.tsx';
+import { Section } from '../../components/form.tsx';
+import { Ago, Refusal } from '../../components/index.ts';
+import { Table } from '../../components/table.tsx';
+import { mayOperate, useSession } from '../../session.ts';
+import { scheduleText } from '../jobs/schedule.ts';
 import type { TabProps } from '../service/bits.tsx';
+import { offsiteText, TRIALS, Trial, useBackups } from './last-backup.tsx';
+import { idOf } from './restore.ts';
+import { backupTask, RestoreDialog, timeText } from './restore-dialog.tsx';
 
-export default function Backups(_: TabProps) {
-  return null;
+const KINDS: Readonly<Record<BackupAnswer['kind'], string>> = {
+  manual: 'On request',
+  scheduled: 'Scheduled',
+  replaced: 'Before a restore',
+  migration: 'Before a migration',
+  deployment: 'Before a deployment',
+};
+
+async function backUp(target: string, report: Report): Promise<Task> {
+  report(`Backing up ${target}…`);
+  const taken = await post<BackupAnswer>('/v1/backups', { target });
+  if (!taken.ok) return { ...taken, tone: 'bad', text: 'The backup did not finish.' };
+  const notes = [...taken.value.flaws, ...(taken.value.warnings ?? [])];
+  return { tone: notes.length > 0 ? 'warn' : 'good', text: `${taken.value.target} is backed up. ${notes.join('; ')}` };
+}
+
+/** Without an id the daemon tries the newest backup, and compares its off-site copy too. */
+async function testRestore(target: string, file: string | undefined, report: Report): Promise<Task> {
+  report('Restoring to a copy, and starting the app on it. The live data is not touched…');
+  const tried = await post<BackupTrial>('/v1/backups/try', { target, file });
+  if (!tried.ok) return { ...tried, tone: 'bad', text: 'The backup was not tested.' };
+  const { outcome, reason, notes, offsite } = tried.value;
+  const [tone, result] = TRIALS[outcome];
+  const copy = offsite && `Off-site copy: ${offsite.reason ?? offsite.outcome}`;
+  return {
+    tone: offsite?.outcome === 'failed' ? 'bad' : tone,
+    text: [`Restore test: ${result}.`, reason, ...notes, copy].join(' '),
+  };
+}
+
+export default function Backups(props: TabProps) {
+  const { target } = props.status;
+  const key = backupTask(target);
+  const task = useTask(key);
+  const { listed, own, newest } = useBackups(props, `${useHistoryHead()} ${task?.tone}`);
+  const [chosen, setChosen] = useState<BackupAnswer | null>(null);
+  const mayChange = mayOperate(useSession(), target);
+  if (!listed?.ok) return listed && <Refusal refusal={listed.refusal} />;
+  const { schedule, unreadable } = listed.value;
+  const button = (label: string, className: string, act: () => void) =>
+    mayChange && (
+      <button type="button" className={className} disabled={task?.tone === 'info'} onClick={act}>
+        {label}
+      </button>
+    );
+  const test = (one: BackupAnswer) =>
+    startTask(key, (report) => testRestore(target, one === newest ? undefined : idOf(one), report));
+  const hint = schedule?.nextAt ? (
+    <>
+      Taken {scheduleText(schedule.cron, schedule.timeZone)}, next <Ago at={schedule.nextAt} />. The last{' '}
+      {schedule.keep} of these are kept.
+    </>
+  ) : (
+    'No backups are scheduled. An operator can set state.backup_schedule in the service’s file.'
+  );
+  return (
+    <>
+      <Section
+        title="Backups"
+        hint={hint}
+        action={button('Back up now', 'primary', () => startTask(key, (report) => backUp(target, report)))}
+      >
+        <TaskNotice task={task} />
+        {unreadable.map((one) => (
+          <p key={one.file} className="notice bad">
+            {idOf(one)} cannot be read: {one.because}
+          </p>
+        ))}
+        {own.length === 0 && (
+          <Empty title="No backups yet">
+            A backup holds the databases and files of {target}, and is taken while it runs.
+          </Empty>
+        )}
+        {newest && !own.some(({ offsite }) => offsite !== undefined) && (
+          <p className="muted">
+            To keep encrypted copies off this server, run <code>idunn offsite init</code>.
+          </p>
+        )}
+      </Section>
+      {own.length > 0 && (
+        <Table head={['When', 'Why', 'Size', 'Off-site copy', 'Restore test', ...(mayChange ? ['Actions'] : [])]}>
+          {own.map((one) => (
+            <tr key={one.file}>
+              <th scope="row">{timeText(one.takenAt)}</th>
+              <td className="clipped">
+                {KINDS[one.kind]} {one.kind === 'manual' && <span className="muted">{one.reason}</span>}
+              </td>
+              <td>{bytes(one.bytes)}</td>
+              <td data-label="Off-site copy">{offsiteText(one)}</td>
+              <td className="wide" data-label="Restore test">
+                <Trial trial={one.trial} />
+              </td>
+              {mayChange && (
+                <td>
+                  {button('Test on a copy', 'small', () => test(one))}{' '}
+                  {button('Restore', 'small danger', () => setChosen(one))}
+                </td>
+              )}
+            </tr>
+          ))}
+        </Table>
+      )}
+      {chosen && (
+        <RestoreDialog status={props.status} backup={chosen} withCode={false} onClose={() => setChosen(null)} />
+      )}
+    </>
+  );
 }

@@ -1,5 +1,64 @@
-import type { TabProps } from '../service/bits.tsx';
+import type { BackupAnswer, Backups } from '@idunn/client';
+import { Link } from 'wouter';
+import { useAnswer } from '../../api.ts';
+import { Section } from '../../components/form.tsx';
+import { Ago, Refusal } from '../../components/index.ts';
+import { useFleet } from '../../live/index.ts';
+import { Facts, serviceLink, type TabProps, Tag } from '../service/bits.tsx';
 
-export function LastBackup(_: TabProps) {
-  return null;
+export const TRIALS = {
+  verified: ['good', 'the app ran on it'],
+  loaded: ['warn', 'data loaded, app not started'],
+  failed: ['bad', 'failed'],
+  'not-tried': ['warn', 'could not be tested'],
+} as const;
+
+export function Trial({ trial }: { readonly trial: BackupAnswer['trial'] }) {
+  if (trial === undefined) return <span className="muted">none on record</span>;
+  const [tone, text] = TRIALS[trial.outcome];
+  return (
+    <>
+      <Tag tone={tone}>{text}</Tag> <Ago at={trial.triedAt} /> {trial.reason}
+    </>
+  );
+}
+
+export const offsiteText = ({ offsite }: BackupAnswer): string =>
+  offsite === undefined ? 'none known' : offsite ? 'yes' : 'no';
+
+/** `own` leaves out the backups of another fleet that shares the directory. */
+export function useBackups({ status, version }: TabProps, refreshKey?: string) {
+  const listed = useAnswer<Backups>(
+    `/v1/targets/${status.target}/backups`,
+    [version, status.backupTrial?.triedAt, refreshKey].join(),
+  );
+  const fleet = useFleet()?.fleet;
+  const own = listed?.ok
+    ? listed.value.backups.filter((one) => one.fleet === fleet && one.target === status.target)
+    : [];
+  return { listed, own, newest: own.find(({ kind }) => kind !== 'replaced') };
+}
+
+export function LastBackup(props: TabProps) {
+  const { target, lease, backupTrial } = props.status;
+  const { listed, own, newest } = useBackups(props);
+  if (listed === null || (lease === null && own.length === 0)) return null;
+  const trials = [backupTrial ?? [], ...own.map(({ trial }) => trial ?? [])].flat();
+  const [trial] = trials.toSorted((a, b) => b.triedAt.localeCompare(a.triedAt));
+  const nextAt = listed.ok && listed.value.schedule?.nextAt;
+  const facts = {
+    Taken: newest ? <Ago at={newest.takenAt} /> : <Tag tone="warn">never</Tag>,
+    'Off-site copy': newest && offsiteText(newest),
+    'Restore test': (
+      <>
+        <Trial trial={trial} /> {trial && trial.triedAt !== newest?.trial?.triedAt && '(of another backup)'}
+      </>
+    ),
+    Next: nextAt ? <Ago at={nextAt} /> : 'not scheduled',
+  };
+  return (
+    <Section title="Last backup" action={<Link href={serviceLink(target, { tab: 'backups' })}>All backups</Link>}>
+      {listed.ok ? <Facts of={facts} /> : <Refusal refusal={listed.refusal} />}
+    </Section>
+  );
 }

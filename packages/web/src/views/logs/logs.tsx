@@ -1,5 +1,92 @@
-import type { TabProps } from '../service/bits.tsx';
+import './logs.css';
+import { type FormEvent, useEffect, useRef } from 'react';
+import { Link, useSearchParams } from 'wouter';
+import { Empty } from '../../components/empty.tsx';
+import { Field } from '../../components/form.tsx';
+import { mayOperate, useSession } from '../../session.ts';
+import { serviceLink, type TabProps } from '../service/bits.tsx';
+import { LogView } from './log-view.tsx';
 
-export default function Logs(_: TabProps) {
-  return null;
+/** Stands for the access log where a process is named. No process can have this name. */
+const REQUESTS = '_requests';
+const FILTERS = ['process', 'text', 'status', 'since', 'until'];
+
+/** The filters of the page's address or of the form, with times in UTC. */
+function filtersOf(source: URLSearchParams | FormData): Record<string, string> {
+  const pairs = FILTERS.map((name) => {
+    const text = ((source.get(name) as string | null) ?? '').trim();
+    return [name, name === 'since' || name === 'until' ? new Date(text).toJSON() : text] as const;
+  });
+  return Object.fromEntries(pairs.filter(([, value]) => value));
+}
+
+/** A time as an input of the type `datetime-local` takes it. */
+const localTime = (at: string | undefined): string =>
+  at ? new Date(Date.parse(at) - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19) : '';
+
+export default function Logs({ status: { target, admitted, jobs = [], static: site } }: TabProps) {
+  const [address, setAddress] = useSearchParams();
+  const form = useRef<HTMLFormElement>(null);
+  // The address is the truth, also after “Clear” or the browser's back button.
+  useEffect(() => {
+    for (const input of form.current?.querySelectorAll('input') ?? []) input.value = input.defaultValue;
+  }, [address]);
+  if (!mayOperate(useSession(), target)) {
+    return <Empty title="Logs are private">Only people who may change this service see them.</Empty>;
+  }
+  const { process = site ? REQUESTS : '', ...filters } = filtersOf(address);
+  const isAccess = process === REQUESTS;
+  const isSearch = Object.keys(filters).length > 0;
+  const names = ['main', ...(admitted?.companions ?? []).map(({ name }) => name), ...jobs.map(({ job }) => job)];
+  // With `since` the daemon reads every kept deployment, and with `text` it limits the lines of all together.
+  const query = {
+    ...(isSearch && { since: new Date(0).toJSON(), text: '' }),
+    ...filters,
+    ...(process && !isAccess && { process }),
+  };
+  function search(event: FormEvent<HTMLFormElement>): void {
+    event.preventDefault();
+    setAddress({ tab: 'log', ...filtersOf(new FormData(event.currentTarget)) });
+  }
+  return (
+    <section className="card log" aria-label="Logs">
+      <form ref={form} className="row log-search" role="search" onSubmit={search}>
+        <Field label="Show">
+          <select name="process" value={process} onChange={(event) => event.target.form?.requestSubmit()}>
+            <option value="">All output</option>
+            {[...new Set([...names, process])].map(
+              (name) => name && name !== REQUESTS && <option key={name}>{name}</option>,
+            )}
+            <option value={REQUESTS}>Requests (access log)</option>
+          </select>
+        </Field>
+        <Field label={isAccess ? 'Path contains' : 'Contains'}>
+          <input type="search" name="text" defaultValue={filters['text']} />
+        </Field>
+        {isAccess && (
+          <Field label="Status">
+            <input name="status" size={9} placeholder="404 or 5xx" defaultValue={filters['status']} />
+          </Field>
+        )}
+        <Field label="From">
+          <input type="datetime-local" step={1} name="since" defaultValue={localTime(filters['since'])} />
+        </Field>
+        <Field label="Until">
+          <input type="datetime-local" step={1} name="until" defaultValue={localTime(filters['until'])} />
+        </Field>
+        <button type="submit" className="primary">
+          Search
+        </button>
+        {isSearch && (
+          <Link className="button" href={serviceLink(target, { tab: 'log', process })}>
+            Clear
+          </Link>
+        )}
+      </form>
+      {!isSearch && !isAccess && (
+        <p className="muted">This is the newest start. A search covers earlier deployments too.</p>
+      )}
+      <LogView key={address.toString()} target={target} label={`Log of ${target}`} isAccess={isAccess} query={query} />
+    </section>
+  );
 }

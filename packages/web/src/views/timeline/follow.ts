@@ -12,13 +12,15 @@ function onVisibility(tell: () => void): () => void {
   return () => document.removeEventListener('visibilitychange', tell);
 }
 
+export const useIsVisible = (): boolean => useSyncExternalStore(onVisibility, () => !document.hidden);
+
 /** Follows one transaction to its end. */
 export function useTransaction(id: string) {
   const [shown, show] = useState<{ tx: TransactionAnswer | null; log: EventAnswer[] }>({ tx: null, log: [] });
   const [refusal, setRefusal] = useState<RefusalAnswer | null>(null);
   const outcome = shown.tx?.result?.outcome;
   // A browser allows six connections across all tabs, so a hidden tab opens no stream.
-  const isVisible = useSyncExternalStore(onVisibility, () => !document.hidden);
+  const isVisible = useIsVisible();
   const follows = isVisible && (outcome === undefined || outcome === 'operator-required');
   useEffect(() => {
     if (!follows) return undefined;

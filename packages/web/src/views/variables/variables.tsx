@@ -1,5 +1,96 @@
-import type { TabProps } from '../service/bits.tsx';
+import type { Answer, VariableList } from '@idunn/client';
+import { useEffect, useState } from 'react';
+import { TaskNotice, useTask } from '../../actions/task.tsx';
+import { post, useAnswer } from '../../api.ts';
+import { useHistoryHead } from '../../asking.ts';
+import { Empty } from '../../components/empty.tsx';
+import { Section } from '../../components/form.tsx';
+import { Refusal } from '../../components/index.ts';
+import { Table } from '../../components/table.tsx';
+import { mayOperate, useSession } from '../../session.ts';
+import { type TabProps, Tag } from '../service/bits.tsx';
+import { variablesTask } from './apply.ts';
+import { type Edit, EditDialog } from './edit-dialog.tsx';
+import { type Row, rowsOf } from './rows.ts';
 
-export default function Variables(_: TabProps) {
-  return null;
+const STATES: Readonly<Record<Row['state'], readonly [tone: string, text: string]>> = {
+  deployed: ['good', 'live'],
+  pending: ['warn', 'not live yet'],
+  missing: ['bad', 'needs a value'],
+  stored: ['', 'stored'],
+  'not-asked': ['', 'not used'],
+};
+const HIDDEN = { text: '', slots: '', secret: 'Secret.', file: 'Secret.', unused: 'Secret.', new: 'Not set.' };
+
+export default function Variables(props: TabProps) {
+  if (mayOperate(useSession(), props.status.target)) return <VariableTable {...props} />;
+  return <Empty title="You cannot change these variables">Ask an operator for the right to change this service.</Empty>;
+}
+
+function VariableTable({ status, version }: TabProps) {
+  const { target } = status;
+  const task = useTask(variablesTask(target));
+  const [edit, setEdit] = useState<Edit | null>(null);
+  const [plan, setPlan] = useState<Answer<unknown> | null>(null);
+  const listed = useAnswer<VariableList>(
+    `/v1/targets/${target}/variables`,
+    [version, useHistoryHead(), task?.tone, edit?.verb].join(),
+  );
+  // Only the next deployment's plan knows what the repository requires.
+  useEffect(() => void post('/v1/plan', { target, ref: null }).then(setPlan), [target]);
+  if (!listed?.ok) return listed && <Refusal refusal={listed.refusal} />;
+  const rows = rowsOf(listed.value, plan);
+  const button = (verb: Edit['verb'], row?: Row, label: string = verb) => (
+    <button
+      type="button"
+      className={row ? 'small' : verb === 'Add' ? 'primary' : ''}
+      aria-label={row && `${verb} ${row.name}`}
+      disabled={task?.tone === 'info'}
+      onClick={() => setEdit({ verb, row })}
+    >
+      {label}
+    </button>
+  );
+  return (
+    <>
+      <Section
+        title="Variables and secrets"
+        hint="The app gets them when it starts. A change needs no new build."
+        action={
+          <>
+            {button('Paste', undefined, 'Paste .env')} {button('Add', undefined, 'Add variable')}
+          </>
+        }
+      >
+        <TaskNotice task={task} />
+        {rows.length === 0 && <Empty title="No variables yet">Add one, or paste the app’s .env file.</Empty>}
+      </Section>
+      {rows.length > 0 && (
+        <Table head={['Name', 'State', 'Value', 'Actions']}>
+          {rows.map((row) => (
+            <tr key={`${row.kind} ${row.name}`}>
+              <th scope="row" className="mono">
+                {row.name}
+              </th>
+              <td>
+                <Tag tone={STATES[row.state][0]}>{STATES[row.state][1]}</Tag>
+              </td>
+              <td className="wide">
+                <code>{row.value}</code>{' '}
+                <span className="muted">
+                  {HIDDEN[row.kind]} {row.locked}
+                </span>
+              </td>
+              <td>
+                {row.locked && row.kind !== 'slots' && <span className="muted">Command line only</span>}
+                {!row.locked && row.kind !== 'unused' && button(row.state === 'missing' ? 'Set' : 'Change', row)}{' '}
+                {!row.locked && row.kind !== 'new' && row.kind !== 'file' && button('Remove', row)}
+              </td>
+            </tr>
+          ))}
+        </Table>
+      )}
+      {edit && <EditDialog status={status} {...edit} onClose={() => setEdit(null)} />}
+    </>
+  );
 }

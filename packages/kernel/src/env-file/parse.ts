@@ -1,4 +1,4 @@
-import { decodeText, SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
+import { decodeText, SECRET_LIMIT_BYTES } from '../text/index.ts';
 import { type Assignment, commonReader, readerOf } from './formats.ts';
 import type { EnvFormat } from './names.ts';
 

@@ -1,0 +1,85 @@
+import { useVirtualizer } from '@tanstack/react-virtual';
+import { memo, useLayoutEffect, useRef } from 'react';
+import { after } from '../../clock.ts';
+
+const LINE_PX = 18;
+const TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'short', timeStyle: 'medium', hourCycle: 'h23' });
+const LINES_LIMIT = 2_000;
+const DRAW_EVERY_MS = 100;
+const COLOURS = /\p{Cc}\[[0-9;?]*[A-Za-z]/gu;
+
+export interface ShownLine {
+  readonly key: number;
+  readonly at: string;
+  readonly source: string;
+  readonly text: string;
+}
+
+let lastKey = 0;
+export const lineOf = (at: string, source: string, text: string): ShownLine => ({
+  key: ++lastKey,
+  at,
+  source,
+  text: text.replaceAll(COLOURS, ''),
+});
+
+/** Keeps the newest lines, and renders them at most ten times a second however fast they arrive. */
+export function lineBuffer(draw: (lines: readonly ShownLine[]) => void, signal: AbortSignal) {
+  let lines: readonly ShownLine[] = [];
+  let isDue = false;
+  return (more: readonly ShownLine[]): void => {
+    lines = lines.concat(more).slice(-LINES_LIMIT);
+    if (isDue) return;
+    isDue = true;
+    after(DRAW_EVERY_MS, () => {
+      isDue = false;
+      if (!signal.aborted) draw(lines);
+    });
+  };
+}
+
+const Row = memo(({ line: { at, source, text } }: { readonly line: ShownLine }) => (
+  <div>
+    <span className="muted">
+      {TIME.format(new Date(at))} {source.padEnd(7)}
+    </span>{' '}
+    {text}
+  </div>
+));
+
+/** Renders only the visible lines, and follows new ones while the user is scrolled to the end. */
+export function Lines({ lines, label }: { readonly lines: readonly ShownLine[]; readonly label: string }) {
+  const box = useRef<HTMLDivElement>(null);
+  const isAtEnd = useRef(true);
+  const list = useVirtualizer({
+    count: lines.length,
+    getScrollElement: () => box.current,
+    estimateSize: () => LINE_PX,
+    overscan: 10,
+  });
+  const inSight = list.getVirtualItems();
+  useLayoutEffect(() => {
+    if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
+  }, [lines]);
+  return (
+    <div
+      ref={box}
+      className="lines mono"
+      role="log"
+      aria-live="off"
+      aria-label={label}
+      tabIndex={0}
+      onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
+        isAtEnd.current = scrollHeight - scrollTop - clientHeight < LINE_PX;
+      }}
+    >
+      <div style={{ height: list.getTotalSize(), paddingTop: inSight[0]?.start, lineHeight: `${LINE_PX}px` }}>
+        {inSight
+          .flatMap(({ index }) => lines[index] ?? [])
+          .map((line) => (
+            <Row key={line.key} line={line} />
+          ))}
+      </div>
+    </div>
+  );
+}

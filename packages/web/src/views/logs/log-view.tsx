@@ -1,0 +1,109 @@
+import type { AccessLine, LogEnd, LogLine, RefusalAnswer } from '@idunn/client';
+import { useEffect, useState } from 'react';
+import { request } from '../../api.ts';
+import { after } from '../../clock.ts';
+import { Empty } from '../../components/empty.tsx';
+import { counted, durationText, Refusal } from '../../components/index.ts';
+import { useIsStale } from '../../live/index.ts';
+import { useIsVisible } from '../timeline/follow.ts';
+import { Lines, lineBuffer, lineOf, type ShownLine } from './lines.tsx';
+
+const LINES = 1_000;
+const RETRY_MS = 3_000;
+
+type Entry = LogLine | LogEnd | AccessLine;
+
+function shown(entry: Entry): ShownLine[] {
+  if ('line' in entry) return [lineOf(entry.writtenBefore, `${entry.process} ${entry.replica ?? ''}`, entry.line)];
+  if ('dropped' in entry) return [lineOf(entry.at, '', `(${entry.dropped} requests were not logged)`)];
+  if (!('path' in entry)) return [];
+  const { at, status, method, host, path, durationMs, client } = entry;
+  return [lineOf(at, `${status} ${method}`, `${path}  ${durationText(durationMs)}  from ${client} to ${host}`)];
+}
+
+/** Returns `cut` if the connection broke off. */
+async function readLog(
+  path: string,
+  signal: AbortSignal,
+  take: (entries: Entry[]) => void,
+): Promise<RefusalAnswer | 'whole' | 'cut'> {
+  const answer = await request(path, { signal });
+  if (!answer.ok) return answer.refusal;
+  const reader = answer.value.body?.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = ''; ; ) {
+    const chunk = await reader?.read().catch(() => null);
+    if (chunk?.value === undefined) return chunk ? 'whole' : 'cut';
+    const texts = (rest + chunk.value).split('\n');
+    rest = texts.pop() ?? '';
+    take(texts.map((text) => JSON.parse(text) as Entry));
+  }
+}
+
+interface LogViewProps {
+  readonly target: string;
+  readonly label: string;
+  readonly isAccess?: boolean;
+  /** The query of the API's call. Without `until`, the log is followed. */
+  readonly query: Readonly<Record<string, string>>;
+  /** A new value reads the log again. */
+  readonly turn?: string;
+}
+
+export function LogView({ target, label, isAccess = false, query, turn }: LogViewProps) {
+  const [lines, setLines] = useState<readonly ShownLine[] | null>(null);
+  const [ended, setEnded] = useState<Awaited<ReturnType<typeof readLog>> | null>(null);
+  const [stoppedAt, setStoppedAt] = useState<string>();
+  const [isPaused, setPaused] = useState(false);
+  const follows = !('until' in query);
+  const search = new URLSearchParams({ ...query, lines: `${LINES}`, ...(follows && { follow: 'true' }) });
+  const path = `/v1/targets/${target}/logs/${isAccess ? 'access' : 'entries'}?${search.toString()}`;
+  const isOn = [useIsVisible(), !useIsStale(), !isPaused].every(Boolean);
+  useEffect(() => {
+    const gone = new AbortController();
+    async function read(): Promise<void> {
+      const add = lineBuffer(setLines, gone.signal);
+      const end = await readLog(path, gone.signal, (entries) => {
+        setEnded(null);
+        add(entries.flatMap(shown));
+        for (const entry of entries) if ('stoppedAt' in entry) setStoppedAt(entry.stoppedAt);
+      });
+      if (gone.signal.aborted) return;
+      setEnded(end);
+      // A log comes to exist when its process first starts.
+      if (end === 'cut' || (end !== 'whole' && follows && !isAccess)) after(RETRY_MS, () => void read());
+    }
+    if (isOn) void read();
+    return () => gone.abort();
+  }, [path, turn, isOn]);
+  if (ended !== null && typeof ended === 'object') {
+    if (ended.code !== 'log-absent') return <Refusal refusal={ended} />;
+    return (
+      <Empty title={isAccess ? 'Requests are not logged' : 'No output yet'}>
+        <p className="sentence">
+          {ended.reason} {isAccess && ended.remedy}
+        </p>
+      </Empty>
+    );
+  }
+  if (lines === null) return <p className="muted">Reading…</p>;
+  return (
+    <>
+      <div className="row spread muted">
+        {lines.length >= LINES ? `The last ${lines.length} lines` : counted(lines.length, 'line')}
+        {ended === 'cut' ? ', then the connection broke off' : follows && isOn && ended === null && ', following'}
+        {follows && (
+          <button type="button" className="small" onClick={() => setPaused(!isPaused)}>
+            {isPaused ? 'Resume' : 'Pause'}
+          </button>
+        )}
+      </div>
+      {stoppedAt && (
+        <p className="notice warn">
+          The log is long, so the search stopped at {new Date(stoppedAt).toLocaleString()}. Set “From” to that time to
+          go on.
+        </p>
+      )}
+      <Lines lines={lines} label={label} />
+    </>
+  );
+}

@@ -1,0 +1,56 @@
+// The requests of `idunn env set`, `idunn env unset` and `idunn secret rotate`.
+import type { Answer, ChangeVariablesRequest, SecretChanges, VariableChanges } from '@idunn/client';
+import { runCommand, startTask, type Task } from '../../actions/task.tsx';
+import { post } from '../../api.ts';
+
+/** A command for any service of the fleet invalidates the preconditions of an attempt. */
+const DEPLOY_ATTEMPTS = 8;
+const STARTING = 'Saved. Starting the app with the change…';
+const LATER: Task = { tone: 'warn', text: 'Saved, and not live yet. The next deployment or restart applies it.' };
+
+export const variablesTask = (target: string): string => `variables ${target}`;
+
+const outcomeOf = (ended: Answer<unknown>): Task =>
+  ended.ok
+    ? { tone: 'good', text: 'The change is live.' }
+    : { ...ended, tone: 'bad', text: 'Saved, but not live. Correct it or change it back, or the next start uses it.' };
+
+export async function saveVariables(target: string, request: ChangeVariablesRequest): Promise<Answer<unknown>> {
+  const save = () => post<VariableChanges>(`/v1/targets/${target}/variables`, request);
+  const saved = await save();
+  if (!saved.ok) {
+    const remedy = 'Try again when that has ended, or untick “Apply now”.';
+    return saved.refusal.code === 'deployment-under-way' ? { ok: false, refusal: { ...saved.refusal, remedy } } : saved;
+  }
+  // Another command may bring a newer commit. The same request then changes nothing, and names that commit.
+  async function deploy({ ref, expect }: VariableChanges, attempt = 1): Promise<Task> {
+    if (ref === null || !request.deploys) return LATER;
+    const ended = await runCommand({ kind: 'up', target, ref, expect });
+    if (ended.ok || ended.refusal.code !== 'state-changed' || attempt === DEPLOY_ATTEMPTS) return outcomeOf(ended);
+    const again = await save();
+    return again.ok ? deploy(again.value, attempt + 1) : outcomeOf(again);
+  }
+  startTask(variablesTask(target), async (report) => {
+    report(STARTING);
+    const task = await deploy(saved.value);
+    return { ...task, text: [task.text, ...(saved.value.notes ?? [])].join(' ') };
+  });
+  return saved;
+}
+
+/** For a secret that the app reads from a file. */
+export async function saveSecret(
+  target: string,
+  name: string,
+  text: string,
+  restarts: boolean,
+): Promise<Answer<unknown>> {
+  const value = btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCodePoint(byte)).join(''));
+  const saved = await post<SecretChanges>(`/v1/targets/${target}/secrets`, { secrets: [{ name, value }] });
+  if (!saved.ok) return saved;
+  startTask(variablesTask(target), async (report) => {
+    report(STARTING);
+    return restarts && saved.value.changes[0]?.inUse ? outcomeOf(await runCommand({ kind: 'restart', target })) : LATER;
+  });
+  return saved;
+}

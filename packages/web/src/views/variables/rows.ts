@@ -1,0 +1,35 @@
+import type { Answer, VariableList } from '@idunn/client';
+
+export interface Row {
+  readonly name: string;
+  /** `file`: a secret that is no variable. `unused`: a stored secret that nothing reads. `new`: it has no setting. */
+  readonly kind: 'text' | 'slots' | 'secret' | 'file' | 'unused' | 'new';
+  readonly value?: string | undefined;
+  readonly state: VariableList['variables'][number]['state'] | 'missing' | 'stored';
+  readonly locked?: string | undefined;
+}
+
+/** One list of variables and secrets, the missing ones first. A refused plan names the variables that it lacks. */
+export function rowsOf({ variables, secrets = [] }: VariableList, plan: Answer<unknown> | null): readonly Row[] {
+  const rows = new Map<string, Row>();
+  const faults = plan?.ok === false ? JSON.stringify(plan.refusal.detail ?? '') : '';
+  for (const [, name = ''] of faults.matchAll(/of the binding gives no value to (\w+)/g)) {
+    rows.set(name, { name, kind: 'new', state: 'missing' });
+  }
+  const others = new Set(secrets);
+  for (const { name, setting, state, locked } of variables) {
+    // Idunn adds PATH for the languages that it installs.
+    if (setting === null && (locked || rows.has(name))) continue;
+    const secret = secrets.find((one) => setting?.kind === 'secret' && one.name === setting.value);
+    if (secret) others.delete(secret);
+    const isMissing = secret?.state === 'missing' && state !== 'not-asked';
+    const value = setting?.kind === 'text' ? setting.value : undefined;
+    rows.set(name, { name, kind: setting?.kind ?? 'new', value, state: isMissing ? 'missing' : state, locked });
+  }
+  const rest = [...others].map(
+    ({ state, ...one }): Row =>
+      state === 'unused' ? { ...one, kind: state, state: 'not-asked' } : { ...one, kind: 'file', state },
+  );
+  const rank = ({ state, locked }: Row): number => (state === 'missing' ? 0 : locked ? 2 : 1);
+  return [...rows.values(), ...rest].toSorted((a, b) => rank(a) - rank(b));
+}

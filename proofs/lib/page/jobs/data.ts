@@ -1,0 +1,79 @@
+import { basename } from 'node:path';
+import { until } from '../../../../tests/e2e/lib/until.ts';
+import { claim } from '../../proof.ts';
+import { addDiary, diaryServer, MARKUP, press, submit } from './diary.ts';
+import type { PageJobs } from './jobs.ts';
+
+export const jobs: PageJobs = async ({ fleet, open, look }) => {
+  const [target, diary] = ['diary', await addDiary(fleet, false)];
+  await fleet.daemon();
+  await diary.up();
+  await diary.get('/write/a');
+  const { page } = await open();
+  const row = (name: string) => page.getByRole('row', { name }).first();
+  const served = async (): Promise<string> => {
+    const app = await until(
+      () => diary.get().catch(() => null),
+      (one) => one?.['words'] !== undefined,
+    );
+    return `${app?.['version']} ${app?.['words']}`;
+  };
+
+  await page.goto('/services/diary?tab=backups');
+  await press(page, 'Back up now');
+  await row('On request').getByText('none on record').waitFor();
+  await press(row('On request'), 'Test on a copy');
+  await row('On request').getByText('the app ran on it').waitFor();
+  await fleet.commit({ 'diary/server.mjs': diaryServer(2) });
+  await diary.up();
+  await diary.get('/write/b');
+
+  await press(row('On request'), 'Restore');
+  const needsName = await page.getByRole('dialog').getByRole('button', { name: 'Restore' }).isDisabled();
+  await page.getByLabel('Type diary').fill(target);
+  await page.getByLabel('Also deploy').check();
+  await look('restore');
+  await submit(page, 'Restore', 'is live. To undo this');
+  const restored = await served();
+
+  await press(row('Before a restore'), 'Restore');
+  await page.getByLabel('Type diary').fill(target);
+  await submit(page, 'Restore', 'The data is restored.');
+  const undone = await served();
+
+  const taken = await fleet.idunn('backup', target, '--reason', MARKUP, '--json');
+  const { file: path } = JSON.parse(taken.out) as { file: string };
+  await row(MARKUP).waitFor();
+  await look('backups');
+  await page.goto('/services/diary');
+  await page.getByRole('region', { name: 'Last backup' }).getByText('(of another backup)').waitFor();
+  await look('overview');
+
+  const file = basename(path);
+  const claimed = await fleet.client.tryBackup({ target: 'ghostlight', file });
+  const restore = { kind: 'restore', operationId: 'op-1', target, file };
+  const routes = [
+    ['/v1/commands', restore],
+    ['/v1/backups/try', { target, file }],
+    ['/v1/backups/verify', { target, file }],
+  ] as const;
+  return {
+    claims: [
+      claim('a restore asks for the name of the service', needsName),
+      claim('a restore brings back the data and its code', restored === '1 a'),
+      claim('the backup before a restore undoes it', undone === '1 ab'),
+      claim(
+        'the id of a backup is of no use to another service',
+        !claimed.ok && claimed.refusal.reason.includes('of its own'),
+      ),
+    ],
+    requests: [
+      { path: '/v1/backups', body: { target } },
+      { path: '/v1/commands', body: { ...restore, target: 'ghostlight', fromService: target }, allowed: 'nobody' },
+      ...routes.flatMap(([route, body]) => [
+        { path: route, body },
+        { path: route, body: { ...body, target: 'ghostlight', file: path }, allowed: 'nobody' as const },
+      ]),
+    ],
+  };
+};
