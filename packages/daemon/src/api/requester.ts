@@ -36,7 +36,8 @@ export const forwarded = new WeakMap<IncomingMessage, ForwardedCaller>();
 /** A visitor of another member may see the service that it asks about, but not the rest of this machine's fleet. */
 export const isGuest = ({ raw }: FastifyRequest): boolean => forwarded.has(raw) && visitors.has(raw);
 
-export const isSession = ({ raw }: FastifyRequest): boolean => Array.isArray(visitors.get(raw)?.rights);
+export const isSession = ({ raw }: FastifyRequest): boolean =>
+  visitors.has(raw) && visitors.get(raw)?.rights !== 'tenant';
 
 export const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 'object' ? { ...value } : {});
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseBinding } from '@idunn/release';
+import type { FastifyRequest } from 'fastify';
+import { type ApiVisitor, isSession, visitors } from '../api/requester.ts';
 import { readEnvText } from './env-text.ts';
 import { whySecretLocked, whyVariableLocked } from './locks.ts';
 
@@ -31,6 +33,15 @@ VAULT = { command = ["/usr/bin/vault"], environment = { TOKEN = { secret = "UNSE
 const parsed = parseBinding(TEXT, '/etc/idunn/bindings/shop.toml');
 assert.ok(parsed.ok, JSON.stringify(parsed));
 const { binding } = parsed.value;
+
+test('the locks bind an invited person as they bind a link', () => {
+  const request = { raw: {} } as FastifyRequest;
+  assert.equal(isSession(request), false);
+  for (const rights of [['operate'], { roles: ['steward:shop'], services: ['shop'] }, 'tenant']) {
+    visitors.set(request.raw, { rights } as ApiVisitor);
+    assert.equal(isSession(request), rights !== 'tenant');
+  }
+});
 
 test('a session changes no secret that anything but the app reads', () => {
   for (const name of ['REGISTRY', 'ADMIN', 'GIT', 'NPM', 'LIBRARY', 'FILE', 'VAULT', 'UNSEAL', 'mysql', 'LANG']) {

@@ -103,8 +103,8 @@ export default function Backups(props: TabProps) {
                 {KINDS[one.kind]} {one.kind === 'manual' && <span className="muted">{one.reason}</span>}
               </td>
               <td>{bytes(one.bytes)}</td>
-              <td data-label="Off-site copy">{offsiteText(one)}</td>
-              <td className="wide" data-label="Restore test">
+              <td data-label="Off-site copy:">{offsiteText(one)}</td>
+              <td className="wide" data-label="Restore test:">
                 <Trial trial={one.trial} />
               </td>
               {mayChange && (

@@ -1,3 +1,4 @@
+import { short } from '@idunn/client/words';
 import { useRef, useState } from 'react';
 import { startTask } from '../../actions/task.tsx';
 import { FormDialog } from '../../components/form.tsx';
@@ -41,8 +42,8 @@ export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClos
       {isOtherCode && (
         <label>
           <input type="checkbox" checked={wantsCode} onChange={(event) => setWantsCode(event.target.checked)} /> Also
-          deploy the code that was live then, <code>{revision.slice(0, 7)}</code>. Without it, no migration runs on the
-          old data.
+          deploy the code that was live then, <code>{short(revision)}</code>. Without it, no migration runs on the old
+          data.
         </label>
       )}
     </FormDialog>

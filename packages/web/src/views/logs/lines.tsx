@@ -1,9 +1,10 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { memo, useLayoutEffect, useRef } from 'react';
-import { after } from '../../clock.ts';
+import { after, now } from '../../clock.ts';
 
 const LINE_PX = 18;
-const TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'short', timeStyle: 'medium', hourCycle: 'h23' });
+const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' });
+const DAY = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' });
 const LINES_LIMIT = 2_000;
 const DRAW_EVERY_MS = 100;
 const COLOURS = /\p{Cc}\[[0-9;?]*[A-Za-z]/gu;
@@ -41,6 +42,7 @@ export function lineBuffer(draw: (lines: readonly ShownLine[]) => void, signal: 
 const Row = memo(({ line: { at, source, text } }: { readonly line: ShownLine }) => (
   <div>
     <span className="muted">
+      {DAY.format(new Date(at)) !== DAY.format(now()) && `${DAY.format(new Date(at))} `}
       {TIME.format(new Date(at))} {source.padEnd(7)}
     </span>{' '}
     {text}

@@ -16,7 +16,7 @@ import { type Row, rowsOf } from './rows.ts';
 const STATES: Readonly<Record<Row['state'], readonly [tone: string, text: string]>> = {
   deployed: ['good', 'live'],
   pending: ['warn', 'not live yet'],
-  missing: ['bad', 'needs a value'],
+  missing: ['bad', 'has no value'],
   stored: ['', 'stored'],
   'not-asked': ['', 'not used'],
 };
@@ -40,6 +40,8 @@ function VariableTable({ status, version }: TabProps) {
   useEffect(() => void post('/v1/plan', { target, ref: null }).then(setPlan), [target]);
   if (!listed?.ok) return listed && <Refusal refusal={listed.refusal} />;
   const rows = rowsOf(listed.value, plan);
+  // A later deployment has applied what was only saved.
+  const isOutdated = task?.tone === 'warn' && status.admitted && rows.every(({ state }) => state !== 'pending');
   const button = (verb: Edit['verb'], row?: Row, label: string = verb) => (
     <button
       type="button"
@@ -62,7 +64,7 @@ function VariableTable({ status, version }: TabProps) {
           </>
         }
       >
-        <TaskNotice task={task} />
+        {!isOutdated && <TaskNotice task={task} />}
         {rows.length === 0 && <Empty title="No variables yet">Add one, or paste the app’s .env file.</Empty>}
       </Section>
       {rows.length > 0 && (
