@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { backupFile, name, reasonShape } from './command.ts';
+import { backupFile } from './backup-file.ts';
+import { name, reasonShape } from './command.ts';
 import { digest, instant } from './common.ts';
 
 /** An absolute path on the target's machine. */

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { backupFile } from './backup-file.ts';
 
 /** A valid name for a target, profile or operation. These names appear in file names and record ids. */
 export const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'a name is up to 63 of a-z, 0-9 and -');
@@ -36,12 +37,6 @@ const retained = z
   .string()
   .regex(/^(?:(?:[a-z0-9-]{1,63}@)?sha256:)?[0-9a-f]{4,64}$/, 'a release is named by 4 to 64 hexadecimal digits')
   .nullable();
-
-/** An absolute path on the service's machine, or the id of one of its own backups, which is the file's name. */
-export const backupFile = z
-  .string()
-  .max(4_096)
-  .refine((text) => /^\/|^[a-z0-9-]+_[^/]+$/.test(text), 'an absolute path, or the name of a listed backup');
 
 const sha256 = z.templateLiteral(['sha256:', z.string().regex(/^[0-9a-f]{64}$/)]);
 

@@ -2,8 +2,10 @@ import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import { whereElse } from '../api/region-routes.ts';
+import { isSession } from '../api/requester.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 import type { ServerAdditions } from '../servers/add.ts';
+import { lockedRefusal, whyReadAtLaunch } from '../variables/locks.ts';
 import type { DraftDeps } from './draft.ts';
 
 const WAITING_LIMIT = 8;
@@ -59,7 +61,11 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts, knows
       return drafted.ok ? ok(drafted.value.draft) : drafted;
     }),
   );
-  serve('addService', {}, async ({ body, by, signal }) => {
+  serve('addService', {}, async ({ body, by, signal, request }) => {
+    const { variables = [], settings = {} } = body.wishes;
+    const given = [...variables.map(({ name, value }) => [name, value] as const), ...Object.entries(settings)];
+    const locked = lockedRefusal(given.map(([name, value]) => [name, whyReadAtLaunch(name, value)]));
+    if (locked !== null && isSession(request)) return locked;
     const requester = await by();
     return inTurn(async (deps) => {
       const drafted = await (await import('./draft.ts')).draftService(deps, body.wishes, signal);

@@ -8,13 +8,16 @@ import { boundTo, settingOf, writtenFor } from './settings.ts';
  * bubblewrap, nsenter and setpriv get the app's environment while they still have Idunn's rights. With these variables
  * the C library would load code or open files there; see "Secure-execution mode" in ld.so(8). Idunn searches PATH.
  */
-const OF_LAUNCH =
-  /^(?:(?:LD|GLIBC|GCONV|SYSTEMD)_.*|(?:LOC|NLS|NIS_|MUSL_LOC)?PATH|MALLOC_TRACE|GETCONF_DIR|HOSTALIASES|LOCALDOMAIN|RESOLV_HOST_CONF|RES_OPTIONS|TZDIR)$/i;
+const OF_LAUNCH = /^(?:(?:LD|GLIBC|GCONV|SYSTEMD)_.*|(?:LOC|NLS|NIS_|MUSL_LOC)?PATH|MALLOC_TRACE|GETCONF_DIR|TZDIR)$/i;
+const OF_RESOLVER = /^(?:HOSTALIASES|LOCALDOMAIN|RESOLV_HOST_CONF|RES_OPTIONS)$/;
 /** The C library reads a locale with a slash as a path. */
 const OF_LOCALE = /^(?:LANG|LANGUAGE|LC_\w+)$/;
 
 const LAUNCH = 'The programs that start the app read it too.';
 const SERVER = 'Idunn sets up this server, and logs in to it.';
+
+export const whyReadAtLaunch = (name: string, value: string | null): string | undefined =>
+  OF_LAUNCH.test(name) || OF_RESOLVER.test(name) || (OF_LOCALE.test(name) && value?.includes('/')) ? LAUNCH : undefined;
 
 export function whyVariableLocked(
   binding: Binding,
@@ -22,7 +25,7 @@ export function whyVariableLocked(
   secret = false,
 ): string | undefined {
   if (binding.source.server !== undefined) return SERVER;
-  if (OF_LAUNCH.test(name) || (OF_LOCALE.test(name) && value?.includes('/'))) return LAUNCH;
+  if (whyReadAtLaunch(name, value)) return LAUNCH;
   const written = writtenFor(binding, { name, value: 'any' }, { secret });
   if (!written.ok) return 'Idunn fills it in at each start.';
   return written.value && 'secret' in written.value ? whySecretLocked(binding, written.value.secret) : undefined;
@@ -39,7 +42,7 @@ export function whySecretLocked(binding: Binding, name: string): string | undefi
   // A later `idunn postgres setup` would store Idunn's login under the name that the app reads.
   if (!isIn(binding) && !/[A-Z_]/.test(name)) return 'Names in small letters are kept for Idunn’s own secrets.';
   const readers = Object.keys(binding.environment).filter((one) => settingOf(boundTo(binding, one))?.value === name);
-  return [name, ...readers].some((one) => OF_LAUNCH.test(one) || OF_LOCALE.test(one)) ? LAUNCH : undefined;
+  return [name, ...readers].some((one) => whyReadAtLaunch(one, '/')) ? LAUNCH : undefined;
 }
 
 /** The refusal for the first name that has a reason; `null` if none has. */

@@ -9,22 +9,22 @@ const LOOK_AGAIN_MS = 400;
 const SEND_ATTEMPTS = 25;
 
 /** Where a job of several requests stands. Its tone is `info` while it runs. */
-export interface Task {
+export interface TaskState {
   readonly tone: 'info' | 'good' | 'warn' | 'bad';
   readonly text: string;
   readonly refusal?: RefusalAnswer;
 }
-export type Report = (text: string) => void;
+export type ReportProgress = (text: string) => void;
 
-const tasks = new Map<string, Task>();
+const tasks = new Map<string, TaskState>();
 const readers = new Set<() => void>();
 const subscribe = (reader: () => void) => (readers.add(reader), () => void readers.delete(reader));
 
-export const useTask = (key: string): Task | undefined => useSyncExternalStore(subscribe, () => tasks.get(key));
+export const useTask = (key: string): TaskState | undefined => useSyncExternalStore(subscribe, () => tasks.get(key));
 
 /** A task outlives its view, but not the page. So the browser asks before it closes the page. */
-export function startTask(key: string, work: (report: Report) => Promise<Task>): void {
-  const show = (task: Task): void => {
+export function startTask(key: string, work: (report: ReportProgress) => Promise<TaskState>): void {
+  const show = (task: TaskState): void => {
     tasks.set(key, task);
     for (const reader of readers) reader();
   };
@@ -35,7 +35,7 @@ export function startTask(key: string, work: (report: Report) => Promise<Task>):
     .then(show);
 }
 
-export const TaskNotice = ({ task }: { readonly task: Task | undefined }) =>
+export const TaskNotice = ({ task }: { readonly task: TaskState | undefined }) =>
   task && (
     <div className="stack" role="status">
       <p className={`notice ${task.tone}`}>{task.text}</p>

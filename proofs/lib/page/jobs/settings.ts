@@ -21,6 +21,10 @@ const REQUESTS: readonly GuardedRequest[] = [
   ...[
     variable('A', { force: true }),
     variable('LD_PRELOAD'),
+    {
+      path: '/v1/services',
+      body: { digest: `sha256:${'0'.repeat(64)}`, wishes: { origin: '/nonexistent/app', settings: { LD_AUDIT: 'a' } } },
+    },
     variable('PORT'),
     variable('NPM_TOKEN', { secret: true }),
     secret('NPM_TOKEN'),

@@ -1,7 +1,7 @@
 import type { BackupAnswer, BackupTrial } from '@idunn/client';
 import { bytes } from '@idunn/client/words';
 import { useState } from 'react';
-import { type Report, startTask, type Task, TaskNotice, useTask } from '../../actions/task.tsx';
+import { type ReportProgress, startTask, TaskNotice, type TaskState, useTask } from '../../actions/task.tsx';
 import { post } from '../../api.ts';
 import { useHistoryHead } from '../../asking.ts';
 import { Empty } from '../../components/empty.tsx';
@@ -23,7 +23,7 @@ const KINDS: Readonly<Record<BackupAnswer['kind'], string>> = {
   deployment: 'Before a deployment',
 };
 
-async function backUp(target: string, report: Report): Promise<Task> {
+async function backUp(target: string, report: ReportProgress): Promise<TaskState> {
   report(`Backing up ${target}…`);
   const taken = await post<BackupAnswer>('/v1/backups', { target });
   if (!taken.ok) return { ...taken, tone: 'bad', text: 'The backup did not finish.' };
@@ -32,7 +32,7 @@ async function backUp(target: string, report: Report): Promise<Task> {
 }
 
 /** Without an id the daemon tries the newest backup, and compares its off-site copy too. */
-async function testRestore(target: string, file: string | undefined, report: Report): Promise<Task> {
+async function testRestore(target: string, file: string | undefined, report: ReportProgress): Promise<TaskState> {
   report('Restoring to a copy, and starting the app on it. The live data is not touched…');
   const tried = await post<BackupTrial>('/v1/backups/try', { target, file });
   if (!tried.ok) return { ...tried, tone: 'bad', text: 'The backup was not tested.' };

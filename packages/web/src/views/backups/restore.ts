@@ -1,7 +1,7 @@
 // The requests of `idunn restore`, with and without `--with-code`.
 import type { Answer, BackupAnswer, BackupTrial, TargetStatus } from '@idunn/client';
 import { short } from '@idunn/client/words';
-import { type Report, runCommand, type Task } from '../../actions/task.tsx';
+import { type ReportProgress, runCommand, type TaskState } from '../../actions/task.tsx';
 import { post } from '../../api.ts';
 
 export interface Restore {
@@ -38,8 +38,8 @@ export async function checkRestore({ status, backup, withCode }: Restore): Promi
     : { ok: true, value: null };
 }
 
-/** With the code, the service is taken down first. Wherever this is interrupted, no code starts on other code's data. */
-export async function restore({ status, backup, withCode }: Restore, report: Report): Promise<Task> {
+/** With the code, the service goes down first. Wherever this is interrupted, no code starts on other code's data. */
+export async function restore({ status, backup, withCode }: Restore, report: ReportProgress): Promise<TaskState> {
   const { target } = status;
   const stopped = withCode ? status.admitted?.revision : undefined;
   report(`Restoring ${target}. Keep this page open…`);

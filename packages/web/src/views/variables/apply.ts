@@ -1,16 +1,16 @@
 // The requests of `idunn env set`, `idunn env unset` and `idunn secret rotate`.
 import type { Answer, ChangeVariablesRequest, SecretChanges, VariableChanges } from '@idunn/client';
-import { runCommand, startTask, type Task } from '../../actions/task.tsx';
+import { runCommand, startTask, type TaskState } from '../../actions/task.tsx';
 import { post } from '../../api.ts';
 
 /** A command for any service of the fleet invalidates the preconditions of an attempt. */
 const DEPLOY_ATTEMPTS = 8;
 const STARTING = 'Saved. Starting the app with the change…';
-const LATER: Task = { tone: 'warn', text: 'Saved, and not live yet. The next deployment or restart applies it.' };
+const LATER: TaskState = { tone: 'warn', text: 'Saved, and not live yet. The next deployment or restart applies it.' };
 
 export const variablesTask = (target: string): string => `variables ${target}`;
 
-const outcomeOf = (ended: Answer<unknown>): Task =>
+const outcomeOf = (ended: Answer<unknown>): TaskState =>
   ended.ok
     ? { tone: 'good', text: 'The change is live.' }
     : { ...ended, tone: 'bad', text: 'Saved, but not live. Correct it or change it back, or the next start uses it.' };
@@ -23,7 +23,7 @@ export async function saveVariables(target: string, request: ChangeVariablesRequ
     return saved.refusal.code === 'deployment-under-way' ? { ok: false, refusal: { ...saved.refusal, remedy } } : saved;
   }
   // Another command may bring a newer commit. The same request then changes nothing, and names that commit.
-  async function deploy({ ref, expect }: VariableChanges, attempt = 1): Promise<Task> {
+  async function deploy({ ref, expect }: VariableChanges, attempt = 1): Promise<TaskState> {
     if (ref === null || !request.deploys) return LATER;
     const ended = await runCommand({ kind: 'up', target, ref, expect });
     if (ended.ok || ended.refusal.code !== 'state-changed' || attempt === DEPLOY_ATTEMPTS) return outcomeOf(ended);

@@ -4,11 +4,11 @@ import { post } from '../../api.ts';
 import { Field, FormDialog } from '../../components/form.tsx';
 import type { TabProps } from '../service/bits.tsx';
 import { saveSecret, saveVariables } from './apply.ts';
-import type { Row } from './rows.ts';
+import type { VariableRow } from './rows.ts';
 
-export interface Edit {
+export interface VariableEdit {
   readonly verb: 'Add' | 'Paste' | 'Set' | 'Change' | 'Remove';
-  readonly row?: Row | undefined;
+  readonly row?: VariableRow | undefined;
 }
 
 /** A spelling checker may send what is typed to its maker. */
@@ -20,7 +20,7 @@ export function EditDialog({
   verb,
   row,
   onClose,
-}: Edit & Pick<TabProps, 'status'> & { onClose(this: void): void }) {
+}: VariableEdit & Pick<TabProps, 'status'> & { onClose(this: void): void }) {
   const { target, admitted } = status;
   const [name, setName] = useState(row?.name ?? '');
   const [value, setValue] = useState(row?.value ?? '');

@@ -1,6 +1,6 @@
 import type { Answer, VariableList } from '@idunn/client';
 
-export interface Row {
+export interface VariableRow {
   readonly name: string;
   /** `file`: a secret that is no variable. `unused`: a stored secret that nothing reads. `new`: it has no setting. */
   readonly kind: 'text' | 'slots' | 'secret' | 'file' | 'unused' | 'new';
@@ -10,8 +10,11 @@ export interface Row {
 }
 
 /** One list of variables and secrets, the missing ones first. A refused plan names the variables that it lacks. */
-export function rowsOf({ variables, secrets = [] }: VariableList, plan: Answer<unknown> | null): readonly Row[] {
-  const rows = new Map<string, Row>();
+export function rowsOf(
+  { variables, secrets = [] }: VariableList,
+  plan: Answer<unknown> | null,
+): readonly VariableRow[] {
+  const rows = new Map<string, VariableRow>();
   const faults = plan?.ok === false ? JSON.stringify(plan.refusal.detail ?? '') : '';
   for (const [, name = ''] of faults.matchAll(/of the binding gives no value to (\w+)/g)) {
     rows.set(name, { name, kind: 'new', state: 'missing' });
@@ -27,9 +30,9 @@ export function rowsOf({ variables, secrets = [] }: VariableList, plan: Answer<u
     rows.set(name, { name, kind: setting?.kind ?? 'new', value, state: isMissing ? 'missing' : state, locked });
   }
   const rest = [...others].map(
-    ({ state, ...one }): Row =>
+    ({ state, ...one }): VariableRow =>
       state === 'unused' ? { ...one, kind: state, state: 'not-asked' } : { ...one, kind: 'file', state },
   );
-  const rank = ({ state, locked }: Row): number => (state === 'missing' ? 0 : locked ? 2 : 1);
+  const rank = ({ state, locked }: VariableRow): number => (state === 'missing' ? 0 : locked ? 2 : 1);
   return [...rows.values(), ...rest].toSorted((a, b) => rank(a) - rank(b));
 }

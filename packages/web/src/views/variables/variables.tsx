@@ -10,10 +10,10 @@ import { Table } from '../../components/table.tsx';
 import { mayOperate, useSession } from '../../session.ts';
 import { type TabProps, Tag } from '../service/bits.tsx';
 import { variablesTask } from './apply.ts';
-import { type Edit, EditDialog } from './edit-dialog.tsx';
-import { type Row, rowsOf } from './rows.ts';
+import { EditDialog, type VariableEdit } from './edit-dialog.tsx';
+import { rowsOf, type VariableRow } from './rows.ts';
 
-const STATES: Readonly<Record<Row['state'], readonly [tone: string, text: string]>> = {
+const STATES: Readonly<Record<VariableRow['state'], readonly [tone: string, text: string]>> = {
   deployed: ['good', 'live'],
   pending: ['warn', 'not live yet'],
   missing: ['bad', 'has no value'],
@@ -30,7 +30,7 @@ export default function Variables(props: TabProps) {
 function VariableTable({ status, version }: TabProps) {
   const { target } = status;
   const task = useTask(variablesTask(target));
-  const [edit, setEdit] = useState<Edit | null>(null);
+  const [edit, setEdit] = useState<VariableEdit | null>(null);
   const [plan, setPlan] = useState<Answer<unknown> | null>(null);
   const listed = useAnswer<VariableList>(
     `/v1/targets/${target}/variables`,
@@ -42,7 +42,7 @@ function VariableTable({ status, version }: TabProps) {
   const rows = rowsOf(listed.value, plan);
   // A later deployment has applied what was only saved.
   const isOutdated = task?.tone === 'warn' && status.admitted && rows.every(({ state }) => state !== 'pending');
-  const button = (verb: Edit['verb'], row?: Row, label: string = verb) => (
+  const button = (verb: VariableEdit['verb'], row?: VariableRow, label: string = verb) => (
     <button
       type="button"
       className={row ? 'small' : verb === 'Add' ? 'primary' : ''}
