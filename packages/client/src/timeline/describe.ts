@@ -31,6 +31,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'hold.cleared': 'Allowed restarts again',
   'binding.granted': 'Added the service',
   'binding.failed': 'Could not add the service',
+  'server.added': 'Added the database {name}',
   'backup.opened': 'Opened a copy of a backup',
   'certificate.asked': 'Ordered a certificate for {name}',
   'release.admitted': 'Allowed a build again',

@@ -40,4 +40,5 @@ export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJo
   people: () => import('./people.ts'),
   settings: () => import('./settings.ts'),
   data: () => import('./data.ts'),
+  new: () => import('./new.ts'),
 };

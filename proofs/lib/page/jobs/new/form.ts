@@ -1,0 +1,59 @@
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { commitAll, git } from '../../../../../scripts/lib/ghostlight-source.mjs';
+import { until } from '../../../../../tests/e2e/lib/until.ts';
+import type { Tab } from '../../browser.ts';
+import type { JobsContext } from '../jobs.ts';
+
+export const MARKUP = '<img src=x id=planted>';
+/** Every credential of these jobs contains this. */
+export const SECRET = 'never-shown-7f3a';
+export const SLOW = { timeout: 240_000 };
+
+export type NewForm = ReturnType<typeof formOf>;
+
+export function formOf(context: JobsContext, { page, complaints }: Tab) {
+  const { fleet } = context;
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).last().click();
+  return {
+    ...context,
+    page,
+    press,
+    fill: (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text),
+    /** Presses a button whose request is to be refused. The browser logs that refusal as an error. */
+    async refusedAfter(name: string, text: string): Promise<void> {
+      const logged = page.waitForEvent('console', (message) => message.text().includes('Failed to load resource'));
+      await press(name);
+      const { url } = (await logged).location();
+      complaints.splice(
+        complaints.findLastIndex((one) => one.includes(url)),
+        1,
+      );
+      await page.getByText(text).first().waitFor();
+    },
+    async commit(name: string, files: Readonly<Record<string, string>>): Promise<string> {
+      const root = join(fleet.work, name);
+      for (const [file, text] of Object.entries(files)) {
+        await mkdir(dirname(join(root, file)), { recursive: true });
+        await writeFile(join(root, file), text);
+      }
+      git(root, '-c', 'init.defaultBranch=trunk', 'init', '--quiet');
+      commitAll(root, MARKUP);
+      return root;
+    },
+    /** Follows the deployment that the page leads to. Returns what the service then answers. */
+    async served(target: string): Promise<string> {
+      await page.waitForURL(/transaction=/, SLOW);
+      const id = new URL(page.url()).searchParams.get('transaction') ?? '';
+      const ended = await until(
+        () => fleet.client.transaction(id),
+        (one) => !one.ok || one.value.result !== null,
+        { limitMs: SLOW.timeout, againMs: 200 },
+      );
+      if (!ended.ok || ended.value.result?.outcome !== 'admitted')
+        throw new Error(JSON.stringify(ended.ok ? ended.value.result : ended));
+      const binding = await readFile(join(fleet.directory, `bindings/${target}.toml`), 'utf8');
+      return (await fetch(`http://127.0.0.1:${/^listen = .*port = (\d+)/m.exec(binding)?.[1]}`)).text();
+    },
+  };
+}
