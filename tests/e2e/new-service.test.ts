@@ -39,7 +39,13 @@ test('a repository without a recipe is drafted, added and deployed, and its own 
   assert.equal(/^user = "idunn-taken-/m.test(barred.binding.text), IS_ROOT);
   assert.deepEqual(barred.faults, []);
   assert.match(barred.obstacles[0]?.reason ?? '', /data\/taken is there already/);
-  for (const wrong of [{ port: 80 }, { directory: '../x' }, { user: 'root' }, { settings: { A: 'a\n[workload]' } }]) {
+  for (const wrong of [
+    { port: 80 },
+    { directory: '../x' },
+    { user: 'root' },
+    { image: { allowRoot: true } },
+    { settings: { A: 'a\n[workload]' } },
+  ]) {
     assert.equal((await post('/v1/services/draft', { ...api, ...wrong })).refusal?.code, 'request-invalid');
   }
 
@@ -73,6 +79,8 @@ test('a repository without a recipe is drafted, added and deployed, and its own 
   assert.equal((await fleet.up('site')).code, 0);
   assert.equal(await (await fetch(`http://127.0.0.1:${wishes.port}`)).text(), 'one');
   assert.equal((await add(mistaken))?.code, 'target-name-taken', 'a binding that has served stays');
+  const anew = await post('/v1/targets/site/servers/use', { operationId: 'op-anew' });
+  assert.match(anew.refusal?.reason ?? '', /waits for no first database/);
   const { difference } = JSON.parse((await fleet.idunn('plan', 'site', '--json')).out);
   assert.equal(
     JSON.parse((await fleet.idunn('inspect', difference.release, '--json')).out).sitePlan.source.origin,

@@ -48,7 +48,6 @@ const TITLES: Readonly<Record<string, string>> = {
   'domain.removed': 'Removed the domain {name}',
   'password.set': 'Put a password in front of the service',
   'password.removed': 'Removed the password',
-  'server.added': 'Added the server {name}',
   'channel.added': 'Added notifications to {name}',
   'channel.removed': 'Removed notifications to {name}',
   'session.opened': 'Logged in',

@@ -11,7 +11,7 @@ import { type DraftAnswer, parseBinding, parseOrigin } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { accessOf, inForm } from './access.ts';
-import type { Examination, Examined } from './examine.ts';
+import type { Examination, Examined, ReadSource } from './examine.ts';
 import { draftImage } from './image.ts';
 import { secretsAmong } from './variables.ts';
 
@@ -29,15 +29,6 @@ export interface DraftDeps {
   readonly isKnown: (target: string) => Promise<boolean>;
   /** The digest of the binding that was added for the target, while nothing has been admitted under it. */
   readonly unproven: (target: string) => Promise<string | null>;
-}
-
-export interface ReadSource
-  extends Omit<Examined, 'checked'>,
-    DeepReadonly<Pick<ServiceDraft, 'ref' | 'commit' | 'faults'>> {
-  /** The values to store, by name. They are no part of the draft (F30). */
-  readonly secrets: Readonly<Record<string, string>>;
-  /** An earlier binding with this text was for the same source. */
-  readonly sourceLine: string;
 }
 
 export interface Drafted extends Pick<ReadSource, 'users' | 'directories' | 'secrets'> {

@@ -45,6 +45,15 @@ export interface Examined
   readonly directories: readonly string[];
 }
 
+export interface ReadSource
+  extends Omit<Examined, 'checked'>,
+    DeepReadonly<Pick<ServiceDraft, 'ref' | 'commit' | 'faults'>> {
+  /** The values to store, by name. They are no part of the draft (F30). */
+  readonly secrets: Readonly<Record<string, string>>;
+  /** An earlier binding with this text was for the same source. */
+  readonly sourceLine: string;
+}
+
 /** Pure. The binding is `idunn init`'s template, filled with checked fields and with programs that were found. */
 export function examine(asked: Examination): Answer<Examined> {
   const { wishes, facts, committed, fleet, port, access, user } = asked;

@@ -14,7 +14,7 @@ import { dockerConfigOf, faultsOf, parseBinding } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { readImage } from '../registry/images.ts';
 import { inForm } from './access.ts';
-import type { ReadSource } from './draft.ts';
+import type { ReadSource } from './examine.ts';
 import { withVariables } from './variables.ts';
 
 const invalid = (reason: string, remedy: string): Outcome<never> =>

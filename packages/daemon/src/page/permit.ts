@@ -37,7 +37,6 @@ function ofOwnBackup(asked: Routed, ...more: readonly string[]): Need {
 /** A field that a call gets later may grant the machine, so a session can send only those that are named here. */
 const operatorWith = (body: unknown, fields: string): Need =>
   Object.keys(body ?? {}).every((field) => fields.split(' ').includes(field)) ? 'operate' : null;
-const WISHES = 'origin image login hostKey variables branch directory target port start health store settings';
 
 /** Every route that a session may call, and the role that it needs. All else is refused. */
 export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need | Promise<Need>)>> = {
@@ -116,8 +115,8 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   // These strict bodies hold only names, flags and a login. Both decide who reaches a service.
   'POST /v1/targets/:target/domains': 'operate',
   'POST /v1/targets/:target/password': 'operate',
-  'POST /v1/services/draft': ({ body }) => operatorWith(body, WISHES),
-  'POST /v1/services': ({ body }) => operatorWith(body['wishes'], WISHES),
+  'POST /v1/services/draft': 'operate',
+  'POST /v1/services': 'operate',
   'GET /v1/targets/:target/servers': 'view',
   'POST /v1/targets/:target/servers': ({ body }) => operatorWith(body, 'kind version variables reason'),
   'POST /v1/targets/:target/servers/use': ({ body }) => operatorWith(body, 'operationId reason'),

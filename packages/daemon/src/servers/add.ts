@@ -23,6 +23,7 @@ import {
   refusal,
   refused,
   risingId,
+  SERVERS,
   type Turns,
 } from '@idunn/kernel';
 import { FALLBACK_RECIPE, isFromGit, rewriteBinding, sourceRequest } from '@idunn/release';
@@ -43,8 +44,11 @@ const notWritten = (error: unknown): Outcome<never> =>
   refused(refusal('init-not-written', messageOf(error), { remedy: 'Correct that on the machine, and add it again.' }));
 
 /** Answers once the server has a binding, because its download may take minutes. The app changes only once it runs. */
-export async function addServer(deps: Deps, request: ServerRequest): Promise<Outcome<ApiReply<'addServer'>>> {
+export async function addServer(deps: Deps, given: ServerRequest): Promise<Outcome<ApiReply<'addServer'>>> {
   const { context, additions, turns } = deps;
+  // A version that could not start must not stay for the next attempt.
+  const version = typeof additions.get(`${given.app}-${given.kind}`) === 'object' && SERVERS[given.kind].version;
+  const request = { ...(version && { version }), ...given };
   const planned = await planServer(deps, request).catch(notWritten);
   if (!planned.ok) return planned;
   const {

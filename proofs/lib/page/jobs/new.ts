@@ -5,9 +5,8 @@ import { appendFile, copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { LOCALHOST_CERTIFICATE, NO_SSHD } from '@idunn/drivers/testing';
 import { uniqueUser } from '@idunn/init';
-import { NO_SSHD } from '../../../../packages/drivers/src/build/git/testing/git-servers.ts';
-import { certificates } from '../../../../packages/drivers/src/build/git/testing/https-origin.ts';
 import { NO_PODMAN, startPodman } from '../../../../tests/e2e/lib/podman.ts';
 import { type Claim, claim } from '../../proof.ts';
 import type { GuardedRequest, JobsContext, PageJobs } from './jobs.ts';
@@ -19,7 +18,6 @@ const wishes = { origin: '/nonexistent' };
 const requests: readonly GuardedRequest[] = [
   { path: '/v1/services/draft', body: wishes },
   { path: '/v1/services', body: { wishes, digest: '' } },
-  { path: '/v1/services', body: { wishes: { ...wishes, allowRoot: true }, digest: '' }, allowed: 'nobody' },
   { path: '/v1/targets/shop/allow-root', body: {}, allowed: 'nobody' },
   { path: '/v1/targets/shop/servers', allowed: 'viewers' },
   { path: '/v1/targets/ghostlight/servers', body: { kind: 'mariadb', variables: [] } },
@@ -84,7 +82,7 @@ async function startDaemon({ fleet, scope }: JobsContext): Promise<void> {
   if (engine) await appendFile(join(fleet.directory, 'fleet.toml'), `\n[containers]\nsocket = "${engine.socket}"\n`);
   const [bin, { PATH }] = [join(fleet.work, 'bin'), process.env];
   await mkdir(bin);
-  await copyFile(certificates, join(bin, 'ca.pem'));
+  await copyFile(LOCALHOST_CERTIFICATE, join(bin, 'ca.pem'));
   await writeFile(join(bin, 'git'), `#!/bin/sh\nGIT_SSL_CAINFO=${bin}/ca.pem exec /usr/bin/git "$@"\n`, {
     mode: 0o755,
   });

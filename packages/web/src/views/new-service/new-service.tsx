@@ -36,6 +36,10 @@ export default function NewService() {
     }
     if (added.has(again)) form.current?.requestSubmit();
   }, [again]);
+  useEffect(
+    () => void (seen && form.current?.nextElementSibling?.scrollIntoView({ block: 'nearest' })),
+    [seen, adding.refusal],
+  );
 
   async function check(event: FormEvent<HTMLFormElement>): Promise<void> {
     event.preventDefault();
@@ -114,7 +118,7 @@ export default function NewService() {
           <Login key={`${isImage}`} isImage={isImage} isOpen={code.endsWith('-denied')} />
         )}
         <MoreFields isImage={isImage} isSaid={isSaid} isOpen={again !== '' || remedy.includes('“')} />
-        {asked.length > 0 && (
+        {asked.length > 0 && !seen && (
           <p className="notice warn" role="status">
             The app needs these values to start.
           </p>

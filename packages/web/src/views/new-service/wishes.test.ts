@@ -25,7 +25,7 @@ test('a source is read as people paste it', () => {
 });
 
 test('only a plain variable can have a placeholder, and a refusal quotes no secret', () => {
-  assert.partialDeepStrictEqual(read({ Variables: 'DB={state}/db', Secrets: 'KEY="{port}"\r\n' }), {
+  assert.partialDeepStrictEqual(read({ Variables: 'DB={state}/db # kept', Secrets: 'KEY="{port}"\r\n' }), {
     settings: { DB: '{state}/db' },
     variables: [{ name: 'KEY', value: '{port}', secret: true }],
   });

@@ -47,7 +47,7 @@ export function wishesOf(form: FormData): Answer<ServiceWishes> {
 function readPasted(text: string, field: string): Answer<{ name: string; value: string }[]> {
   const found = [];
   for (const [at, line] of text.split('\n').entries()) {
-    const [, name, , value = ''] = /^(?:export\s+)?(\w+)\s*=\s*(["']?)(.*)\2$/.exec(line.trim()) ?? [];
+    const [, name, , value = ''] = /^(?:export\s+)?(\w+)\s*=\s*(["']?)(.*?)\2(?:\s+#.*)?$/.exec(line.trim()) ?? [];
     const reason = `Line ${at + 1} of “${field}” is not NAME=value.`;
     if (name) found.push({ name, value });
     else if (/^\s*[^#\s]/.test(line))

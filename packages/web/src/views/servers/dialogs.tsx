@@ -10,7 +10,7 @@ import { addServer, SERVER_TITLES } from './add-server.ts';
 type ServerDialogProps = Readonly<{ app: string; onClose: () => void }>;
 
 export function AddDatabase({ app, ...props }: ServerDialogProps & { readonly onDone: (added: ServerAdded) => void }) {
-  const [kind, setKind] = useState<AddServerRequest['kind']>('postgres');
+  const [kind, setKind] = useState(Object.keys(SERVER_TITLES)[0] as AddServerRequest['kind']);
   const usual = kind === 'redis' || kind === 'valkey' ? 'REDIS_URL' : 'DATABASE_URL';
   const send = (form: FormData) => {
     const version = textIn(form, 'version');
@@ -57,6 +57,7 @@ export function StartEmpty({ app, onClose }: ServerDialogProps) {
         This deploys the newest code. The database is empty: no data moves into it, and none is deleted. To load a dump
         afterwards, run <code>idunn restore {app} --from FILE</code>.
       </p>
+      <p className="muted">A recipe.toml in the repository must name the database. Adding it again shows that file.</p>
     </FormDialog>
   );
 }

@@ -72,13 +72,11 @@ type PartProps = Partial<ServerList['servers'][number]> & Readonly<{ target: str
 function Part({ target, server = '', state, variables = [], refusal }: PartProps) {
   const status = useTarget(target);
   const names = variables.join(', ') || 'its address';
-  const next = `The app gets ${names} with its next deployment.`;
-  const unlinked = 'The app is not connected to it. Add it again to finish.';
   const use = {
     adding: 'Installing and starting…',
-    unlinked,
-    pending: next,
-    empty: next,
+    unlinked: 'The app is not connected to it. Add it again to finish.',
+    pending: `The app gets ${names} with its next deployment.`,
+    empty: `The app gets ${names} with “Deploy to connect”. Until then, other deployments are refused.`,
     deployed: `The app gets ${names}.`,
   };
   return (

@@ -22,7 +22,7 @@ async function connect(form: NewForm, app: string): Promise<Record<string, strin
 /** MariaDB needs no download. */
 export async function firstDatabase(form: NewForm): Promise<Claim> {
   await add(form, 'shop', 'MariaDB');
-  await form.page.getByText('The app gets DATABASE_URL with its next deployment.').waitFor();
+  await form.page.getByText('The app gets DATABASE_URL with “Deploy to connect”.').waitFor();
   await form.look('database');
   const { DATABASE_URL = '' } = await connect(form, 'shop');
   await form.page.goto('/services/shop');
@@ -44,6 +44,14 @@ export async function downloadedServers(form: NewForm): Promise<Claim> {
   await page.getByText('a new, empty PostgreSQL server').waitFor();
   await press('Deploy ledger');
   await form.served('ledger');
+  await page.goto('/services/ledger');
+  await press('Add database');
+  await page.getByRole('dialog').getByLabel('Type').selectOption('redis');
+  await fill('Version (optional)', '99');
+  await press('Add and start');
+  await page.getByRole('dialog').getByRole('alert').waitFor(SLOW);
+  await page.getByText('The app is not connected to it.').waitFor();
+  await form.look('no-such-version');
   await add(form, 'ledger', 'Redis');
   const { DATABASE_URL = '', REDIS_URL = '' } = await connect(form, 'ledger');
   return claim(
@@ -75,10 +83,12 @@ export async function withCommittedRecipe(form: NewForm): Promise<Claim> {
   await commitShown('Build settings');
   await add(form, 'notes', 'PostgreSQL');
   await form.look('recipe');
+  const isBarred = (await form.fleet.idunn('plan', 'notes')).code !== 0;
+  await add(form, 'notes', 'PostgreSQL');
   await commitShown('The changed file');
   const { DATABASE_URL = '' } = await connect(form, 'notes');
   return claim(
     'an app with its own recipe gets a database by committing the shown file',
-    DATABASE_URL.startsWith('postgres'),
+    isBarred && DATABASE_URL.startsWith('postgres'),
   );
 }

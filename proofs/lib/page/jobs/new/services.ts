@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { smartServer, sshServer } from '../../../../../packages/drivers/src/build/git/testing/git-servers.ts';
+import { smartServer, sshServer } from '@idunn/drivers/testing';
 import { serveImages } from '../../../../../tests/e2e/lib/podman.ts';
 import { type Claim, claim } from '../../../proof.ts';
 import { MARKUP, type NewForm, SECRET } from './form.ts';
