@@ -148,7 +148,12 @@ export function addition(
     const reason = `${target} would keep its data, because --replace empties a server only for another major version`;
     return declined('init-exists', reason, 'Leave out --replace.');
   }
-  const names = Object.keys(added);
+  // An earlier run that could not edit the recipe has set its variables only in the binding.
+  const earlier = store === null || stores.some((one) => one.id === id) ? [] : entriesAt(before, 'environment');
+  const logins = earlier.flatMap(([name, value]) =>
+    new RegExp(`\\{state-\\w+:${id}}`).test(JSON.stringify(value)) ? name : [],
+  );
+  const names = [...new Set([...logins, ...Object.keys(added)])];
   const edited = recipe === undefined || store === null ? recipe : withServerStore(recipe, server, names, id);
   const linked = withServer(before, server, added, stateRoot);
   const binding = tree === null && edited !== undefined ? withRecipe(linked, () => edited) : linked;

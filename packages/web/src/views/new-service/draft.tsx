@@ -1,7 +1,7 @@
 import type { ServiceDraft } from '@idunn/client';
 import { Fragment, type ReactNode } from 'react';
 import { Copy, Digest, Prose, Refusal } from '../../components/index.ts';
-import { SERVER_TITLES } from '../servers/add-server.ts';
+import { PRODUCTS } from '../servers/add-server.ts';
 
 /** Shows the draft of a new service, problems first. `children` is the button that adds the service. */
 export function Draft({ draft, children }: { readonly draft: ServiceDraft; readonly children: ReactNode }) {
@@ -37,7 +37,7 @@ export function Draft({ draft, children }: { readonly draft: ServiceDraft; reado
         </dl>
         {servers.map(({ kind }) => (
           <p key={kind}>
-            It gets a new, empty {SERVER_TITLES[kind]} server. To use your own, add its URL to “Secrets”.
+            It gets a new, empty {PRODUCTS[kind]?.title} server. To use your own, add its URL to “Secrets”.
           </p>
         ))}
         {commit && (

@@ -7,7 +7,7 @@ import { newOperationId, useSubmit } from '../../components/form.tsx';
 import { Refusal } from '../../components/index.ts';
 import { TextField } from '../../components/text-field.tsx';
 import { mayOperate, useSession } from '../../session.ts';
-import { addServer, SERVER_TITLES } from '../servers/add-server.ts';
+import { addServer, PRODUCTS } from '../servers/add-server.ts';
 import { Draft } from './draft.tsx';
 import { DeployKey, Login, MoreFields, type SshKeys } from './fields.tsx';
 import { wishesOf } from './wishes.ts';
@@ -68,7 +68,7 @@ export default function NewService() {
     if (!written.ok) return written;
     added.set(target, fields);
     for (const server of servers) {
-      setStep(`Starting ${SERVER_TITLES[server.kind]}…`);
+      setStep(`Starting ${PRODUCTS[server.kind]?.title}…`);
       const started = await addServer(target, server);
       if (!started.ok) return started;
     }

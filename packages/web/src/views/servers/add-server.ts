@@ -4,12 +4,13 @@ import { after } from '../../clock.ts';
 
 const LOOK_EVERY_MS = 500;
 
-export const SERVER_TITLES: Readonly<Record<string, string>> = {
-  postgres: 'PostgreSQL',
-  mysql: 'MySQL',
-  mariadb: 'MariaDB',
-  redis: 'Redis',
-  valkey: 'Valkey',
+/** `variable` is the one that an app gets by default. A packaged server has the machine's version. */
+export const PRODUCTS: Readonly<Record<string, { title: string; variable: string; isPackaged?: true }>> = {
+  postgres: { title: 'PostgreSQL', variable: 'DATABASE_URL' },
+  mysql: { title: 'MySQL', variable: 'DATABASE_URL' },
+  mariadb: { title: 'MariaDB', variable: 'DATABASE_URL', isPackaged: true },
+  redis: { title: 'Redis', variable: 'REDIS_URL' },
+  valkey: { title: 'Valkey', variable: 'REDIS_URL' },
 };
 
 /** Resolves once the server runs and the app is linked to it. The daemon goes on if the page is closed. */

@@ -5,13 +5,12 @@ import { post } from '../../api.ts';
 import { Field, FormDialog } from '../../components/form.tsx';
 import { TextField } from '../../components/text-field.tsx';
 import { listIn, textIn } from '../../components/typed.ts';
-import { addServer, SERVER_TITLES } from './add-server.ts';
+import { addServer, PRODUCTS } from './add-server.ts';
 
 type ServerDialogProps = Readonly<{ app: string; onClose: () => void }>;
 
 export function AddDatabase({ app, ...props }: ServerDialogProps & { readonly onDone: (added: ServerAdded) => void }) {
-  const [kind, setKind] = useState(Object.keys(SERVER_TITLES)[0] as AddServerRequest['kind']);
-  const usual = kind === 'redis' || kind === 'valkey' ? 'REDIS_URL' : 'DATABASE_URL';
+  const [kind, setKind] = useState<AddServerRequest['kind']>('postgres');
   const send = (form: FormData) => {
     const version = textIn(form, 'version');
     return addServer(app, { kind, variables: listIn(form, 'variables'), ...(version && { version }) });
@@ -20,18 +19,18 @@ export function AddDatabase({ app, ...props }: ServerDialogProps & { readonly on
     <FormDialog title={`Add a database to ${app}`} submitLabel="Add and start" send={send} {...props}>
       <Field label="Type">
         <select value={kind} onChange={(event) => setKind(event.target.value as typeof kind)}>
-          {Object.entries(SERVER_TITLES).map(([value, title]) => (
+          {Object.entries(PRODUCTS).map(([value, { title }]) => (
             <option key={value} value={value}>
               {title}
             </option>
           ))}
         </select>
       </Field>
-      {kind !== 'mariadb' && <TextField label="Version (optional)" name="version" />}
+      {!PRODUCTS[kind]?.isPackaged && <TextField label="Version (optional)" name="version" />}
       <TextField
         label="Variable (optional)"
         name="variables"
-        placeholder={usual}
+        placeholder={PRODUCTS[kind]?.variable}
         hint="Where the app reads the URL. For single parts, list names such as DB_HOST, DB_PASSWORD."
       />
       <p className="muted">

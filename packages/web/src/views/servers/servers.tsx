@@ -10,7 +10,7 @@ import { useTarget } from '../../live/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { FileText } from '../new-service/draft.tsx';
 import type { TabProps } from '../service/bits.tsx';
-import { SERVER_TITLES } from './add-server.ts';
+import { PRODUCTS } from './add-server.ts';
 import { AddDatabase, StartEmpty } from './dialogs.tsx';
 
 const LOOK_EVERY_MS = 1_000;
@@ -83,7 +83,7 @@ function Part({ target, server = '', state, variables = [], refusal }: PartProps
     <div>
       <div className="row">
         <Link href={`/services/${target}`}>{target}</Link>
-        {SERVER_TITLES[server]}
+        {PRODUCTS[server]?.title}
         {status && <Health health={status.symptom?.health ?? status.health} hasNoCheck={status.hasNoCheck} />}
       </div>
       {state && <p className="muted">{use[state]}</p>}
