@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeFleet } from './lib/fleet.ts';
 import { addSite, sitePorts, visit } from './lib/named-sites.ts';
 import { NO_PEBBLE, startPebble } from './lib/pebble.ts';
+import { makeFleetWithAgent } from './lib/routed-agent.ts';
 import { NO_SSHD, startSshd } from './lib/sshd.ts';
 import { addSite as addStaticSite } from './lib/static-site.ts';
 
@@ -29,6 +30,8 @@ test('domains and a password for live services', { skip: NO_PEBBLE || NO_SSHD },
   };
   const binding = (): Promise<string> => readFile(join(fleet.directory, 'bindings/ghostlight.toml'), 'utf8');
   const statusOf = async (name: string, login?: string) => (await visit(fleet, name, root, undefined, login)).status;
+  const first = (await fleet.up('ghostlight')).outcome.revision;
+  await fleet.commit({ 'second.txt': '' });
   const { revision } = (await fleet.up('ghostlight')).outcome;
 
   await t.test('a refusal leaves the binding as it was', async () => {
@@ -54,6 +57,13 @@ test('domains and a password for live services', { skip: NO_PEBBLE || NO_SSHD },
     );
   });
 
+  await t.test('a rollback goes to the code before, and keeps the domains', async () => {
+    const output = await idunn(0, 'rollback', 'ghostlight', '--json');
+    assert.match(output, new RegExp(`"outcome":"admitted".*"revision":"${first}"`));
+    assert.match(output, /reused the build: this is a rollback/);
+    assert.equal(await statusOf(`www.${GHOST}`), 308);
+  });
+
   await t.test('a further name fails no request', async () => {
     await idunn(0, 'up', 'shop');
     const done = new AbortController();
@@ -64,7 +74,7 @@ test('domains and a password for live services', { skip: NO_PEBBLE || NO_SSHD },
   });
 
   await t.test('a laptop gives a static site a password and a domain, and no rollback opens it', async () => {
-    await idunn(0, 'up', 'docs');
+    const open = (await fleet.up('docs')).outcome.transaction;
     const sshd = await startSshd(t);
     const laptop = { ...sshd.identity('key'), IDUNN_FLEET: fleet.directory };
     await writeFile(sshd.authorizedKeys, await readFile(join(sshd.laptop, 'key.pub')));
@@ -73,12 +83,36 @@ test('domains and a password for live services', { skip: NO_PEBBLE || NO_SSHD },
       assert.equal(code, 0, out + err);
     };
     await remotely('password', 'set', 'docs');
-    assert.match(await idunn(3, 'rollback', 'docs'), /password/);
+    assert.match(await idunn(3, 'rollback', 'docs'), /no earlier release/);
     await remotely('domain', 'add', 'docs', DOCS);
+    await idunn(0, 'rollback', 'docs', '--to', open.replace('tx-', ''));
     assert.deepEqual([await statusOf(DOCS), await statusOf(DOCS, 'guest:quince jam')], [401, 200]);
     assert.doesNotMatch(await idunn(2, 'password', 'set', 'docs', 'quince'), /quince/);
     await idunn(0, 'password', 'remove', 'docs');
     assert.equal(await statusOf(DOCS), 200);
     assert.doesNotMatch(await idunn(0, 'history', 'docs', '--full'), /quince/);
   });
+});
+
+test('on an agent’s machine, a rollback keeps a domain and a password', { skip: NO_PEBBLE }, async (t) => {
+  const raven = await makeFleetWithAgent(t);
+  const { fleet, succeeds } = raven;
+  const pebble = await startPebble(t, sitePorts(fleet));
+  await appendFile(join(fleet.directory, 'fleet.toml'), pebble.fleetTable);
+  await addSite(fleet, 'shop', [SHOP], true);
+  await raven.place('shop');
+  const state = join(raven.home, 'data/world');
+  await raven.place('ghostlight', (text) => text.replace(/^root = .*/m, `root = "${state}"`));
+  await raven.add();
+  await mkdir(state, { recursive: true, mode: 0o700 });
+  await raven.grant(['ghostlight', 'shop'], ['route', 'acme']);
+  await raven.start();
+  const { revision } = (await fleet.up('ghostlight')).outcome;
+  await fleet.commit({ 'second.txt': '' });
+  await succeeds('up', 'ghostlight');
+  await succeeds('domain', 'add', 'ghostlight', GHOST);
+  await fleet.client.setPassword('ghostlight', { login: { user: 'guest', password: 'quince jam' } });
+  const output = await succeeds('rollback', 'ghostlight', '--json');
+  assert.match(output, new RegExp(`"outcome":"admitted".*"revision":"${revision}"`));
+  assert.equal((await visit(fleet, GHOST, await pebble.root())).status, 401);
 });

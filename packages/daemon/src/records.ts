@@ -1,6 +1,6 @@
 import { type KindName, keyOf, type RecordOf, recordsOf } from '@idunn/authority';
 import type { RecordStore } from '@idunn/kernel';
-import { isStaticPlan, type Plan, type StaticPlan } from '@idunn/release';
+import { type AnyPlan, isStaticPlan, type Plan, type StaticPlan } from '@idunn/release';
 
 export type RecordReader = Pick<RecordStore, 'get' | 'getCached' | 'list'>;
 
@@ -32,4 +32,13 @@ export async function readServicePlan(store: RecordReader, digest: string): Prom
 export async function readStaticPlan(store: RecordReader, digest: string): Promise<StaticPlan | null> {
   const plan = (await readRecord(store, 'plan', digest))?.plan;
   return plan !== undefined && isStaticPlan(plan) ? plan : null;
+}
+
+/** The plans of these releases, by their digests. */
+export async function readPlans(
+  store: RecordReader,
+  releases: readonly { readonly plan: string }[],
+): Promise<Record<string, AnyPlan>> {
+  const records = await Promise.all(releases.map(({ plan }) => readRecord(store, 'plan', plan)));
+  return Object.fromEntries(records.flatMap((one) => (one === null ? [] : [[one.digest, one.plan]])));
 }

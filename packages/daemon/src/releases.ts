@@ -19,7 +19,7 @@ import type { ApiParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import type { Drivers } from './drivers.ts';
 import { asRefused } from './machines/refusals.ts';
-import { readRecord, readStaticPlan } from './records.ts';
+import { readPlans, readRecord, readStaticPlan } from './records.ts';
 import { siteReleases } from './site-releases.ts';
 import { dossierOf, servedLast } from './verify/dossier.ts';
 
@@ -34,6 +34,8 @@ export function releaseParts(
   const sites = siteReleases(store, drivers, lives);
 
   const on = ({ machine }: Plan) => drivers.hosts.on(machine);
+  const choose = async (record: TargetRecord, to: string | null) =>
+    chooseRelease(record, to, undefined, await readPlans(store, admissionsOf(record)));
 
   /** Runs the same checks as a rollback, so that no release is offered that would be refused (F13). */
   async function planOf(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Outcome<Plan>> {
@@ -47,7 +49,7 @@ export function releaseParts(
     const rows = plan.state === null ? absent : await on(plan).lease.read(plan.state);
     if (rows.kind === 'unknown') return refused(unreadable(rows.because));
     const movedOn = whyStateMovedOn(record, admission, plan, rows);
-    return movedOn === null ? ok(plan) : refused(movedOn);
+    return movedOn === null ? ok(checked.value.plan) : refused(movedOn);
   }
 
   async function listed(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Listed> {
@@ -61,7 +63,7 @@ export function releaseParts(
       ...(source?.origin === IMAGE_ORIGIN && { image: source.ref }),
       release,
       incarnation,
-      role: roleOf(record, admission),
+      role: roleOf(record, admission, await choose(record, null)),
       admittedAt: new Date(admission.admittedAt.wallMs).toISOString(),
       actor: asked?.actor ?? null,
       reason: asked?.reason ?? null,
@@ -87,7 +89,7 @@ export function releaseParts(
       const record = await readRecord(store, 'target', target);
       if (record === null) return refused(refusal('nothing-to-roll-back', `${target} was never deployed.`));
       if (flipsOf(record).length > 0) return sites.rollbackPlan(record, to, signal);
-      const chosen = chooseRelease(record, to);
+      const chosen = await choose(record, to);
       return chosen.ok ? planOf(record, chosen.value, signal) : chosen;
     },
     async sitePlan(target, release) {
@@ -131,8 +133,7 @@ export function releaseParts(
 
 const unreadable = (because: string) => refusal('lease-row-unreadable', `The lease rows cannot be read: ${because}.`);
 
-function roleOf(record: TargetRecord, { release }: Admission): Listed['role'] {
-  const previous = chooseRelease(record, null);
+function roleOf(record: TargetRecord, { release }: Admission, previous: Outcome<Admission>): Listed['role'] {
   if (previous.ok && previous.value.release === release) return 'previous';
   if (release === record.admitted?.release) return 'admitted';
   return release === record.down?.last?.release ? 'down' : 'earlier';

@@ -15,7 +15,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { planChanges, type StaticPlan } from '@idunn/release';
 import type { Drivers } from './drivers.ts';
 import { asRefused, notAttached } from './machines/refusals.ts';
-import { type RecordReader, readRecord, readStaticPlan } from './records.ts';
+import { type RecordReader, readPlans, readRecord, readStaticPlan } from './records.ts';
 
 type Listed = DeepReadonly<Releases['releases'][number]>;
 
@@ -44,13 +44,15 @@ export function siteReleases(
     const why = whyMoved(served, plan) ?? whyLinkBarsRollback(record, served, await site.link(served));
     if (why !== null) return refused(why);
     const retained = await drivers.release.planAny({ target: record.target, retained: { plan, release } }, signal);
-    const checked = retained.ok ? await site.check({ id, plan, release }, signal) : retained;
-    return checked.ok ? ok(plan) : checked;
+    if (!retained.ok) return retained;
+    const checked = await site.check({ id, plan, release }, signal);
+    return checked.ok ? ok({ ...plan, route: retained.value.plan.route }) : checked;
   }
 
   return {
     async list(record: TargetRecord, signal: AbortSignal): Promise<readonly Listed[]> {
-      const roles = [servedSite(record) === null ? 'down' : 'admitted', 'previous'] as const;
+      const newest = servedSite(record) === null ? 'down' : 'admitted';
+      const previous = chooseFlip(record, null, await readPlans(store, flipsOf(record)));
       const listed: Listed[] = [];
       for (const [index, flip] of flipsOf(record).entries()) {
         const { directory, build, revision: commit, release, transaction, flippedAt } = flip;
@@ -62,7 +64,7 @@ export function siteReleases(
           release,
           directory,
           incarnation: `${record.target}@${release}`,
-          role: roles[index] ?? 'earlier',
+          role: index === 0 ? newest : previous.ok && previous.value === flip ? 'previous' : 'earlier',
           admittedAt: new Date(flippedAt.wallMs).toISOString(),
           actor: asked?.actor ?? null,
           reason: asked?.reason ?? null,
@@ -73,7 +75,7 @@ export function siteReleases(
       return listed;
     },
     async rollbackPlan(record: TargetRecord, to: string | null, signal: AbortSignal): Promise<Outcome<StaticPlan>> {
-      const chosen = chooseFlip(record, to);
+      const chosen = chooseFlip(record, to, await readPlans(store, flipsOf(record)));
       return chosen.ok ? planOf(record, chosen.value, signal).catch(asRefused) : chosen;
     },
     async compared(plan: StaticPlan) {

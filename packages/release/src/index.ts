@@ -217,6 +217,7 @@ export type { ConfigFault as Fault, ConfigLocation as Place } from './configurat
 export type { DirectoryOwner as Account } from './fleet/directories.ts';
 export { type HaproxySettings, haproxyOf } from './fleet/haproxy.ts';
 export type { PlannedCapability as Capability, PlannedStep as Step } from './model/plan.ts';
+export { differsOnlyInDomains, HOST_VARIABLES } from './plan/domains.ts';
 export { buildsInContainers, featuresOfPlan, type PlanParts } from './plan/features.ts';
 export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
 export { runsOnWindows } from './plan/windows.ts';

@@ -106,6 +106,8 @@ export const plan = z.object({
   tools: z.exactOptional(z.array(tool)),
   /** The transaction of the last `up --no-cache`. */
   cacheClearedBy: z.exactOptional(z.string()),
+  /** In a rollback under other domains: the earlier release, whose files are used without a build. */
+  filesFrom: z.exactOptional(digest),
   /** The target is never built here. `artifacts` lists the supplied artifacts. `url` is `null` for an uploaded one. */
   prebuilt: z.exactOptional(
     z.object({

@@ -69,8 +69,9 @@ export class Library {
     return known?.admitted === admitted && known.stranded === stranded ? known.shelf : null;
   }
 
-  async shelf({ state }: TransactionRecord, { admitted, stranded }: TargetRecord): Promise<Shelf> {
-    const shelf = await this.#fill([state, admitted, stranded]);
+  async shelf({ state, request }: TransactionRecord, { admitted, stranded, admissions }: TargetRecord): Promise<Shelf> {
+    const isChoosing = request.kind === 'rollback' && state.phase === 'planned';
+    const shelf = await this.#fill([state, admitted, stranded, isChoosing && admissions]);
     if (shelf.whole) this.#shelves.set(state, { admitted, stranded, shelf });
     return shelf;
   }

@@ -60,7 +60,10 @@ export const changePassword = (environment: Environment, target: string, options
       if (!typed.ok) return refuse(environment, json, { ...plain(typed.refusal), remedy: 'Type it, or pipe it in.' });
       login = { user, password: typed.value.toString() };
     }
-    return follow(context, await client.setPassword(target, { login, ...commonOf(options) }), options);
+    const saved = await client.setPassword(target, { login, ...commonOf(options) });
+    if (saved.ok || json || saved.refusal.code !== 'request-invalid') return follow(context, saved, options);
+    const reason = saved.refusal.reason.replaceAll(/login\.\w+: /g, '');
+    return refuse(environment, json, { ...saved.refusal, reason, detail: {}, remedy: 'Choose another one.' });
   });
 
 /** Prints the change, follows its deployment, and waits for the certificates if it adds a name. */

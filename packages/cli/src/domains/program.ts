@@ -36,7 +36,9 @@ export function domainCommands(idunn: Command, environment: Environment, finish:
     command.argument('[names...]', 'domains, or their URLs').action(async (first: string | undefined) => {
       // A domain has a dot, and the name of a service has none.
       const named = first !== undefined && isTargetName(first) ? first : undefined;
-      const names = command.args.slice(named === undefined ? 0 : 1);
+      const names = command.args
+        .slice(named === undefined ? 0 : 1)
+        .flatMap((word) => (word.includes('/') ? word : word.split(',').filter(Boolean)));
       if (names.length === 0) command.error('error: name a domain, such as shop.example.org');
       const target = named ?? (await targetHere(environment, command));
       const request = command === add ? { add: names } : { remove: names };

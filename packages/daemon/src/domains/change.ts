@@ -14,7 +14,7 @@ import {
 import { readDomain } from '../page/domain-record.ts';
 import { applyEdit, othersThan, parseEdited } from './apply.ts';
 import { ensureAuthority } from './authority.ts';
-import { domainsIn, holderOf, requestedDomains, tomlOf, withDomains } from './edit.ts';
+import { callersOf, domainsIn, holderOf, requestedDomains, tomlOf, withDomains } from './edit.ts';
 import { addressOf, withHostVariables } from './host-variables.ts';
 import { type DomainDeps, dnsChecker, readBound, readLive } from './list.ts';
 import { twinOf } from './name.ts';
@@ -40,18 +40,24 @@ async function readRouted(
   return cell ? unable(`This needs Idunn’s own router, which is not in front of ${target}.`, cell.wayOut) : bound;
 }
 
-const callersOf = (deps: DomainDeps, target: string): readonly string[] =>
-  othersThan(deps, target).flatMap(({ binding }) =>
-    Object.values(binding.link ?? {}).some(({ service }) => service === target) ? binding.target : [],
+const callersIn = (deps: DomainDeps, { binding }: BindingDocument): readonly string[] =>
+  callersOf(
+    binding,
+    othersThan(deps, binding.target).map((one) => one.binding),
   );
 
 function consequences(deps: DomainDeps, before: BindingDocument, after: BindingDocument): string[] {
   const [from, to] = [addressOf(before), addressOf(after)];
   const { target, route } = after.binding;
   if (from === to || from === '') return [];
+  const kept = route?.internal ?? before.binding.route?.internal;
   return [
-    `The address of ${target} changes from ${from} to ${to}${route?.names[0] ? '' : ', which is not public'}.`,
-    ...callersOf(deps, target).map((one) => `${one} has a link to the old address. Run idunn up ${one} next.`),
+    `The address of ${target} changes from ${from} to ${to}${to.includes('//127.') ? ', which is not public' : ''}.`,
+    ...callersIn(deps, after).map((one) =>
+      kept
+        ? `${one} still reaches it at ${kept.host}:${kept.port}.`
+        : `${one} has a link to the old address. Run idunn up ${one} next.`,
+    ),
   ];
 }
 
@@ -130,7 +136,7 @@ export async function setPassword(
     ? [
         `Saved the password of ${target}. The user name is ${login.user}.`,
         ...(route?.tls ? [] : ['Without HTTPS, browsers send it unencrypted.']),
-        ...callersOf(deps, target).map((one) => `${one} has a link to ${target}, and needs the password too.`),
+        ...callersIn(deps, bound.value).map((one) => `${one} has a link to ${target}, and needs the password too.`),
       ]
     : [route?.password ? `Removed the password of ${target}.` : `No password is saved for ${target}.`];
   const applied = await applyEdit(deps, bound.value, {

@@ -52,3 +52,10 @@ MAIL_DOMAIN = "a.org"`);
     SITE_URL: 'https://b.org/',
   });
 });
+
+test('a service that is called by a link keeps its old address, and returns to it', () => {
+  const local = bindingWith('[route]\nlisten = { port = 8200 }\n[link.api]\nservice = "shop"\nport = 80');
+  const named = changed(local, { add: ['a.org'] });
+  assert.deepEqual(named.binding.route?.internal, local.binding.route?.listen);
+  assert.deepEqual(changed(named, { remove: ['a.org'] }).binding, local.binding);
+});

@@ -58,6 +58,15 @@ export const holderOf = (name: string, { route }: Binding, others: readonly Bind
       (theirs.prefixes ?? ['']).some((prefix) => (route?.prefixes ?? ['']).includes(prefix)),
   )?.target;
 
+/** The services that may call this one, by a link or through a capability. */
+export const callersOf = ({ target, capabilities }: Binding, others: readonly Binding[]): readonly string[] =>
+  others
+    .filter(
+      ({ link = {}, uses = [] }) =>
+        Object.values(link).some(({ service }) => service === target) || uses.some((one) => capabilities.includes(one)),
+    )
+    .map((one) => one.target);
+
 /** Services share a port only if they spell its address alike, so a first domain joins the others of its machine. */
 function publicAddresses({ node }: Binding, others: readonly Binding[]): Record<string, ListenAddress | undefined> {
   const routes = others.flatMap((other) => (other.node === node && other.route?.tls ? [other.route] : []));
@@ -76,6 +85,7 @@ export function tomlOf(value: unknown): string {
 /**
  * The text of a binding with these names. A first name moves the route to HTTPS. Without names a route would answer
  * for every name, so it moves to `localPort` on loopback. In a cluster, only names make a Service public.
+ * The old address stays open as `internal` if a service calls it.
  */
 export function withDomains(
   { binding, document }: BindingDocument,
@@ -88,9 +98,14 @@ export function withDomains(
   if (isDeepStrictEqual(before, domains)) return document.text;
   const redirects = [...domains].filter(([, to]) => to !== null);
   const [isFirst, isLast] = [before.size === 0 && route?.tls === undefined, domains.size === 0];
-  const local = { listen: { host: '127.0.0.1', port: localPort }, firewall: undefined };
+  const local = route?.internal
+    ? { listen: route.internal, internal: undefined }
+    : { listen: { host: '127.0.0.1', port: localPort }, firewall: undefined };
+  const open = publicAddresses(binding, others);
+  const canStay = route?.driver === 'router' && Object.values(open).every((one) => one?.port !== route.listen.port);
+  const kept = canStay && callersOf(binding, [binding, ...others]).length > 0 && { internal: route.listen };
   const settings = {
-    ...(!isClusterBinding(binding) && (isFirst ? publicAddresses(binding, others) : isLast && local)),
+    ...(!isClusterBinding(binding) && (isFirst ? { ...open, ...kept } : isLast && local)),
     names: isLast ? undefined : [...domains.keys()],
     name_redirects: redirects.length === 0 ? undefined : Object.fromEntries(redirects),
     ...(isLast && { redirect: undefined, tls: undefined }),

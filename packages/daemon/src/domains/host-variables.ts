@@ -1,13 +1,7 @@
 import { urlOf } from '@idunn/authority';
-import { type BindingDocument, compileRoute, isClusterBinding, withSetting } from '@idunn/release';
+import { type BindingDocument, compileRoute, HOST_VARIABLES, isClusterBinding, withSetting } from '@idunn/release';
 import { settingOf } from '../variables/settings.ts';
 import { tomlOf } from './edit.ts';
-
-const HOST_LIST = /(?:ALLOWED|TRUSTED)_(?:HOSTS?|DOMAINS)$/;
-const ORIGIN_LIST = /CSRF_TRUSTED_ORIGINS$/;
-const OWN_URL = /(?:^|_)(?:URL|SITE_ROOT|ORIGIN)$/;
-/** Not every `*_DOMAIN`: one for mail or for federation must stay when the site moves. */
-const OWN_HOST = /^(?:(?:DEFAULT_)?DOMAIN|PHX_HOST)$/;
 
 export function addressOf(bound: BindingDocument, name?: string): string {
   const route = compileRoute(bound, undefined);
@@ -26,15 +20,17 @@ function changedList(value: string, before: readonly string[], after: readonly s
 
 function followed(name: string, value: string, before: BindingDocument, after: BindingDocument): string {
   const [old, names] = [namesOf(before), namesOf(after)];
-  if (HOST_LIST.test(name)) {
-    // `init` writes a bare "*" for want of a domain. An image's own health check may need its "*".
-    const isStandIn = before.binding.environment[name] === '*' && before.binding.source.image === undefined;
+  if (HOST_VARIABLES.hosts.test(name)) {
+    // `init` writes a bare "*" for want of a domain. An image's own health check, or a link, may need it.
+    const { environment, source, route } = after.binding;
+    const isStandIn = environment[name] === '*' && source.image === undefined && route?.internal === undefined;
     return changedList(isStandIn && old.length === 0 ? '' : value, old, names) || 'localhost';
   }
-  if (ORIGIN_LIST.test(name)) return changedList(value, originsOf(before), originsOf(after)) || 'http://localhost';
-  if (OWN_HOST.test(name) && value === (old[0] ?? 'localhost')) return names[0] ?? 'localhost';
+  if (HOST_VARIABLES.origins.test(name))
+    return changedList(value, originsOf(before), originsOf(after)) || 'http://localhost';
+  if (HOST_VARIABLES.host.test(name) && value === (old[0] ?? 'localhost')) return names[0] ?? 'localhost';
   const isOwn = value.replace(/\/$/, '').replace('//localhost:', '//127.0.0.1:') === addressOf(before);
-  return OWN_URL.test(name) && isOwn ? addressOf(after) + (value.endsWith('/') ? '/' : '') : value;
+  return HOST_VARIABLES.url.test(name) && isOwn ? addressOf(after) + (value.endsWith('/') ? '/' : '') : value;
 }
 
 /** Updates the variables that hold the service's own names, and reports those that a person must look at. */
@@ -47,7 +43,8 @@ export function withHostVariables(before: BindingDocument, after: BindingDocumen
     const { kind, value = '' } = settingOf(bound) ?? {};
     const next = kind === 'text' ? followed(name, value, before, after) : value;
     const words = value.split(/[^\w.*-]+/);
-    const lacksName = HOST_LIST.test(name) && value !== '*' && namesOf(after).some((one) => !words.includes(one));
+    const lacksName =
+      HOST_VARIABLES.hosts.test(name) && value !== '*' && namesOf(after).some((one) => !words.includes(one));
     if (next !== value) {
       text = withSetting(
         text,

@@ -1,6 +1,7 @@
 import { admissionsOf, type IncidentCode, recordsOf, type TargetRecord } from '@idunn/authority';
 import { type Clock, type RecordStore, StoreFault, Turns } from '@idunn/kernel';
-import { listRecords, readRecord } from '../records.ts';
+import { differsOnlyInDomains } from '@idunn/release';
+import { listRecords, readPlans, readRecord } from '../records.ts';
 import { keyIn, WATCH_KIND, type WatchRecord } from './record.ts';
 import type { Watched } from './watch.ts';
 
@@ -116,6 +117,8 @@ export class DeploymentWatches {
     if (tx !== null && tx.operation === known?.operationId) return known;
     const kind = tx?.request.kind;
     if (tx === null || (kind !== 'up' && kind !== 'rollback') || !this.#isRecent(record)) return null;
+    // A rollback keeps the domains and the password, so it could not undo this deployment.
+    if (before && differsOnlyInDomains(...Object.values(await readPlans(store, [latest, before])))) return null;
     const isUnproven = known !== null && UNPROVEN.has(known.shown.state);
     const earlierMs = isUnproven ? (known.earlierMs ?? known.previous?.sinceMs) : undefined;
     const { transaction, revision, admittedAt } = latest;

@@ -122,6 +122,7 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Conf
     'limits.first_byte_ms': route.limits?.first_byte_ms,
     trusted_proxies: route.trusted_proxies?.[0],
     prefixes: route.prefixes,
+    internal: route.internal,
     password: route.password,
     name_redirects: route.name_redirects,
     'tls.http2': route.tls?.http2,
@@ -145,6 +146,9 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Conf
   }
   if (!streams && route.proxy_protocol) {
     faults.push(not('proxy_protocol', 'it is for streams; a request names its client in X-Forwarded-For', 'protocol'));
+  }
+  if (route.internal && [route.listen.port, route.redirect?.port].includes(route.internal.port)) {
+    faults.push(not('internal', 'it needs a port of its own', 'listen'));
   }
   if (route.redirect?.port === route.listen.port && route.redirect.host === route.listen.host) {
     faults.push(not('redirect', 'it is the address of the route itself', 'listen'));

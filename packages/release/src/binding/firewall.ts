@@ -18,7 +18,7 @@ export function checkFirewall(document: Document, { route, region }: Sections<Bi
     const why = 'every machine takes its requests, but route.firewall would open the port only at its home';
     return not(['region'], why).map((fault) => ({ ...fault, remedy: cell.wayOut }));
   }
-  return (['listen', 'redirect'] as const).flatMap((field) => {
+  return (['listen', 'redirect', 'internal'] as const).flatMap((field) => {
     const host = route[field]?.host;
     if (host === undefined || (address.safeParse(host).success && !/^(?:127\.|::1$)/.test(host))) return [];
     return not(['route', field], 'route.firewall needs as its host an IP address that others reach, such as "0.0.0.0"');

@@ -62,6 +62,7 @@ export const route = z.strictObject({
     })
     .optional(),
   redirect: listen.optional(),
+  internal: listen.optional(),
   proxy_protocol: z.boolean().default(false),
   /** Peers whose forwarded headers are trusted. Defaults to every peer on loopback. */
   trusted_proxies: z

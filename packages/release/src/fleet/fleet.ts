@@ -249,7 +249,7 @@ interface Claimed {
 function placesOf(binding: BindingDocument['binding']): readonly Claimed[] {
   const { route, node } = binding;
   if (route === undefined) return [];
-  const { listen, redirect, protocol, tls } = route;
+  const { listen, redirect, internal, protocol, tls } = route;
   const hasIngress = isClusterBinding(binding) && (route.names.length > 0 || route.prefixes !== undefined);
   const address = hasIngress ? `the ingress of ${node}` : `${listen.host}:${listen.port}`;
   const through = route.driver === 'router' ? '' : ` through ${route.driver}`;
@@ -264,6 +264,15 @@ function placesOf(binding: BindingDocument['binding']): readonly Claimed[] {
       message:
         name === '' ? `${address} is bound twice in the fleet` : `${name} on ${address} is bound twice in the fleet`,
     }));
+  if (internal !== undefined) {
+    const key = { address: `${internal.host}:${internal.port}`, name: route.prefixes?.[0] ?? '' };
+    claimed.push({
+      path: ['route', 'internal'],
+      key,
+      kind: 'http',
+      message: `${key.address} is bound twice in the fleet`,
+    });
+  }
   if (redirect === undefined) return claimed;
   const from = { address: `${redirect.host}:${redirect.port}`, name: null };
   return [...claimed, { path: ['route', 'redirect'], key: from, kind: `redirects${through}`, message: '' }];

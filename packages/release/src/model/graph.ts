@@ -21,7 +21,7 @@ interface Offering {
   }[];
 }
 
-type Routed = { readonly listen: Address } | null;
+type Routed = { readonly listen: Address; readonly internal?: Address | undefined } | null;
 
 /** How a service relates to other targets. */
 export interface GraphContract {
@@ -71,8 +71,10 @@ export interface Declaration extends Omit<GraphContract, 'dependencies'>, Offeri
 const LOOPBACK: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };
 
 /** Where a program of this machine reaches a route. */
-export const reachedAt = (route: Routed | undefined): Address | null =>
-  route ? { host: LOOPBACK[route.listen.host] ?? route.listen.host, port: route.listen.port } : null;
+export function reachedAt(route: Routed | undefined): Address | null {
+  const address = route?.internal ?? route?.listen;
+  return address ? { host: LOOPBACK[address.host] ?? address.host, port: address.port } : null;
+}
 
 /** The `node` of the daemon's own machine. */
 export const OWN_NODE = 'local';

@@ -79,6 +79,8 @@ export interface Plan {
   readonly tools?: readonly PinnedTool[];
   /** The last `up --no-cache`, and after `+` a mark of changed build secrets. No result from before is reused. */
   readonly cacheClearedBy?: string;
+  /** In a rollback under other domains: the earlier release, whose files are used without a build. */
+  readonly filesFrom?: Digest;
   /** Omitted if the steps build the artifacts. */
   readonly prebuilt?: PrebuiltContract;
   /** Omitted if the source is a commit. */

@@ -10,7 +10,7 @@ export function checkPorts(
   { barred = {} }: HostFacts,
   hasAgent = false,
 ): readonly ConfigFault[] {
-  return (['listen', 'redirect'] as const).flatMap((field) => {
+  return (['listen', 'redirect', 'internal'] as const).flatMap((field) => {
     const address = route?.[field];
     const bar = address === undefined ? null : (barred[addressName(address)] ?? null);
     if (address === undefined || bar === null) return [];

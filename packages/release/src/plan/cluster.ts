@@ -21,6 +21,7 @@ const OF_BINDING: readonly Use[] = [
   ['password', { at: ['route', 'password'] }],
   ['name-redirects', { at: ['route', 'name_redirects'] }],
   ['body-limit', { at: ['route', 'limits', 'body_bytes'] }],
+  ['route-options', { at: ['route', 'internal'] }],
   ['route-options', { at: ['route', 'limits', 'first_byte_ms'] }],
   ['route-options', { at: ['route', 'limits', 'connections'] }],
   ['route-options', { at: ['route', 'sticky'], when: isNot(false) }],

@@ -53,7 +53,10 @@ function compileProbe(asked: Exclude<AskedHealth, { kind: 'idunn' }>, launch: La
  * Makes the probe look like a user's request. Frameworks respond only for known hosts, and redirect plain HTTP to
  * https.
  */
-function asThroughRoute(asked: string | undefined, { route }: Binding): { readonly headers?: Record<string, string> } {
+export function asThroughRoute(
+  asked: string | undefined,
+  { route }: Binding,
+): { readonly headers?: Record<string, string> } {
   const host = asked ?? route?.names[0]?.replace('*', 'idunn');
   const headers = {
     ...(host === undefined ? {} : { host }),

@@ -151,6 +151,6 @@ const groupsOf = ({ workload: { group }, state }: Binding): readonly string[] =>
   [group, state?.group?.name].filter((name) => name !== undefined);
 
 const listenAddresses = ({ route }: Binding): readonly ListenAddress[] =>
-  [route?.listen, route?.redirect].filter((address) => address !== undefined);
+  [route?.listen, route?.redirect, route?.internal].filter((address) => address !== undefined);
 
 export const addressName = ({ host, port }: ListenAddress): string => `${host}:${port}`;

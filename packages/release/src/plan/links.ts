@@ -83,7 +83,10 @@ export function withLinks(
     const [{ capability, provider, address }, port] = [dependency, portOf(dependency, plan)];
     if (port === undefined || address === undefined) return [];
     const { route, source } = fleet.bindings.get(provider ?? '')?.binding ?? {};
-    const [server, http] = [source?.server, route && httpOf(route)];
+    const [server, http] = [
+      source?.server,
+      route && httpOf(route.internal ? { ...route, names: [], tls: undefined } : route),
+    ];
     const kind = parseServer(server)?.kind;
     const grant = kind !== undefined && SERVERS[kind].store === null ? credentialOf(dependency) : null;
     if (grant !== null && hasOwnNetwork(plan.launch) && !secrets.has(grant.name)) secrets.set(grant.name, grant);

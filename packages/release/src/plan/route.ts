@@ -27,6 +27,7 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
     ...(route.sticky ? { sticky: route.sticky === true ? 'client' : route.sticky } : {}),
     tls: route.tls === undefined ? null : compileTls(route.tls),
     redirect: route.redirect ?? null,
+    ...(route.internal && { internal: route.internal }),
     proxyProtocol: route.proxy_protocol,
     idleMs: route.idle_ms,
     holdMs: isSlow && !saysHold ? SLOW_START_HOLD_MS : route.hold_ms,

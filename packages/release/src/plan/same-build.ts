@@ -9,6 +9,7 @@ export function differsOnlyInVariables(plan: AnyPlan, earlier: AnyPlan): boolean
 
 /** A binding edit that changes no setting is how an operator forces a rebuild. */
 export const asksForRebuild = (plan: AnyPlan, earlier: AnyPlan): boolean =>
+  earlier.filesFrom === undefined &&
   plan.bindingDigest !== earlier.bindingDigest &&
   variablesOf(plan) === variablesOf(earlier) &&
   withoutVariables(plan) === withoutVariables(earlier);
@@ -22,4 +23,5 @@ const withoutVariables = (plan: AnyPlan): string =>
     source: { ...plan.source, selection: null },
     bindingDigest: null,
     unasked: null,
+    filesFrom: null,
   });

@@ -193,7 +193,6 @@ function routeGrants({ route: used }: AnyPlan, bound: BindingDocument): readonly
     [['route', 'firewall'], used.firewall !== true || route.firewall === true, 'is let through the firewall'],
     [['route', 'protocol'], protocol === route.protocol, `is routed as ${protocol}`],
     [['route', 'names'], hasNames, `answers for ${names.join(', ') || 'every name'}`],
-    [['route', 'password'], !route.password || isEqual(used.password, route.password), 'lacks today’s password'],
     [['route', 'prefixes'], hasPrefixes, `answers under ${used.prefixes?.join(', ') ?? 'every path'}`],
     [['route', 'tls'], hasTls, files === undefined ? 'is served without TLS' : `is served with ${files}`],
     [

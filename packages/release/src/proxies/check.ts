@@ -47,6 +47,7 @@ export function checkProxy(
       'only the built-in router has replicas; take it out, or use route.driver = "router"',
     'route.password': proxy !== null && said('route.password') && 'only the built-in router asks for it',
     'route.name_redirects': proxy !== null && said('route.name_redirects') && 'only the built-in router has them',
+    'route.internal': proxy !== null && said('route.internal') && 'only the built-in router has it',
     ...proxy?.unmet(route, said),
   };
   return Object.entries(unmet).flatMap(([field, why]) => {

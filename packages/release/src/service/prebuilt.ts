@@ -66,14 +66,16 @@ export async function placePrebuilt(
 }
 
 /**
- * Returns the release that served last, if it is intact and was made from the same file by the same recipe. The file
- * therefore need not be kept separately, even for a queued deployment of another commit with the same bytes.
+ * Returns the release of a rollback, or the one that served last if the same recipe made it from the same file. The
+ * file therefore need not be kept separately, even for a queued deployment of another commit with the same bytes.
  */
 async function releaseWith(
   ports: ReleaseServicePorts,
   plan: AnyPlan,
   { id, sha256 }: PrebuiltArtifact,
 ): Promise<SealedRelease | null> {
+  const earlier = plan.filesFrom && (await ports.releases.verify(plan.filesFrom));
+  if (earlier?.ok) return earlier.value;
   const served = await ports.served(plan.target);
   if (served?.plan.source.recipeDigest !== plan.source.recipeDigest) return null;
   if (served.plan.prebuilt?.artifacts.some((one) => one.id === id && one.sha256 === sha256) !== true) return null;

@@ -4,6 +4,7 @@ import type { Binding } from '../binding/schema.ts';
 import { faultsRefusal } from '../configuration/fault.ts';
 import { pinnedRef } from '../model/package.ts';
 import type { AnyPlan } from '../model/site.ts';
+import { withCurrentDomains } from '../plan/domains.ts';
 import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
 import { withdrawnGrants } from '../plan/withdrawn-grants.ts';
 import { hasOnlyAdditions, hasSharedDamage, type Planned, type PlanOrder } from '../ports/release-port.ts';
@@ -15,7 +16,7 @@ import { accepted, placeOfBinding } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { withRetainedTools } from './tools.ts';
 
-/** Checks that a retained release can run again under its own plan, on its machine and with the current binding. */
+/** Checks that a retained release can run again with the current binding, and returns the plan for that. */
 export async function checkRetained(
   ports: ReleaseServicePorts,
   { plan, release }: NonNullable<PlanOrder['retained']>,
@@ -49,7 +50,8 @@ export async function checkRetained(
   // No edit of the binding can restore a signer, so this is reported first.
   const rotated = plan.launch === undefined ? null : otherSigner(plan, host);
   if (rotated !== null) return resealing(rotated);
-  const faults = withdrawnGrants(plan, fleet, provided.value, host);
+  const current = withCurrentDomains(plan, release, bound);
+  const faults = withdrawnGrants(current, fleet, provided.value, host);
   if (faults.length > 0) {
     const remedy = `Grant it again in the binding, or build the commit under today’s binding: ${rebuild}`;
     return refused({ ...faultsRefusal(faults), remedy });
@@ -60,7 +62,7 @@ export async function checkRetained(
     const contained = await resolve(sourceRequest(bound.binding, 'pinned-object', source.commit));
     if (!contained.ok) return contained;
   }
-  return accepted(place.value.other, { plan, fetchMs: 0 });
+  return accepted(place.value.other, { plan: current, fetchMs: 0 });
 }
 
 /** The origin is contacted only if the binding's origin, ref or minimum revision has changed since the plan. */

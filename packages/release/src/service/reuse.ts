@@ -2,6 +2,7 @@ import { type Digest, type Outcome, ok } from '@idunn/kernel';
 import type { LastBuild } from '../cache/last-build.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { awaitsCarriedBuild } from '../plan/choices.ts';
+import { differsOnlyInDomains } from '../plan/domains.ts';
 import { asksForRebuild, differsOnlyInVariables } from '../plan/same-build.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
@@ -40,10 +41,14 @@ export async function reuseBuild(
   if (plan.prebuilt !== undefined && !awaitsCarriedBuild(plan)) return ok({ carried: null });
   if (named !== null) return place(named, { step: 'carried build', text: named });
   if (plan.steps.length === 0) return ok({ carried: null });
+  const earlier = plan.filesFrom && (await ports.releases.verify(plan.filesFrom));
+  if (earlier?.ok) return place(earlier.value.build, reusedNote('this is a rollback'));
   const served = await ports.served(plan.target);
-  if (served !== null && differsOnlyInVariables(plan, served.plan)) {
+  const isRouted = differsOnlyInDomains(plan, served?.plan);
+  if (served !== null && (isRouted || differsOnlyInVariables(plan, served.plan))) {
     const verified = await ports.releases.verify(served.release);
-    if (verified.ok) return place(verified.value.build, reusedNote('only variables have changed'));
+    const note = reusedNote(`only ${isRouted ? 'domains or the password' : 'variables'} have changed`);
+    if (verified.ok) return place(verified.value.build, note);
   }
   // If only a part is staged, every step is cached, and the step cache is faster than a copy.
   const { lastBuilds } = ports;

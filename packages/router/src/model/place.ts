@@ -17,15 +17,16 @@ export interface RouteAddress {
 export const addressText = ({ host, port }: ListenAddress): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 
-/** The addresses that a route listens on, including its redirect address. */
+/** The addresses that a route listens on, including its redirect and internal addresses. */
 export function placesOf(contract: RouteContract | null): readonly RouteAddress[] {
   if (contract === null) return [];
-  const { listen, protocol, tls, names, redirect, prefixes = [] } = contract;
+  const { listen, protocol, tls, names, redirect, internal, prefixes = [] } = contract;
   const kind = protocol === 'http' ? (tls === null ? 'http' : 'https') : tls === null ? 'tcp' : 'tls';
-  const stable: RouteAddress = { kind, address: listen, text: addressText(listen), names, prefixes };
-  return redirect === null
-    ? [stable]
-    : [stable, { kind: 'redirect', address: redirect, text: addressText(redirect), names, prefixes }];
+  const places: RouteAddress[] = [{ kind, address: listen, text: addressText(listen), names, prefixes }];
+  if (redirect !== null)
+    places.push({ kind: 'redirect', address: redirect, text: addressText(redirect), names, prefixes });
+  if (internal) places.push({ kind: 'http', address: internal, text: addressText(internal), names: [], prefixes });
+  return places;
 }
 
 /** Whether two routes' addresses conflict. Redirects never do, because they lead to whichever name was requested. */

@@ -20,6 +20,7 @@ const holds = {
 export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
   name,
   listen: address,
+  internal: address.exactOptional(),
   protocol: z.enum(['http', 'tcp']),
   names: z.array(name.regex(/^[a-z0-9.*-]+$/)).max(LIMITS.namesPerRoute),
   nameRedirects: z.record(name, name.regex(/^[a-z0-9.-]+$/)).exactOptional(),

@@ -40,6 +40,8 @@ export const route = z.object({
   tls: routeTls.nullable(),
   /** The address that redirects plain HTTP requests to the same URL under https. `null` if there is none. */
   redirect: listenAddress.nullable(),
+  /** A second address, for other services. It serves plain HTTP under any name. */
+  internal: listenAddress.optional(),
   /** Passes the client's address to a stream's backend (PROXY protocol version 2). */
   proxyProtocol: z.boolean(),
   /** A stream or an upgraded connection in which nothing was sent for this long is closed. */

@@ -1,5 +1,5 @@
 import { type Evidence, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import { type AnyPlan, differsOnlyInDomains, type Plan } from '@idunn/release';
 import type { HomeStanding } from '../../ports/home-port.ts';
 import type { LeaseRows } from '../../ports/lease-port.ts';
 import { type Admission, lastServed, type TargetRecord } from '../../records/target.ts';
@@ -7,16 +7,25 @@ import { admissionsOf, admissionsSinceMove } from './retention.ts';
 
 /**
  * Chooses the release for a rollback. `to` is a prefix of its build, commit, release or incarnation id. Without `to`,
- * it chooses the release that served before the current one, if this machine knows which that is.
+ * it chooses the release that served before the current one, if this machine knows which that is. It skips those
+ * that `plans` show to differ only in their domains or password.
  */
-export function chooseRelease(target: TargetRecord, to: string | null, home?: HomeStanding): Outcome<Admission> {
+export function chooseRelease(
+  target: TargetRecord,
+  to: string | null,
+  home?: HomeStanding,
+  plans: Readonly<Record<string, AnyPlan>> = {},
+): Outcome<Admission> {
   const admissions = admissionsOf(target);
   const name = target.target;
   const remedy = `See idunn release list ${name}, or build a commit again: idunn up ${name} --ref COMMIT`;
   if (to === null) {
     // A stranded lease holder was never admitted, so the latest admission may be the one before it.
     const recent = admissionsSinceMove(target, home);
-    const previous = recent.find(({ release }) => release !== lastServed(target)?.release);
+    const last = lastServed(target);
+    const previous = recent.find(
+      ({ release, plan }) => release !== last?.release && !differsOnlyInDomains(plans[plan], last && plans[last.plan]),
+    );
     if (previous !== undefined) return ok(previous);
     const hasMoved = recent.length < admissions.length || (target.arrival ?? target.state?.stamp) !== undefined;
     if (hasMoved) return refused(previousUnknown(target));

@@ -1,7 +1,7 @@
 import { refusal } from '@idunn/kernel';
 import { deployableOf } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { checkedPlan } from '../candidate/preparing.ts';
+import { checkedPlan, planRecord } from '../candidate/preparing.ts';
 import { passPermit } from '../checks/permit.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { chooseRelease, whyStateMovedOn } from '../checks/rollback-choice.ts';
@@ -17,7 +17,7 @@ import { type Fallible, fail, failOn } from '../steps/steps.ts';
  * ordinary deployment, so the running process is compared with the seal (F19).
  */
 export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: string | null): Fallible<Decision> {
-  const chosen = chooseRelease(e.target, to, e.home);
+  const chosen = chooseRelease(e.target, to, e.home, e.plans);
   if (!chosen.ok) return yield fail(chosen.refusal);
   const subject = deployableOf(chosen.value);
   yield* passPermit({ tx, e, subject }, 'deploy');
@@ -33,11 +33,16 @@ export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: str
   if (unread !== null && plan.state !== null) yield wait(unread, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
   yield* failOn(whyUnfit(e.target, plan, null));
   yield* failOn(whyStateMovedOn(e.target, chosen.value, plan, e.rows));
+  const found = plan.state !== null && e.rows.kind === 'seen' ? stateIn(plan.state, e.rows.value) : null;
+  // The domains or the password have changed since, so the same files are sealed under a new plan.
+  if (plan.filesFrom === subject.release) {
+    const { digest, extra } = planRecord(tx, plan);
+    return enter({ phase: 'materialized', plan: digest }, { extra, ...rehearsalOnly(plan, found) });
+  }
   const entered = [
     { phase: 'materialized', note: 'not-applicable' },
     { phase: 'sealed', note: `retained: commit ${subject.revision.slice(0, 12)}` },
   ] as const;
   const target = withCandidate(e.target, subject.release, plan);
-  const found = plan.state !== null && e.rows.kind === 'seen' ? stateIn(plan.state, e.rows.value) : null;
   return enter({ phase: 'sealed', plan: subject.plan, subject }, { entered, target, ...rehearsalOnly(plan, found) });
 }

@@ -44,7 +44,7 @@ function* endIfServed(tx: TransactionRecord, e: DeployEvidence, flip: SiteFlip):
 
 /** `idunn rollback`: verifies that a retained directory is present and intact (F13), and enters `sealing` with it. */
 export function* beginSiteRollback(tx: TransactionRecord, e: DeployEvidence, to: string | null): Fallible<Decision> {
-  const chosen = chooseFlip(e.target, to);
+  const chosen = chooseFlip(e.target, to, e.site?.plans);
   if (!chosen.ok) return yield fail(chosen.refusal);
   const site = siteOf(chosen.value.directory, chosen.value);
   yield* passPermit({ tx, e, subject: site }, 'deploy');
@@ -61,7 +61,11 @@ export function* beginSiteRollback(tx: TransactionRecord, e: DeployEvidence, to:
   const served = servedSite(e.target);
   const retained = { plan: site.plan, release: site.release };
   const what = 'the check of the retained release';
-  yield* attempt(e, { kind: 'plan', ref: null, retained }, { what, untilMs, failFast: true });
+  const checked = yield* attempt(e, { kind: 'plan', ref: null, retained }, { what, untilMs, failFast: true });
+  if (checked.plan.filesFrom === site.release) {
+    const { digest, extra } = planRecord(tx, checked.plan);
+    return enter({ phase: 'sealing', plan: digest, site: null }, { extra });
+  }
   yield* attempt(e, checkOf(tx, site), { what: CHECK, untilMs, failFast: true });
   if (served?.directory === site.directory) yield* endIfServed(tx, e, served);
   return enter({ phase: 'sealing', plan: site.plan, site }, { note: `retained: commit ${site.revision.slice(0, 12)}` });

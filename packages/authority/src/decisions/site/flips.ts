@@ -1,5 +1,5 @@
 import { type Evidence, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { routeDriverOf, type StaticPlan } from '@idunn/release';
+import { type AnyPlan, differsOnlyInDomains, routeDriverOf, type StaticPlan } from '@idunn/release';
 import type { SiteLink } from '../../ports/site-port.ts';
 import type { SiteFlip } from '../../records/site.ts';
 import { flipsOf, RETAINED_LIMIT, servedSite, type TargetRecord } from '../../records/target.ts';
@@ -14,12 +14,19 @@ export function withFlip(target: TargetRecord, flip: SiteFlip, plan: StaticPlan)
 }
 
 /** Chooses the flip for a rollback. `to` is a prefix of a directory name, build, commit or release. */
-export function chooseFlip(target: TargetRecord, to: string | null): Outcome<SiteFlip> {
+export function chooseFlip(
+  target: TargetRecord,
+  to: string | null,
+  plans: Readonly<Record<string, AnyPlan>> = {},
+): Outcome<SiteFlip> {
   const name = target.target;
   const remedy = `See idunn release list ${name}, or build a commit again: idunn up ${name} --ref COMMIT`;
   const flips = flipsOf(target);
   if (to === null) {
-    if (flips[1] !== undefined) return ok(flips[1]);
+    const [newest, ...earlier] = flips;
+    const live = newest && newest.unfinished === undefined ? plans[newest.plan] : null;
+    const previous = earlier.find(({ plan }) => !differsOnlyInDomains(plans[plan], live));
+    if (previous !== undefined) return ok(previous);
     return refused(refusal('nothing-to-roll-back', `${name} has no earlier release.`, { remedy }));
   }
   const fits = (id: string): boolean => [id, id.replace(/^sha256:|^tx-/, '')].some((one) => one.startsWith(to));

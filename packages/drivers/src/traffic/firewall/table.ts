@@ -16,8 +16,8 @@ export type Allows = Readonly<Record<string, readonly ListenAddress[]>>;
 
 export const tableOf = (fleet: string): string => `idunn-${fleet}`;
 
-export const endpointsOf = ({ firewall, listen, redirect }: RouteContract): readonly ListenAddress[] =>
-  firewall === true ? [listen, ...(redirect === null ? [] : [redirect])] : [];
+export const endpointsOf = ({ firewall, listen, redirect, internal }: RouteContract): readonly ListenAddress[] =>
+  firewall === true ? [listen, redirect ?? [], internal ?? []].flat() : [];
 
 /** Commands that replace the table in one transaction. With no allows, they only delete the table. */
 export function replaceTable(fleet: string, allows: Allows): readonly string[] {
