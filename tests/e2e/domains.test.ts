@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { makeFleet } from './lib/fleet.ts';
 import { addSite, sitePorts, visit } from './lib/named-sites.ts';
@@ -105,7 +105,7 @@ test('on an agent’s machine, a rollback keeps a domain and a password', { skip
   await raven.place('ghostlight', (text) => text.replace(/^root = .*/m, `root = "${state}"`));
   await raven.add();
   await mkdir(state, { recursive: true, mode: 0o700 });
-  await raven.grant(['ghostlight', 'shop'], ['route', 'acme']);
+  await raven.grant(['ghostlight', 'shop'], ['route', 'acme'], [dirname(pebble.caFile)]);
   await raven.start();
   const { revision } = (await fleet.up('ghostlight')).outcome;
   await fleet.commit({ 'second.txt': '' });
