@@ -55,6 +55,7 @@ test('the dashboard on a domain, beside a service', { skip: NO_PEBBLE }, async (
   await t.test('people are invited, changed and removed', async () => {
     assert.ok((await exits(0, 'people invite Bo --role Developer --service shop')).startsWith(`${url}/#invite-`));
     assert.match(await exits(0, 'people change bo --role viewer'), /Bo +viewer +shop/);
+    assert.match(await exits(2, 'people change bo --service observer'), /part of Idunn/);
     await exits(0, 'people link bo --lost');
     await exits(0, 'people remove bo');
     assert.match(await exits(0, 'people list'), /Nobody/);
@@ -68,13 +69,18 @@ test('the dashboard on a domain, beside a service', { skip: NO_PEBBLE }, async (
     await served();
   });
 
-  await t.test('no service gets the name, not even for a path, and its removal leaves the certificate', async () => {
+  await t.test('no service gets the name, not even for a path', async () => {
     assert.match(await exits(3, `domain add shop ${PAGE}`), /dashboard/);
     const file = join(fleet.directory, 'bindings/shop.toml');
     await writeFile(file, (await readFile(file, 'utf8')).replace(`"${SHOP}"]`, `"${PAGE}"]\nprefixes = ["/shop"]`));
     assert.match(await exits(3, 'up shop'), /dashboard/);
+  });
+
+  await t.test('a removed service leaves the certificate, and nobody keeps its name', async () => {
+    await exits(0, 'people invite cy --service shop');
     await exits(0, 'down shop');
     await exits(0, 'remove shop --confirm shop');
+    assert.match(await exits(0, 'people list'), /cy +viewer +none/);
   });
 
   await t.test('it comes back after the router, and after the daemon', async () => {

@@ -102,6 +102,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     region.home,
     policies,
     () => notify.hasListeners(),
+    createRemoval(context, { ...drivers, people: () => page }),
   );
   const events = new EventLog(context.machine.ids.fresh('life'));
   const certificates = composeCertificates(context, drivers, engine);
@@ -188,7 +189,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const server = apiServer(served, events, context.log);
   notify.routes(server, parts);
   maintenanceRoute(server, parts, context.store, context.machine.clock);
-  const startPage = pageRoutes(server, parts, {
+  const page: ReturnType<typeof pageRoutes> = pageRoutes(server, parts, {
     store: context.store,
     ids: context.machine.ids,
     fleet: () => context.fleet.last.fleet,
@@ -225,7 +226,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       if (observer?.admitted) self.hold(observer.admitted.activation);
       keeper.ensure();
       adoptions.sweep();
-      await startPage();
+      await page.start();
       await tenants.open({ ...context, api: server, parts: served });
       for (const target of context.fleet.last.targets) polling.look(target);
       return ok('serving');
@@ -302,6 +303,7 @@ async function engineOver(
   home: HomePort,
   policies: PolicyPort,
   notifies: () => boolean,
+  removal: MachinePorts['removal'],
 ): Promise<EngineApi> {
   const { machine, fleet, store } = context;
   const { clock, timers, ids } = machine;
@@ -314,7 +316,7 @@ async function engineOver(
   const local: MachinePorts = {
     ...drivers.hosts.local,
     workload: rehearsed.over(drivers.hosts.local.workload),
-    removal: createRemoval(context, drivers),
+    removal,
   };
   return createEngine(
     {

@@ -47,7 +47,14 @@ export { rebased, rebasedPlan, rebasedText } from './carry/rebase.ts';
 export { type BuildExport, openBuildExport } from './carry/statement.ts';
 export { packExport, takeArrivedExport, withArrivedRelease } from './carry/transfer.ts';
 export { createCompiledCache } from './compiled/cache.ts';
-export { type ConfigFault, type ConfigLocation, faultsOf, refusedFaults, renderFaults } from './configuration/fault.ts';
+export {
+  type ConfigFault,
+  type ConfigLocation,
+  faultsOf,
+  refusedFaults,
+  renderFaults,
+  withoutPasswordHash,
+} from './configuration/fault.ts';
 export { createContractChecker } from './contracts/checker.ts';
 export { type ContractChange, contractChanges, pairOf } from './contracts/documents.ts';
 export { createWorkbench } from './contracts/workbench.ts';

@@ -16,4 +16,4 @@ export const mayOperate = (session: PageSession | null, target?: string): boolea
 export const seesAll = (session: PageSession | null): boolean => !session?.person?.services;
 
 export const accessText = ({ role, services }: Pick<Person, 'role' | 'services'>): string =>
-  `${role} of ${services?.join(', ') ?? 'all services'}`;
+  `${role} of ${services ? services.join(', ') || 'no service' : 'all services'}`;

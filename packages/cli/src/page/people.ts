@@ -20,7 +20,7 @@ function renderPeople({ people }: People): string[] {
   const rows = people.map(({ name, role, services, passkeys, invitedUntil, lastLoginAt }) => [
     printable(name),
     role,
-    services?.join(',') ?? 'all',
+    services ? services.join(',') || 'none' : 'all',
     String(passkeys),
     lastLoginAt === null ? 'never' : minuteOf(lastLoginAt),
     invitedUntil === null ? (passkeys === 0 ? 'needs a new one' : '') : `until ${minuteOf(invitedUntil)}`,

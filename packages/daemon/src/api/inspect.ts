@@ -18,6 +18,14 @@ export async function inspect(parts: ApiParts, word: string, seesAll = true): Pr
   return refused(refusal('subject-unknown', `${word} fits several ids`, { remedy }));
 }
 
+/** Finds the target of a transaction or a release. */
+export function ownerIn(parts: Pick<ApiParts, 'engine' | 'release'>): (id: string) => Promise<string | null> {
+  return async (id) => {
+    const release = isDigest(id) ? await parts.release(id) : null;
+    return (release?.ok ? release.value : await parts.engine.transaction(id))?.target ?? null;
+  };
+}
+
 async function inspectWhole(parts: ApiParts, id: string): Promise<Outcome<DeepReadonly<Inspect>>> {
   const answer = async (found: DeepReadonly<Inspected>, incarnation: string | null, more = {}) =>
     ok<DeepReadonly<Inspect>>({

@@ -121,6 +121,17 @@ test('a lesser role ends the sessions, and the links that the person made', asyn
   assert.deepEqual(valueIn(await gate.logIn(ORIGIN, await bo.answer())).record.roles, ['steward:shop']);
 });
 
+test('a removed service ends its people’s sessions and rights, and nobody else’s', async () => {
+  const { join, people, sessions, gate } = setUp();
+  const [bo, cy] = [await join('bo'), await join('cy')];
+  await people.change({ name: 'bo', role: 'developer', services: ['shop'] }, OPERATOR);
+  valueIn(await gate.logIn(ORIGIN, await bo.answer()));
+  await people.forgetService('shop', OPERATOR);
+  assert.deepEqual(await sessions.list(), [cy.record]);
+  const { roles, person } = valueIn(await gate.logIn(ORIGIN, await bo.answer())).record;
+  assert.deepEqual([roles, person?.services], [[], []]);
+});
+
 test('a lost passkey stops working, and only one’s own passkey links a device', async () => {
   const { join, people, gate, logIn, device, sessions } = setUp();
   const [bo, cy] = [await join('bo'), await join('cy')];

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { KEY_HEADER, type PageAddress, type People, type PersonRoleRequest } from '@idunn/client';
+import { KEY_HEADER, OBSERVER, type PageAddress, type People, type PersonRoleRequest } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { RouteShorthandOptions } from 'fastify';
 import { send } from '../api/answer.ts';
@@ -39,6 +39,7 @@ export function peopleRoutes(serve: Serve, { store, address, whyUnknown }: Peopl
   async function whyInvalid({ role, services }: PersonRoleRequest): Promise<Outcome<never> | null> {
     if (role === 'admin' && services) return invalid('An admin has all services.', 'Name none, or choose developer.');
     if (role === 'developer' && !services) return invalid('A developer needs services.', 'Add --service NAME.');
+    if (services?.includes(OBSERVER)) return invalid('The observer is a part of Idunn.', 'Name your own services.');
     return whyUnknown(services ?? []);
   }
 

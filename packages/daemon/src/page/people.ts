@@ -86,6 +86,18 @@ export class PeopleStore {
     });
   }
 
+  /** Takes a removed service from its people, so that they get no later service of the same name. */
+  forgetService(target: string, by: Requester): Promise<void> {
+    return this.inTurn(async (people) => {
+      for (const person of people) {
+        if (!person.services?.includes(target)) continue;
+        await this.#revoke(person, [], by);
+        const services = person.services.filter((one) => one !== target);
+        await this.#write('person.changed', { ...person, services }, by);
+      }
+    });
+  }
+
   /** Replaces the person's unused link. Call it in a turn. */
   async makeLink(kind: string, person: PersonRecord, origin: string, by: Requester): Promise<PersonLink> {
     const secret = this.#deps.ids.fresh('invite');

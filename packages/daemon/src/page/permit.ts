@@ -8,7 +8,7 @@ export interface Routed {
   readonly params: Fields;
   readonly body: Fields;
   readonly nowMs: number;
-  /** The target of a transaction; `null` if there is no such transaction. */
+  /** The target of a transaction or a release; `null` if there is none. */
   targetOf(transaction: string): Promise<string | null>;
 }
 

@@ -1,14 +1,17 @@
 import { PAGE_RELAY } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { PageSettings } from '@idunn/release';
+import { type PageSettings, withoutPasswordHash } from '@idunn/release';
 import type { FastifyInstance } from 'fastify';
 import { invalid, send } from '../api/answer.ts';
 import type { ApiParts } from '../api/deps.ts';
-import { patternOf, visitors } from '../api/requester.ts';
+import { ownerIn } from '../api/inspect.ts';
+import { isSession, patternOf, visitors } from '../api/requester.ts';
 import { serving } from '../api/serve.ts';
 import { DASHBOARD, readDomain } from './domain-record.ts';
 import type { openPage, PageOptions } from './page.ts';
+import type { PeopleStore } from './people.ts';
 import { NO_KEY, peopleRoutes } from './people-routes.ts';
+import { PERSON_KIND } from './record.ts';
 
 export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site' | 'domain'> {
   /** From the last reading of `fleet.toml`. */
@@ -16,16 +19,16 @@ export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site' 
 }
 
 /**
- * The operator's routes for the page, and the check of every request of a session. The rest is loaded on first use. The
- * returned function starts the listener, if fleet.toml names one, and serves the domain.
+ * The operator's routes for the page, and the check of every request of a session. The rest is loaded on first use.
+ * `start` opens the listener, if fleet.toml names one, and serves the domain.
  */
 export function pageRoutes(
   api: FastifyInstance,
-  parts: Pick<ApiParts, 'requester' | 'engine' | 'fleet' | 'clock' | 'timers'>,
+  parts: Pick<ApiParts, 'requester' | 'engine' | 'release' | 'fleet' | 'clock' | 'timers'>,
   context: PageContext,
-): () => Promise<void> {
+): Pick<PeopleStore, 'forgetService'> & { start(): Promise<void> } {
   const { clock, timers } = parts;
-  const targetOf = async (id: string): Promise<string | null> => (await parts.engine.transaction(id))?.target ?? null;
+  const targetOf = ownerIn(parts);
   let loaded: ReturnType<typeof openPage> | null = null;
   const page = (): ReturnType<typeof openPage> =>
     (loaded ??= import('./page.ts').then((one) =>
@@ -48,6 +51,10 @@ export function pageRoutes(
     const narrow = reply.statusCode === 200 ? visitors.get(request.raw)?.narrow : undefined;
     next(null, narrow?.(patternOf(request), payload) ?? payload);
   });
+  // Several answers hold a whole plan, with its route.
+  api.addHook('onSend', (request, _reply, payload, next) =>
+    next(null, typeof payload === 'string' && isSession(request) ? withoutPasswordHash(payload) : payload),
+  );
 
   async function whyUnknown(targets: readonly string[]): Promise<Outcome<never> | null> {
     const fleet = await parts.fleet();
@@ -92,11 +99,18 @@ export function pageRoutes(
     handler: () => undefined,
   });
 
-  return async () => {
+  async function start(): Promise<void> {
     if (context.domain && (await readDomain(context.domain.context.store))) await (await domain()).resume();
     // A crash or a restore may have left the route without its record.
     else if ((await context.domain?.host.route.read(DASHBOARD))?.kind === 'seen') await (await domain()).resume();
     const problem = context.fleet().page === undefined ? null : (await address()).problem;
     if (problem !== null) api.log.error({ part: 'page', refusal: problem }, problem.reason);
+  }
+  return {
+    start,
+    async forgetService(target, by) {
+      const people = await context.store.list(PERSON_KIND.space, PERSON_KIND.kind, { limit: 1 });
+      if (people.length > 0) await (await page()).people.forgetService(target, by);
+    },
   };
 }

@@ -1,5 +1,6 @@
 import type { FastifyInstance } from 'fastify';
 import { invalid } from '../api/answer.ts';
+import { ownerIn } from '../api/inspect.ts';
 import { forwarded, visitors } from '../api/requester.ts';
 import { bareServer } from '../api/server.ts';
 import { sessionVisitor } from '../page/visitor.ts';
@@ -16,7 +17,7 @@ export function memberGate(context: TenantContext, serving: Promise<void>): Fast
   const { api, parts } = context;
   const gate = bareServer(api.log);
   gate.addHook('preClose', async () => gate.server.closeAllConnections());
-  const targetOf = async (id: string): Promise<string | null> => (await parts.engine.transaction(id))?.target ?? null;
+  const targetOf = ownerIn(parts);
   const tenantGates = new Map<string, FastifyInstance>();
 
   function gateOf(tenant: string): FastifyInstance {

@@ -7,6 +7,7 @@ import { removeCertificates } from '../certificates/removal.ts';
 import { DAEMON_KINDS, type DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { asRefused } from '../machines/refusals.ts';
+import type { PeopleStore } from '../page/people.ts';
 import { listRecords } from '../records.ts';
 import { recordedPlan, recordedState } from './records.ts';
 import { hostUnlessRemoved, lacksServerUrl, type StateDrivers, stateToLock, whyNotDeletable } from './state.ts';
@@ -17,6 +18,7 @@ interface RemovalDrivers extends StateDrivers {
   readonly deploymentLogs?: Pick<Drivers['deploymentLogs'], 'remove'>;
   readonly usage?: Pick<Drivers['usage'], 'remove'>;
   readonly subjects?: Pick<Drivers['subjects'], 'forget'>;
+  readonly people?: () => Pick<PeopleStore, 'forgetService'>;
 }
 
 function throwIfRefused(outcome: Outcome<unknown>): void {
@@ -50,6 +52,7 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       await drivers.deploymentLogs?.remove(target);
       await drivers.usage?.remove(target);
       await drivers.routeSettings?.forget(target);
+      await drivers.people?.().forgetService(target, by);
       await context.secrets.removeAll(target, by);
       for (const kind of DAEMON_KINDS) {
         const keys = (await recordsOf(store, kind, target)).map(({ key }) => key);

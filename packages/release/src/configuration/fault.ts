@@ -22,13 +22,17 @@ export interface ConfigFault extends ConfigLocation {
   readonly remedy?: string;
 }
 
+/** Whoever has the hash of a route's password can try passwords at home, without the router's limit. */
+export const withoutPasswordHash = (text: string): string => text.replaceAll(/(scrypt:[\da-f]{32}:)([\da-f]+)/g, hide);
+
+const hide = (_: string, before: string, secret: string): string => before + '*'.repeat(secret.length);
+
 /**
  * Faults appear in the history and on the page, so this masks the user and password of every URL. In fleet.toml it also
  * masks URL paths, which are the secret of many webhooks. Column positions are preserved.
  */
 export function withoutCredentials(line: string, file: string): string {
-  const hide = (_: string, before: string, secret: string): string => before + '*'.repeat(secret.length);
-  const shown = line.replaceAll(/(https?:\/\/)([^\s"'/]+)(?=@)/gi, hide);
+  const shown = withoutPasswordHash(line).replaceAll(/(https?:\/\/)([^\s"'/]+)(?=@)/gi, hide);
   return /(?:^|\/)fleet\.toml$/.test(file) ? shown.replaceAll(/(https?:\/\/[^\s"'/?]+[/?])([^\s"']+)/gi, hide) : shown;
 }
 
