@@ -10,6 +10,7 @@ import {
   MachineSilent,
   makeStopDirectory,
   type PolicyPort,
+  type RemovalPort,
   standingStops,
   targetOf,
 } from '@idunn/authority';
@@ -303,7 +304,7 @@ async function engineOver(
   home: HomePort,
   policies: PolicyPort,
   notifies: () => boolean,
-  removal: MachinePorts['removal'],
+  removal: RemovalPort,
 ): Promise<EngineApi> {
   const { machine, fleet, store } = context;
   const { clock, timers, ids } = machine;

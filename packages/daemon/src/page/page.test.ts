@@ -8,6 +8,7 @@ import { gunzipSync } from 'node:zlib';
 import { KEY_HEADER, type Login, PAGE_RELAY, type PageLink, type PageRole, type Sessions } from '@idunn/client';
 import { type HistoryDraft, randomIds, risingId, type StoredRecord } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
+import { parseBinding } from '@idunn/release';
 import * as schemas from '@idunn/schemas';
 import { CALLS, LOGIN } from '@idunn/schemas/calls';
 import type { LightMyRequestResponse as Response } from 'fastify';
@@ -86,7 +87,23 @@ function daemon(t: TestContext, kept = memoryStore()) {
   const code = async (...asked: Parameters<typeof browser>) => codeOf(await browser(...asked));
   const sessions = async () => schemas.sessions.parse((await api.inject('/v1/page/sessions')).json()).sessions;
   const command = (more: object) => ({ operationId: risingId(randomIds, time.clock, 'op'), ...more });
-  return { ...kept, api, site, time, engine, browser, code, operator, askLink, link, spend, logIn, sessions, command };
+  return {
+    ...kept,
+    parts,
+    api,
+    site,
+    time,
+    engine,
+    browser,
+    code,
+    operator,
+    askLink,
+    link,
+    spend,
+    logIn,
+    sessions,
+    command,
+  };
 }
 
 test('a link logs one browser in, once, at its own origin, for ten minutes', async (t) => {
@@ -106,6 +123,15 @@ test('a link logs one browser in, once, at its own origin, for ten minutes', asy
   assert.equal(codeOf(await spend(early)), 'answered');
   time.pass(1);
   assert.equal(codeOf(await spend(late)), 'login-link-invalid');
+});
+
+test('only the operator reads the hash of a password', async (t) => {
+  const { parts, api, logIn, browser } = daemon(t);
+  const hash = `scrypt:${'1'.repeat(32)}:${'2'.repeat(64)}`;
+  parts.dossier = async () => ({ plan: { route: { password: { hash } } } }) as never;
+  assert.ok((await api.inject('/v1/inspect/ghostlight')).body.includes(hash));
+  assert.match((await browser('GET /v1/inspect/ghostlight', await logIn('view'))).body, /"scrypt:1+:\*+"/);
+  assert.match(JSON.stringify(parseBinding(`password = { hash = "${hash}"`, 'shop.toml')), /scrypt:1+:\*+/);
 });
 
 test('a request needs the cookie and the key of one session, at its origin', async (t) => {

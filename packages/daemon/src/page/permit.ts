@@ -23,20 +23,14 @@ const isOneOf = (value: unknown, ...words: readonly string[]): boolean => words.
 const bringsArtifacts = (asked: unknown): boolean => Object.hasOwn(asked ?? {}, 'artifacts');
 const targetsIn = ({ targets }: Fields): readonly (Fields | null)[] => (Array.isArray(targets) ? targets : []);
 
-function ofPathWith(...fields: readonly string[]): (asked: Routed) => Need {
-  return (asked) => (Object.keys(asked.body).every((field) => fields.includes(field)) ? ofPath(asked) : null);
-}
-
-/** A backup's id is a name, which the daemon looks up among the service's own. `more` are the other allowed fields. */
-function ofOwnBackup(asked: Routed, ...more: readonly string[]): Need {
-  const { target, file = '', ...rest } = asked.body;
-  const isId = typeof file === 'string' && !file.includes('/');
-  return isId && Object.keys(rest).every((field) => more.includes(field)) ? stewardOf(target) : null;
-}
-
 /** A field that a call gets later may grant the machine, so a session can send only those that are named here. */
-const operatorWith = (body: unknown, fields: string): Need =>
-  Object.keys(body ?? {}).every((field) => fields.split(' ').includes(field)) ? 'operate' : null;
+function only(fields: string, rule: (asked: Routed) => Need = () => 'operate'): (asked: Routed) => Need {
+  return (asked) => (Object.keys(asked.body).every((field) => fields.split(' ').includes(field)) ? rule(asked) : null);
+}
+
+/** A backup's id is a name, which the daemon looks up among the service's own. */
+const ofOwnBackup = ({ body: { target, file = '' } }: Routed): Need =>
+  typeof file === 'string' && !file.includes('/') ? stewardOf(target) : null;
 
 /** Every route that a session may call, and the role that it needs. All else is refused. */
 export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need | Promise<Need>)>> = {
@@ -93,13 +87,13 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/releases/:build/admit': 'operate',
   // `variables/locks.ts` then refuses the names that reach beyond the app.
   'GET /v1/targets/:target/variables': ofPath,
-  'POST /v1/targets/:target/variables': ofPathWith('variables', 'envText', 'secret', 'deploys', 'reason'),
-  'POST /v1/targets/:target/secrets': ofPathWith('secrets', 'reason'),
-  'POST /v1/targets/:target/secrets/remove': ofPathWith('name', 'reason'),
+  'POST /v1/targets/:target/variables': only('variables envText secret deploys reason', ofPath),
+  'POST /v1/targets/:target/secrets': only('secrets reason', ofPath),
+  'POST /v1/targets/:target/secrets/remove': only('name reason', ofPath),
   'POST /v1/job-runs': ofBody,
   'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
-  'POST /v1/backups/verify': ofOwnBackup,
-  'POST /v1/backups/try': ofOwnBackup,
+  'POST /v1/backups/verify': only('target file', ofOwnBackup),
+  'POST /v1/backups/try': only('target file', ofOwnBackup),
   // A steward may only set a new freeze or hold. Clearing or replacing one would overrule the operator.
   'POST /v1/stops': (asked) =>
     asked.body['state'] === 'engaged' && asked.body['since'] === null ? ofBody(asked) : 'operate',
@@ -118,10 +112,10 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/services/draft': 'operate',
   'POST /v1/services': 'operate',
   'GET /v1/targets/:target/servers': 'view',
-  'POST /v1/targets/:target/servers': ({ body }) => operatorWith(body, 'kind version variables reason'),
-  'POST /v1/targets/:target/servers/use': ({ body }) => operatorWith(body, 'operationId reason'),
+  'POST /v1/targets/:target/servers': only('kind version variables reason'),
+  'POST /v1/targets/:target/servers/use': only('operationId reason'),
   'GET /v1/notify': 'operate',
-  'POST /v1/notify': ({ body }) => operatorWith(body, 'url kind name to from deployments'),
+  'POST /v1/notify': only('url kind name to from deployments'),
   'POST /v1/notify/test': 'operate',
   'POST /v1/notify/remove': 'operate',
   'POST /v1/certificates/renew': 'operate',
@@ -136,7 +130,7 @@ async function ofCommand(asked: Routed): Promise<Need> {
     // A further replica has the record TARGET~N.
     return stewardOf(target?.replace(/~\d+$/, ''));
   }
-  if (kind === 'restore') return ofOwnBackup(asked, 'kind', 'operationId', 'reason', 'expect');
+  if (kind === 'restore') return only('kind operationId target file reason expect', ofOwnBackup)(asked);
   if ('newState' in asked.body || 'withoutUndo' in asked.body || 'triedCommit' in asked.body) return null;
   if (kind === 'takeover' || ('allowBreaking' in asked.body && isOneOf(kind, 'up', 'rollback'))) {
     return bringsArtifacts(asked.body) ? null : 'operate';

@@ -57,5 +57,10 @@ export async function tryEveryRoute(tab: Tab, { client }: Fleet, transaction: st
   for (const list of ['status', 'live', 'history', 'fleet', 'releases']) {
     if (!(await askAs(tab, `/v1/${list}`)).text.includes('"shop"')) throw new Error(`the ${list} lacks shop`);
   }
+  const fleet = await client.status();
+  for (const one of fleet.ok ? fleet.value.targets : []) {
+    const { status } = await askAs(tab, `/v1/inspect/${one.admitted?.release}`);
+    if (status !== (one.target === 'shop' ? 200 : 403)) leaks.push(`${status} for the release of ${one.target}`);
+  }
   return leaks;
 }
