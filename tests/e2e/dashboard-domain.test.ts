@@ -55,7 +55,7 @@ test('the dashboard on a domain, beside a service', { skip: NO_PEBBLE }, async (
   await t.test('people are invited, changed and removed', async () => {
     assert.ok((await exits(0, 'people invite Bo --role Developer --service shop')).startsWith(`${url}/#invite-`));
     assert.match(await exits(0, 'people change bo --role viewer'), /Bo +viewer +shop/);
-    assert.match(await exits(2, 'people change bo --service observer'), /part of Idunn/);
+    assert.match(await exits(3, 'people change bo --service observer'), /part of Idunn/);
     await exits(0, 'people link bo --lost');
     await exits(0, 'people remove bo');
     assert.match(await exits(0, 'people list'), /Nobody/);

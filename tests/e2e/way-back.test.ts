@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -84,6 +84,9 @@ test(`after everyday use, upgrade --back to ${RELEASE} loses nothing`, { skip: S
     assert.equal(kind, 'committed');
     await writeFile(join(fleet.work, 'state/of-a-later-version'), 'kept');
   });
+  for (const added of ['state/usage', 'state/deployment-logs', 'cache/subjects']) {
+    assert.notDeepEqual(await readdir(join(fleet.work, added)), [], `nothing caused ${added}`);
+  }
   await startWalReader(t, fleet);
   const before = await observe(stage);
   const newer = await until(

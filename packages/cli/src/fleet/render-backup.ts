@@ -31,6 +31,7 @@ export function renderFleetRestore(restore: FleetRestore, style: Style): string[
     ...table([
       ['  in', printable(directory)],
       ['  back', 'configuration, history, keys, stored secrets, certificates, freezes and holds'],
+      ['  lacks', 'the dashboard’s people and logins (idunn people invite NAME)'],
       ...kept.map((file) => [`  ${style.note('kept')}`, `${printable(file)}, which differs from that of the backup`]),
       ...(replaced === null ? [] : [['  aside', `the records and keys that were here: ${printable(replaced)}`]]),
     ]),
