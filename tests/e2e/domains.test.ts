@@ -85,7 +85,7 @@ test('domains and a password for live services', { skip: NO_PEBBLE || NO_SSHD },
     await remotely('password', 'set', 'docs');
     assert.match(await idunn(3, 'rollback', 'docs'), /no earlier release/);
     await remotely('domain', 'add', 'docs', DOCS);
-    await idunn(0, 'rollback', 'docs', '--to', open.replace('tx-', ''));
+    await idunn(0, 'rollback', 'docs', '--to', String(open).replace('tx-', ''));
     assert.deepEqual([await statusOf(DOCS), await statusOf(DOCS, 'guest:quince jam')], [401, 200]);
     assert.doesNotMatch(await idunn(2, 'password', 'set', 'docs', 'quince'), /quince/);
     await idunn(0, 'password', 'remove', 'docs');

@@ -21,6 +21,7 @@ const drivers = 'packages/drivers/src';
 
 export const EXCEPTIONS: readonly Exception[] = [
   { path: 'packages/agent/src/main.ts', rule: 'environment', because: 'is the program of the agent' },
+  { path: `${daemon}/domains/authority.ts`, rule: 'write', because: 'appends [acme] to fleet.toml' },
   { path: `${daemon}/full-disk.ts`, rule: 'write', because: 'holds room for the daemon’s start' },
   { path: `${drivers}/system/background/priority.ts`, rule: 'write', because: 'lowers priorities in /proc' },
   { path: 'packages/host/src/system/linux.ts', rule: 'write', because: 'makes the directories of the agent' },

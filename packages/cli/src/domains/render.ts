@@ -5,8 +5,10 @@ import { type Style, signsOf } from '../render/style.ts';
 
 const STATES = { live: 'live', pending: 'saved, but not live yet', leaving: 'removed, but still live' };
 
-const dnsLine = ({ verdict, detail }: RouteChange['dns'][number], style: Style): string =>
-  `${{ here: style.good(signsOf(style).yes), missing: style.bad(signsOf(style).no), unknown: style.note('?') }[verdict]} ${detail}`;
+function dnsLine({ verdict, detail }: RouteChange['dns'][number], style: Style): string {
+  const { yes, no } = signsOf(style);
+  return `${{ here: style.good(yes), missing: style.bad(no), unknown: style.note('?') }[verdict]} ${detail}`;
+}
 
 const certificateLines = (certificate: CertificateAnswer, style: Style): string[] => [
   certificate.valid ? issuedLine(certificate, style) : `${style.bad(signsOf(style).no)} no valid certificate yet`,
