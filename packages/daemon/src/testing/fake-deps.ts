@@ -179,6 +179,7 @@ export class FakeEngine implements EngineApi {
 /** Parts of the API over a fake engine. */
 export function fakeParts(engine: EngineApi): ApiParts {
   return {
+    domains: {} as ApiParts['domains'],
     engine,
     timers: { after: () => () => undefined },
     batchSettings: () => ({}),
