@@ -9,6 +9,7 @@ import { needsGroups } from './lib/groups.ts';
 import { Migrating } from './lib/migrations.ts';
 
 const SCRIPT = '/usr/bin/script';
+const INTERNAL = /\b(?:targets?|admitted|sealed|epoch|incarnation|observer|sha256)\b/i;
 
 /** Types a command in the repository, at a terminal, and says yes to a question. Answers all that was drawn. */
 function typed(fleet: Fleet, words: string): Promise<string> {
@@ -44,6 +45,13 @@ test('a person at a terminal deploys without a name or a daemon, and reads stage
   await world.fault('fail');
   const failed = await typed(fleet, 'up');
   assert.deepEqual(stagesIn(failed), ['✔ build', '✔ try on a copy', '✖ migrate', '✔ roll back'], failed);
+  for (const words of ['inspect', 'doctor', 'release list']) {
+    assert.doesNotMatch(await typed(fleet, words), INTERNAL, words);
+  }
+  const operation =
+    /idunn (inspect tx-\w+)/.exec(await typed(fleet, 'status'))?.[1] ?? assert.fail('no failure is shown');
+  assert.match(await typed(fleet, operation), /deployment by .*\n +failed, and was rolled back/);
+  assert.match(await typed(fleet, 'inspect --verbose'), INTERNAL);
   await world.fault(null);
   await fleet.commit({ NOTES: '' }, 'Keep notes\n\nWith a body.');
   const second = await typed(fleet, 'up');

@@ -209,4 +209,5 @@ export const roomText = (room: { readonly freeMemoryBytes: number; readonly free
   `${bytes(room.freeMemoryBytes)} memory${room.freeDiskBytes === null ? '' : `, ${bytes(room.freeDiskBytes)} disk`}`;
 export { errorLineOf, outputIn } from './error-line.ts';
 export { incidentTitle } from './incident-title.ts';
+export { plainChecks } from './plain-checks.ts';
 export { howToKeep, refusedWrite } from './writes-text.ts';

@@ -357,7 +357,7 @@ function separationCheck({ name, user }: DaemonHost, { bindings }: Fleet): Docto
     );
   }
   if (without.length === 0) {
-    return good(check, `each of ${bindings.size} services runs as a user of its own; root runs none of them`);
+    return good(check, 'each service runs as a user of its own; root runs none of them');
   }
   return note(runBy('root', true) + rest, 'Name workload.user in the binding: docs/guides/isolation.md.');
 }

@@ -31,7 +31,7 @@ for (const kind of ['bootstrap', 'required'] as const) {
 
   test(`I7: the wait for a ${kind} dependency ends at its deadline, and names the provider`, async () => {
     const { results } = await run(depending(kind, { app: 10 }));
-    assert.equal(results[0]?.refusal?.reason, 'app → needs events (events-v1) → db is not admitted.');
+    assert.equal(results[0]?.refusal?.reason, 'app → needs events (events-v1) → db is not live.');
   });
 }
 

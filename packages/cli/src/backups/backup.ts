@@ -48,7 +48,7 @@ export async function backup(environment: Environment, target: string, options: 
 export function takeBackup(context: Context, target: string, { to, reason }: TakeOptions): Promise<number> {
   const { environment, client, style, server } = context;
   const place = to === undefined ? {} : { to: `${resolve(environment.directory, to)}${to.endsWith('/') ? '/' : ''}` };
-  announce(context, `Copying and packing the state of ${target}…`);
+  announce(context, `Copying and packing the data of ${target}…`);
   const request = { target, ...place, ...(reason === undefined ? {} : { reason }) };
   const taken =
     server === undefined || request.to === undefined

@@ -160,7 +160,7 @@ export function startOf({ health, state }: PlanAnswer): string {
     : 'one at a time: it starts after the old process has exited';
 }
 
-function healthOf({ health }: PlanAnswer): string {
+export function healthOf({ health }: PlanAnswer): string {
   if (health.kind === 'idunn') return `its own signed heartbeat${health.path === null ? '' : `, and ${health.path}`}`;
   const { probe, intervalMs, timeoutMs, successes, failures } = health;
   if (probe.kind === 'process') return 'no check: Idunn sees only that it runs';

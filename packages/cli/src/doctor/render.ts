@@ -1,8 +1,20 @@
 import type { Doctor, DoctorCheck } from '@idunn/client';
+import { plainChecks, plural } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
 export function renderDoctor({ checks }: Doctor, style: Style): string[] {
+  if (!style.isBrief) return checkLines(checks, style);
+  const shown = plainChecks(checks);
+  // What needs attention comes last, where the reader is. The last check sums up the others.
+  const sorted = shown.slice(0, -1).toSorted((a, b) => VERDICTS.indexOf(a.verdict) - VERDICTS.indexOf(b.verdict));
+  const more = `${plural(checks.length - shown.length, 'internal check')} passed; --verbose shows all`;
+  return [style.dim(more), ...checkLines([...sorted, ...shown.slice(-1)], style)];
+}
+
+const VERDICTS = ['good', 'note', 'unknown', 'bad'];
+
+function checkLines(checks: Doctor['checks'], style: Style): string[] {
   const rows = table(checks.map((check) => [markOf(check, style), check.check, check.detail]));
   return rows.flatMap((row, index) => {
     const remedy = checks[index]?.remedy ?? null;

@@ -6,6 +6,7 @@ import { type Style, signsOf } from '../render/style.ts';
 import { pad } from '../render/table.ts';
 import { isWindowWait, stageLines } from '../rollouts/render.ts';
 import type { PhaseEnd, PhaseLine, TransactionProgress } from './progress.ts';
+import { waitLines } from './waits.ts';
 
 const NAME_WIDTH = 'write-lease-granted'.length;
 const TIME_WIDTH = 10;
@@ -27,13 +28,14 @@ export function renderCurrent(progress: TransactionProgress, nowMs: number, fram
   if (rollout !== undefined && current !== undefined) {
     const head = `  ${sign} ${currentText({ ...current, note: null }, nowMs, style)}  ${stageText(rollout)}`;
     const waiting = isWindowWait(progress.wait) ? [] : renderWait(progress, style);
-    return [head, ...stageLines(rollout).map((line) => `      ${line}`), ...waiting];
+    return [head, ...stageLines(rollout, style).map((line) => `      ${line}`), ...waiting];
   }
   const lines = [
     current === undefined ? `  ${sign} ${queuedText(progress)}` : `  ${sign} ${currentText(current, nowMs, style)}`,
   ];
   if (progress.step !== null) lines.push(style.dim(`      ${progress.step.step}: ${printable(progress.step.text)}`));
-  return [...lines, ...renderWait(progress, style)];
+  if (!style.isBrief || progress.lost !== null) return [...lines, ...renderWait(progress, style)];
+  return [...lines, ...waitLines(progress.wait, nowMs, style).map((line) => `    ${line}`)];
 }
 
 const queuedText = ({ ahead }: TransactionProgress): string =>
@@ -41,6 +43,7 @@ const queuedText = ({ ahead }: TransactionProgress): string =>
 
 function currentText(line: PhaseLine, nowMs: number, style: Style): string {
   const running = duration(line.tookMs ?? Math.max(0, nowMs - line.atMs)).padStart(TIME_WIDTH);
+  if (style.isBrief) return `working ${running}`;
   const note = line.note === null ? '' : `  ${style.dim(line.note)}`;
   return `${style.bold(pad(line.phase, NAME_WIDTH))} ${running}${note}`;
 }

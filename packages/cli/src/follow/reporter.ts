@@ -9,6 +9,7 @@ import { isWindowWait, stageLines } from '../rollouts/render.ts';
 import { renderOutcome } from './outcome.ts';
 import { renderCurrent, renderPhase, renderWait } from './phases.ts';
 import { fold, noProgress, overPhases, type Reported, type Reporter, type TransactionProgress } from './progress.ts';
+import { noteLines } from './stage-outcome.ts';
 import { stageReporter } from './stage-reporter.ts';
 
 export type { Reporter };
@@ -155,7 +156,7 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
     erase();
     draw();
   });
-  printLines(out, [header(start, style)]);
+  if (!style.isBrief) printLines(out, [header(start, style)]);
   draw();
   return {
     get progress() {
@@ -166,6 +167,10 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
       progress = fold(progress, followed);
       erase();
       for (const { line, end } of newlyOver(before, progress)) {
+        if (style.isBrief) {
+          printLines(out, noteLines({ ...progress, phases: [line] }, style));
+          continue;
+        }
         const text = renderPhase(line, end, style);
         // Do not truncate the last note, because it may name a file.
         printLines(out, [line.phase === 'complete' ? text : fit(text, out.columns)]);

@@ -74,7 +74,7 @@ function headline({ stageHistory, request = 'up' }: TransactionProgress, event: 
 }
 
 /** Reports the requests that were held or failed during the deployment. */
-function requestLines(event: OutcomeEvent, style: Style): string[] {
+export function requestLines(event: OutcomeEvent, style: Style): string[] {
   const { held, failed, measured } = event.requests;
   if (measured === false) return [];
   if (failed > 0) return failedRequestLines(event).map((line) => `  ${style.note(line)}`);

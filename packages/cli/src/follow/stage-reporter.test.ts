@@ -134,7 +134,7 @@ test('an ordinary wait asks for nothing; a freeze says what ends it, whole on a 
   phase('warming');
   wait('the first good reading of its probe', 'idunn status shows its last reading');
   tell({ event: 'progress', step: 'compile', text: 'x'.repeat(90) });
-  assert.match(after(2), /waiting until it is health/);
+  assert.match(after(2), /waiting until it is up/);
   assert.doesNotMatch(after(), /what to do/);
   assert.ok(widthOf(after().split('\n')[2] ?? '') < 30);
   wait('the freeze of ada: release day', 'idunn freeze clear shop', null);

@@ -85,7 +85,7 @@ function currentLines(progress: TransactionProgress, nowMs: number, frame: numbe
   const step = isClearing || rollout !== undefined ? undefined : stage?.step;
   const stepLines = step === undefined ? [] : [`    ${style.dim(stepText(step))}`];
   const below = [
-    ...(rollout === undefined ? [] : [stageText(rollout), ...stageLines(rollout)]),
+    ...(rollout === undefined ? [] : [stageText(rollout), ...stageLines(rollout, style)]),
     ...(isWindowWait(wait) || lost !== null ? [] : waitLines(wait, nowMs, style)),
     ...renderWait({ wait: null, lost }, style).map((line) => line.trimStart()),
   ];

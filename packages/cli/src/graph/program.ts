@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { subjectName } from '../program/arguments.ts';
-import type { Finish } from '../program/options.ts';
+import { type Finish, verbose } from '../program/options.ts';
 
 export function graphCommand(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
@@ -9,6 +9,7 @@ export function graphCommand(idunn: Command, environment: Environment, finish: F
     .description('show which service needs which, and what blocks what')
     .argument('[target-or-profile]', 'a service, or profile:NAME (default: every service)', subjectName)
     .option('--dot', 'print it for Graphviz')
+    .addOption(verbose)
     .action(async (subject: string | undefined, _options, command: Command) => {
       const options = command.optsWithGlobals<{ dot?: boolean; json?: boolean }>();
       if (options.dot && options.json) command.error("error: option '--dot' cannot be used with option '--json'");

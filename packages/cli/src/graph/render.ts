@@ -62,7 +62,7 @@ export function renderGraph({ targets, refusal }: GraphAnswer, style: Style): st
       ...(one.refusal === null ? [] : [refused(one.refusal)]),
     ];
     return [
-      `${style.bold(one.target)}  ${truthsOf(one).join(', ')}`,
+      `${style.bold(one.target)}  ${style.isBrief ? (one.ready ? 'ready' : 'not ready') : truthsOf(one).join(', ')}`,
       ...branches.map((line, index) => `  ${index === branches.length - 1 ? signs.last : signs.branch} ${line}`),
     ];
   });

@@ -5,7 +5,7 @@ import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 import { credentialOf, secretOf } from '../secrets/render.ts';
 
-type Row = readonly [name: string, text: string];
+export type Row = readonly [name: string, text: string];
 
 /** Shows what was sealed, from the commit to the process, in chronological order. Digests are shown in full. */
 export function renderDossier(dossier: DossierAnswer, style: Style): string[] {

@@ -8,7 +8,7 @@ import { imageOptions } from './image-options.ts';
 export function initCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const initCommand = idunn
     .command('init')
-    .description('write a recipe and a binding for a repository, and explain each guess')
+    .description('describe a repository’s service in two files, and explain each guess')
     .argument('[command...]', 'after --: the command that starts the program; Idunn fills in {port} and {state}')
     .option('--repository <directory>', 'the program’s directory in its Git work tree (default: this directory)')
     .option('--target <name>', 'the service’s name in the fleet', targetName)

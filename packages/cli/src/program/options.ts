@@ -16,11 +16,16 @@ export const timeout = new Option(
   'stop following after this many seconds; the work continues',
 ).argParser(wholeNumber);
 export const plain = new Option('--plain', 'print plain lines, even on a terminal');
-export const verbose = new Option('--verbose', 'on a terminal, show every phase instead of the stages');
+export const verbose = new Option('--verbose', 'on a terminal, also show Idunn’s internal details');
 
 /** Adds the options of every command that asks for a transaction and follows it. */
 export const withTransactionOptions = (command: Command): Command =>
-  command.addOption(reason).addOption(operation).addOption(detach).addOption(timeout).addOption(plain);
+  (command.options.includes(verbose) ? command : command.addOption(verbose))
+    .addOption(reason)
+    .addOption(operation)
+    .addOption(detach)
+    .addOption(timeout)
+    .addOption(plain);
 
 /** The same options plus preconditions, for a command that is a single request to the engine. */
 export const withCommandOptions = (command: Command): Command => withPreconditions(withTransactionOptions(command));

@@ -160,7 +160,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .description('show the health, commit and URL of each service, and any trouble')
     .argument('[target]', 'a service, or batch:ID', targetOrBatch)
     .option('-w, --watch', 'update the display on every change')
-    .option('--verbose', 'on a terminal, also show processes, lease, route, health checks and Idunn’s own observer')
+    .addOption(verbose)
     .action(async (target: string | undefined, { watch }: { watch?: boolean }, command: Command) => {
       if (isBatchId(target)) {
         const { aboutBatch } = await import('../batches/batch.ts');
@@ -190,7 +190,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .option('--grep <pattern>', 'show only lines that match a regular expression', regularExpression)
     .option(
       '--process <name>',
-      'show one process or job (the service is main), or a failed build or rehearsal',
+      'show one process or job (the service is main), or a failed step: build or rehearsal',
       processName,
     )
     .option('--replica <number>', 'show only one replica', wholeNumber)
@@ -221,6 +221,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     });
   idunn
     .command('inspect')
+    .addOption(verbose)
     .description('show the details of a service, operation or release, and why a deployment failed')
     .argument('[id]', `a service, batch:ID, or any id or commit that Idunn prints, whole or short ${OR_HERE}`)
     .action(async (id: string, _options, command: Command) => {
@@ -293,6 +294,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   for (const kind of ['freeze', 'hold'] as const) stopCommands(idunn, environment, finish, kind);
   idunn
     .command('incidents')
+    .addOption(verbose)
     .description('list the open incidents')
     .argument('[target]', 'show only this service')
     .option('--all', 'include closed incidents')
@@ -302,6 +304,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     });
   idunn
     .command('doctor')
+    .addOption(verbose)
     .description('check the server and its services for problems')
     .action(async (_options, command: Command) => {
       const { doctor } = await import('../doctor/doctor.ts');

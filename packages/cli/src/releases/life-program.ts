@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { buildName, reasonText, targetName, wholeNumber } from '../program/arguments.ts';
-import { detach, type Finish, reason } from '../program/options.ts';
+import { detach, type Finish, reason, verbose } from '../program/options.ts';
 import { withPreconditions } from '../program/preconditions.ts';
 
 /** The subcommands of `idunn release` that show and change the lifecycle state of builds. */
@@ -18,12 +18,13 @@ export function lifeCommands(release: Command, environment: Environment, finish:
     .command('list')
     .description('list the builds of the fleet, or the releases that a service can roll back to')
     .argument('[target]', 'a service', targetName)
+    .addOption(verbose)
     .action(async (target: string | undefined, _options, command: Command) => {
       if (target === undefined) return finish(await (await life()).listLives(environment, command.optsWithGlobals()));
       const { listReleases } = await import('../deploy/rollback.ts');
       finish(await listReleases(environment, target, command.optsWithGlobals()));
     });
-  about('show', 'show the state of a build, and which services use it').action(action('showLife'));
+  about('show', 'show the state of a build, and which services use it').addOption(verbose).action(action('showLife'));
   withPreconditions(about('revoke', 'end a build on every service, and keep it from coming back'))
     .requiredOption(...why)
     .addOption(new Option('--stop', 'take down each service that serves it').conflicts('replace'))

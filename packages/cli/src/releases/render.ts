@@ -5,13 +5,18 @@ import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
 function stateOf({ state, replacing }: BuildLife, style: Style): string {
-  if (state === 'admitted') return style.good(state);
+  if (state === 'admitted') return style.good(style.isBrief ? 'allowed' : state);
   return style.bad(replacing ? 'being replaced' : state);
 }
 
-const usesOf = ({ uses }: BuildLife): string =>
+const ROLES: Readonly<Record<string, string>> = { serves: 'live', retained: 'kept', candidate: 'new' };
+
+const usesOf = ({ uses }: BuildLife, { isBrief }: Style): string =>
   uses
-    .map(({ target, role, member }) => `${target} (${role}${member === undefined ? '' : ` on ${member}`})`)
+    .map(
+      ({ target, role, member }) =>
+        `${target} (${(isBrief && ROLES[role]) || role}${member === undefined ? '' : ` on ${member}`})`,
+    )
     .join(', ');
 
 const unansweredLines = ({ unanswered = [] }: LifeList | LifeAnswer): string[] =>
@@ -21,14 +26,16 @@ export function renderLives(list: LifeList, style: Style): string[] {
   const { builds } = list;
   if (builds.length === 0)
     return ['There is no build yet; idunn up SERVICE makes the first.', ...unansweredLines(list)];
-  const heads = ['BUILD', 'COMMIT', 'STATE', 'SINCE', 'BY', 'TARGETS', 'REASON'].map((head) => style.dim(head));
+  const heads = ['BUILD', 'COMMIT', 'STATE', 'SINCE', 'BY', style.isBrief ? 'SERVICES' : 'TARGETS', 'REASON'].map(
+    (head) => style.dim(head),
+  );
   const rows = builds.map((life) => [
     short(life.build),
     short(life.source.commit),
     stateOf(life, style),
     dateTimeOf(life.since),
     printable(life.actor),
-    usesOf(life) || 'none',
+    usesOf(life, style) || 'none',
     printable(life.reason ?? ''),
   ]);
   return [...table([heads, ...rows]).map((line) => line.trimEnd()), ...unansweredLines(list)];
@@ -49,16 +56,16 @@ export function renderLife(life: LifeAnswer, style: Style): string[] {
   const { build, source, actor, reason, since, failure, sameSource } = life;
   const why = reason === null ? '' : `: ${reason}`;
   const rows = [
-    ['build', build],
+    ['build', style.isBrief ? short(build) : build],
     ['state', `${stateOf(life, style)} since ${dateTimeOf(since)}, by ${printable(actor + why)}`],
     ['commit', source.commit],
-    ['source', `tree ${short(source.tree)}, recipe ${short(source.recipe)}`],
+    ['source', style.isBrief ? '' : `tree ${short(source.tree)}, recipe ${short(source.recipe)}`],
     ['package', life.package ?? ''],
-    ['targets', usesOf(life) || 'none'],
+    [style.isBrief ? 'services' : 'targets', usesOf(life, style) || 'none'],
     ...life.uses.flatMap(trustRows),
     ['same source', sameSource.map((one) => short(one)).join(', ')],
     ['not replaced', printable(failure?.reason ?? '')],
-    ['generation', `${life.generation}, at state version ${life.stateVersion}`],
+    ['generation', style.isBrief ? '' : `${life.generation}, at state version ${life.stateVersion}`],
   ].flatMap(([name = '', value = '']) => (value === '' ? [] : [[style.dim(name), value]]));
   return [...table(rows), ...unseenLines(life), ...unansweredLines(life)];
 }

@@ -1,4 +1,4 @@
-import type { DeepReadonly, Fault, RefusalAnswer } from '@idunn/client';
+import { type DeepReadonly, type Fault, OBSERVER, type RefusalAnswer } from '@idunn/client';
 import { likelyCause } from '@idunn/client/steps';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
@@ -15,10 +15,21 @@ export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style
   return [
     `${style.bad(refusal.code)}: ${refusal.reason.split('\n').map(printable).join('\n')}`,
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
-    ...(faults.length > 0 ? [''] : renderDetail(refusal.detail, '  ', style)),
+    ...(faults.length > 0 ? [''] : renderDetail(style.isBrief ? briefDetail(refusal) : refusal.detail, '  ', style)),
     ...(cause === null ? [] : [`  ${style.bold('likely cause:')} ${cause.split('\n').map(printable).join('\n  ')}`]),
     `${style.bold('what to do:')} ${refusal.remedy}`,
   ];
+}
+
+/** Leaves out the observer among the services, and a health check's result that the reason already has. */
+function briefDetail({ detail, reason }: DeepReadonly<RefusalAnswer>): Detail {
+  if (typeof detail !== 'object' || detail === null || Array.isArray(detail)) return detail;
+  const { targets, probe, ...rest } = detail as { targets?: string[]; probe?: { said: string; body: string | null } };
+  return {
+    ...(targets && { services: targets.filter((name) => name !== OBSERVER) }),
+    ...(probe && (probe.body || !reason.includes(probe.said)) && { healthCheck: probe }),
+    ...rest,
+  };
 }
 
 /** A position in a file, with the text of that line. */

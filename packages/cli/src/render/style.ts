@@ -9,6 +9,8 @@ export interface Style {
   /** The line width. Unlimited if the output is not a terminal. */
   readonly columns: number;
   readonly unicode: boolean;
+  /** True at a terminal without `--verbose`: plain words, and no phases, epochs or digests. */
+  readonly isBrief?: boolean;
   readonly bold: Paint;
   readonly dim: Paint;
   readonly good: Paint;
@@ -19,14 +21,15 @@ export interface Style {
 const plain: Paint = (text) => text;
 
 /** Uses colours on a terminal unless NO_COLOR is set, and line-drawing characters if the locale is UTF-8. */
-export function styleOf(environment: Pick<Environment, 'variable'>, sink: TextOutput): Style {
+export function styleOf(environment: Pick<Environment, 'variable'> & Partial<Environment>, sink: TextOutput): Style {
   const locale =
     environment.variable('LC_ALL') ?? environment.variable('LC_CTYPE') ?? environment.variable('LANG') ?? '';
   const unicode = /utf-?8/i.test(locale) || !sink.terminal;
   const noColor = environment.variable('NO_COLOR');
   const color = sink.terminal && (noColor === undefined || noColor === '') && environment.variable('TERM') !== 'dumb';
   const columns = sink.terminal ? sink.columns : Number.POSITIVE_INFINITY;
-  if (!color) return { columns, unicode, bold: plain, dim: plain, good: plain, bad: plain, note: plain };
+  const isBrief = sink.terminal && environment.argv?.includes('--verbose') === false;
+  if (!color) return { columns, isBrief, unicode, bold: plain, dim: plain, good: plain, bad: plain, note: plain };
   const paint =
     (format: 'bold' | 'dim' | 'cyan' | 'red' | 'yellow'): Paint =>
     (text) =>
@@ -34,6 +37,7 @@ export function styleOf(environment: Pick<Environment, 'variable'>, sink: TextOu
   // Cyan and red instead of green and red, because most colour-blind people can tell that pair apart.
   return {
     columns,
+    isBrief,
     unicode,
     bold: paint('bold'),
     dim: paint('dim'),

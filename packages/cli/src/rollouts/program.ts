@@ -6,6 +6,7 @@ import {
   type Finish,
   operation,
   reason,
+  verbose,
   withCommandOptions,
   withTransactionOptions,
 } from '../program/options.ts';
@@ -24,12 +25,12 @@ export function rolloutCommands(idunn: Command, environment: Environment, finish
     .description('see and steer the stages of a deployment; idunn up begins them');
   const add = (name: string, what: string): Command =>
     rollout.command(name).description(what).argument('<target>', 'a service', targetName);
-  add('status', 'show the newest rollout: its stages, the counts of both sides, and each decision').action(
-    async (target: string, _options, command: Command) => {
+  add('status', 'show the newest rollout: its stages, the counts of both sides, and each decision')
+    .addOption(verbose)
+    .action(async (target: string, _options, command: Command) => {
       const { rolloutStatus } = await import('./rollout.ts');
       finish(await rolloutStatus(environment, target, command.optsWithGlobals()));
-    },
-  );
+    });
   for (const [verb, what] of VERBS) {
     const one = add(verb, what);
     if (verb === 'advance') one.option('--all', 'skip every stage that is left, and switch');

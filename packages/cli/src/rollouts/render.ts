@@ -13,11 +13,12 @@ type Sides = Pick<NonNullable<StagedStatus['window']>, 'candidate' | 'incumbent'
 export const isWindowWait = (wait: WaitNoteAnswer | null): boolean =>
   wait?.what.startsWith('the window of stage') === true;
 
-function sideLines({ base, candidate, shareOf }: StagedStatus, sides: Sides): string[] {
+function sideLines({ base, candidate, shareOf }: StagedStatus, sides: Sides, style?: Style): string[] {
   return table(
     (['candidate', 'incumbent'] as const).map((side) => {
       const { requests, success, clientErrors, failed, open, p95Ms } = sides[side];
-      const name = `${side} ${short((side === 'candidate' ? candidate : base).build)}`;
+      const [word, { build, revision }] = side === 'candidate' ? ['new ', candidate] : ['old ', base];
+      const name = style?.isBrief ? word + revision.slice(0, 7) : `${side} ${short(build)}`;
       if (shareOf === 'connections')
         return [name, `${requests.toLocaleString('en-US')} connections`, `${failed} failed`];
       return [
@@ -32,9 +33,9 @@ function sideLines({ base, candidate, shareOf }: StagedStatus, sides: Sides): st
   ).map((line) => line.trimEnd());
 }
 
-function nextText({ target, state, stage, rules, shareOf }: StagedStatus): string {
+function nextText({ target, state, stage, rules, shareOf }: StagedStatus, style?: Style): string {
   const share = shareOf === 'none' ? undefined : rules.stages[stage]?.share;
-  const next = `next: ${share === undefined ? 'the handover' : `${share} %`}`;
+  const next = `next: ${share === undefined ? (style?.isBrief ? 'the switch' : 'the handover') : `${share} %`}`;
   const verbs = `idunn rollout ${state === 'paused' ? 'resume' : 'pause'}|advance|abort ${target}`;
   if (state === 'paused') return `${next}, after the pause. ${verbs}`;
   const isJudged = rules.pass !== null && (shareOf === 'clients' || shareOf === 'reads');
@@ -42,15 +43,15 @@ function nextText({ target, state, stage, rules, shareOf }: StagedStatus): strin
 }
 
 /** The lines below `stageText`: both sides' counts, why the last window decided nothing, and what is next. */
-export function stageLines(rollout: StagedStatus): string[] {
+export function stageLines(rollout: StagedStatus, style?: Style): string[] {
   if (!isInStages(rollout)) return [];
   const { window, decisions, stage } = rollout;
   const last = decisions.at(-1);
   const isUndecided = last?.stage === stage && (last.verdict === 'too-few' || last.verdict === 'void');
   return [
-    ...(window === null ? [] : sideLines(rollout, window)),
+    ...(window === null ? [] : sideLines(rollout, window, style)),
     ...(isUndecided ? [`the last window decided nothing: ${printable(last.because)}`] : []),
-    nextText(rollout),
+    nextText(rollout, style),
   ];
 }
 
@@ -81,11 +82,13 @@ export function policyRows(policy: PlannedPolicy | undefined): [string, string][
 export function renderRollout(rollout: StagedStatus, style: Style): string[] {
   const { target, transaction, revision, policy, rules, shareOf, base, candidate, waitingOn, refusal } = rollout;
   const rows: [string, string][] = [
-    [
-      'builds',
-      `${short(base.build)} (${short(base.revision)}) to ${short(candidate.build)} (${short(candidate.revision)})`,
-    ],
-    ['policy', `${policy.name} ${short(policy.digest)}`],
+    style.isBrief
+      ? ['commits', `${base.revision.slice(0, 7)} to ${candidate.revision.slice(0, 7)}`]
+      : [
+          'builds',
+          `${short(base.build)} (${short(base.revision)}) to ${short(candidate.build)} (${short(candidate.revision)})`,
+        ],
+    ['policy', style.isBrief ? policy.name : `${policy.name} ${short(policy.digest)}`],
     ...ruleRows(rules, shareOf),
     ...(waitingOn === null || isWindowWait(waitingOn)
       ? []
@@ -93,11 +96,11 @@ export function renderRollout(rollout: StagedStatus, style: Style): string[] {
   ];
   const decisions = rollout.decisions.flatMap(({ at, stage, verdict, because, counts }) => [
     `  ${style.dim(timeOf(at))}  stage ${stage}  ${style.bold(verdict)}: ${printable(because)}`,
-    ...(counts === undefined ? [] : sideLines(rollout, counts).map((line) => `      ${style.dim(line)}`)),
+    ...(counts === undefined ? [] : sideLines(rollout, counts, style).map((line) => `      ${style.dim(line)}`)),
   ]);
   return [
-    `${style.bold(target)}  ${stageText(rollout)}  ${style.dim(`${transaction}, revision ${revision}`)}`,
-    ...stageLines(rollout).map((line) => `  ${line}`),
+    `${style.bold(target)}  ${stageText(rollout)}  ${style.dim(style.isBrief ? '--verbose shows more' : `${transaction}, revision ${revision}`)}`,
+    ...stageLines(rollout, style).map((line) => `  ${line}`),
     '',
     ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
     ...(decisions.length === 0 ? [] : ['', ...decisions]),

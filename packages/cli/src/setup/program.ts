@@ -6,7 +6,7 @@ import type { Finish } from '../program/options.ts';
 export function setupCommand(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('setup')
-    .description('create the fleet, and have systemd run its daemon; with --host, first install Idunn on that server')
+    .description('set Idunn up on this server, or with --host install it on another')
     .option('--yes', 'do not ask before making the changes')
     .addOption(new Option('--print', 'print the plan with the text of each file; change nothing').conflicts('yes'))
     .option('--archive <file>', 'with --host: install this archive of Idunn (default: the version of this command)')

@@ -68,7 +68,7 @@ test('trouble follows the list with its remedy, and an observer in trouble is sh
   const incidents = [{ code: 'crash-loop', subject: '', since: AT, detail: 'it ended 5 times', remedy: 'Mend it.' }];
   const ill = { health: 'unhealthy', incidents } as const satisfies Partial<TargetStatus>;
   const text = await shown(t, [service('observer', ill), { ...shop, ...ill }, service('web', { health: 'unknown' })]);
-  assert.match(text, /^observer +✖ unhealthy[^]*^shop\n.*crash-loop .*what to do: Mend it\.\n.*idunn logs shop/m);
+  assert.match(text, /^observer +✖ unhealthy[^]*^shop\n.*it ended 5 times .*what to do: Mend it\.\n.*idunn logs shop/m);
   assert.match(text, /^web\n.*no fresh proof of its health/m);
   assert.doesNotMatch(text, /lease/);
 });

@@ -46,6 +46,14 @@ export function renderBriefStatus(status: Status, options: BriefOptions): string
   ];
 }
 
+export const renderBriefTarget = (target: TargetStatus, options: BriefOptions): string[] => [
+  ...serviceLines([target], options),
+  ...troubleLines(target, options.nowMs, options.style).slice(2),
+];
+
+export const operationName = (kind: string): string =>
+  kind === 'continuity' ? 'automatic restart' : kind === 'deploy' ? 'deployment' : kind;
+
 /** Missing pods are among the troubles instead. */
 function factLines(target: TargetStatus): string[] {
   const { pods } = target;
@@ -145,8 +153,9 @@ function ownWord({ incarnations }: TargetStatus): string {
 function workLines({ transaction, staged }: TargetStatus, nowMs: number, style: Style): string[] {
   if (transaction === null) return [];
   const { id, kind, actor, phase, waitingOn, migration } = transaction;
-  const stage = staged === undefined ? (stageAt(phase, waitingOn, migration !== undefined) ?? phase) : 'roll out';
-  const what = kind === 'continuity' ? 'automatic restart' : `${kind}${actor === undefined ? '' : ` by ${actor}`}`;
+  const stage =
+    staged === undefined ? (stageAt(phase, waitingOn, migration !== undefined) ?? 'in progress') : 'roll out';
+  const what = operationName(kind) + (kind === 'continuity' || actor === undefined ? '' : ` by ${actor}`);
   const waiting = isWindowWait(waitingOn) ? [] : waitLines(waitingOn, nowMs, style);
   return [`${what}: ${style.bold(stage)}  ${style.dim(id)}`, ...waiting];
 }

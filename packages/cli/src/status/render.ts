@@ -6,7 +6,7 @@ import { replicaLines } from '../down/render-replicas.ts';
 import { migrationText } from '../follow/migration.ts';
 import { waitText } from '../follow/phases.ts';
 import { dependencyLine } from '../graph/render.ts';
-import { remedyFor } from '../incidents/render.ts';
+import { incidentSummary, remedyFor } from '../incidents/render.ts';
 import { hasFailed, jobLine } from '../jobs/render.ts';
 import { machineTable, silenceLines } from '../machines/render.ts';
 import { renderRegion } from '../region/render.ts';
@@ -98,9 +98,11 @@ const incidentText = (
   nowMs: number,
   style: Style,
 ): string => {
-  const what = `${printable(detail)} (${ago(since, nowMs)})`;
+  const what = `${printable(style.isBrief && code !== 'region-trouble' ? incidentSummary(code, detail) : detail)} (${ago(since, nowMs)})`;
   // The detail of `region-trouble` already begins with its own code and ends with the remedy.
-  return code === 'region-trouble' ? what : `${style.bad(code)}  ${what}; what to do: ${remedyFor(subject, remedy)}`;
+  return code === 'region-trouble'
+    ? what
+    : `${style.bad(style.isBrief ? 'incident' : code)}  ${what}; what to do: ${remedyFor(subject, remedy)}`;
 };
 
 const SEPARATIONS = {
@@ -238,7 +240,10 @@ function transactionLines({ transaction }: TargetStatus, style: Style): string[]
 
 function stagedLines({ staged }: TargetStatus, style: Style): string[] {
   if (staged === undefined) return [];
-  return [`${style.note('rollout')} ${stageText(staged)}`, ...stageLines(staged).map((line) => `        ${line}`)];
+  return [
+    `${style.note('rollout')} ${stageText(staged)}`,
+    ...stageLines(staged, style).map((line) => `        ${line}`),
+  ];
 }
 
 function authorityLines({ lease, route, machine }: TargetStatus, signs: Signs): string[] {
@@ -301,7 +306,7 @@ function attendedLines({ attended, incarnations }: TargetStatus, nowMs: number, 
     const shown = good || body === null || body.trim() === '' ? '' : `: ${body.replaceAll(/\s+/g, ' ').trim()}`;
     const replica = incarnations.find((one) => one.activation === activation)?.replica;
     const whose = replica === undefined ? '' : `replica ${replica} `;
-    return `probe   ${whose}${verdict}, ${ago(readAt, nowMs)}: ${printable(said + shown)}`;
+    return `${style.isBrief ? 'health check' : 'probe  '} ${whose}${verdict}, ${ago(readAt, nowMs)}: ${printable(said + shown)}`;
   });
 }
 
@@ -321,7 +326,11 @@ function continuityLines({ continuity }: TargetStatus, nowMs: number, style: Sty
   const killed = outOfMemoryAt === undefined ? '' : `, killed for lack of memory at ${timeOf(outOfMemoryAt)}`;
   return [
     `${style.note('restarts')}  ${plural(continuity.streak, 'failure')} in a row${killed}${next}${due}`,
-    ...(why === undefined ? [] : [`${style.bad(why.code)}  ${printable(`${why.reason} What to do: ${why.remedy}`)}`]),
+    ...(why === undefined
+      ? []
+      : [
+          `${style.bad(style.isBrief ? 'last failure' : why.code)}  ${printable(`${why.reason} What to do: ${why.remedy}`)}`,
+        ]),
   ];
 }
 

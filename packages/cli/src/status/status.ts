@@ -11,7 +11,6 @@ import { renderBriefStatus } from './render-brief.ts';
 
 export interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;
-  readonly verbose?: boolean;
 }
 
 /** `idunn status [target]`: prints once, or redraws on every event. */
@@ -23,8 +22,7 @@ export async function status(
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
-  const isBrief = environment.out.terminal && options.verbose !== true;
-  const lines = (value: Status): string[] => render(context, value, target, isBrief);
+  const lines = (value: Status): string[] => render(context, value, target);
   return options.watch === true ? watch(context, target, lines) : show(context, narrowed(context, target), lines);
 }
 
@@ -63,13 +61,13 @@ async function narrowed(
   };
 }
 
-function render(context: Context, value: Status, named: string | undefined, isBrief: boolean): string[] {
+function render(context: Context, value: Status, named: string | undefined): string[] {
   const { environment, located, style, server } = context;
   // The CLI on a laptop need not have the server's version.
   const note = server === undefined && !context.isTenant ? differenceNote(value.daemon, context) : [];
   const nowMs = environment.nowMs();
   return [
-    ...(isBrief
+    ...(style.isBrief
       ? renderBriefStatus(value, { named, nowMs, style, reachable: (url) => reachable(url, context) })
       : renderStatus(value, `found by ${located.by}`, nowMs, style)),
     ...(note.length === 0 ? [] : ['', ...note]),

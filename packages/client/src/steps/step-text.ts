@@ -34,7 +34,7 @@ const ORDINARY: readonly (readonly [readonly RegExp[], string])[] = [
   [[WAIT.rehearsal], 'starting the new version on a copy of the data'],
   [[WAIT.migrationRehearsal], 'migrating a copy of the data, and starting the new version on it'],
   [[WAIT.backup], 'backing up the data'],
-  [[WAIT.firstReading, WAIT.firstPresence, WAIT.active], 'waiting until it is healthy'],
+  [[WAIT.firstReading, WAIT.firstPresence, WAIT.active], 'waiting until it is up'],
   [[WAIT.acknowledgement, WAIT.receipt], 'confirming its health'],
   [[WAIT.observerStart], 'waiting for the daemon to finish its own start'],
 ];

@@ -57,7 +57,7 @@ export function composeCertificates(context: DaemonContext, { hosts }: Drivers, 
       const kept = all.find((one) => one.name === name);
       if (kept === undefined) {
         const known = all.length === 0 ? 'none does' : `those that do: ${all.map((one) => one.name).join(', ')}`;
-        return refused(refusal('certificate-unknown', `No running target asks for ${name} by ACME; ${known}.`));
+        return refused(refusal('certificate-unknown', `No running service asks for ${name} by ACME; ${known}.`));
       }
       const asked = { kind: 'certificate.asked', atMs: machine.clock.wallMs(), body: { name } };
       const history = kept.targets.map((subject) => askedEntry(by, { ...asked, subject }));

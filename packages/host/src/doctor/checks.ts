@@ -71,7 +71,7 @@ async function rehearsalCheck(linux: LinuxDrivers, stateful: readonly string[]):
     return {
       check,
       verdict: 'good',
-      detail: 'a build is tried on a copy, and sees nothing of the state',
+      detail: 'a build is tried on a copy, and cannot reach the live data',
       remedy: null,
     };
   }

@@ -60,8 +60,8 @@ export const authorityErrors = entries({
   'candidate-never-active': userFinal({
     reason: 'The new version was told to take over, and never reported that it is active.',
     remedy:
-      'Make the program report active when it gets the lease. If it has no stores, call idunn.active() once it ' +
-      'serves. Check idunn logs.',
+      'Check idunn logs. A program that uses the SDK must report active: without stores, call idunn.active() once it ' +
+      'serves.',
   }),
   'candidate-never-ready': systemRetryable({
     reason: 'Idunn could not confirm that the new version is healthy.',

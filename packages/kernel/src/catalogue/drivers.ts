@@ -14,7 +14,7 @@ export const driversErrors = entries({
     remedy: 'Run idunn up again: it starts a new process.',
   }),
   'join-closed': systemRetryable({
-    reason: 'A worker, job or command starts only while the service runs and has the lease.',
+    reason: 'A worker, job or command starts only while the service is live.',
     remedy: 'Run idunn status, and try again when the service serves.',
   }),
   'join-needs-control-group': userFinal({

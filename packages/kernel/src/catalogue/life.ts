@@ -2,7 +2,7 @@ import { entries, systemRetryable, userFinal } from './entry.ts';
 
 export const lifeErrors = entries({
   'release-revoked': userFinal({
-    reason: 'The build is revoked, so it gets no launch, no traffic and no lease.',
+    reason: 'The build is revoked, so it may not start, get traffic or write.',
     remedy: 'Deploy a corrected commit, or roll back with --to. idunn release admit BUILD takes the revocation back.',
   }),
   'release-retired': userFinal({

@@ -10,7 +10,7 @@ export const rolloutsErrors = entries({
     remedy: 'Run idunn rollout abort SERVICE to give all traffic back to the old version.',
   }),
   'rollout-aborted': userFinal({
-    reason: 'Idunn aborted a rollout, in one of its stages or in its handover.',
+    reason: 'Idunn aborted a rollout, in one of its stages or in its switch.',
     remedy:
       'Read why in idunn rollout status SERVICE. The incident closes when the next command for the service begins.',
   }),

@@ -24,7 +24,7 @@ export function whyLate({ id, schedule }: BatchRecord): Refusal {
   const { dueMs = 0, latenessMs = 0 } = schedule ?? {};
   const [due, latest] = [dueMs, dueMs + latenessMs].map((ms) => new Date(ms).toISOString());
   const remedy = `Deploy the service with idunn up, or close the incident with idunn cancel ${id}.`;
-  return refusal('schedule-missed', `It was due at ${due}, and its handover had not begun by ${latest}.`, { remedy });
+  return refusal('schedule-missed', `It was due at ${due}, and its switch had not begun by ${latest}.`, { remedy });
 }
 
 export function wakeInMs(batch: BatchRecord, now: Moment): number | null {

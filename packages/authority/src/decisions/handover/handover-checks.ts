@@ -101,10 +101,7 @@ function lateness(h: HandoverContext, where: HandoverProgress): Refusal {
   const { reached } = h.e.marks;
   if (reached['ready-observed'] === undefined) {
     if (h.plan.state !== null) {
-      return refusal(
-        'candidate-never-active',
-        `It had the lease (epoch ${where.epoch ?? 'none'}) and never became active.`,
-      );
+      return refusal('candidate-never-active', 'It was started on the live data, and never became healthy.');
     }
     if (word.kind === 'seen' && word.value.present?.state === 'warming') {
       return refusal('candidate-never-active', 'It keeps no state, was let in, and never said that it is active.');
@@ -124,7 +121,7 @@ function lateness(h: HandoverContext, where: HandoverProgress): Refusal {
 const neverLasting = ({ relaunches, successor }: Handover): Refusal => ({
   ...refusal(
     'phase-deadline',
-    `${successor.subject.incarnation} was launched ${relaunches + 1} times and never stayed up.`,
+    `Commit ${successor.subject.revision.slice(0, 7)} was started ${relaunches + 1} times and never stayed up.`,
   ),
-  remedy: 'idunn logs shows why; it is launched again and again, and idunn up replaces it.',
+  remedy: 'idunn logs shows why; it is started again and again, and idunn up replaces it.',
 });

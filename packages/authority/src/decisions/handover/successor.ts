@@ -137,7 +137,7 @@ function relaunch(h: HandoverContext): Decision {
   const wakeAtMs = startedMs === undefined ? null : startedMs + relaunchDelayMs(handover.relaunches);
   if (wakeAtMs !== null && !isPast(e, wakeAtMs)) {
     const remedy = 'idunn logs shows why the last one ended';
-    return wait('the next launch of what holds the lease', remedy, { untilMs, wakeAtMs });
+    return wait('the next attempt to start it', remedy, { untilMs, wakeAtMs });
   }
   const id = e.fresh.activation;
   const held = holderIn(e, handover);

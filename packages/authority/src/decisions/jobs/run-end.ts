@@ -58,7 +58,7 @@ function judge({ stopping, since, timeoutMs }: RunningRun, end: RunEnd): Pick<En
   // A run on another machine survives a reboot of the daemon's machine, and its agent sees it exit.
   const isLost = since.bootId !== end.at.bootId && end.exit === null;
   if (isLost) return { outcome: 'unknown', detail: 'the machine rebooted' };
-  if (end.isCutOff) return { outcome: 'cut-off', detail: 'its launch was fenced or has ended' };
+  if (end.isCutOff) return { outcome: 'cut-off', detail: 'the service was replaced or has ended' };
   // A missing process does not show whether the job did its work (I10).
   if (end.exit === null) return { outcome: 'unknown', detail: 'the daemon that started it did not see it end' };
   const { code, signal } = end.exit;

@@ -154,7 +154,7 @@ export function* rehearseMigration(
   const plan = planOf(e, subject.plan);
   const sealMs = deadlineMs(tx, 'sealed', plan);
   const untilMs = sealMs === null ? null : sealMs + limitMs(plan, migration, 'run') + limitMs(plan, migration, 'start');
-  if (isPast(e, untilMs)) yield fail(outOfTime('The rehearsal of the migration did not end in time.', plan, 'sealMs'));
+  if (isPast(e, untilMs)) yield fail(outOfTime('Trying the migration on a copy did not end in time.', plan, 'sealMs'));
   const what = `the rehearsal of ${named(migration)} on a copy of the state`;
   const effect = { kind: 'rehearse-migration', subject, from, migrations, explicit: e.target.explicitWaits } as const;
   const incumbent = incumbentOn(e, plan);

@@ -33,7 +33,7 @@ function whyNotCancelled(tx: TransactionRecord): Refusal | null {
   }
   return isBeforeFence(phase) || phase === 'sealing' || phase === 'scaling'
     ? null
-    : refusal('too-late-to-cancel', `${tx.id} is in ${phase}, past the step that begins its handover.`);
+    : refusal('too-late-to-cancel', `${tx.id} has begun its switch (${phase}).`);
 }
 
 function whyNotExpired(tx: TransactionRecord): Refusal | null {

@@ -48,7 +48,7 @@ test('I10: on the way back, launches that were ended for lying are not told to h
   assert.ok(decision.kind === 'persist' && decision.state.phase === 'returning');
   assert.equal(decision.result?.outcome, 'operator-required');
   assert.equal(decision.state.stuck?.code, 'phase-deadline');
-  assert.match(decision.state.stuck?.reason ?? '', /was launched 4 times and never stayed up/);
+  assert.match(decision.state.stuck?.reason ?? '', /was started 4 times and never stayed up/);
 });
 
 /** What is seen of a first deployment that was granted and failed: its process is gone, an empty route is staged. */

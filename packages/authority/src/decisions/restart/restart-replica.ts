@@ -105,7 +105,7 @@ export function tooOften({ record, now, target }: ContinuityEvidence): {
   const recent = spans.filter((ms) => ms !== null && ms < CHARGED_SPAN_MS);
   const oldest = spans[0];
   if (recent.length < CHARGED_LIMIT || oldest === null || oldest === undefined) return { concerns: [], wakeAtMs: null };
-  const detail = `${target.target} was restarted ${recent.length} times within an hour, and is restarted for ever`;
+  const detail = `${target.target} was restarted ${recent.length} times within an hour, and Idunn keeps restarting it`;
   return {
     concerns: [{ code: 'restarted-too-often', detail }],
     wakeAtMs: now.monotonicMs + CHARGED_SPAN_MS - oldest,

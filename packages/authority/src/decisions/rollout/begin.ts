@@ -22,7 +22,7 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
   // The same release with different secrets is not a new build, so there is nothing to judge.
   if (admitted === null || admitted.incarnation === subject.incarnation || awaitedBy === tx.id) return;
   if (stranded !== null || isRevoked(e, admitted.build) || incumbentState(at) === 'waits') {
-    const entered = [{ phase: at.phase, note: 'no stages: there is no serving incumbent to compare with' }];
+    const entered = [{ phase: at.phase, note: 'no stages: there is no live version to compare with' }];
     yield persist(tx.state, { staging: 'skipped', entered });
   }
   const kind = policy.kind === 'seen' ? shareFor(at, admitted, canShare) : ok('none' as const);

@@ -81,17 +81,17 @@ export class GraphReader {
   #whyNotServing(target: string): string | null {
     const record = this.#actors.get(target)?.record?.value;
     if (record === undefined || onDuty(record) === null) {
-      return record?.down !== undefined && record.queue.length === 0 ? 'is down' : 'is not admitted';
+      return record?.down !== undefined && record.queue.length === 0 ? 'is down' : 'is not live';
     }
     const machine = unheard({ machine: this.#core.machines?.of(target)?.evidence });
     if (machine !== null) return `is on ${awaitMachine(machine).what}`;
     // The route skips dead replicas, so one Ready replica is enough.
     const whys = this.#replicas.actorsOf(target).map((actor) => this.#whyNotStanding(target, actor));
-    return whys.includes(null) ? null : (whys[0] ?? 'is not admitted');
+    return whys.includes(null) ? null : (whys[0] ?? 'is not live');
   }
 
   #whyNotStanding(target: string, { standing: replica }: TargetActor): string | null {
-    if (replica === null) return 'has no admitted process that serves';
+    if (replica === null) return 'has no live process';
     const word = this.#core.ports.observerFor(target).read(replica.incarnation);
     if (word.kind === 'unknown') return `is not known to be Ready: ${word.because}`;
     const { ready = null, present = null } = word.kind === 'seen' ? word.value : {};

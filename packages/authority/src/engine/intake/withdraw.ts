@@ -46,7 +46,7 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
       return again.ok ? ok({ receipt: again.value, target: known.value.target, ended: null }) : again;
     }
     const held = await journal.read('transaction', transaction);
-    if (held === null) return refused(refusal('transaction-unknown', `no transaction ${transaction} is kept`));
+    if (held === null) return refused(refusal('transaction-unknown', `nothing is in progress for ${transaction}`));
     const { target } = held.value;
     if (command.expect !== undefined) {
       const answer = await answerIfChanged(journal, command.expect, { ...command, target, request });

@@ -198,7 +198,7 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
     return { outcome: 'loaded', reason: 'It has the files of a running database server, which may not fit together.' };
   if (started.ok) return { outcome: 'verified', reason: null };
   if (started.refusal.code !== 'rehearsal-failed') return unstarted(inWords(started.refusal));
-  const because = started.refusal.reason.replace(/^The rehearsal of \S+ failed: /, '');
+  const because = started.refusal.reason.replace(/^Trying \S+ on a copy failed: /, '');
   if (network === true) return unstarted(`It needs the network, which a trial never gets: ${because}`);
   const { lastLines, absent } = Object(started.refusal.detail) as Partial<Record<string, readonly string[]>>;
   if (absent !== undefined) return unstarted(`It needs another service: ${because}`);

@@ -281,7 +281,7 @@ export class Rehearsals {
 const WITHDRAWN = 'it was withdrawn';
 
 const failure = ({ target }: Named, because: string, detail?: Json): Refusal =>
-  refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, detail === undefined ? {} : { detail });
+  refusal('rehearsal-failed', `Trying ${target} on a copy failed: ${because}.`, detail === undefined ? {} : { detail });
 
 const failed = (request: Named, because: string): Outcome<never> => refused(failure(request, because));
 
