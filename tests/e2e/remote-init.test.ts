@@ -93,6 +93,8 @@ test('a repository that remembers its server', { skip: NO_SSHD }, async (t) => {
     await says('freeze engage --fleet --reason Grüße', /engaged/);
     assert.match((await fleet.idunn('freeze', 'status', '--fleet')).out, /Grüße/);
     await says('freeze clear --fleet', /clear/);
+    await says('freeze status', /deployments of site/);
+    await says('inspect', /^target site/);
     await says('hold engage sight --reason none', /target-unknown/, 3);
     await says(`restore --from x --host ${host} --fleet ${fleet.directory}`, /command-not-remote/, 3);
   });

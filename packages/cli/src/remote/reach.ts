@@ -52,7 +52,9 @@ const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
 /** Whether a command, with the names of the options that it was given, runs here and uses the server's API. */
 export const worksRemotely = (command: string, options: readonly string[]): boolean =>
   REMOTE.has(command) &&
-  options.every((option) => /^if(?:Generation|State)$/.test(option) || (ONLY_WITH[command]?.includes(option) ?? true));
+  options.every(
+    (option) => /^(?:ifGeneration|ifState|verbose)$/.test(option) || (ONLY_WITH[command]?.includes(option) ?? true),
+  );
 
 export interface TypedCommand {
   readonly command: string;
