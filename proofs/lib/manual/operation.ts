@@ -38,7 +38,7 @@ export const operation: Chapter = [
     begins: 'idunn incidents',
     before: `idunn hold engage ghostlight --reason drill; kill -9 ${PID}
       eventually '[[ $(idunn incidents) == *continuity-held* ]]'`,
-    shows: /ghostlight +since .*\n.*a hold blocks .*\n +what to do: [^]*--all\n[^]*a hold blocks/,
+    shows: /ghostlight .*on hold +since .*\n.*\n +what to do: [^]*--all\n[^]*on hold/,
     after: 'idunn hold clear ghostlight',
   },
   {

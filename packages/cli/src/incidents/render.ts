@@ -1,6 +1,5 @@
 import type { Incidents } from '@idunn/client';
-import { catalogue } from '@idunn/kernel';
-import { abridged, dateTimeOf, span } from '../render/format.ts';
+import { abridged, dateTimeOf, incidentTitle, span } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 
@@ -16,8 +15,8 @@ export function renderIncidents({ incidents }: Incidents, style: Style): string[
           : `${dateTimeOf(since)}, over after ${span(Date.parse(closedAt) - Date.parse(since))}`;
       const sign = closedAt === null ? style.bad(signs.no) : style.good(signs.yes);
       return [
-        `${sign} ${style.bold(subject === '_fleet' ? 'the server' : subject)}  ${style.dim(when)}`,
-        `  ${printable(incidentSummary(code, detail))}`,
+        `${sign} ${style.bold(subject === '_fleet' ? 'the server' : subject)}  ${incidentTitle(code)}  ${style.dim(when)}`,
+        `  ${printable(abridged(detail))}`,
         ...(closedAt === null ? [`  what to do: ${remedyFor(subject, remedy)}`] : []),
       ];
     }
@@ -29,13 +28,6 @@ export function renderIncidents({ incidents }: Incidents, style: Style): string[
       `  what to do: ${remedyFor(subject, remedy)}`,
     ];
   });
-}
-
-/** What the code means, then the detail with short ids. A remedy keeps whole ids, because commands take them. */
-export function incidentSummary(code: string, detail: string): string {
-  const short = detail.includes('--confirm') ? detail : abridged(detail).replaceAll(/\b(tx-[\da-f]{8})[\da-f]+/g, '$1');
-  const meaning = (catalogue as Partial<Record<string, { reason: string }>>)[code]?.reason;
-  return meaning === undefined || detail.includes(meaning) ? short : `${meaning.replace(/\.$/, '')}: ${short}`;
 }
 
 /** The catalogue's remedies name no service. `_fleet` is none. */

@@ -6,11 +6,21 @@ import { replicaLines } from '../down/render-replicas.ts';
 import { migrationText } from '../follow/migration.ts';
 import { waitText } from '../follow/phases.ts';
 import { dependencyLine } from '../graph/render.ts';
-import { incidentSummary, remedyFor } from '../incidents/render.ts';
+import { remedyFor } from '../incidents/render.ts';
 import { hasFailed, jobLine } from '../jobs/render.ts';
 import { machineTable, silenceLines } from '../machines/render.ts';
 import { renderRegion } from '../region/render.ts';
-import { ago, besideSilence, plural, short, shownHealth, stageText, symptomText, timeOf } from '../render/format.ts';
+import {
+  ago,
+  besideSilence,
+  incidentTitle,
+  plural,
+  short,
+  shownHealth,
+  stageText,
+  symptomText,
+  timeOf,
+} from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { healthMark, type Signs, type Style, signsOf } from '../render/style.ts';
 import { table, widthOf } from '../render/table.ts';
@@ -98,11 +108,11 @@ const incidentText = (
   nowMs: number,
   style: Style,
 ): string => {
-  const what = `${printable(style.isBrief && code !== 'region-trouble' ? incidentSummary(code, detail) : detail)} (${ago(since, nowMs)})`;
+  const what = `${printable(detail)} (${ago(since, nowMs)})`;
   // The detail of `region-trouble` already begins with its own code and ends with the remedy.
   return code === 'region-trouble'
     ? what
-    : `${style.bad(style.isBrief ? 'incident' : code)}  ${what}; what to do: ${remedyFor(subject, remedy)}`;
+    : `${style.bad(style.isBrief ? incidentTitle(code) : code)}  ${what}; what to do: ${remedyFor(subject, remedy)}`;
 };
 
 const SEPARATIONS = {
