@@ -5,7 +5,7 @@ import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 import { credentialOf, secretOf } from '../secrets/render.ts';
 
-export type Row = readonly [name: string, text: string];
+export type SectionRow = readonly [name: string, text: string];
 
 /** Shows what was sealed, from the commit to the process, in chronological order. Digests are shown in full. */
 export function renderDossier(dossier: DossierAnswer, style: Style): string[] {
@@ -19,33 +19,35 @@ export function renderDossier(dossier: DossierAnswer, style: Style): string[] {
   ];
 }
 
-export const section = (name: string, rows: readonly Row[], style: Style): string[] =>
+export const section = (name: string, rows: readonly SectionRow[], style: Style): string[] =>
   rows.length === 0 ? [] : ['', style.bold(name), ...table(rows.map(([key, text]) => [`  ${style.dim(key)}`, text]))];
 
-function sourceRows({ source, package: packaged }: PlanAnswer): Row[] {
+function sourceRows({ source, package: packaged }: PlanAnswer): SectionRow[] {
   if (source.origin === IMAGE) return [['image', `${source.ref}@sha256:${source.commit}`]];
   return [
     ['origin', source.origin === PUSHED ? `pushed from a clone (${source.selection})` : source.origin],
-    ...(source.origin === PUSHED ? [] : [['ref', `${source.ref} (${source.selection})`] satisfies Row]),
-    ...(source.credentials ?? []).map((secret): Row => ['read with', credentialOf(secret)]),
-    ...(packaged === undefined ? [] : [['package', packaged.digest] satisfies Row]),
+    ...(source.origin === PUSHED ? [] : [['ref', `${source.ref} (${source.selection})`] satisfies SectionRow]),
+    ...(source.credentials ?? []).map((secret): SectionRow => ['read with', credentialOf(secret)]),
+    ...(packaged === undefined ? [] : [['package', packaged.digest] satisfies SectionRow]),
     ['commit', source.commit],
     ['tree', source.tree],
     ['recipe', `${source.recipePath}  ${source.recipeDigest}`],
-    ...source.gitlinks.map(({ path, commit, origin }): Row => ['submodule', `${path} at ${commit} of ${origin}`]),
+    ...source.gitlinks.map(
+      ({ path, commit, origin }): SectionRow => ['submodule', `${path} at ${commit} of ${origin}`],
+    ),
   ];
 }
 
-function buildRows({ inputs, steps }: PlanAnswer, { artifacts, longLists, build }: SealedReleaseAnswer): Row[] {
+function buildRows({ inputs, steps }: PlanAnswer, { artifacts, longLists, build }: SealedReleaseAnswer): SectionRow[] {
   return [
-    ...inputs.map(({ id, url, sha256 }): Row => ['input', `${id}  ${sha256}  ${url}`]),
+    ...inputs.map(({ id, url, sha256 }): SectionRow => ['input', `${id}  ${sha256}  ${url}`]),
     ...steps.map(
-      ({ id, stage, argv, cwd, timeoutMs }): Row => [
+      ({ id, stage, argv, cwd, timeoutMs }): SectionRow => [
         stage,
         `${id}: ${argv.join(' ')} (in ${cwd}, at most ${duration(timeoutMs)})`,
       ],
     ),
-    ...artifacts.map(({ id, kind, digest, files }): Row => {
+    ...artifacts.map(({ id, kind, digest, files }): SectionRow => {
       const long = longLists?.find((list) => list.id === id);
       const size = long?.bytes ?? files.reduce((sum, file) => sum + file.bytes, 0);
       return ['artifact', `${id}  ${digest}  ${kind}, ${plural(long?.files ?? files.length, 'file')}, ${bytes(size)}`];
@@ -54,7 +56,7 @@ function buildRows({ inputs, steps }: PlanAnswer, { artifacts, longLists, build 
   ];
 }
 
-function sealRows({ plan, release, sealedAt, transaction, directory, receipt }: DossierAnswer): Row[] {
+function sealRows({ plan, release, sealedAt, transaction, directory, receipt }: DossierAnswer): SectionRow[] {
   const sealer = (plan.prebuilt ?? plan.package) === undefined ? 'builder' : 'sealer';
   return [
     ['release', release.release],
@@ -68,15 +70,17 @@ function sealRows({ plan, release, sealedAt, transaction, directory, receipt }: 
   ];
 }
 
-function launchRows(plan: PlanAnswer): Row[] {
+function launchRows(plan: PlanAnswer): SectionRow[] {
   const { launch, health, state, route } = plan;
   const words = launch.args.map(wordOf);
   return [
     ['program', programOf(launch)],
     ...(launch.program.kind === 'interpreter' ? [['interpreter', launch.program.digest] as const] : []),
     ...(words.length === 0 ? [] : [['args', words.join(' ')] as const]),
-    ...Object.entries(launch.environment).map(([name, value]): Row => ['variable', `${name} = ${wordOf(value)}`]),
-    ...launch.secrets.map((secret): Row => ['secret', secretOf(secret)]),
+    ...Object.entries(launch.environment).map(
+      ([name, value]): SectionRow => ['variable', `${name} = ${wordOf(value)}`],
+    ),
+    ...launch.secrets.map((secret): SectionRow => ['secret', secretOf(secret)]),
     ['start', startOf(plan)],
     ['health', health.kind === 'idunn' ? 'it signs its own presence' : `asked every ${duration(health.intervalMs)}`],
     ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}, fence ${state.fence}`],
@@ -85,11 +89,11 @@ function launchRows(plan: PlanAnswer): Row[] {
 }
 
 /** The running process, with each digest compared to the sealed one. */
-function processRows({ process, release }: DossierAnswer, style: Style): Row[] {
+function processRows({ process, release }: DossierAnswer, style: Style): SectionRow[] {
   if (process === null) return [];
   const signs = signsOf(style);
   const { observed, because, pid, startTime, controlGroup, endpoint } = process;
-  const against = (name: string, found: string | null, sealed: string | null): Row[] => {
+  const against = (name: string, found: string | null, sealed: string | null): SectionRow[] => {
     if (found === null) return [];
     const same = found === sealed;
     const mark = same ? style.good(`${signs.yes} as sealed`) : style.bad(`${signs.no} sealed was ${sealed ?? 'none'}`);

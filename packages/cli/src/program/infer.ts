@@ -76,7 +76,7 @@ export async function withService(
   return argv.toSpliced(end, 0, service);
 }
 
-/** Separates options from arguments, without effects. `null` if the parser will answer with an error, help or version. */
+/** Separates options from arguments, without effects. `null` if the parser will print an error, help or version. */
 function readWords(command: Command, words: string[]): { operands: string[]; options: Record<string, string> } | null {
   const reader = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
   for (let one: Command | null = command; one !== null; one = one.parent) {

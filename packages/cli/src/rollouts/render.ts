@@ -94,12 +94,13 @@ export function renderRollout(rollout: StagedStatus, style: Style): string[] {
       ? []
       : [['waits on', printable(`${waitingOn.what}; ${waitingOn.remedy}`)] satisfies [string, string]]),
   ];
+  const aside = style.isBrief ? '--verbose shows more' : `${transaction}, revision ${revision}`;
   const decisions = rollout.decisions.flatMap(({ at, stage, verdict, because, counts }) => [
     `  ${style.dim(timeOf(at))}  stage ${stage}  ${style.bold(verdict)}: ${printable(because)}`,
     ...(counts === undefined ? [] : sideLines(rollout, counts, style).map((line) => `      ${style.dim(line)}`)),
   ]);
   return [
-    `${style.bold(target)}  ${stageText(rollout)}  ${style.dim(style.isBrief ? '--verbose shows more' : `${transaction}, revision ${revision}`)}`,
+    `${style.bold(target)}  ${stageText(rollout)}  ${style.dim(aside)}`,
     ...stageLines(rollout, style).map((line) => `  ${line}`),
     '',
     ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),

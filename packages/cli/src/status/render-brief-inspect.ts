@@ -6,7 +6,7 @@ import { warningLines } from '../follow/outcome.ts';
 import { fold, noProgress } from '../follow/progress.ts';
 import { requestLines, seconds, shortCommit } from '../follow/stage-outcome.ts';
 import { waitLines } from '../follow/waits.ts';
-import { type Row, section } from '../history/dossier.ts';
+import { type SectionRow, section } from '../history/dossier.ts';
 import { ago, dateTimeOf, short } from '../render/format.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import type { Style } from '../render/style.ts';
@@ -45,9 +45,10 @@ function operationLines(transaction: TransactionAnswer, isBuilt: boolean, { nowM
   const step = outcome === null ? stageHistory.stages.at(-1)?.name : stageHistory.failed?.stage;
   // The record does not tell the build from the steps that follow it, nor a migration from the start.
   const isSure = kind === 'deploy' && step !== undefined && step !== 'migrate' && !(step === 'build' && isBuilt);
+  const when = ago(phases[0]?.at ?? since, nowMs);
   const ended = outcome && `${ENDED[outcome.outcome] ?? outcome.outcome} after ${seconds(outcome.durationMs)}`;
   return [
-    `${style.bold(target)}  ${operationName(kind)} by ${actor}, ${ago(phases[0]?.at ?? since, nowMs)}  ${style.dim(id)}`,
+    `${style.bold(target)}  ${operationName(kind)} by ${actor}, ${when}  ${style.dim(id)}`,
     ...[
       style.bold(`${ended ?? 'in progress'}${isSure ? `, at "${step}"` : ''}`),
       ...(reason === undefined ? [] : [`reason: ${reason}`]),
@@ -61,15 +62,15 @@ function operationLines(transaction: TransactionAnswer, isBuilt: boolean, { nowM
 
 function buildLines({ plan, release, sealedAt, process }: DossierAnswer, title: string, style: Style): string[] {
   const { source, steps, launch, state } = plan;
-  const built: Row[] = [
+  const built: SectionRow[] = [
     source.origin === IMAGE ? ['image', source.ref] : ['commit', shortCommit(source.commit)],
     ['build', `${short(release.build)}, installed ${dateTimeOf(sealedAt)}`],
-    ...((plan.prebuilt ?? plan.package) ? [] : steps.map(({ argv }): Row => ['step', argv.join(' ')])),
+    ...((plan.prebuilt ?? plan.package) ? [] : steps.map(({ argv }): SectionRow => ['step', argv.join(' ')])),
   ];
   const isAltered =
     (process?.executable ?? release.executableDigest) !== release.executableDigest ||
     (process?.entry ?? release.entry?.digest) !== release.entry?.digest;
-  const started: Row[] = [
+  const started: SectionRow[] = [
     ['program', programOf(launch)],
     ['arguments', launch.args.map(wordOf).join(' ')],
     ['variables', Object.keys(launch.environment).join(', ')],

@@ -315,8 +315,9 @@ function attendedLines({ attended, incarnations }: TargetStatus, nowMs: number, 
     const verdict = good ? 'good' : style.bad(`bad, ${plural(inARow, 'time')} in a row`);
     const shown = good || body === null || body.trim() === '' ? '' : `: ${body.replaceAll(/\s+/g, ' ').trim()}`;
     const replica = incarnations.find((one) => one.activation === activation)?.replica;
+    const label = style.isBrief ? 'health check' : 'probe  ';
     const whose = replica === undefined ? '' : `replica ${replica} `;
-    return `${style.isBrief ? 'health check' : 'probe  '} ${whose}${verdict}, ${ago(readAt, nowMs)}: ${printable(said + shown)}`;
+    return `${label} ${whose}${verdict}, ${ago(readAt, nowMs)}: ${printable(said + shown)}`;
   });
 }
 
@@ -333,14 +334,11 @@ function continuityLines({ continuity }: TargetStatus, nowMs: number, style: Sty
   const next = continuity.nextAttemptAt === null ? '' : `, next attempt at ${timeOf(continuity.nextAttemptAt)}`;
   const due = continuity.nextAttemptAt !== null && Date.parse(continuity.nextAttemptAt) < nowMs ? ' (due)' : '';
   const { lastFailure: why, outOfMemoryAt } = continuity;
+  const label = style.bad(style.isBrief ? 'last failure' : (why?.code ?? ''));
   const killed = outOfMemoryAt === undefined ? '' : `, killed for lack of memory at ${timeOf(outOfMemoryAt)}`;
   return [
     `${style.note('restarts')}  ${plural(continuity.streak, 'failure')} in a row${killed}${next}${due}`,
-    ...(why === undefined
-      ? []
-      : [
-          `${style.bad(style.isBrief ? 'last failure' : why.code)}  ${printable(`${why.reason} What to do: ${why.remedy}`)}`,
-        ]),
+    ...(why === undefined ? [] : [`${label}  ${printable(`${why.reason} What to do: ${why.remedy}`)}`]),
   ];
 }
 
