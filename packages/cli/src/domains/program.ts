@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { isTargetName, targetName } from '../program/arguments.ts';
-import { OR_HERE, targetHere } from '../program/here.ts';
+import { OR_HERE } from '../program/here.ts';
 import { detach, type Finish, plain, reason, timeout, verbose } from '../program/options.ts';
 import type * as Commands from './domain.ts';
 
@@ -33,14 +33,11 @@ export function domainCommands(idunn: Command, environment: Environment, finish:
     .option('--agree-to-terms', 'use Let’s Encrypt, and agree to its terms, if the fleet has no authority');
   const remove = changing(domain, 'remove', 'remove domains; without one, only the server itself reaches the service');
   for (const command of [add, remove]) {
-    command.argument('[names...]', 'domains, or their URLs').action(async (first: string | undefined) => {
-      // A domain has a dot, and the name of a service has none.
-      const named = first !== undefined && isTargetName(first) ? first : undefined;
-      const names = command.args
-        .slice(named === undefined ? 0 : 1)
-        .flatMap((word) => (word.includes('/') ? word : word.split(',').filter(Boolean)));
+    // A domain has a dot, and the name of a service has none.
+    command.registeredArguments[0]?.argParser(targetName);
+    command.argument('[names...]', 'domains, or their URLs').action(async (target: string, words: string[]) => {
+      const names = words.flatMap((word) => (word.includes('/') ? word : word.split(',').filter(Boolean)));
       if (names.length === 0) command.error('error: name a domain, such as shop.example.org');
-      const target = named ?? (await targetHere(environment, command));
       const request = command === add ? { add: names } : { remove: names };
       finish(await (await commands()).changeDomains(environment, target, request, command.optsWithGlobals()));
     });

@@ -13,9 +13,10 @@ export function renderIncidents({ incidents }: Incidents, style: Style): string[
         closedAt === null
           ? `since ${dateTimeOf(since)}`
           : `${dateTimeOf(since)}, over after ${span(Date.parse(closedAt) - Date.parse(since))}`;
+      const name = subject === '_fleet' ? 'the server' : subject;
       const sign = closedAt === null ? style.bad(signs.no) : style.good(signs.yes);
       return [
-        `${sign} ${style.bold(subject === '_fleet' ? 'the server' : subject)}  ${incidentTitle(code)}  ${style.dim(when)}`,
+        `${sign} ${style.bold(name)}  ${incidentTitle(code)}  ${style.dim(when)}`,
         `  ${printable(abridged(detail))}`,
         ...(closedAt === null ? [`  what to do: ${remedyFor(subject, remedy)}`] : []),
       ];
