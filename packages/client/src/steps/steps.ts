@@ -4,7 +4,7 @@ import { SENTENCES } from '../format.ts';
 import { advance, isNotable, NO_STAGE_HISTORY, passedStages, type StageName } from './stages.ts';
 import { failedRequestLines, notesOf, replayIn, waitedText, wentWell } from './step-text.ts';
 
-export interface Step {
+export interface DeploymentStep {
   readonly name: StageName;
   readonly state: 'passed' | 'warned' | 'failed' | 'running' | 'not run';
   readonly atMs?: number;
@@ -16,7 +16,7 @@ export interface Step {
 const BEFORE_ANY_CHANGE: readonly StageName[] = ['plan', 'build', 'try on a copy', 'real requests'];
 
 /** The steps that a terminal showed, from a deployment's record and the events of its log. */
-export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[]): Step[] {
+export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[]): DeploymentStep[] {
   const { id: transaction, target, result, since, waitingOn } = tx;
   const phases = tx.phases.map((phase) => ({ ...phase, atMs: Date.parse(phase.at) }));
   const outcome = result && ({ event: 'outcome', at: since, target, transaction, ...result } as const);
@@ -32,7 +32,7 @@ export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[]): Ste
   const outputs = Map.groupBy(lines, ({ step, at }) =>
     step === 'replay' ? 'real requests' : stages.findLast(({ atMs }) => atMs <= Date.parse(at))?.name,
   );
-  return stages.flatMap(({ name, atMs }): Step[] => {
+  return stages.flatMap(({ name, atMs }): DeploymentStep[] => {
     const end = passed.find((stage) => stage.name === name);
     const step = { name, atMs, tookMs: end?.tookMs, output: outputs.get(name) ?? [], facts: [] };
     if (end === undefined) return [{ ...step, state: 'running' }];
@@ -44,14 +44,14 @@ export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[]): Ste
   });
 }
 
-function failedPages(output: Step['output']): string[] {
+function failedPages(output: DeploymentStep['output']): string[] {
   const found = /new version for (\d+) of .*\n.* for the (\d+) that failed$/.exec(
     output.map(({ text }) => text).join('\n'),
   );
   return found ? [`${found[2]} of ${found[1]} recent requests of visitors failed on the copy`] : [];
 }
 
-function findingsOf(name: StageName, tx: TransactionAnswer): Partial<Step> {
+function findingsOf(name: StageName, tx: TransactionAnswer): Partial<DeploymentStep> {
   const { result, phases, target } = tx;
   const migration = result?.migration ?? tx.migration;
   const replay = replayIn(phases.map(({ note }) => note));
@@ -74,7 +74,7 @@ function requestFacts(target: string, result: NonNullable<TransactionAnswer['res
 /** After a failure: what it meant for visitors. `isSpared` only if the records show that. */
 export function visitorsOf(
   { target, result }: TransactionAnswer,
-  steps: readonly Step[],
+  steps: readonly DeploymentStep[],
 ): { text: string; isSpared: boolean } | null {
   if (result === null || wentWell(result.outcome) || steps.length === 0) return null;
   const { outcome, incarnation, requests } = result;

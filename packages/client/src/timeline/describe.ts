@@ -155,11 +155,11 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
   if (refusal) return { ...heading, detail: errorLineOf(refusal) ?? abridged(refusal.reason) };
   const replay = replayIn(bodies.map((body) => text(body['note'])));
   const { held, failed } = requests.measured === false ? { held: 0, failed: 0 } : requests;
+  const broken = replay?.failed ? `, of which ${replay.failed} failed` : '';
   const facts = [
     file !== undefined && `from ${text(file).split('/').at(-1)}`,
     replicas !== undefined && `to ${plural(Number(replicas), 'replica')}`,
-    replay &&
-      `tried on a copy with ${plural(replay.tried, 'real request')}${replay.failed > 0 ? `, of which ${replay.failed} failed` : ''}`,
+    replay && `tried on a copy with ${plural(replay.tried, 'real request')}${broken}`,
     held + failed > 0 && `${replay ? held : plural(held, 'request')} waited, ${failed || 'none'} failed`,
   ];
   return {

@@ -20,7 +20,7 @@ export interface TimelineEntry extends Description {
 }
 
 const HOUSEKEEPING =
-  /^(?:transaction\.(?!outcome)|target\.admitted|continuity\.waiting|backup\.deleted|release\.collected|link\.|session\.(?!opened))/;
+  /^(?:transaction|link|session)\.(?!outcome|opened)|^target\.admitted|^backup\.deleted|\.(?:waiting|collected)$/;
 const OF_EVERY_SERVICE = /^(?:freeze|hold|upgrade|fleet)\./;
 /** These phases name the commit, or say what was tried. */
 const TELLING_PHASES = /^(?:planned|sealed|expected-published|flipping)$/;

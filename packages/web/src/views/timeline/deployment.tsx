@@ -1,6 +1,6 @@
 import type { RefusalAnswer, TransactionAnswer, WaitNoteAnswer } from '@idunn/client';
 import { mayHaveRun, UNMANAGED_DATA } from '@idunn/client/database-words';
-import { likelyCause, ordinaryWait, type Step, stepsOf, visitorsOf, warningsOf } from '@idunn/client/steps';
+import { type DeploymentStep, likelyCause, ordinaryWait, stepsOf, visitorsOf, warningsOf } from '@idunn/client/steps';
 import { nameOfActor, operationTitle } from '@idunn/client/timeline';
 import { errorLineOf, outputIn } from '@idunn/client/words';
 import type { ReactNode } from 'react';
@@ -34,7 +34,7 @@ export function Deployment({ id, isAlone, children, details }: DeploymentProps) 
   const steps = STARTS_CODE.test(tx.kind) ? stepsOf(tx, log) : [];
   const visitors = tx.kind === 'continuity' ? null : visitorsOf(tx, steps);
   const doing = waitingOn && ordinaryWait(waitingOn);
-  const spared: Step[] = visitors?.isSpared
+  const spared: DeploymentStep[] = visitors?.isSpared
     ? [{ name: 'switch', state: 'not run', facts: ['not reached'], output: [] }]
     : [];
   return (
@@ -113,7 +113,7 @@ function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
 const Wait = ({ wait, target }: { readonly wait: WaitNoteAnswer; readonly target: string }) => (
   <div className="notice wait">
     <strong>Waiting for {wait.what}</strong>
-    <p className="sentence">
+    <p>
       <Prose text={wait.remedy} />
     </p>
     <div className="row">

@@ -6,7 +6,7 @@ import { Empty } from '../../components/empty.tsx';
 import { Ago, Refusal } from '../../components/index.ts';
 import { Subject } from '../../components/subject.tsx';
 import { serviceLink, Tag } from '../service/bits.tsx';
-import { Sign, withoutColours } from './bits.tsx';
+import { reveal, Sign, withoutColours } from './bits.tsx';
 import { useTimeline } from './deployments.ts';
 
 const PAGE_LINES = 30;
@@ -26,7 +26,7 @@ export function Entry({ entry, namesService, isLive, onToggle, children }: Entry
   return (
     <li className="entry">
       <Sign tone={tone} />
-      <div className="entry-head">
+      <div className="entry-head" ref={onToggle && children ? reveal : undefined}>
         <p>
           <strong>
             {onToggle ? (

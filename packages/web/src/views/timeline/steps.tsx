@@ -1,4 +1,4 @@
-import { type Step, seconds } from '@idunn/client/steps';
+import { type DeploymentStep, seconds } from '@idunn/client/steps';
 import { abridged } from '@idunn/client/words';
 import { useNow } from '../../clock.ts';
 import { useIsStale } from '../../live/index.ts';
@@ -12,7 +12,13 @@ const Elapsed = ({ sinceMs }: { readonly sinceMs: number }) => {
 };
 
 /** `doing` is what the running step waits for. */
-export const Steps = ({ steps, doing }: { readonly steps: readonly Step[]; readonly doing: string | null }) => (
+export const Steps = ({
+  steps,
+  doing,
+}: {
+  readonly steps: readonly DeploymentStep[];
+  readonly doing: string | null;
+}) => (
   <ol className="deploy-steps" aria-label="Steps">
     {steps.map(({ name, state, atMs = 0, tookMs, facts, output }) => {
       const head = (

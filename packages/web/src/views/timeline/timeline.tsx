@@ -3,6 +3,7 @@ import { useSearchParams } from 'wouter';
 import { TaskNotice, useTask } from '../../actions/task.tsx';
 import { backupTask } from '../backups/restore-dialog.tsx';
 import type { TabProps } from '../service/bits.tsx';
+import { reveal } from './bits.tsx';
 import { Deployment } from './deployment.tsx';
 import { Entry, PagedEntries } from './entries.tsx';
 import { OpenEntry } from './open-entry.tsx';
@@ -14,9 +15,11 @@ export default function Timeline({ status, version }: TabProps) {
   const [query, setQuery] = useSearchParams();
   const [linked, release] = [query.get('transaction'), query.get('release')];
   const { target, admitted, static: site, transaction: running } = status;
+  const task = useTask(backupTask(target));
 
   function render(entries: readonly TimelineEntry[]) {
-    const chosen = linked ?? query.get('entry') ?? running?.id ?? entries.find((one) => one.transaction)?.transaction;
+    const chosen =
+      linked ?? query.get('entry') ?? running?.id ?? entries.slice(0, 3).find((one) => one.transaction)?.transaction;
     const live = entries.find(({ liveAtMs, commit }) => liveAtMs && commit === (admitted ?? site)?.revision);
     const rows = entries.map((entry) => {
       const { transaction, backup, sequence } = entry;
@@ -45,7 +48,11 @@ export default function Timeline({ status, version }: TabProps) {
 
   return (
     <>
-      <TaskNotice task={useTask(backupTask(target))} />
+      {task && (
+        <div key={task.tone} ref={reveal}>
+          <TaskNotice task={task} />
+        </div>
+      )}
       {release && <Release id={release} />}
       <PagedEntries subject={target} version={version} render={render} />
     </>
