@@ -34,6 +34,7 @@ export function isOnTimeline(
   const { phase, commit, outcome, replica } = objectIn(body);
   if (subject !== of && (subject === OBSERVER || (of !== undefined && !OF_EVERY_SERVICE.test(kind)))) return false;
   if (kind === 'transaction.phase') return commit !== undefined || TELLING_PHASES.test(text(phase));
+  if (kind === 'batch.accepted') return subject === of;
   // The first replica's entry stands for the others.
   if (kind === 'command.accepted') return replica === undefined && !subject.includes('~');
   return !HOUSEKEEPING.test(kind) && !(kind === 'job.ended' && actor === 'schedule' && outcome === 'succeeded');
@@ -51,7 +52,7 @@ export function timelineOf(history: Pick<History, 'entries' | 'commitSubjects'>,
     const description = describe(first, group, happening);
     if (ofDeployments.has(description.backup ?? '')) return [];
     const { at, subject, who, why: reason } = happening;
-    const service = subject.startsWith('_') ? null : subject.replace(/~\d+$/, '');
+    const service = /^(?:_|batch:)/.test(subject) ? null : subject.replace(/~\d+$/, '');
     const commitSubject = history.commitSubjects?.[description.commit ?? ''];
     return [{ sequence: first.sequence, at, service, who: nameOfActor(who), reason, commitSubject, ...description }];
   });

@@ -3,6 +3,7 @@ import { useSearchParams } from 'wouter';
 import { TaskNotice, useTask } from '../../actions/task.tsx';
 import { backupTask } from '../backups/restore-dialog.tsx';
 import type { TabProps } from '../service/bits.tsx';
+import { Rollout } from '../service/rollout.tsx';
 import { reveal } from './bits.tsx';
 import { Deployment } from './deployment.tsx';
 import { Entry, PagedEntries } from './entries.tsx';
@@ -53,6 +54,7 @@ export default function Timeline({ status, version }: TabProps) {
           <TaskNotice task={task} />
         </div>
       )}
+      <Rollout status={status} version={version} />
       {release && <Release id={release} />}
       <PagedEntries subject={target} version={version} render={render} />
     </>
