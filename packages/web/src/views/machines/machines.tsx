@@ -1,5 +1,5 @@
 import type { Doctor, FleetStatus, Version } from '@idunn/client';
-import { timeOf } from '@idunn/client/words';
+import { plainChecks, timeOf } from '@idunn/client/words';
 import { useMemo } from 'react';
 import { useAnswer } from '../../api.ts';
 import { useAsked, useHistoryHead } from '../../asking.ts';
@@ -73,7 +73,9 @@ function ThisMachine({ fleet: { machine, daemon, directory, separation } }: { re
 
 function Checks() {
   const { answer, isAsking, ask } = useAsked<Doctor>('/v1/doctor', false);
-  const checks = answer?.ok ? answer.value.checks.toSorted((a, b) => severity(a.verdict) - severity(b.verdict)) : [];
+  const checks = answer?.ok
+    ? plainChecks(answer.value.checks).toSorted((a, b) => severity(a.verdict) - severity(b.verdict))
+    : [];
   const askedAt = useMemo(() => new Date(now()).toISOString(), [answer]);
   return (
     <section className="stack" aria-labelledby="checks">
