@@ -11,6 +11,8 @@ export interface ExecOptions extends CommonOptions {
   /** The command is this client of the database, and `command` has its arguments. */
   readonly shell?: 'psql' | 'mysql';
   readonly reason?: string;
+  /** Called if `target` is no service. If it returns one, `target` is the command's first word. */
+  readonly inferService?: () => Promise<string | null>;
 }
 
 /** The exit code of a shell for a command that it cannot find. */
@@ -23,8 +25,9 @@ export async function execute(
   environment: Environment,
   target: string,
   command: string[],
-  { withLease = false, shell, reason, ...options }: ExecOptions,
+  { inferService, ...options }: ExecOptions,
 ): Promise<number> {
+  const { withLease = false, shell, reason } = options;
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, json } = opened.value;
@@ -39,6 +42,8 @@ export async function execute(
     ...(reason === undefined ? {} : { reason }),
   });
   if (!events.ok) {
+    const service = events.refusal.code === 'target-unknown' && (await inferService?.());
+    if (service) return execute(environment, service, [target, ...command], options);
     const code = refuse(environment, json, withSuggestion(events.refusal));
     return events.refusal.code === 'exec-command-missing' ? NOT_FOUND : code;
   }

@@ -5,13 +5,13 @@ import type { Command } from 'commander';
 import { hostOption } from '../remote/program.ts';
 import { run, wholeFleet } from '../run.ts';
 import { repository } from '../testing/repository.ts';
-import { stage } from '../testing/stage.ts';
+import { type CannedAnswers, refuseWith, stage } from '../testing/stage.ts';
 import { fullName } from './here.ts';
 import { withService } from './infer.ts';
 import { program } from './program.ts';
 
-async function inShop(t: TestContext) {
-  const staged = await stage(t, {});
+async function inShop(t: TestContext, answers: CannedAnswers = {}) {
+  const staged = await stage(t, answers);
   const directory = await repository(join(staged.fleet, 'shop'), { 'deployment/idunn/recipe.toml': 'target = "shop"' });
   const environment = staged.environment([], { directory });
   const idunn = program(environment, () => undefined);
@@ -62,13 +62,32 @@ test('the service goes where the @ is, and a line without one stays as typed', a
     ],
     ['domain add @ a.example.org', 'domain remove @ https://a.example.org/', 'domain add other a.example.org'],
     ['job run @ nightly', 'job run shop', 'job run other nightly', 'scale @ 3', 'scale 3 4', 'scale other'],
-    ['exec @ -- ls -l', 'exec other -- ls', 'exec other ls', 'exec Other -- ls', 'exec -- shop ls', 'logs -- other'],
+    ['postgres shell -- other', 'postgres shell @ -- -At', 'exec -- other ls'],
+    ['exec @ -- bin/x -l', 'exec other -- ls', 'exec other ls', 'exec Other -- ls', 'exec -- shop ls', 'logs -- other'],
     ['restore @ --from /elsewhere/a.tar.gz', 'restore a.tar.gz', 'restore --fleet --from a', 'backup --fleet /f'],
     ['--fleet /f backup @', 'backup @ --try', 'freeze status --fleet', 'hold status --store f'],
     ['--host me@server freeze engage @ --reason up', 'postgres --host=me@server setup @'],
     ['logs @ -fn 5', 'logs -n5 other', 'logs --tail', 'logs -n', 'down --help', '--help down', 'down Other', 'down '],
   ].flat()) {
     assert.equal(await completed(line.replace(' @', '')), line.replace(' @', ' shop'));
+  }
+});
+
+test('exec takes the word after -- as a command only if it is no service', async (t) => {
+  for (const [code, line, expected] of [
+    ['queue-full', '-- other ls', ['other ls']],
+    ['target-unknown', '-- ls -l', ['ls -l', 'shop ls -l']],
+    ['target-unknown', 'other -- ls', ['other ls']],
+    ['target-unknown', '-- shop ls', ['shop ls']],
+  ] as const) {
+    const answers = { 'POST /v1/execs': refuseWith({ code, reason: 'No.', remedy: 'None.' }) };
+    const { environment, directory, fleet, asked } = await inShop(t, answers);
+    await run(environment([], { directory, argv: ['--fleet', fleet, 'exec', ...line.split(' ')] }));
+    const requests = asked.map(({ body }) => body as { target: string; command: string[] });
+    assert.deepEqual(
+      requests.map(({ target, command }) => [target, ...command].join(' ')),
+      expected,
+    );
   }
 });
 

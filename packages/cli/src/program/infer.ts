@@ -53,10 +53,8 @@ export async function withService(
   const isComplete = word !== undefined && fits([first, ...rest], operands);
   if (rest[0]?.description.startsWith('after --') && word !== undefined) {
     if (!tail.includes('--') || operands.length >= tail.length - tail.indexOf('--')) return argv;
-    // `exec -- SERVICE COMMAND` is a released form.
-    const { recipesHere } = await import('../edge/recipes.ts');
-    const { targets = [] } = (await recipesHere(environment.directory, 'all')) ?? {};
-    if (isComplete && (targets.length === 0 || targets.includes(word))) return argv;
+    // `exec -- SERVICE COMMAND` is a released form, and only the daemon knows the services. See `serviceForExec`.
+    if (isComplete) return argv;
   } else {
     // `secret set NAME VALUE` must reach its command, which says how to give a value.
     const isVariable = name.startsWith('idunn secret ') && /^[A-Z][A-Z\d_]*(?:=|$)/.test(word ?? '');
@@ -74,6 +72,15 @@ export async function withService(
     environment.err.write(`Service: ${service} (from this directory)\n`);
   }
   return argv.toSpliced(end, 0, service);
+}
+
+/** The service for `exec -- WORD…`, once the daemon knows no service WORD. `null` if WORD was meant as a service. */
+export async function serviceForExec(environment: Environment, command: Command): Promise<string | null> {
+  const { argv, directory } = environment;
+  if (!argv.includes('--') || command.args.length >= argv.length - argv.indexOf('--')) return null;
+  const { recipesHere } = await import('../edge/recipes.ts');
+  const { targets = [] } = (await recipesHere(directory, 'all')) ?? {};
+  return targets.length === 0 || targets.includes(command.args[0] ?? '') ? null : targetHere(environment, command);
 }
 
 /** Separates options from arguments, without effects. `null` if the parser will print an error, help or version. */

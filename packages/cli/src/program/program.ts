@@ -44,7 +44,7 @@ import {
 } from './arguments.ts';
 import { groupHelp } from './help.ts';
 import { OR_HERE } from './here.ts';
-import { allowInference } from './infer.ts';
+import { allowInference, serviceForExec } from './infer.ts';
 import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './options.ts';
 import { noPreconditions } from './preconditions.ts';
 
@@ -217,7 +217,8 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .addOption(reason)
     .action(async (target: string, words: string[], _options, command: Command) => {
       const { execute } = await import('../exec/exec.ts');
-      finish(await execute(environment, target, words, command.optsWithGlobals()));
+      const inferService = () => serviceForExec(environment, command);
+      finish(await execute(environment, target, words, { ...command.optsWithGlobals(), inferService }));
     });
   idunn
     .command('inspect')
