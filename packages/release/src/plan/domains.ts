@@ -25,7 +25,13 @@ const domainsOf = (route: RouteContract | null): object => pick(route, (key) => 
 const restOf = (route: RouteContract | null): object => pick(route, (key) => !FIELDS.has(key));
 const hasSameDomains = (one: RouteContract | null, other: RouteContract | null): boolean =>
   digestJson(domainsOf(one)) === digestJson(domainsOf(other));
-const isHostVariable = (name: string): boolean => Object.values(HOST_VARIABLES).some((names) => names.test(name));
+
+/** Whether a variable follows the route's domains. A URL does so only if it leads there, unlike `DATABASE_URL`. */
+function followsDomains(name: string, value: string, { names, listen }: RouteContract): boolean {
+  if (!HOST_VARIABLES.url.test(name)) return Object.values(HOST_VARIABLES).some((pattern) => pattern.test(name));
+  const { host, hostname = '' } = URL.parse(value) ?? {};
+  return names.includes(hostname) || host === `${listen.host}:${listen.port}`;
+}
 
 /**
  * The plan for a rollback to `release`: its own, with the binding's current domains and password. A changed plan has
@@ -41,14 +47,11 @@ export function withCurrentDomains(plan: AnyPlan, release: Digest, bound: Bindin
 }
 
 function hostVariables({ launch }: Plan, binding: Binding, route: RouteContract): Plan['launch']['environment'] {
-  const own = [...route.names, `${route.listen.host}:${route.listen.port}`];
   const current = Object.entries(binding.environment).flatMap(([name, bound]) => {
     const literal = typeof bound === 'string' ? bound : 'text' in bound ? bound.text : null;
-    if (literal === null || slotsOfVariable(bound).length > 0 || !isHostVariable(name)) return [];
+    if (literal === null || slotsOfVariable(bound).length > 0 || !followsDomains(name, literal, route)) return [];
     if (launch.secrets.some(({ variables }) => variables?.includes(name))) return [];
-    const { host = '', hostname = '' } = URL.parse(literal) ?? {};
-    const isOwn = !HOST_VARIABLES.url.test(name) || own.includes(host) || own.includes(hostname);
-    return isOwn && (name in launch.environment || isAlwaysGiven(bound)) ? [[name, { literal }] as const] : [];
+    return name in launch.environment || isAlwaysGiven(bound) ? [[name, { literal }] as const] : [];
   });
   return Object.fromEntries(current);
 }
@@ -63,13 +66,18 @@ function healthUnder({ health, route }: Plan, binding: Binding): Plan['health'] 
 /** Whether a rollback from one plan to the other would change nothing, because it keeps the domains and password. */
 export function differsOnlyInDomains(one?: AnyPlan | null, other?: AnyPlan | null): boolean {
   if (!one || !other || one.route?.protocol !== 'http' || hasSameDomains(one.route, other.route)) return false;
-  return withoutDomains(one) === withoutDomains(other);
+  const variables = [one, other].flatMap(({ launch, route }) =>
+    Object.entries(launch?.environment ?? {}).flatMap(([name, value]) =>
+      route && 'literal' in value && followsDomains(name, value.literal, route) ? name : [],
+    ),
+  );
+  return withoutDomains(one, variables) === withoutDomains(other, variables);
 }
 
-const withoutDomains = (plan: AnyPlan): Digest =>
+const withoutDomains = (plan: AnyPlan, variables: readonly string[]): Digest =>
   digestJson({
     ...pick(plan, (key) => !['health', 'bindingDigest', 'filesFrom'].includes(key)),
     route: restOf(plan.route),
-    launch: { ...plan.launch, environment: pick(plan.launch?.environment, (name) => !isHostVariable(name)) },
+    launch: { ...plan.launch, environment: pick(plan.launch?.environment, (name) => !variables.includes(name)) },
     source: { ...plan.source, selection: null },
   });
