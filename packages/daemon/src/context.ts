@@ -36,7 +36,7 @@ import { type FleetSource, openFleet } from './fleet/fleet-source.ts';
 import { makeRoomToStart } from './full-disk.ts';
 import { MACHINE_KINDS } from './machines/record.ts';
 import { MachineRecords } from './machines/records.ts';
-import { DOMAIN_KIND } from './page/domain-record.ts';
+import { DOMAIN_KINDS } from './page/domain-record.ts';
 import { PAGE_KINDS } from './page/record.ts';
 import { POLL_KIND } from './polling/record.ts';
 import { checkSocketPath } from './sockets.ts';
@@ -54,7 +54,7 @@ export const DAEMON_KINDS = [
   BOOTSTRAP_KIND,
   ...EXEC_KINDS,
   ...PAGE_KINDS,
-  DOMAIN_KIND,
+  ...DOMAIN_KINDS,
   BUILD_SECRETS_KIND,
   POLL_KIND,
   TRIAL_KIND,

@@ -12,7 +12,7 @@ export type * from './options.ts';
 export { createTraffic, type RegionTraffic } from './region/traffic.ts';
 export { draftFacts } from './release/release.ts';
 export { cachedSource, openSource } from './release/source.ts';
-export { ROUTED_SITES, type TrafficDrivers } from './routes/open-routes.ts';
+export { OWN_ACTIVATION, ROUTED_SITES, type TrafficDrivers } from './routes/open-routes.ts';
 export type * from './routes/port.ts';
 export { type LinuxRuntime, openLinuxRuntime } from './runtime/linux.ts';
 export type * from './runtime/port.ts';

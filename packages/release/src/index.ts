@@ -229,5 +229,6 @@ export { buildsInContainers, featuresOfPlan, type PlanParts } from './plan/featu
 export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
 export { runsOnWindows } from './plan/windows.ts';
 export { loadUntar } from './prebuilt/files.ts';
+export { canServeInternal } from './proxies/check.ts';
 export type { DraftFile as Draft } from './service/draft.ts';
 export { toolsDirectory } from './tools/store.ts';

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { ChangeDomainsRequest, RouteChange, SetPasswordRequest } from '@idunn/client';
 import { loginDigest, loginHash } from '@idunn/drivers';
+import { freePort } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   type BindingDocument,
@@ -86,7 +87,7 @@ export async function changeDomains(
       `Take prefixes out of ${document.file} first.`,
     );
   }
-  const localPort = domains.size === 0 ? await (await import('@idunn/init')).freePort(dirname(document.file)) : 0;
+  const localPort = domains.size === 0 ? await freePort(dirname(document.file)) : 0;
   const edited = parseEdited(deps, bound, withDomains(bound, domains, others, localPort));
   if (!edited.ok) return edited;
   const hasAcme = edited.value.binding.route?.tls?.acme === true;

@@ -4,6 +4,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   type Binding,
   type BindingDocument,
+  canServeInternal,
   isClusterBinding,
   type ListenAddress,
   parseBinding,
@@ -102,7 +103,8 @@ export function withDomains(
     ? { listen: route.internal, internal: undefined }
     : { listen: { host: '127.0.0.1', port: localPort }, firewall: undefined };
   const open = publicAddresses(binding, others);
-  const canStay = route?.driver === 'router' && Object.values(open).every((one) => one?.port !== route.listen.port);
+  const canStay =
+    route && canServeInternal(route) && Object.values(open).every((one) => one?.port !== route.listen.port);
   const kept = canStay && callersOf(binding, [binding, ...others]).length > 0 && { internal: route.listen };
   const settings = {
     ...(!isClusterBinding(binding) && (isFirst ? { ...open, ...kept } : isLast && local)),

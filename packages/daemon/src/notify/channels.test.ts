@@ -168,12 +168,13 @@ test('those of fleet.toml are listed and tested, but neither replaced nor remove
   assert.match(reasonOf(await channels.add({ url: service.url, kind: 'heartbeat', name: 'pager' })), /fleet\.toml/);
 });
 
-test('no tenant and no role of the page reaches a channel', async () => {
+test('no tenant reaches a channel, and of the page’s roles only operate does', async () => {
   const asked = { params: {}, query: {}, body: {}, nowMs: 0, targetOf: async () => null };
   const tenancy = { tenant: 'ci', hasTarget: () => true, owns: async () => true, nowMs: 0 };
   for (const { route } of Object.values(CALL_GROUPS['Notifications'] ?? assert.fail())) {
     assert.equal((await whyNotForTenant(route, asked, tenancy))?.code, 'operator-only');
-    assert.equal((await whyNotPermitted(['view', 'operate'], route, asked))?.code, 'role-insufficient');
+    assert.equal((await whyNotPermitted(['view', 'steward:shop'], route, asked))?.code, 'role-insufficient');
+    assert.equal(await whyNotPermitted(['view', 'operate'], route, asked), null);
   }
 });
 

@@ -14,11 +14,12 @@ const domainRecord = z.strictObject({
 });
 export type DomainRecord = z.infer<typeof domainRecord>;
 
-export const DOMAIN_KIND: RecordKind = {
+const DOMAIN_KIND: RecordKind = {
   space: 'catalogue',
   kind: 'page-domain',
   versions: { 'idunn.page-domain/v1': domainRecord },
 };
+export const DOMAIN_KINDS: readonly RecordKind[] = [DOMAIN_KIND];
 export const DOMAIN_KEY = { space: DOMAIN_KIND.space, kind: DOMAIN_KIND.kind, id: 'dashboard' };
 
 type Store = Pick<RecordStore, 'get'>;

@@ -1,7 +1,7 @@
 import type { RequestListener } from 'node:http';
 import { askedEntry, type Requester } from '@idunn/authority';
 import type { DashboardDomain, DashboardDomainRequest, DeepReadonly } from '@idunn/client';
-import { OWN_ACTIVATION } from '@idunn/drivers';
+import { OWN_ACTIVATION } from '@idunn/host';
 import { digestJson, type Outcome, ok, type Refusal, refusal, refused, StoreFault, Turns } from '@idunn/kernel';
 import type { CertificateService } from '../certificates/compose.ts';
 import type { DaemonContext } from '../context.ts';

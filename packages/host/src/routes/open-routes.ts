@@ -6,7 +6,6 @@ import {
   fileServerBuild,
   isFileServer,
   memberProcess,
-  OWN_ACTIVATION,
   readAccessLog,
   SiteRoutes,
 } from '@idunn/drivers';
@@ -22,6 +21,9 @@ import type { TrafficPort } from './port.ts';
 import { dispatchRoutes, tryProxy } from './proxies.ts';
 import { createHostRouter } from './router.ts';
 import { RouteSettingsFiles } from './settings.ts';
+
+/** The activation of a route's member that this very process serves. */
+export const OWN_ACTIVATION = 'own-process';
 
 /** In the state directory: the static releases that have a route. */
 export const ROUTED_SITES = 'sites.json';

@@ -13,6 +13,9 @@ import type { BoundRoute, ProxyRules } from './rules.ts';
 export const rulesOf = ({ driver }: BoundRoute): ProxyRules | null =>
   ({ router: null, haproxy: haproxyRules, nginx: nginxRules, 'nginx-stream': nginxRules })[driver];
 
+/** Whether the route's driver can serve `route.internal`. */
+export const canServeInternal = (route: BoundRoute): boolean => rulesOf(route) === null;
+
 /** The fields that are rows of the table of combinations. A proxy's rules say why it refuses them. */
 const FEATURE_OF_FIELD: Readonly<Record<string, Feature>> = {
   region: 'region',
@@ -47,7 +50,7 @@ export function checkProxy(
       'only the built-in router has replicas; take it out, or use route.driver = "router"',
     'route.password': proxy !== null && said('route.password') && 'only the built-in router asks for it',
     'route.name_redirects': proxy !== null && said('route.name_redirects') && 'only the built-in router has them',
-    'route.internal': proxy !== null && said('route.internal') && 'only the built-in router has it',
+    'route.internal': !canServeInternal(route) && said('route.internal') && 'only the built-in router has it',
     ...proxy?.unmet(route, said),
   };
   return Object.entries(unmet).flatMap(([field, why]) => {

@@ -12,7 +12,10 @@ export function handoverOf(plan: AnyPlanAnswer): string {
   }
   if (plan.state === null) return 'Old and new run side by side until the new one is healthy. Nobody waits.';
   if (traitsOf(plan.state).mayOverlap) {
-    return 'Old and new both write until the old one has finished its requests. If the migration would break it, it stops first.';
+    return (
+      'Old and new both write until the old one has finished its requests. ' +
+      'If the migration would break it, it stops first.'
+    );
   }
   if (namespaceOf(plan) !== null) return 'An outage: requests fail from the old pod’s end until the new one is ready.';
   return plan.health.kind === 'idunn'

@@ -18,5 +18,5 @@ export {
 } from './access-reader.ts';
 export { barTo } from './bar.ts';
 export { createRouterDriver, type RouterDriver, type RouterDriverOptions, type RouterStatus } from './driver.ts';
-export { memberProcess, OWN_ACTIVATION } from './own-member.ts';
+export { memberProcess } from './own-member.ts';
 export { type RouteFiles, type RouteSettings, routeFiles } from './settings-files.ts';

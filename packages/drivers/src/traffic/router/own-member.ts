@@ -1,9 +1,6 @@
 import type { MemberProcess } from '@idunn/router';
 import { identify, ownStandpoint } from '../../system/linux/identity.ts';
 
-/** The activation of a route's member that this very process serves. */
-export const OWN_ACTIVATION = 'own-process';
-
 /** A process as the router identifies it, so that no later owner of its port gets its requests. */
 export function memberProcess(pid: number, bootId: string): MemberProcess {
   const found = identify(pid, null, ownStandpoint(bootId));

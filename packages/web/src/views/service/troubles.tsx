@@ -44,8 +44,9 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
       {status.maintenance && (
         <div className="notice warn">
           <p>
-            <strong>In maintenance</strong> for <Ago at={status.maintenance.since} bare />: visitors get status 503.{' '}
-            {status.maintenance.reason} <ActionButton action={{ kind: 'end-maintenance', target }} small />
+            <strong>In maintenance</strong> for <Ago at={status.maintenance.since} bare />: visitors get status 503.
+            {` ${status.maintenance.reason ?? ''} `}
+            <ActionButton action={{ kind: 'end-maintenance', target }} small />
           </p>
         </div>
       )}
@@ -80,7 +81,7 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
       {down && (
         <div className="notice">
           <p>
-            <strong>{down.left ? 'Stopped here by the region' : `Taken down by ${nameOfActor(down.actor)}`}</strong>{' '}
+            <strong>{down.left ? 'Stopped here by the region' : `Taken down by ${nameOfActor(down.actor)}`} </strong>
             <Ago at={down.since} />
             {down.reason && `: ${down.reason}`}
           </p>

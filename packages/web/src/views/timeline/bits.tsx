@@ -12,7 +12,9 @@ const COLOURS = /\p{Cc}\[[0-9;?]*[A-Za-z]/gu;
 
 export const withoutColours = (text: string): string => text.replaceAll(COLOURS, '');
 
-export const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: 'nearest' });
+export function reveal(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: 'nearest' });
+}
 
 export const Sign = ({ tone }: { readonly tone: keyof typeof SIGNS }) => (
   <svg className={`sign ${tone === 'running' ? 'info' : tone}`} viewBox="0 0 16 16" aria-hidden="true">
