@@ -55,7 +55,8 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
     .addOption(reason)
     .action(async (target: string, name: string, _options, command: Command) => {
       checkName(command, name);
-      finish(await (await commands()).generateDeployKey(environment, target, name, command.optsWithGlobals()));
+      const { generateDeployKey } = await import('./keygen.ts');
+      finish(await generateDeployKey(environment, target, name, command.optsWithGlobals()));
     });
   secret
     .command('import')

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { Answer, DeployKey, SecretChanges } from '@idunn/client';
+import type { Answer, SecretChanges } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { bareLine, SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
@@ -9,7 +9,7 @@ import type { HiddenPrompt } from '../edge/secret-input.ts';
 import { run } from '../follow/submit.ts';
 import { plain } from '../keys/authorize.ts';
 import { plural } from '../render/format.ts';
-import { nextSteps, renderChanges, renderDeployKey, renderSecrets } from './render.ts';
+import { nextSteps, renderChanges, renderSecrets } from './render.ts';
 
 const GENERATED_BYTES = 32;
 
@@ -77,30 +77,6 @@ export const setSecret = (
   inFleet(environment, options, (context) =>
     show(context, storeSecret(context, { target, name, existing: false }, options), withNextSteps),
   );
-
-/** `idunn secret keygen TARGET [NAME]`: the private half goes into the secrets, and is never shown. */
-export const generateDeployKey = (
-  environment: Environment,
-  target: string,
-  name: string,
-  options: ChangeOptions & { readonly replace?: boolean },
-): Promise<number> =>
-  inFleet(environment, options, (context) => {
-    async function generate(): Promise<Answer<DeployKey>> {
-      const known = await context.client.secrets(target);
-      if (!known.ok) return known;
-      if (options.replace !== true && known.value.secrets.some((one) => one.name === name && one.version !== null)) {
-        return { ok: false, refusal: plain(refusal('secret-exists', `${target} has a stored secret ${name}.`)) };
-      }
-      const { privateKey, publicKey } = (await import('@idunn/init')).newDeployKey(`idunn-${target}`);
-      const secrets = [{ name, value: Buffer.from(privateKey).toString('base64') }];
-      const stored = await context.client.setSecrets(target, { secrets, existing: false, ...why(options) });
-      if (!stored.ok) return stored;
-      const bound = stored.value.changes.some((change) => change.bound);
-      return { ok: true, value: { schema: 'idunn.deploy-key/v1', target, name, publicKey, bound } };
-    }
-    return show(context, generate(), renderDeployKey);
-  });
 
 /** `idunn secret rotate TARGET NAME`: stores a new value, and hands over to a process that uses it. */
 export const rotateSecret = (
