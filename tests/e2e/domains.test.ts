@@ -10,6 +10,7 @@ import { NO_PEBBLE, startPebble } from './lib/pebble.ts';
 import { makeFleetWithAgent } from './lib/routed-agent.ts';
 import { NO_SSHD, startSshd } from './lib/sshd.ts';
 import { addSite as addStaticSite } from './lib/static-site.ts';
+import { until } from './lib/until.ts';
 
 // Idunn asks no DNS server for these names.
 const [SHOP, GHOST, DOCS] = ['shop.localhost', 'ghost.localhost', 'docs.localhost'];
@@ -112,6 +113,11 @@ test('on an agent’s machine, a rollback keeps a domain and a password', { skip
   await succeeds('up', 'ghostlight');
   await succeeds('domain', 'add', 'ghostlight', GHOST);
   await fleet.client.setPassword('ghostlight', { login: { user: 'guest', password: 'quince jam' } });
+  // The call only begins a deployment, and a rollback is refused until that has ended.
+  await until(
+    () => fleet.client.status(),
+    (status) => status.ok && status.value.targets.every((one) => one.transaction === null && one.queued.length === 0),
+  );
   const output = await succeeds('rollback', 'ghostlight', '--json');
   assert.match(output, new RegExp(`"outcome":"admitted".*"revision":"${revision}"`));
   assert.equal((await visit(fleet, GHOST, await pebble.root())).status, 401);
