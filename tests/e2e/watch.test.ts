@@ -71,3 +71,35 @@ test('errors after a deployment roll it back once, and a failure that nobody fol
   const { incidents } = JSON.parse((await fleet.idunn('incidents', 'notes', '--all', '--json')).out) as Incidents;
   assert.deepEqual(incidents.map(({ code }) => code).toSorted(), ['deployment-failed', 'deployment-rolled-back']);
 });
+
+test('a password that is set during the watch neither ends it nor is lost in its rollback', async (t) => {
+  const fleet = await makeFleet(t);
+  await fleet.daemon();
+  await addNotes(fleet);
+  await appendFile(join(fleet.directory, 'bindings/notes.toml'), '\n[watch]\nroll_back = true\n');
+  const status = async () => {
+    const answer = await fleet.client.status('notes');
+    return answer.ok ? answer.value.targets[0] : undefined;
+  };
+  await fleet.up('notes');
+  const { url = '', admitted: good } = (await status()) ?? assert.fail();
+  let visits = 0;
+  const visit = async () => {
+    const headers = {
+      'x-forwarded-for': `203.0.113.${++visits % 9}`,
+      authorization: `Basic ${btoa('guest:open sesame')}`,
+    };
+    await (await fetch(`${url}/orders/${visits}`, { method: 'POST', headers })).text();
+  };
+  for (let at = 0; at < 30; at++) await visit();
+  await fleet.commit({ 'notes/server.mjs': losesOrders });
+  await fleet.up('notes');
+  const bad = await until(status, (seen) => seen?.watch?.state === 'watching');
+  assert.ok((await fleet.client.setPassword('notes', { login: { user: 'guest', password: 'open sesame' } })).ok);
+  await until(status, (seen) => seen?.transaction === null && seen.admitted?.release !== bad?.admitted?.release);
+  const after = await until(
+    () => visit().then(status),
+    (seen) => seen?.watch?.state === 'rolled-back',
+  );
+  assert.deepEqual([after?.admitted?.revision, (await fetch(url)).status], [good?.revision, 401]);
+});

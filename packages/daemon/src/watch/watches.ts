@@ -3,6 +3,7 @@ import { type Clock, type RecordStore, StoreFault, Turns } from '@idunn/kernel';
 import { differsOnlyInDomains } from '@idunn/release';
 import { listRecords, readPlans, readRecord } from '../records.ts';
 import { keyIn, WATCH_KIND, type WatchRecord } from './record.ts';
+import { isStillLive } from './still-live.ts';
 import type { Watched } from './watch.ts';
 
 /** How long the watch alone reports a target's errors: after a first rise, and until the last of them are sampled. */
@@ -112,7 +113,7 @@ export class DeploymentWatches {
     const record = await readRecord(store, 'target', target);
     const [latest, before] = record?.admitted ? admissionsOf(record) : [];
     if (record === null || latest === undefined) return null;
-    if (latest.transaction === known?.shown.transaction) return known;
+    if (known !== null && (await isStillLive(store, record, known.shown.transaction))) return known;
     const tx = await readRecord(store, 'transaction', latest.transaction);
     if (tx !== null && tx.operation === known?.operationId) return known;
     const kind = tx?.request.kind;

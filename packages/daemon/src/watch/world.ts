@@ -10,6 +10,7 @@ import { replay } from '../replay/replay.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import { type OldVersionTrial, PASSED } from './obstacles.ts';
 import type { WatchRecord } from './record.ts';
+import { isStillLive } from './still-live.ts';
 import type { Watched } from './watch.ts';
 
 /** The most requests from before the switch that a watch reads. */
@@ -72,7 +73,7 @@ export function worldOf(
       const record = held?.value as unknown as TargetRecord | undefined;
       const isRepeat = (await readRecord(store, 'operation', command.operationId)) !== null;
       // An operator's command comes first. If it deploys or stops the service, this watch is withdrawn.
-      const isFree = record?.admissions?.[0]?.transaction === shown.transaction && record.queue.length === 0;
+      const isFree = record?.queue.length === 0 && (await isStillLive(store, record, shown.transaction));
       if (!isRepeat && (!isFree || record.admitted === null)) return 'later';
       const checked = await checkCommand(api, command, ok('known'));
       if (!checked.ok) return checked.refusal.code === 'fleet-ending' ? 'later' : checked;

@@ -27,7 +27,8 @@ createServer(({ method, url }, response) => {
 process.on('SIGTERM', () => process.exit(0));
 `;
 const migration = (sql: string): string =>
-  `new (await import('node:sqlite')).DatabaseSync(process.argv[2] + '/app.db').exec('${sql}');\n`;
+  `new (await import('node:sqlite')).DatabaseSync(process.argv[2] + '/app.db').exec('${sql}');\n` +
+  "console.log('migrated');\n";
 
 async function addShop(fleet: Fleet): Promise<string> {
   const port = Number(new URL(fleet.url).port) + 18;
@@ -111,6 +112,8 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   const planted = await page.locator('#planted').count();
 
   await entryOf('List the orders').getByRole('button', { name: 'Deployed' }).click();
+  await page.locator('summary', { hasText: 'migrate passed' }).click();
+  await page.getByLabel('Output of migrate').getByText('migrated').waitFor();
   const back = page.getByRole('button', { name: 'Go back to this code and data' });
   await back.scrollIntoViewIfNeeded();
   await look('ways-back', tab);

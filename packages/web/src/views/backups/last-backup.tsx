@@ -39,7 +39,10 @@ export function useBackups({ status, version }: TabProps, refreshKey?: string) {
   return { listed, own, newest: own.find(({ kind }) => kind !== 'replaced') };
 }
 
-export function LastBackup(props: TabProps) {
+export const LastBackup = (props: TabProps) =>
+  (props.status.lease !== null || props.status.down !== undefined) && <BackupFacts {...props} />;
+
+function BackupFacts(props: TabProps) {
   const { target, lease, backupTrial } = props.status;
   const { listed, own, newest } = useBackups(props);
   if (listed === null || (lease === null && own.length === 0)) return null;

@@ -44,7 +44,10 @@ export async function restore({ status, backup, withCode }: Restore, report: Rep
   const stopped = withCode ? status.admitted?.revision : undefined;
   report(`Restoring ${target}. Keep this page open…`);
   const down = stopped === undefined ? null : await runCommand({ kind: 'down', target });
-  if (down?.ok === false) return { ...down, tone: 'bad', text: 'The data was not restored.' };
+  if (down?.ok === false) {
+    const doubt = down.isOpen ? ` ${target} may be down: see the timeline.` : '';
+    return { ...down, tone: 'bad', text: `The data was not restored.${doubt}` };
+  }
   const restored = await runCommand({ kind: 'restore', target, file: idOf(backup) });
   if (!restored.ok) {
     const back =
@@ -64,6 +67,6 @@ export async function restore({ status, backup, withCode }: Restore, report: Rep
   return {
     ...up,
     tone: 'bad',
-    text: `The data is restored, but ${target} is down until you deploy ${commit}. ${notes}`,
+    text: `The data is restored, but ${target} ${up.isOpen ? 'may be' : 'is'} down until you deploy ${commit}. ${notes}`,
   };
 }

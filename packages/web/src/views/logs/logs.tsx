@@ -24,7 +24,7 @@ function filtersOf(source: URLSearchParams | FormData): Record<string, string> {
 const localTime = (at: string | undefined): string =>
   at ? new Date(Date.parse(at) - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19) : '';
 
-export default function Logs({ status: { target, admitted, jobs = [], static: site } }: TabProps) {
+export default function Logs({ status: { target, admitted, lease, jobs = [], static: site } }: TabProps) {
   const [address, setAddress] = useSearchParams();
   const form = useRef<HTMLFormElement>(null);
   // The address is the truth, also after “Clear” or the browser's back button.
@@ -37,7 +37,12 @@ export default function Logs({ status: { target, admitted, jobs = [], static: si
   const { process = site ? REQUESTS : '', ...filters } = filtersOf(address);
   const isAccess = process === REQUESTS;
   const isSearch = Object.keys(filters).length > 0;
-  const names = ['main', ...(admitted?.companions ?? []).map(({ name }) => name), ...jobs.map(({ job }) => job)];
+  const names = [
+    'main',
+    ...(lease ? ['migration'] : []),
+    ...(admitted?.companions ?? []).map(({ name }) => name),
+    ...jobs.map(({ job }) => job),
+  ];
   // With `since` the daemon reads every kept deployment, and with `text` it limits the lines of all together.
   const query = {
     ...(isSearch && { since: new Date(0).toJSON(), text: '' }),

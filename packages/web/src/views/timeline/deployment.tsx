@@ -4,11 +4,11 @@ import { type DeploymentStep, likelyCause, ordinaryWait, stepsOf, visitorsOf, wa
 import { nameOfActor, operationTitle } from '@idunn/client/timeline';
 import { errorLineOf, outputIn } from '@idunn/client/words';
 import type { ReactNode } from 'react';
-import { Link } from 'wouter';
 import { actionsIn } from '../../actions/action.ts';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { Ago, durationText, Prose, Refusal } from '../../components/index.ts';
-import { Facts, serviceLink } from '../service/bits.tsx';
+import { mayOperate, useSession } from '../../session.ts';
+import { Facts } from '../service/bits.tsx';
 import { Disclosure, Output, Sign, withoutColours } from './bits.tsx';
 import { useTransaction } from './follow.ts';
 import { withdrawalsOf } from './progress.ts';
@@ -28,6 +28,7 @@ interface DeploymentProps {
 /** A deployment or another operation, live or afterwards. */
 export function Deployment({ id, isAlone, children, details }: DeploymentProps) {
   const { tx, log, refusal } = useTransaction(id);
+  const session = useSession();
   if (refusal !== null) return <Refusal refusal={refusal} />;
   if (tx === null) return <p className="muted">Reading its steps…</p>;
   const { target, result, waitingOn } = tx;
@@ -60,7 +61,9 @@ export function Deployment({ id, isAlone, children, details }: DeploymentProps) 
           {warning}
         </p>
       ))}
-      {steps.length > 0 && <Steps steps={[...steps, ...spared]} doing={doing} />}
+      {steps.length > 0 && (
+        <Steps tx={tx} mayReadLogs={mayOperate(session, target)} steps={[...steps, ...spared]} doing={doing} />
+      )}
       {tx.phase === 'queued' && !result && <p className="muted">It waits for its turn.</p>}
       {waitingOn && doing === null && <Wait wait={waitingOn} target={target} />}
       {result?.refusal && (
@@ -75,7 +78,6 @@ export function Deployment({ id, isAlone, children, details }: DeploymentProps) 
           ))}
         </div>
       )}
-      {mayHaveRun(tx.phases) && <Link href={serviceLink(target, logsDuring(tx))}>What the app printed meanwhile</Link>}
       {children}
       <Disclosure summary="Details">
         <Machinery tx={tx} />
@@ -84,12 +86,6 @@ export function Deployment({ id, isAlone, children, details }: DeploymentProps) 
     </div>
   );
 }
-
-const logsDuring = ({ phases, result, since }: TransactionAnswer) => ({
-  tab: 'log',
-  since: phases[0]?.at ?? since,
-  ...(result && { until: since }),
-});
 
 function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
   const [error, output] = [errorLineOf(refusal), outputIn(refusal)];

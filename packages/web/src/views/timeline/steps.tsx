@@ -1,7 +1,9 @@
+import type { TransactionAnswer } from '@idunn/client';
 import { type DeploymentStep, seconds } from '@idunn/client/steps';
 import { abridged } from '@idunn/client/words';
 import { useNow } from '../../clock.ts';
 import { useIsStale } from '../../live/index.ts';
+import { LogView } from '../logs/log-view.tsx';
 import { Disclosure, Output, Sign } from './bits.tsx';
 
 const TONES = { passed: 'good', warned: 'warn', failed: 'bad', running: 'running', 'not run': 'plain' } as const;
@@ -11,16 +13,27 @@ const Elapsed = ({ sinceMs }: { readonly sinceMs: number }) => {
   return useIsStale() ? 'unknown' : seconds(elapsedMs);
 };
 
-/** `doing` is what the running step waits for. */
-export const Steps = ({
-  steps,
-  doing,
-}: {
+interface StepsProps {
+  readonly tx: TransactionAnswer;
   readonly steps: readonly DeploymentStep[];
+  /** What the running step waits for. */
   readonly doing: string | null;
-}) => (
+  readonly mayReadLogs: boolean;
+}
+
+/** In these steps a process writes to the service's log, and not to the deployment's. */
+const PROCESSES: Readonly<Record<string, string>> = { migrate: 'migration', start: 'main' };
+
+const timesOf = ({ phases, result, since }: TransactionAnswer) => ({
+  since: phases[0]?.at ?? since,
+  ...(result && { until: since }),
+});
+
+export const Steps = ({ tx, steps, doing, mayReadLogs }: StepsProps) => (
   <ol className="deploy-steps" aria-label="Steps">
     {steps.map(({ name, state, atMs = 0, tookMs, facts, output }) => {
+      const process = mayReadLogs && state !== 'not run' ? PROCESSES[name] : undefined;
+      const hasLog = output.length > 0 || process !== undefined;
       const head = (
         <span className="step-head">
           <Sign tone={TONES[state]} />
@@ -28,17 +41,20 @@ export const Steps = ({
             {name} <span className="unseen">{state}</span>
           </strong>
           <span className="step-facts muted sentence">{state === 'running' ? doing : facts.join('\n')}</span>
-          <span className="step-log">{output.length > 0 && 'Log'}</span>
+          <span className="step-log">{hasLog && 'Log'}</span>
           <span className="number muted">
             {state === 'running' ? <Elapsed sinceMs={atMs} /> : tookMs !== undefined && seconds(tookMs)}
           </span>
         </span>
       );
-      if (output.length === 0) return <li key={name}>{head}</li>;
+      if (!hasLog) return <li key={name}>{head}</li>;
       return (
         <li key={name}>
-          <Disclosure summary={head} isOpen={state === 'running'}>
-            <Output lines={output.map(({ step, text }) => `${step}: ${abridged(text)}`)} label={`Log of ${name}`} />
+          <Disclosure summary={head} isOpen={state === 'running' && process === undefined}>
+            {output.length > 0 && (
+              <Output lines={output.map(({ step, text }) => `${step}: ${abridged(text)}`)} label={`Log of ${name}`} />
+            )}
+            {process && <LogView target={tx.target} label={`Output of ${name}`} query={{ ...timesOf(tx), process }} />}
           </Disclosure>
         </li>
       );
