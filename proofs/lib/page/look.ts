@@ -57,8 +57,8 @@ async function shoot(prefix: string): Promise<void> {
 
 async function doJobs(group: string, directory: string | undefined): Promise<void> {
   const { runJobs } = await import('./jobs/run.ts');
-  const browser = await (await import('./browser.ts')).launchBrowser();
+  await using browser = await (await import('./browser.ts')).launchBrowser();
   const quick = process.env['IDUNN_PAGE_FULL'] === undefined;
-  const { report, ...result } = await runJobs(group, browser, quick, directory).finally(() => browser.close());
+  const { report, ...result } = await runJobs(group, browser, quick, directory);
   console.log({ ...result, violations: Object.values(report).flatMap(({ violations }) => violations) });
 }
