@@ -67,6 +67,6 @@ export async function restore({ status, backup, withCode }: Restore, report: Rep
   return {
     ...up,
     tone: 'bad',
-    text: `The data is restored, but ${target} ${up.isOpen ? 'may be' : 'is'} down until you deploy ${commit}. ${notes}`,
+    text: `The data is restored. ${target} ${up.isOpen ? 'may be' : 'is'} down until you deploy ${commit}. ${notes}`,
   };
 }
