@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import type { HistoryEntryAnswer } from '@idunn/client';
 import { happeningsOf } from '@idunn/client/happenings';
-import { timelineOf } from '@idunn/client/timeline';
+import { openFailureIn, timelineOf, withoutIds } from '@idunn/client/timeline';
 import { run } from '../run.ts';
 import { stage } from '../testing/stage.ts';
 
@@ -217,4 +217,36 @@ test('a timeline folds what Idunn repeats, omits routine jobs, and words an unkn
     'Cache pages: cleared||grace|plain|',
     'Backed up (2 times)||schedule|plain|2 KiB',
   ]);
+});
+
+const deployment = (transaction: string, outcome: string, isLive: boolean): Drafted[] => [
+  ['command.accepted', { transaction, request: { kind: 'up' } }],
+  ['transaction.phase', { transaction, phase: 'materialized', commit: 'c', isLive }],
+  ['transaction.outcome', { transaction, outcome, requests: { measured: false } }],
+];
+
+test('a secret variable is one change of settings, which leaves the last failure open', () => {
+  const drafts: Drafted[] = [
+    ...deployment('a', 'aborted', false),
+    ['secret.set', { name: 'other' }],
+    ['secret.set', { name: 'env.KEY' }],
+    ['variable.created', { name: 'KEY', secret: 'env.KEY' }],
+    ...deployment('b', 'admitted', true),
+  ];
+  const entries = timelineOf({ entries: entriesOf(drafts) });
+  assert.deepEqual(
+    entries.map(({ title }) => title),
+    ['Applied the settings to', 'Set the variable KEY', 'Set the secret other', 'Deployment failed'],
+  );
+  assert.equal(openFailureIn(entries)?.transaction, 'a');
+  const mended = entriesOf([...drafts, ...deployment('c', 'admitted', false)]);
+  assert.equal(openFailureIn(timelineOf({ entries: mended })), undefined);
+});
+
+test('a message keeps an id only in a command', () => {
+  assert.equal(
+    withoutIds('The deployment of 0123456789ab by user:root/page failed (tx-0123abcd): run idunn expire tx-0123abcd'),
+    'The deployment of 0123456 by root failed: run idunn expire tx-0123abcd',
+  );
+  assert.equal(withoutIds('tx-0123abcd is at work'), 'An operation is at work');
 });

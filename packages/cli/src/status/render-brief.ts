@@ -1,9 +1,9 @@
 import type { Status, TargetStatus } from '@idunn/client';
 import { OBSERVER } from '@idunn/client';
-import { stageAt } from '@idunn/client/steps';
+import { isAtWork, stageAt } from '@idunn/client/steps';
 import { podsText } from '@idunn/client/words';
 import { shortCommit } from '../follow/stage-outcome.ts';
-import { ordinaryText, waitLines } from '../follow/waits.ts';
+import { waitLines } from '../follow/waits.ts';
 import { ago, brokenLinks, shownHealth } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { healthMark, type Style, signsOf } from '../render/style.ts';
@@ -108,13 +108,10 @@ function nameAt(targets: readonly TargetStatus[], at: number, style: Style): str
   return `${targets[at + 1]?.partOf === partOf ? branch : last} ${target}`;
 }
 
-/** The API's published `health` value reports every wait as `waiting`, even the wait for a build. */
 function markOf(target: TargetStatus, style: Style): string {
   // In maintenance its clients get 503, even if the service is healthy.
   if (target.maintenance !== undefined && target.health === 'healthy') return style.note('! maintenance');
-  const wait = target.transaction?.waitingOn ?? null;
-  const isAtWork = target.health === 'waiting' && target.staged === undefined && wait && ordinaryText(wait) !== null;
-  const health = isAtWork ? 'deploying' : shownHealth(target);
+  const health = isAtWork(target) ? 'deploying' : shownHealth(target);
   return isStopping({ ...target, health }) ? style.bold('stopping') : healthMark(health, style, target.hasNoCheck);
 }
 

@@ -1,4 +1,4 @@
-import type { OutcomeEvent, WaitNoteAnswer } from '@idunn/schemas';
+import type { OutcomeEvent, TargetStatus, WaitNoteAnswer } from '@idunn/schemas';
 import { abridged, duration, matchesAny, plural, SENTENCES } from '../format.ts';
 
 /** Rounded to a tenth of a second, which is precise enough for a deployment. */
@@ -45,6 +45,10 @@ export function ordinaryWait({ what, remedy }: WaitNoteAnswer): string | null {
   const known = ORDINARY.find(([patterns]) => matchesAny(what, patterns))?.[1];
   return known ?? (matchesAny(remedy, Object.values(endsAlone)) ? `waiting for ${abridged(what)}` : null);
 }
+
+/** The API's `health` reports every wait as `waiting`, even the wait for a build. People are shown `deploying`. */
+export const isAtWork = ({ health, staged, transaction }: TargetStatus): boolean =>
+  health === 'waiting' && !staged && !!transaction?.waitingOn && ordinaryWait(transaction.waitingOn) !== null;
 
 /** The requests that the router refused or cut during the switch, or whose clients gave up. */
 export const failedRequests = ({ requests }: Pick<OutcomeEvent, 'requests'>): number =>

@@ -40,3 +40,13 @@ test('visitors count as spared only if nothing started', () => {
   assert.equal(visitors(ended('aborted', ['warming', 'aborting']))?.isSpared, false);
   assert.match(visitors(ended('rolled-back', ['incumbent-fenced', 'returning']))?.text ?? '', /some may have failed/);
 });
+
+const line = (ms: number, step: string, text: string) => ({ event: 'progress', at: at(ms), step, text }) as EventAnswer;
+
+test('a reused build gets no tick, and a passed trial shows no refused connections', () => {
+  const tx = ended('admitted', ['expected-published']);
+  const lines = [line(101, 'cache', 'reused the build: x'), line(110, 'health check', 'ECONNREFUSED')];
+  const [build, trial] = stepsOf(tx, [...LOG, ...lines]);
+  assert.deepEqual([build?.state, trial?.state, trial?.output], ['not run', 'passed', []]);
+  assert.equal(stepsOf(tx, [line(101, 'install', 'npm ci')], true)[0]?.state, 'passed');
+});

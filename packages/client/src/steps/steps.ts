@@ -16,7 +16,7 @@ export interface DeploymentStep {
 const BEFORE_ANY_CHANGE: readonly StageName[] = ['plan', 'build', 'try on a copy', 'real requests'];
 
 /** The steps that a terminal showed, from a deployment's record and the events of its log. */
-export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[]): DeploymentStep[] {
+export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[], isOfSettings = false): DeploymentStep[] {
   const { id: transaction, target, result, since, waitingOn } = tx;
   const phases = tx.phases.map((phase) => ({ ...phase, atMs: Date.parse(phase.at) }));
   const outcome = result && ({ event: 'outcome', at: since, target, transaction, ...result } as const);
@@ -36,7 +36,11 @@ export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[]): Dep
     const end = passed.find((stage) => stage.name === name);
     const step = { name, atMs, tookMs: end?.tookMs, output: outputs.get(name) ?? [], facts: [] };
     if (end === undefined) return [{ ...step, state: 'running' }];
-    if (end.hasFailed) return [{ ...step, state: 'failed', facts: failedPages(step.output) }];
+    if (end.hasFailed) return [{ ...step, state: 'failed', facts: failedPages(tx) }];
+    if (name === 'build' && builtNothing(step.output, isOfSettings))
+      return [{ ...step, state: 'not run', facts: ['nothing had to be built'] }];
+    // Only the answers from before the app was up are logged, and they would read as a failure.
+    step.output = step.output.filter((line) => line.step !== 'health check');
     if (isNotable(end, phases)) return [{ ...step, state: 'passed', ...findingsOf(name, tx) }];
     const why = phases.find(({ note }) => SENTENCES.note.notReplayed.test(note ?? ''))?.note?.split('; ', 1) ?? [];
     const facts = why.map((text) => text.replace('real requests ', ''));
@@ -44,11 +48,14 @@ export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[]): Dep
   });
 }
 
-function failedPages(output: DeploymentStep['output']): string[] {
-  const found = /new version for (\d+) of .*\n.* for the (\d+) that failed$/.exec(
-    output.map(({ text }) => text).join('\n'),
-  );
-  return found ? [`${found[2]} of ${found[1]} recent requests of visitors failed on the copy`] : [];
+/** An app without build steps gets no note of reuse. Its log names only the source and the installed release. */
+const builtNothing = (output: DeploymentStep['output'], isOfSettings: boolean): boolean =>
+  output.some(({ step, text }) => step === 'cache' && text.startsWith('reused the build')) ||
+  (isOfSettings && output.every(({ step, text }) => /^(?:source|image)$/.test(step) || text.startsWith('sha256:')));
+
+function failedPages({ result }: TransactionAnswer): string[] {
+  const { requests } = Object(result?.refusal?.detail) as { requests?: { tried: number; failed: number } };
+  return requests ? [`${requests.failed} of ${requests.tried} recent requests of visitors failed on the copy`] : [];
 }
 
 function findingsOf(name: StageName, tx: TransactionAnswer): Partial<DeploymentStep> {

@@ -12,6 +12,8 @@ export interface Description {
   readonly commit?: string | undefined;
   /** When a deployment or rollback went live. */
   readonly liveAtMs?: number;
+  /** It deploys the commit that was live already, so only settings change. */
+  readonly isOfSettings?: boolean;
   /** The file of a backup. */
   readonly backup?: string;
 }
@@ -56,6 +58,7 @@ const TITLES: Readonly<Record<string, string>> = {
 /** For each kind of request: its noun, and its title while it runs and once it is done. */
 const OPERATIONS: Readonly<Record<string, readonly [string, string, string]>> = {
   deploy: ['Deployment', 'Deploying', 'Deployed'],
+  settings: ['Change of settings', 'Applying the settings to', 'Applied the settings to'],
   rollback: ['Rollback', 'Rolling back to', 'Rolled back to'],
   restart: ['Restart', 'Restarting', 'Restarted'],
   restore: ['Restore', 'Restoring a backup', 'Restored a backup'],
@@ -85,6 +88,14 @@ export const nameOfActor = (actor: string): string =>
   /^(?:idunn|continuity|watch|poll|policy|region)$/.test(actor)
     ? 'Idunn'
     : actor.replace(/^.*?\/page:|^(?:user|login|person):|\/page$/g, '');
+
+/** Names people and shortens commits in a message of the daemon. An id stays only in a command, which needs it. */
+export const withoutIds = (message: string): string =>
+  message
+    .replaceAll(/ \(tx-[0-9a-f]{8,}\)/g, '')
+    .replaceAll(/(?<=^|\s)(?<!idunn [a-z]+ )tx-[0-9a-f]{8,}(?![\w-])/g, (_, at) => `${at ? 'an' : 'An'} operation`)
+    .replaceAll(/(?<=\b(?:by|of) )(?:user|login|person):[\w.-]+(?:\/page(?::[\w.-]+)?)?/g, nameOfActor)
+    .replaceAll(/(?<=\b(?:commit|deployment of) )([0-9a-f]{7})[0-9a-f]+\b/g, '$1');
 
 export function operationTitle(kind: string, result: TransactionResultAnswer | null): Description {
   const [noun = capital(kind), doing = noun, done = noun] = OPERATIONS[SAME_AS[kind] ?? kind] ?? [];
@@ -127,7 +138,10 @@ export function describe(
     case 'exec.started':
       return { title: what.replace('exec', 'Ran'), tone, detail: outcome };
     case 'incident.opened': {
-      const [title, detail] = [`Incident: ${incidentTitle(text(body['code']))}`, abridged(text(body['detail']))];
+      const [title, detail] = [
+        `Incident: ${incidentTitle(text(body['code']))}`,
+        abridged(withoutIds(text(body['detail']))),
+      ];
       if (outcome === 'open') return { title, tone: 'bad', detail };
       return { title, tone: 'warn', detail: `over after ${span((group[0] ?? first).atMs - first.atMs)}: ${detail}` };
     }
@@ -139,7 +153,7 @@ export function describe(
 }
 
 function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEntryAnswer[]): Description {
-  const { kind = 'restart', replicas, file } = objectIn(bodyOf(first)['request']);
+  const { kind = 'restart', replicas, file, noCache, artifacts, newState } = objectIn(bodyOf(first)['request']);
   const end = group.find((entry) => entry.kind === 'transaction.outcome');
   const result = (end?.body ?? null) as TransactionResultAnswer | null;
   const isWell = result !== null && wentWell(result.outcome);
@@ -149,10 +163,12 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
   const commit = isOfCode
     ? bodies.map((body) => text(body['revision'] ?? body['commit'])).findLast(Boolean)
     : undefined;
-  const heading = { ...operationTitle(text(kind), result), commit };
+  const isOfSettings =
+    kind === 'up' && !noCache && !artifacts && !newState && bodies.some((body) => body['isLive'] === true);
+  const heading = { ...operationTitle(isOfSettings ? 'settings' : text(kind), result), commit, isOfSettings };
   if (end === undefined || result === null) return heading;
   const { refusal, requests, outcome } = result;
-  if (refusal) return { ...heading, detail: errorLineOf(refusal) ?? abridged(refusal.reason) };
+  if (refusal) return { ...heading, detail: errorLineOf(refusal) ?? abridged(withoutIds(refusal.reason)) };
   const replay = replayIn(bodies.map((body) => text(body['note'])));
   const { held, failed } = requests.measured === false ? { held: 0, failed: 0 } : requests;
   const broken = replay?.failed ? `, of which ${replay.failed} failed` : '';

@@ -4,11 +4,12 @@ import { OBSERVER } from '../fleet/observer-target.ts';
 import { bodyOf, happeningsOf, keyOf, objectIn, text } from '../happenings.ts';
 import { type Description, describe, nameOfActor } from './describe.ts';
 
-export { nameOfActor, operationTitle } from './describe.ts';
+export { nameOfActor, operationTitle, withoutIds } from './describe.ts';
 
 /** One thing that happened, in the words of the page and the terminal. */
 export interface TimelineEntry extends Description {
   readonly sequence: number;
+  /** For an operation that has ended, this is its end. */
   readonly at: string;
   /** `null` if it concerns all services. */
   readonly service: string | null;
@@ -24,6 +25,7 @@ const HOUSEKEEPING =
 const OF_EVERY_SERVICE = /^(?:freeze|hold|upgrade|fleet)\./;
 /** These phases name the commit, or say what was tried. */
 const TELLING_PHASES = /^(?:planned|sealed|expected-published|flipping)$/;
+const ONE_REQUEST_MS = 5_000;
 const LIMITS = { entries: 1_000, pages: 20 } as const;
 
 /** Whether the timeline of one subject, or of all, needs this entry. */
@@ -31,9 +33,11 @@ export function isOnTimeline(
   { kind, subject, actor, body }: Pick<HistoryEntryAnswer, 'kind' | 'subject' | 'actor'> & { readonly body: unknown },
   of?: string,
 ): boolean {
-  const { phase, commit, outcome, replica } = objectIn(body);
+  const { phase, commit, outcome, replica, code } = objectIn(body);
   if (subject !== of && (subject === OBSERVER || (of !== undefined && !OF_EVERY_SERVICE.test(kind)))) return false;
   if (kind === 'transaction.phase') return commit !== undefined || TELLING_PHASES.test(text(phase));
+  // The deployment has its own entry.
+  if (code === 'deployment-failed') return false;
   if (kind === 'batch.accepted') return subject === of;
   // The first replica's entry stands for the others.
   if (kind === 'command.accepted') return replica === undefined && !subject.includes('~');
@@ -42,7 +46,7 @@ export function isOnTimeline(
 
 /** Newest first. Omits anything that began before the entries. */
 export function timelineOf(history: Pick<History, 'entries' | 'commitSubjects'>, of?: string): TimelineEntry[] {
-  const entries = history.entries.filter((entry) => isOnTimeline(entry, of));
+  const entries = history.entries.filter((entry) => isOnTimeline(entry, of)).filter(isOwnAct);
   // A deployment's backup is one of its steps.
   const ofDeployments = new Set(entries.flatMap((entry) => objectIn(bodyOf(entry)['migration'])['backup'] ?? []));
   const all = [...Map.groupBy(entries, keyOf).values()].flatMap((group): TimelineEntry[] => {
@@ -51,10 +55,11 @@ export function timelineOf(history: Pick<History, 'entries' | 'commitSubjects'>,
     if (happening === undefined || first === undefined) return [];
     const description = describe(first, group, happening);
     if (ofDeployments.has(description.backup ?? '')) return [];
-    const { at, subject, who, why: reason } = happening;
+    const { at, sequence } = group.find(({ kind }) => kind === 'transaction.outcome') ?? first;
+    const { subject, who, why: reason } = happening;
     const service = /^(?:_|batch:)/.test(subject) ? null : subject.replace(/~\d+$/, '');
     const commitSubject = history.commitSubjects?.[description.commit ?? ''];
-    return [{ sequence: first.sequence, at, service, who: nameOfActor(who), reason, commitSubject, ...description }];
+    return [{ sequence, at, service, who: nameOfActor(who), reason, commitSubject, ...description }];
   });
   const liveSince = new Map<string | null, number>();
   return folded(all.toSorted((a, b) => b.sequence - a.sequence)).map((entry) => {
@@ -62,6 +67,19 @@ export function timelineOf(history: Pick<History, 'entries' | 'commitSubjects'>,
     if (entry.liveAtMs !== undefined) liveSince.set(entry.service, entry.liveAtMs);
     return { ...entry, replacedAtMs };
   });
+}
+
+/** False for a secret that only holds the value of a variable, whose entry follows. `all` is newest first. */
+function isOwnAct(entry: HistoryEntryAnswer, index: number, all: readonly HistoryEntryAnswer[]): boolean {
+  if (entry.kind !== 'secret.set') return true;
+  const soonAfter = all.slice(0, index).filter(({ atMs }) => atMs - entry.atMs < ONE_REQUEST_MS);
+  return !soonAfter.some((one) => one.subject === entry.subject && bodyOf(one)['secret'] === bodyOf(entry)['name']);
+}
+
+/** The newest deployment or rollback of other code, if it failed. A restart or a change of settings mends nothing. */
+export function openFailureIn(entries: readonly TimelineEntry[]): TimelineEntry | undefined {
+  const last = entries.find(({ commit, isOfSettings, tone }) => commit && !isOfSettings && tone !== 'plain');
+  return last?.tone === 'bad' ? last : undefined;
 }
 
 /** What Idunn repeats by itself, such as an hourly backup or the restarts of a crash loop, is one entry. */

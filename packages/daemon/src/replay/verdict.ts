@@ -63,6 +63,7 @@ export function judgeReplay(
     ...doubt(offline, 'That may be only because a copy has no network. The live version needs none there.'),
     ...doubt(unsure, `The live version was not compared: ${whyNoLive ?? 'a replay is limited in time and pages'}.`),
   ];
+  const count = tried.length + broken.length;
   const [first] = broken;
   if (first !== undefined) {
     const reason = `On a copy, the new version fails where the live version works: ${named(broken)}.`;
@@ -76,7 +77,8 @@ export function judgeReplay(
       `under [rehearsal] in the binding of ${target}.`;
     const pages = broken.map((one) => mask(describe(one)));
     const detail = { page, status: shown.candidate.status, ...(pages.length > NAMED_PAGES && { pages }), lastLines };
-    if (stops) return refused(refusal('rehearsal-failed', reason, { remedy, detail }));
+    const requests = { tried: count, failed: broken.length };
+    if (stops) return refused(refusal('rehearsal-failed', reason, { remedy, detail: { ...detail, requests } }));
     const advice = 'To stop such a deployment, set replay = "stop" under [rehearsal] in the binding.';
     warnings.unshift([reason, ...lastLines.map((line) => `  | ${line.slice(0, 400)}`), advice].join('\n'));
   }
@@ -88,7 +90,6 @@ export function judgeReplay(
     ...counted(flaky, 'failed only at times'),
     ...counted([...offline, ...unsure], 'failed for an unknown cause'),
   ].join(', ');
-  const count = tried.length + broken.length;
   if (count === 0) return ok({ ...notTried(`on the copy, ${others || 'none was answered'}`), warnings });
   const failed = broken.length === 0 ? '' : `, and ${broken.length} failed`;
   const note = `tried ${count} real request${count === 1 ? '' : 's'} on the copy${failed}`;

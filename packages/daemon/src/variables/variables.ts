@@ -48,10 +48,15 @@ export function variableParts(
 
   async function record(target: string, changes: VariableChanges['changes'], by: Requester): Promise<void> {
     const atMs = machine.clock.wallMs();
-    const history = changes.flatMap(({ name, change }) =>
+    const history = changes.flatMap(({ name, change, after }) =>
       change === 'unchanged'
         ? []
-        : askedEntry(by, { kind: `variable.${change}`, subject: target, atMs, body: { name } }),
+        : askedEntry(by, {
+            kind: `variable.${change}`,
+            subject: target,
+            atMs,
+            body: { name, ...(after?.kind === 'secret' && { secret: after.value }) },
+          }),
     );
     const result = history.length === 0 ? null : await store.commit({ mutations: [], history });
     if (result !== null && result.kind !== 'committed') throw new StoreFault('store-write-failed', result.kind);

@@ -24,7 +24,7 @@ export function Copy({ text, label }: { readonly text: string; readonly label?: 
 }
 
 /** The first characters of a digest, a commit or an id. The whole value is its tooltip. */
-export function Digest({ value, length = 8 }: { readonly value: string; readonly length?: number }) {
+export function Digest({ value, length = 7 }: { readonly value: string; readonly length?: number }) {
   return (
     <code className="digest" title={value}>
       {value.replace(/^.*sha256[:-]/, '').slice(0, length)}

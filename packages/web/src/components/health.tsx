@@ -1,4 +1,4 @@
-import type { TargetHealth } from '@idunn/client';
+import type { TargetHealth, TargetStatus } from '@idunn/client';
 import { useIsStale } from '../live/index.ts';
 
 export const HEALTH_WORDS: Readonly<Record<TargetHealth, string>> = {
@@ -53,4 +53,10 @@ export function Health({ health, word, hasNoCheck }: HealthProps) {
       {word ?? (hasNoCheck && health === 'healthy' ? 'running' : HEALTH_WORDS[health])}
     </span>
   );
+}
+
+/** In maintenance visitors get status 503, however well the app is. */
+export function ServiceHealth({ status: { health, maintenance, hasNoCheck } }: { readonly status: TargetStatus }) {
+  if (maintenance && health === 'healthy') return <Health health="degraded" word="maintenance" />;
+  return <Health health={health} hasNoCheck={hasNoCheck} />;
 }

@@ -1,5 +1,6 @@
 export { Copy, Digest } from './copy.tsx';
-export { HEALTH_WORDS, Health, Shape } from './health.tsx';
+export { clockText, dateTimeText, dayText } from './dates.ts';
+export { HEALTH_WORDS, Health, ServiceHealth, Shape } from './health.tsx';
 export { Prose, Refusal } from './refusal.tsx';
 export { Ago, Duration, durationText } from './time.tsx';
 

@@ -1,8 +1,11 @@
 import type { RefusalAnswer } from '@idunn/client';
+import { withoutIds } from '@idunn/client/timeline';
 
 /** Renders a message from the daemon, with the text between backticks as code. */
 export const Prose = ({ text }: { readonly text: string }) =>
-  text.split(/`([^`]+)`/).map((piece, index) => (index % 2 === 0 ? piece : <code key={index}>{piece}</code>));
+  text
+    .split(/`([^`]+)`/)
+    .map((piece, index) => (index % 2 === 0 ? withoutIds(piece) : <code key={index}>{piece}</code>));
 
 export function Refusal({ refusal: { code, reason, remedy, detail } }: { readonly refusal: RefusalAnswer }) {
   const { lastLines } = (detail ?? {}) as { lastLines?: unknown };

@@ -1,4 +1,5 @@
 import { useNow } from '../clock.ts';
+import { dateTimeText } from './dates.ts';
 
 export function durationText(ms: number): string {
   if (ms < 999.5) return `${ms < 10 ? Math.round(ms * 10) / 10 : Math.round(ms)} ms`;
@@ -21,7 +22,7 @@ export function Ago({ at, bare = false }: { readonly at: string; readonly bare?:
   const isAhead = seconds < -2;
   const length = secondsText(isAhead ? -seconds : Math.max(seconds, 0));
   return (
-    <time dateTime={at} title={at}>
+    <time dateTime={at} title={dateTimeText(at)}>
       {bare ? length : isAhead ? `in ${length}` : `${length} ago`}
     </time>
   );

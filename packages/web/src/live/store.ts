@@ -1,4 +1,5 @@
 import type { FleetStatus, LiveMessage, RefusalAnswer, TargetStatus } from '@idunn/client';
+import { isAtWork } from '@idunn/client/steps';
 import { shownHealth } from '@idunn/client/words';
 
 export type LiveConnection =
@@ -39,7 +40,8 @@ export class LiveStore {
       if (fleet !== undefined) this.fleet = fleet;
       hasOtherNames ||= reset === true || removed.length > 0 || targets.some(({ target }) => !this.#byName.has(target));
       for (const name of removed) this.#byName.delete(name);
-      for (const target of targets) this.#byName.set(target.target, { ...target, health: shownHealth(target) });
+      for (const target of targets)
+        this.#byName.set(target.target, { ...target, health: isAtWork(target) ? 'deploying' : shownHealth(target) });
     }
     if (hasOtherNames) this.names = [...this.#byName.keys()].sort();
     if (hasOtherNames || messages.some(({ targets }) => targets.length > 0)) {

@@ -2,7 +2,7 @@ import './shell.css';
 import { type ReactNode, Suspense, useEffect, useRef } from 'react';
 import { Link, Route, Switch, useLocation, useRoute } from 'wouter';
 import { ActionHost } from '../actions/action-button.tsx';
-import { Ago, Prose } from '../components/index.ts';
+import { Ago, clockText, Prose } from '../components/index.ts';
 import { followFleet, useConnection, useFleet } from '../live/index.ts';
 import { Boundary } from './boundary.tsx';
 import { Sidebar } from './sidebar.tsx';
@@ -36,7 +36,9 @@ export function Shell({ account }: { readonly account?: ReactNode }) {
       <main id="main" ref={main} tabIndex={-1} className={state}>
         <Stale />
         <Boundary key={path}>
-          <Suspense>{fleet === null ? <h1 className="empty">Connecting…</h1> : <Views />}</Suspense>
+          <Suspense fallback={<p className="empty">Loading…</p>}>
+            {fleet === null ? <h1 className="empty">Connecting…</h1> : <Views />}
+          </Suspense>
         </Boundary>
       </main>
       <p className="unseen" role="status">
@@ -73,7 +75,7 @@ function Stale() {
         <strong>No status yet</strong>
       ) : (
         <strong>
-          Stale since {new Date(since).toLocaleTimeString()} (<Ago at={since} />)
+          Stale since {clockText(since)} (<Ago at={since} />)
         </strong>
       )}
       : <Prose text={why.reason} />. The page keeps trying. <Prose text={why.remedy} />

@@ -106,6 +106,15 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await page.getByRole('log').getByText(`asking the new version for ${PAGES}`).waitFor();
   const checked = await entryOf('Add coupons').locator('.entry-detail').innerText();
 
+  await idunn('env', 'set', 'shop', 'CURRENCY=EUR');
+  await entryOf('Applied the settings').getByText('build not run').waitFor();
+  await page.getByRole('link', { name: 'Overview' }).click();
+  await page.locator('.last-failure .app-error').waitFor();
+  const wentLive = await page.locator('.service-name time').getAttribute('datetime');
+  const deployedAt = await entryOf('Add coupons').locator('time').getAttribute('datetime');
+  await look('failure-kept', tab);
+  await page.getByRole('link', { name: 'Timeline' }).click();
+
   await fleet.commit({ 'shop/release.mjs': `console.error('Error: ${MARKUP}'); process.exit(1);` }, MARKUP);
   await fleet.idunn('up', 'shop', '--reason', MARKUP);
   await page.locator('.app-error', { hasText: MARKUP }).waitFor();
@@ -157,6 +166,7 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
     },
     { holds: afterCode === 'version 2, orders 2', says: `going back to code keeps the data: ${afterCode}` },
     { holds: afterData === 'version 1, orders 1', says: `going back to code and data returns both: ${afterData}` },
+    { holds: wentLive === deployedAt, says: 'a change of settings keeps the time at which the commit went live' },
     { holds: planted === 0, says: 'subjects, reasons and errors stay text' },
     { holds: !/observer|admitted|transaction/.test(all), says: 'the activity shows no machinery' },
   ];

@@ -3,7 +3,14 @@ import { changeEntry } from '../../decisions/rollout/changes.ts';
 import type { Entered, Persist } from '../../decisions/steps/decision.ts';
 import { keyOf } from '../../records/kinds.ts';
 import { migrationView } from '../../records/migration.ts';
-import { DRAINING_LIMIT, flipsOf, onDuty, RETAINED_LIMIT, type TargetRecord } from '../../records/target.ts';
+import {
+  DRAINING_LIMIT,
+  flipsOf,
+  onDuty,
+  RETAINED_LIMIT,
+  servedSite,
+  type TargetRecord,
+} from '../../records/target.ts';
 import {
   FREEZE_LOG_LIMIT,
   isInStages,
@@ -68,7 +75,7 @@ export function applyPersist(
     ended: tx.ended || ended,
   };
   const after = dequeued(withAborted(moved, tx, decision), tx.id, decision.leaves);
-  return { tx: next, target: after, history: historyOf(tx, next, decision, now) };
+  return { tx: next, target: after, history: historyOf({ tx, target }, next, decision, now) };
 }
 
 /**
@@ -213,7 +220,12 @@ function dequeued(target: TargetRecord, id: string, leaves: Persist['leaves']): 
 }
 
 /** Every commit adds a history entry. Its fields are listed here, so that no secret can reach one. */
-function historyOf(tx: TransactionRecord, next: TransactionRecord, decision: Persist, now: Moment): HistoryDraft[] {
+function historyOf(
+  { tx, target }: { readonly tx: TransactionRecord; readonly target: TargetRecord },
+  next: TransactionRecord,
+  decision: Persist,
+  now: Moment,
+): HistoryDraft[] {
   const draft = (kind: string, body: Json): HistoryDraft => ({
     kind,
     subject: tx.target,
@@ -227,8 +239,10 @@ function historyOf(tx: TransactionRecord, next: TransactionRecord, decision: Per
   const subject = 'subject' in state ? state.subject : state.phase === 'flipping' ? state.site : null;
   // A build that fails never gets a subject, so only its plan names its commit.
   const planned = decision.extra?.map(({ value }) => value).find((value) => value?.schema === 'idunn.plan-record/v1');
+  const commit = planned?.plan.source.commit;
+  const isLive = commit === (target.admitted ?? servedSite(target))?.revision;
   const tried =
-    subject === null ? { ...(planned && { commit: planned.plan.source.commit }) } : { revision: subject.revision };
+    subject === null ? { ...(commit && { commit, ...(isLive && { isLive }) }) } : { revision: subject.revision };
   const lines = decision.entered.map(({ phase, note }) =>
     draft('transaction.phase', { ...about, phase, note: note ?? null, ...tried }),
   );

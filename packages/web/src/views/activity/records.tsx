@@ -2,7 +2,7 @@ import type { HistoryEntryAnswer } from '@idunn/client';
 import { abridged, plural } from '@idunn/client/words';
 import { memo, useEffect, useState } from 'react';
 import { Link } from 'wouter';
-import { Digest, Refusal, Shape } from '../../components/index.ts';
+import { Digest, dateTimeText, Refusal, Shape } from '../../components/index.ts';
 import { Subject } from '../../components/subject.tsx';
 import { Table } from '../../components/table.tsx';
 import { type Chain, checkChain } from './chain.ts';
@@ -24,7 +24,7 @@ export function Records({ subject, before }: { readonly subject: string | null; 
       {refusal && <Refusal refusal={refusal} />}
       <Checked entries={entries} />
 
-      <Table head={['Entry', 'When (UTC)', 'Subject', 'Kind', 'Who', 'Body']}>
+      <Table head={['Entry', 'When', 'Subject', 'Kind', 'Who', 'Body']}>
         {entries.map((entry) => (
           <Entry key={entry.digest} entry={entry} />
         ))}
@@ -43,7 +43,9 @@ export function Records({ subject, before }: { readonly subject: string | null; 
 }
 
 const When = ({ at }: { readonly at: string }) => (
-  <time className="muted" dateTime={at} title={at}>{`${at.slice(0, 10)} ${at.slice(11, 19)}`}</time>
+  <time className="muted" dateTime={at} title={at}>
+    {dateTimeText(at)}
+  </time>
 );
 
 const transactionHref = (subject: string, id: string): string =>

@@ -4,11 +4,11 @@ import { useEffect, useMemo, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { useAnswer } from '../../api.ts';
 import { now, useNow } from '../../clock.ts';
-import { durationText, Refusal } from '../../components/index.ts';
+import { dateTimeText, durationText, Refusal } from '../../components/index.ts';
 import type { TabProps } from '../service/bits.tsx';
 import { useDeployments } from '../timeline/deployments.ts';
 import { headlineOf, METRICS } from './metrics.ts';
-import { type ChartProps, plot, timeText } from './plot.ts';
+import { type ChartProps, plot } from './plot.ts';
 
 const HOUR_MS = 3_600_000;
 /** As often as the daemon counts requests. */
@@ -50,7 +50,11 @@ export function Charts({ status: { target }, version }: TabProps) {
           usage?.ok ? (
             <Chart key={metric.field} metric={metric} usage={usage.value} deployments={deployments} />
           ) : (
-            usage === null && <div key={metric.field} className="card chart" />
+            usage === null && (
+              <div key={metric.field} className="card chart">
+                <p className="plot muted">Loading…</p>
+              </div>
+            )
           ),
         )}
       </div>
@@ -70,9 +74,7 @@ function Chart(chart: ChartProps) {
   const point = usage.points[pointed ?? -1];
   const value = point === undefined ? headline : point[metric.field];
   const step = metric.kind === 'count' ? `in ${durationText(usage.stepMs)} from ` : '';
-  const caption = point
-    ? step + timeText(Date.parse(point.at), { month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit' })
-    : metric.caption;
+  const caption = point ? step + dateTimeText(point.at) : metric.caption;
   return (
     <figure className="card chart" data-metric={metric.field}>
       <figcaption>

@@ -13,9 +13,6 @@ export interface ChartProps {
   readonly deployments: readonly { readonly atMs: number; readonly label: string }[];
 }
 
-export const timeText = (atMs: number, options: Intl.DateTimeFormatOptions): string =>
-  new Date(atMs).toLocaleString(undefined, { hourCycle: 'h23', ...options });
-
 /** Draws the chart into `element`, and reports the point under the pointer. Returns a function that removes it. */
 export function plot(element: HTMLElement, chart: ChartProps, onPoint: (index: number | null) => void): () => void {
   const { metric, usage, deployments } = chart;
@@ -24,7 +21,10 @@ export function plot(element: HTMLElement, chart: ChartProps, onPoint: (index: n
   const [fromMs, rangeMs] = [(times[0] ?? 0) - usage.stepMs / 2, times.length * usage.stepMs];
   const top = axisTop(metric, Math.max(...values.map((value) => value ?? 0)));
   const tick = (atMs: number): string =>
-    timeText(atMs, rangeMs > DAY_MS ? { month: 'short', day: 'numeric' } : { timeStyle: 'short' });
+    new Date(atMs).toLocaleString(
+      undefined,
+      rangeMs > DAY_MS ? { month: 'short', day: 'numeric' } : { timeStyle: 'short', hourCycle: 'h23' },
+    );
   const options: uPlot.Options = {
     width: element.clientWidth,
     height: HEIGHT_PX,

@@ -1,4 +1,5 @@
 import type { TargetStatus } from '@idunn/client';
+import { ordinaryWait } from '@idunn/client/steps';
 import { nameOfActor } from '@idunn/client/timeline';
 import { besideSilence, incidentTitle, podsText, symptomText } from '@idunn/client/words';
 import type { ReactNode } from 'react';
@@ -99,12 +100,12 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
     add({ tone: 'bad', title: timed(`${incidentTitle(code)} for`, since, ':', true), text: detail, remedy });
   }
   if (first) add({ tone: 'wait', title: 'Its deployment waits for that of', text: first });
-  if (wait) {
+  const doing = wait ? ordinaryWait(wait) : '';
+  if (wait && doing === null) {
     const title = timed(`Its ${kind} has waited`, wait.since, ' on', true);
     add({ tone: 'wait', title, text: wait.what + queued, remedy: wait.remedy });
   } else if (transaction !== null) {
-    const title = timed(`Its ${kind} is in progress; its current step began`, transaction.since);
-    add({ tone: 'info', title, text: queued });
+    add({ tone: 'info', title: `Its ${kind} is in progress${doing && ':'}`, text: `${doing}${queued}` });
   }
   if (continuity.nextAttemptAt !== null) {
     add({

@@ -2,7 +2,7 @@ import type { FleetStatus, TargetStatus } from '@idunn/client';
 import { nameOfActor } from '@idunn/client/timeline';
 import { incidentTitle } from '@idunn/client/words';
 import { ActionButton } from '../../actions/action-button.tsx';
-import { Ago, counted } from '../../components/index.ts';
+import { Ago, counted, dateTimeText } from '../../components/index.ts';
 import { Note, StopNote } from './notes.tsx';
 import { isFleetWide } from './order.ts';
 
@@ -60,7 +60,7 @@ export function FleetNotices({
         const when =
           state === 'scheduled' && schedule ? (
             <>
-              is scheduled for {new Date(schedule.dueAt).toLocaleString()}, <Ago at={schedule.dueAt} />
+              is scheduled for {dateTimeText(schedule.dueAt)}, <Ago at={schedule.dueAt} />
             </>
           ) : (
             `is running; ${members.length - open.length} of ${members.length} have ended`

@@ -48,7 +48,7 @@ function rankOf(status: TargetStatus, ahead: Ahead): number {
   const rank = target === OBSERVER && health === 'healthy' ? HEALTHS.length : HEALTHS.indexOf(health);
   const isStopped = [...freezes, hold].some((stop) => stop !== null && !isFleetWide(stop));
   const isMarked = isStopped || incidents.length > 0 || ahead.has(target) || dependencies.some(({ ready }) => !ready);
-  return isMarked || isNotUp(status) ? Math.min(rank, HEALTHS.indexOf('healthy') - 0.5) : rank;
+  return isMarked || status.maintenance || isNotUp(status) ? Math.min(rank, HEALTHS.indexOf('healthy') - 0.5) : rank;
 }
 
 /** The matching targets, those with problems first. `targets` are sorted by name, and keep that order within a rank. */

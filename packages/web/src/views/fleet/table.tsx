@@ -3,7 +3,7 @@ import { useVirtualizer } from '@tanstack/react-virtual';
 import { memo, type ReactNode, useDeferredValue, useRef } from 'react';
 import { Link } from 'wouter';
 import { Address } from '../../components/address.tsx';
-import { Ago, Digest, Health } from '../../components/index.ts';
+import { Ago, counted, Digest, ServiceHealth } from '../../components/index.ts';
 import { trafficText } from './cells.ts';
 import { useEndKey } from './end-key.ts';
 import { notesOf } from './notes.tsx';
@@ -17,7 +17,7 @@ const COLUMNS = {
   Health: undefined,
   URL: undefined,
   Commit: undefined,
-  Age: 'Time since this version went live',
+  Age: 'Time since the last deployment or change of settings',
   Requests: 'Counted on this machine, since its router started',
 };
 
@@ -47,7 +47,7 @@ export function ServiceTable({ targets, ahead }: { readonly targets: readonly Ta
     <section
       ref={scroller}
       className="services"
-      aria-label={`${targets.length} services, trouble first`}
+      aria-label={`${counted(targets.length, 'service')}, trouble first`}
       tabIndex={0}
       {...endKey}
     >
@@ -86,7 +86,7 @@ const Rows = memo(function Rows(props: {
   readonly first: string | undefined;
   readonly traffic: string | undefined;
 }) {
-  const { target, health, machine, url, commitSubject, admitted, static: site, down } = props.target;
+  const { target, machine, url, commitSubject, admitted, static: site, down } = props.target;
   const notes = notesOf(props.target, props.first);
   const commit = admitted?.revision ?? site?.revision ?? down?.revision;
   const since = admitted?.admittedAt ?? site?.flippedAt;
@@ -100,7 +100,7 @@ const Rows = memo(function Rows(props: {
           {machine && <span className="tag">on {machine.name}</span>}
         </th>
         <td>
-          <Health health={health} hasNoCheck={props.target.hasNoCheck} />
+          <ServiceHealth status={props.target} />
         </td>
         <Cell label="URL">{url && <Address status={props.target} />}</Cell>
         <Cell label="Commit">

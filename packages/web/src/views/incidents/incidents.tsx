@@ -1,12 +1,12 @@
 import type { Incidents as Recorded } from '@idunn/client';
-import { abridged, dateTimeOf, incidentTitle } from '@idunn/client/words';
+import { abridged, incidentTitle } from '@idunn/client/words';
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { RemedyButtons } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
 import { useHistoryHead } from '../../asking.ts';
 import { FleetCommand } from '../../components/command.tsx';
-import { Ago, Duration, Health, Prose, Refusal, Shape } from '../../components/index.ts';
+import { Ago, Duration, dateTimeText, Health, Prose, Refusal, Shape } from '../../components/index.ts';
 import { Subject } from '../../components/subject.tsx';
 import { Table } from '../../components/table.tsx';
 import { useFleet, useIsStale, useLive, useTargetNames, useTargets } from '../../live/index.ts';
@@ -65,10 +65,12 @@ function Open({ incident }: { readonly incident: OpenIncident }) {
           </span>
         </h3>
         <span className="muted">
-          for <Ago at={since} bare />, since {dateTimeOf(since)}
+          for <Ago at={since} bare />, since {dateTimeText(since)}
         </span>
       </div>
-      <p title={detail}>{abridged(detail)}</p>
+      <p title={detail}>
+        <Prose text={abridged(detail)} />
+      </p>
       <p>
         <strong>What to do:</strong> <Prose text={isHeld ? 'Ask the person who set the hold, or clear it.' : remedy} />
       </p>
@@ -111,7 +113,9 @@ function Over({ openIds }: { readonly openIds: string | null }) {
                   {incidentTitle(code)}
                 </span>
               </td>
-              <td className="wide">{abridged(detail)}</td>
+              <td className="wide">
+                <Prose text={abridged(detail)} />
+              </td>
             </tr>
           ))}
         </Table>

@@ -1,7 +1,6 @@
 import type { MachineAnswer, TargetHealth } from '@idunn/client';
-import { dateTimeOf } from '@idunn/client/words';
 import { FleetCommand } from '../../components/command.tsx';
-import { Ago, Health } from '../../components/index.ts';
+import { Ago, dateTimeText, Health } from '../../components/index.ts';
 import { Subject } from '../../components/subject.tsx';
 import { useLive } from '../../live/index.ts';
 
@@ -56,8 +55,8 @@ function Advice({ machine }: { readonly machine: MachineAnswer }) {
   if (silentSince !== null) {
     return (
       <p>
-        Silent for <Ago at={silentSince} bare />, since {dateTimeOf(silentSince)}. Nothing was stopped or started. Look
-        at its network and agent.
+        Silent for <Ago at={silentSince} bare />, since {dateTimeText(silentSince)}. Nothing was stopped or started.
+        Look at its network and agent.
       </p>
     );
   }

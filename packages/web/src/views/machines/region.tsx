@@ -4,10 +4,10 @@ import { useMemo } from 'react';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { now } from '../../clock.ts';
 import { CommandLine } from '../../components/command.tsx';
-import { durationText, Health } from '../../components/index.ts';
+import { dateTimeText, durationText, Health } from '../../components/index.ts';
 import { Subject } from '../../components/subject.tsx';
 import { Table } from '../../components/table.tsx';
-import { lossText, serviceStanding, standingOf, timeText } from './status-text.ts';
+import { lossText, serviceStanding, standingOf } from './status-text.ts';
 
 const COPIES = { fetching: 'fetching to', warm: 'warm on', ready: 'ready on', unable: 'none on' } as const;
 const CAME = { released: 'Moved from', ended: 'Taken over from', rebooted: 'Back after a reboot of' } as const;
@@ -77,7 +77,8 @@ function Member({ member, region }: { readonly member: RegionMachineAnswer; read
       </div>
       {said !== undefined && (
         <p>
-          {word === 'silent' && `No heartbeat for ${durationText(silentForMs)}, since at least ${timeText(sinceMs)}. `}
+          {word === 'silent' &&
+            `No heartbeat for ${durationText(silentForMs)}, since at least ${dateTimeText(sinceMs)}. `}
           {said}
         </p>
       )}
@@ -140,7 +141,7 @@ function Service({ one, region }: { readonly one: RegionServiceAnswer; readonly 
           </p>
         ))}
         {came && home !== null && (
-          <p className="muted">{`${CAME[came.how]} ${came.from} at ${timeText(came.atMs)}.`}</p>
+          <p className="muted">{`${CAME[came.how]} ${came.from} at ${dateTimeText(came.atMs)}.`}</p>
         )}
       </td>
       <td>{machines.length > 0 && <ActionButton action={{ kind: 'move', service, machines }} small />}</td>

@@ -29,5 +29,5 @@ test('while the bucket is away, only this machine is known', () => {
 test('a loss is said unless the old data shows that there was none', () => {
   const loss = { machine: 'web2', stamp: 1, fromMs: 2_000, untilMs: 2_000 };
   assert.equal(lossText({ ...loss, exact: true }), null);
-  assert.match(lossText({ ...loss, exact: false }) ?? '', /^Writes on web2 may be lost from .*00:00:02 UTC/);
+  assert.match(lossText({ ...loss, exact: false }) ?? '', /^Writes on web2 may be lost from .*\d:02\b/);
 });

@@ -1,7 +1,5 @@
 import type { RegionAnswer, RegionMachineAnswer, RegionServiceAnswer, TargetHealth } from '@idunn/client';
-import { dateTimeOf } from '@idunn/client/words';
-
-export const timeText = (atMs: number): string => dateTimeOf(new Date(atMs).toISOString());
+import { dateTimeText } from '../../components/dates.ts';
 
 export interface RegionStanding {
   readonly health: TargetHealth;
@@ -16,7 +14,7 @@ export function standingOf(member: RegionMachineAnswer, { bucket, machine }: Reg
   const { name, state, end, services, routerAnswers, wanted } = member;
   if (end?.ended && state !== 'alive') {
     const { by, seenMs, how } = end.ended;
-    return { health: 'down', word: 'off', said: `${by} saw it off at ${timeText(seenMs)} (${how}).` };
+    return { health: 'down', word: 'off', said: `${by} saw it off at ${dateTimeText(seenMs)} (${how}).` };
   }
   if (bucket.problem !== null && name !== machine) {
     return { health: 'unknown', word: 'unknown', said: `It was ${state} when the bucket last answered.` };
@@ -33,7 +31,7 @@ export function standingOf(member: RegionMachineAnswer, { bucket, machine }: Reg
     return { ...silent, said: 'Its router answers.', next: ['Start its daemon, there:', 'idunn daemon --detach'] };
   }
   const waiting = services.length === 0 ? '' : `, so no other machine takes ${services.join(', ')}`;
-  const asked = end === null ? '' : ` ${end.asked.by} asked to turn it off at ${timeText(end.asked.atMs)}.`;
+  const asked = end === null ? '' : ` ${end.asked.by} asked to turn it off at ${dateTimeText(end.asked.atMs)}.`;
   return {
     ...silent,
     said: `Nothing proves that it is off${waiting}.${asked}`,
@@ -65,5 +63,5 @@ export function serviceStanding(
 export function lossText({ machine, fromMs, untilMs, exact }: RegionServiceAnswer['losses'][number]): string | null {
   if (exact && untilMs <= fromMs) return null;
   const end = exact ? 'its old data was last touched' : 'it was seen off';
-  return `Writes on ${machine} may be lost from ${timeText(fromMs)} until ${timeText(untilMs)}, when ${end}.`;
+  return `Writes on ${machine} may be lost from ${dateTimeText(fromMs)} until ${dateTimeText(untilMs)}, when ${end}.`;
 }

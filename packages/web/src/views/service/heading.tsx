@@ -4,21 +4,28 @@ import { Link } from 'wouter';
 import type { Action } from '../../actions/action.ts';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { Address } from '../../components/address.tsx';
-import { Ago, Digest, Health } from '../../components/index.ts';
+import { Ago, Digest, ServiceHealth } from '../../components/index.ts';
 import { Menu } from '../../components/menu.tsx';
 import { mayOperate, useSession } from '../../session.ts';
-import { serviceLink } from './bits.tsx';
+import { useTimeline } from '../timeline/deployments.ts';
+import { serviceLink, type TabProps } from './bits.tsx';
+
+const LINES_SEARCHED = 15;
 
 /** What is live, since when and where, and the buttons that change it. */
-export function Heading({ status }: { readonly status: TargetStatus }) {
-  const { target, health, admitted, static: site, commitSubject, machine, partOf, isImage } = status;
+export function Heading({ status, version }: TabProps) {
+  const { target, admitted, static: site, commitSubject, machine, partOf, isImage } = status;
   const [revision, since] = [(admitted ?? site)?.revision, admitted?.admittedAt ?? site?.flippedAt];
+  // The status has only the time of the last change, which may be one of settings.
+  const { entries, refusal } = useTimeline(target, version, LINES_SEARCHED);
+  const deployed = entries?.find(({ liveAtMs, isOfSettings }) => liveAtMs && !isOfSettings);
+  const liveAt = deployed?.commit === revision ? deployed?.at : undefined;
   return (
     <div className="card-head">
       <div className="stack service-name">
         <div className="row">
           <h1>{target}</h1>
-          <Health health={health} hasNoCheck={status.hasNoCheck} />
+          <ServiceHealth status={status} />
           <span>
             <Address status={status} />
           </span>
@@ -29,7 +36,10 @@ export function Heading({ status }: { readonly status: TargetStatus }) {
           <p>
             {commitSubject}{' '}
             <span className="muted">
-              {!isImage && <Digest value={revision} />} · went live <Ago at={since} />
+              {!isImage && <Digest value={revision} />}{' '}
+              <span hidden={!entries && !refusal}>
+                · {liveAt ? 'went live' : 'last changed'} <Ago at={liveAt ?? since} />
+              </span>
             </span>
           </p>
         )}

@@ -1,4 +1,5 @@
 import type { BuildLife, LifeList, RefusalAnswer } from '@idunn/client';
+import { nameOfActor } from '@idunn/client/timeline';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
 import { useNow } from '../../clock.ts';
@@ -34,7 +35,8 @@ export function Lives({ lives: { builds, refusal } }: { readonly lives: BuildsOf
         Commit: ({ source }) => <Digest value={source.commit} />,
         State: ({ state, replacing, failure }) =>
           words(<Tag tone={TONES[state]}>{state}</Tag>, replacing && 'and being replaced', failure?.reason),
-        Since: ({ since, actor, reason }) => words(<Ago at={since} />, `by ${actor}${reason ? `: ${reason}` : ''}`),
+        Since: ({ since, actor, reason }) =>
+          words(<Ago at={since} />, `by ${nameOfActor(actor)}${reason ? `: ${reason}` : ''}`),
         Use: ({ uses, unseen }) =>
           [
             ...uses.map(({ target, role }) => `${target}: ${role}`),

@@ -6,7 +6,7 @@ import { Charts } from '../charts/charts.tsx';
 import { isNotUp } from '../fleet/order.ts';
 import { Jobs } from '../jobs/jobs.tsx';
 import { Servers } from '../servers/servers.tsx';
-import { Recent } from '../timeline/recent.tsx';
+import { Current, Recent, useRecent } from '../timeline/recent.tsx';
 import { Batches } from './batches.tsx';
 import type { TabProps } from './bits.tsx';
 import { Rollout } from './rollout.tsx';
@@ -16,7 +16,7 @@ export default function Overview(props: TabProps) {
   const { target, admitted, static: site, down, transaction, health } = status;
   const [query] = useSearchParams();
   const isOperator = mayOperate(useSession());
-  const isUrgent = transaction !== null || status.failed !== undefined;
+  const { current, ...recent } = useRecent(props);
   return (
     <>
       <Batches target={target} linked={query.get('batch')} />
@@ -36,11 +36,11 @@ export default function Overview(props: TabProps) {
           </span>
         </p>
       )}
-      {isUrgent && <Recent {...props} />}
+      {current && <Current target={target} entry={current} />}
       {(admitted || site || down) && <Charts {...props} />}
       <div className="overview">
         <div className="stack">
-          {!isUrgent && <Recent {...props} />}
+          <Recent target={target} {...recent} />
           <Jobs {...props} />
         </div>
         <div className="stack">

@@ -59,8 +59,8 @@ function Known({ status }: { readonly status: TargetStatus }) {
   const version = [transaction?.id, admitted?.activation, site?.flippedAt, asked?.since].join();
   return (
     <div className="stack service">
-      <Heading status={status} />
-      <Troubles status={status} />
+      <Heading status={status} version={version} />
+      <Troubles status={status} showsFailure={/^(?:overview|timeline)$/.test(tab.name)} />
       <nav className="tabs" aria-label={target}>
         {TABS.filter((one) => one === tab || !empty[one.name]).map(({ name, title }) => (
           <Link
@@ -72,7 +72,7 @@ function Known({ status }: { readonly status: TargetStatus }) {
           </Link>
         ))}
       </nav>
-      <Suspense>
+      <Suspense fallback={<p className="empty">Loading…</p>}>
         <tab.View status={status} version={version} />
       </Suspense>
     </div>

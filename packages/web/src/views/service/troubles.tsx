@@ -7,8 +7,13 @@ import { Ago, Copy, Prose, Refusal } from '../../components/index.ts';
 import { Silence } from '../../components/silence.tsx';
 
 /** Shows everything that blocks the target or needs an operator, each with its remedy. */
-export function Troubles({ status }: { readonly status: TargetStatus }) {
+export function Troubles({ status, showsFailure }: { readonly status: TargetStatus; readonly showsFailure: boolean }) {
   const { target, machine, freezes, hold, down, away, adoption, continuity } = status;
+  // Some tabs show the failed deployment themselves. The rest shares one box, because it usually has one cause.
+  const incidents = besideSilence(status).filter(
+    ({ code }) => code !== 'deployment-failed' || !showsFailure || !status.failed,
+  );
+  const symptom = symptomText(status);
   const stops = [
     ...freezes.map((one) => ({ ...one, what: 'Frozen' })),
     ...(hold ? [{ ...hold, what: 'Restarts held' }] : []),
@@ -24,22 +29,24 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
           className="notice warn"
         />
       )}
-      {besideSilence(status).map(({ code, since, detail, remedy }) => (
-        <div key={code + detail} className="notice bad">
-          <p>
-            <strong>{incidentTitle(code)}</strong> for <Ago at={since} bare />: <Prose text={abridged(detail)} />
-          </p>
-          <p>
-            <Prose text={remedy.replaceAll('SERVICE', target)} /> <RemedyButtons remedy={remedy} target={target} />
-          </p>
+      {(incidents.length > 0 || symptom) && (
+        <div className="notice bad">
+          {incidents.map(({ code, since, detail, remedy }) => (
+            <div key={code + detail}>
+              <p>
+                <strong>{incidentTitle(code)}</strong> for <Ago at={since} bare />: <Prose text={abridged(detail)} />
+              </p>
+              <p>
+                <Prose text={remedy.replaceAll('SERVICE', target)} /> <RemedyButtons remedy={remedy} target={target} />
+              </p>
+            </div>
+          ))}
+          {symptom && (
+            <p>
+              <strong>Failing:</strong> {symptom}
+            </p>
+          )}
         </div>
-      ))}
-      {symptomText(status) && (
-        <p className="notice bad">
-          <span>
-            <strong>Failing:</strong> {symptomText(status)}
-          </span>
-        </p>
       )}
       {status.maintenance && (
         <div className="notice warn">

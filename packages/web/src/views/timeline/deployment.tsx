@@ -1,7 +1,7 @@
 import type { RefusalAnswer, TransactionAnswer, WaitNoteAnswer } from '@idunn/client';
 import { mayHaveRun, UNMANAGED_DATA } from '@idunn/client/database-words';
 import { type DeploymentStep, likelyCause, ordinaryWait, stepsOf, visitorsOf, warningsOf } from '@idunn/client/steps';
-import { nameOfActor, operationTitle } from '@idunn/client/timeline';
+import { nameOfActor, operationTitle, withoutIds } from '@idunn/client/timeline';
 import { errorLineOf, outputIn } from '@idunn/client/words';
 import type { ReactNode } from 'react';
 import { actionsIn } from '../../actions/action.ts';
@@ -20,19 +20,20 @@ interface DeploymentProps {
   readonly id: string;
   /** No entry of the timeline stands above it. */
   readonly isAlone?: boolean;
+  readonly isOfSettings?: boolean | undefined;
   /** Stands below the steps. */
   readonly children?: ReactNode;
   readonly details?: ReactNode;
 }
 
 /** A deployment or another operation, live or afterwards. */
-export function Deployment({ id, isAlone, children, details }: DeploymentProps) {
+export function Deployment({ id, isAlone, isOfSettings, children, details }: DeploymentProps) {
   const { tx, log, refusal } = useTransaction(id);
   const session = useSession();
   if (refusal !== null) return <Refusal refusal={refusal} />;
   if (tx === null) return <p className="muted">Reading its steps…</p>;
   const { target, result, waitingOn } = tx;
-  const steps = STARTS_CODE.test(tx.kind) ? stepsOf(tx, log) : [];
+  const steps = STARTS_CODE.test(tx.kind) ? stepsOf(tx, log, isOfSettings) : [];
   const visitors = tx.kind === 'continuity' ? null : visitorsOf(tx, steps);
   const doing = waitingOn && ordinaryWait(waitingOn);
   const spared: DeploymentStep[] = visitors?.isSpared
@@ -108,7 +109,7 @@ function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
 
 const Wait = ({ wait, target }: { readonly wait: WaitNoteAnswer; readonly target: string }) => (
   <div className="notice wait">
-    <strong>Waiting for {wait.what}</strong>
+    <strong>Waiting for {withoutIds(wait.what)}</strong>
     <p>
       <Prose text={wait.remedy} />
     </p>

@@ -3,7 +3,7 @@ import { type ReactNode, useState } from 'react';
 import { Link } from 'wouter';
 import { useHistoryHead } from '../../asking.ts';
 import { Empty } from '../../components/empty.tsx';
-import { Ago, Refusal } from '../../components/index.ts';
+import { Ago, clockText, dayText, Refusal } from '../../components/index.ts';
 import { Subject } from '../../components/subject.tsx';
 import { serviceLink, Tag } from '../service/bits.tsx';
 import { reveal, Sign, withoutColours } from './bits.tsx';
@@ -49,14 +49,21 @@ export function Entry({ entry, namesService, isLive, onToggle, children }: Entry
               <Subject name={service} /> ·{' '}
             </>
           )}
-          {who} · <Ago at={at} />
-          {reason && ` · ${reason}`}
+          {who} · {clockText(at)} (<Ago at={at} />){reason && ` · ${reason}`}
         </small>
       </div>
       {children && <div className="entry-body">{children}</div>}
     </li>
   );
 }
+
+export const Days = (props: { readonly entries: readonly TimelineEntry[]; row: (entry: TimelineEntry) => ReactNode }) =>
+  [...Map.groupBy(props.entries, ({ at }) => dayText(at))].map(([day, entries]) => (
+    <div key={day} className="stack">
+      <h2>{day}</h2>
+      <ol className="entries">{entries.map((entry) => props.row(entry))}</ol>
+    </div>
+  ));
 
 interface PagedProps {
   readonly subject: string | undefined;
@@ -67,7 +74,7 @@ interface PagedProps {
 export function PagedEntries({ subject, version = '', render }: PagedProps) {
   const [lines, setLines] = useState(PAGE_LINES);
   const { entries, hasMore, refusal } = useTimeline(subject, version + useHistoryHead(isOnTimeline), lines);
-  if (entries === null) return refusal && <Refusal refusal={refusal} />;
+  if (entries === null) return refusal ? <Refusal refusal={refusal} /> : <p className="empty">Loading…</p>;
   if (entries.length === 0 && !hasMore) {
     return (
       <Empty title="Nothing has happened yet">Deployments, changed settings, backups and incidents appear here.</Empty>
@@ -76,9 +83,9 @@ export function PagedEntries({ subject, version = '', render }: PagedProps) {
   const shown = entries.slice(0, lines);
   return (
     <section className="card" aria-label="Timeline">
-      <ol className="entries">
-        {render?.(shown) ?? shown.map((entry) => <Entry key={entry.sequence} entry={entry} namesService />)}
-      </ol>
+      {render?.(shown) ?? (
+        <Days entries={shown} row={(entry) => <Entry key={entry.sequence} entry={entry} namesService />} />
+      )}
       {hasMore && (
         <button type="button" onClick={() => setLines(lines + PAGE_LINES)}>
           Show older

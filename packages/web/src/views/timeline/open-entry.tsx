@@ -18,7 +18,11 @@ export function OpenEntry({ isLive, ...props }: EntryProps & { readonly isLive: 
   if (entry.transaction === undefined) return <BackToData {...props} />;
   const wentLive = entry.liveAtMs !== undefined;
   return (
-    <Deployment id={entry.transaction} details={wentLive && <ItsRelease {...props} />}>
+    <Deployment
+      id={entry.transaction}
+      isOfSettings={entry.isOfSettings}
+      details={wentLive && <ItsRelease {...props} />}
+    >
       {wentLive && !isLive && <BackToCode {...props} />}
       {wentLive && !isLive && status.static === null && (status.lease !== null || status.admitted === null) && (
         <BackToData {...props} />

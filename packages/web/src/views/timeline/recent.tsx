@@ -1,4 +1,4 @@
-import { isOnTimeline } from '@idunn/client/timeline';
+import { isOnTimeline, openFailureIn, type TimelineEntry } from '@idunn/client/timeline';
 import { Link } from 'wouter';
 import { useHistoryHead } from '../../asking.ts';
 import { Section } from '../../components/form.tsx';
@@ -8,24 +8,42 @@ import { Deployment } from './deployment.tsx';
 import { useTimeline } from './deployments.ts';
 import { Entry } from './entries.tsx';
 
-const LINES = 4;
+const LINES = { shown: 4, searched: 15 } as const;
 
-/** The steps of the deployment that runs or has just failed, else the last few entries. */
-export function Recent({ status: { target, transaction, failed }, version }: TabProps) {
-  const { entries, refusal } = useTimeline(target, version + useHistoryHead(isOnTimeline), LINES);
-  if (entries === null || entries.length === 0) return refusal && <Refusal refusal={refusal} />;
+/** `current` is the deployment that runs, or the last one if it failed. `entries` are the others. */
+export function useRecent({ status: { target, transaction, failed }, version }: TabProps) {
+  const { entries, refusal } = useTimeline(target, version + useHistoryHead(isOnTimeline), LINES.searched);
   const id = transaction?.id ?? failed?.transaction;
-  const latest = entries.find((entry) => entry.transaction === id);
+  const current = id ? entries?.find((entry) => entry.transaction === id) : openFailureIn(entries ?? []);
+  return { current, entries: entries?.filter((entry) => entry !== current) ?? [], refusal };
+}
+
+export function Current({ target, entry }: { readonly target: string; readonly entry: TimelineEntry }) {
+  const { transaction = '', tone, isOfSettings } = entry;
+  return (
+    <div className={`card ${tone === 'bad' ? 'last-failure' : ''}`}>
+      <ol className="entries">
+        <Entry entry={entry}>
+          <Deployment key={transaction} id={transaction} isOfSettings={isOfSettings} />
+          <Link className="whole-failure" href={serviceLink(target, { transaction })}>
+            See the steps and what to do
+          </Link>
+        </Entry>
+      </ol>
+    </div>
+  );
+}
+
+type RecentProps = Omit<ReturnType<typeof useRecent>, 'current'> & { readonly target: string };
+
+export function Recent({ target, entries, refusal }: RecentProps) {
+  if (entries.length === 0) return refusal && <Refusal refusal={refusal} />;
   return (
     <Section title="Recent activity" action={<Link href={serviceLink(target, { tab: 'timeline' })}>Show all</Link>}>
       <ol className="entries">
-        {latest?.transaction ? (
-          <Entry entry={latest}>
-            <Deployment key={latest.transaction} id={latest.transaction} />
-          </Entry>
-        ) : (
-          entries.slice(0, LINES).map((entry) => <Entry key={entry.sequence} entry={entry} />)
-        )}
+        {entries.slice(0, LINES.shown).map((entry) => (
+          <Entry key={entry.sequence} entry={entry} />
+        ))}
       </ol>
     </Section>
   );

@@ -6,7 +6,7 @@ import type { TabProps } from '../service/bits.tsx';
 import { Rollout } from '../service/rollout.tsx';
 import { reveal } from './bits.tsx';
 import { Deployment } from './deployment.tsx';
-import { Entry, PagedEntries } from './entries.tsx';
+import { Days, Entry, PagedEntries } from './entries.tsx';
 import { OpenEntry } from './open-entry.tsx';
 import { Release } from './release.tsx';
 
@@ -22,14 +22,14 @@ export default function Timeline({ status, version }: TabProps) {
     const chosen =
       linked ?? query.get('entry') ?? running?.id ?? entries.slice(0, 3).find((one) => one.transaction)?.transaction;
     const live = entries.find(({ liveAtMs, commit }) => liveAtMs && commit === (admitted ?? site)?.revision);
-    const rows = entries.map((entry) => {
-      const { transaction, backup, sequence } = entry;
+    const row = (entry: TimelineEntry) => {
+      const { transaction, backup } = entry;
       const isOpen = idOf(entry) === chosen;
       const next = isOpen ? { entry: '' } : transaction ? { transaction } : { entry: idOf(entry) };
       const toggle = () => setQuery({ tab: 'timeline', ...next }, { replace: true });
       return (
         <Entry
-          key={sequence}
+          key={idOf(entry)}
           entry={entry}
           isLive={entry === live}
           onToggle={transaction || backup ? toggle : undefined}
@@ -37,14 +37,14 @@ export default function Timeline({ status, version }: TabProps) {
           {isOpen && <OpenEntry entry={entry} isLive={entry === live} status={status} version={version} />}
         </Entry>
       );
-    });
-    if (!linked || entries.some(({ transaction }) => transaction === linked)) return rows;
-    return [
-      <li key={linked} className="entry-linked">
-        <Deployment id={linked} isAlone />
-      </li>,
-      ...rows,
-    ];
+    };
+    const isOlder = linked && entries.every(({ transaction }) => transaction !== linked);
+    return (
+      <>
+        {isOlder && <Deployment key={linked} id={linked} isAlone />}
+        <Days entries={entries} row={row} />
+      </>
+    );
   }
 
   return (
