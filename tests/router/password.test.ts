@@ -64,3 +64,21 @@ test('a redirect keeps the port, the prefix and the query, and needs no password
   });
   assert.deepEqual([status, headers.location], [308, '//a.test:81/api/x?y']);
 });
+
+test('the guesses of one client leave room for the first login of another', async () => {
+  const contract = await contractOf({ name: 'guessed', password });
+  await router.serve(contract, [(await router.backend('three')).member], 'guessed');
+  const from = async (address: string, headers: object): Promise<number> =>
+    (await ask(contract.listen.port, { headers: { ...headers, 'x-forwarded-for': address } })).status;
+  const guesses = Array.from({ length: 200 }, (_, at) => from(`2001:db8::${at}`, login(`wrong ${at}`)));
+  assert.equal(await from('192.0.2.1', right), 200);
+  assert.deepEqual(new Set(await Promise.all(guesses)), new Set([401, 429]));
+});
+
+test('the port for links asks for the password too', async () => {
+  const { listen: internal } = await contractOf({});
+  const contract = await contractOf({ name: 'linked', names: ['a.test'], password, internal });
+  await router.serve(contract, [(await router.backend('four')).member], 'linked');
+  assert.equal((await ask(internal.port)).status, 401);
+  assert.equal((await ask(internal.port, { headers: right })).status, 200);
+});

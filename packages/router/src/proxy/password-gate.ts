@@ -2,14 +2,17 @@ import { timingSafeEqual } from 'node:crypto';
 import { without } from '../http/fields.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import { loginDigest, loginHash } from '../model/password.ts';
+import { clientAddress } from './client-key.ts';
 import { refuse } from './own-answer.ts';
 import type { ClientSide } from './sides.ts';
 import { ignore } from './socket.ts';
+import type { TrustsPeer } from './trusted-proxies.ts';
 
 const BASIC = /^authorization:[ \t]*basic +([\w+/=]+)/im;
 const AUTHORIZATION = new Set(['authorization']);
-/** How many requests, and how many different logins, may wait for scrypt. */
-const WAITING_LIMIT = { requests: 1_024, logins: 16 };
+/** How many requests, and how many different logins, may wait for scrypt. One client must not take all the room. */
+const WAITING_LIMIT = { requests: 2_048, logins: 64 };
+const CLIENT_LIMIT = { requests: 1_024, logins: 4 };
 const UNHEARD = { requestBody: ignore, requestMalformed: ignore, clientDrained: ignore, clientHalfClosed: ignore };
 
 /** An app would take the router's login for one of its own users, or log it. */
@@ -18,11 +21,16 @@ export const withoutLogin = (head: RequestHead): RequestHead => ({
   lines: without(head.lines, AUTHORIZATION),
 });
 
+/** An IPv6 client can use every address of its /64. */
+const networkOf = (address: string): string => address.replace(/::.*/, '').split(':', 4).join(':');
+
 /** HTTP basic authentication (RFC 7617) for one route. It runs scrypt only until it has seen the right login. */
 export class PasswordGate {
   readonly hash: string;
   readonly #faulted: (error: unknown) => void;
   readonly #checks = new Map<string, Promise<void>>();
+  /** For each client, how many of its requests wait, and how many of the checks it began. */
+  readonly #clients = new Map<string, typeof CLIENT_LIMIT>();
   #right: Buffer | null = null;
   #waiting = 0;
 
@@ -32,15 +40,15 @@ export class PasswordGate {
   }
 
   /** Calls `pass` if the request has the right login, and otherwise answers it. */
-  check(client: ClientSide, head: RequestHead, pass: () => void): void {
+  check(client: ClientSide, head: RequestHead, trusts: TrustsPeer, pass: () => void): void {
     const given = BASIC.exec(head.lines)?.[1];
     if (given === undefined) return refuse(client, 'request-password-needed');
     const digest = loginDigest(Buffer.from(given, 'base64').toString());
     const decide = (): void =>
       this.#right !== null && timingSafeEqual(this.#right, digest) ? pass() : refuse(client, 'request-password-needed');
     if (this.#right !== null) return decide();
-    const hasRoom = this.#checks.has(given) || this.#checks.size < WAITING_LIMIT.logins;
-    if (!hasRoom || this.#waiting >= WAITING_LIMIT.requests) return refuse(client, 'request-password-busy');
+    const leave = this.#enter(networkOf(clientAddress(head.lines, trusts)), this.#checks.has(given) ? 0 : 1);
+    if (leave === null) return refuse(client, 'request-password-busy');
     let isGone = false;
     const faulted = (error: unknown): void => {
       isGone = true;
@@ -50,11 +58,26 @@ export class PasswordGate {
     client.listen({ ...UNHEARD, faulted, clientGone: () => void (isGone = true) });
     const checked = this.#checks.get(given) ?? this.#learn(digest).finally(() => this.#checks.delete(given));
     this.#checks.set(given, checked);
-    this.#waiting += 1;
     checked
-      .finally(() => (this.#waiting -= 1))
+      .finally(leave)
       .then(() => (isGone ? undefined : decide()))
       .catch(faulted);
+  }
+
+  /** Counts a waiting request, and returns the function that ends its wait. `null` if there is no room. */
+  #enter(network: string, newLogins: number): (() => void) | null {
+    const own = this.#clients.get(network) ?? { requests: 0, logins: 0 };
+    if (own.requests >= CLIENT_LIMIT.requests || own.logins + newLogins > CLIENT_LIMIT.logins) return null;
+    if (this.#waiting >= WAITING_LIMIT.requests || this.#checks.size + newLogins > WAITING_LIMIT.logins) return null;
+    const count = (step: number): void => {
+      this.#waiting += step;
+      own.requests += step;
+      own.logins += step * newLogins;
+      if (own.requests === 0) this.#clients.delete(network);
+    };
+    this.#clients.set(network, own);
+    count(1);
+    return () => count(-1);
   }
 
   /** Hashes one login at a time, so that guesses take neither all threads nor much memory. */

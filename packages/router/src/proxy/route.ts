@@ -303,7 +303,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     const other = isOwn ? undefined : this.contract.nameRedirects?.[nameOf(head.host)];
     if (typeof other === 'string') redirectToName(client, other, head.host, asked, this.contract.tls !== null);
     else if (isOwn || this.gate === null) new Exchange(this, client, head).begin();
-    else this.gate.check(client, head, () => new Exchange(this, client, head).begin());
+    else this.gate.check(client, head, this.trusts, () => new Exchange(this, client, head).begin());
   }
 
   /** Accepts a client's connection from the listener of the served snapshot. None of its data has been read. */
